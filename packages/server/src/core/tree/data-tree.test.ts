@@ -1,11 +1,11 @@
 import { decode, encode, ErrorCode, OpCode, READ_ACL_UNSAFE } from '@baton/jute'
 import { Reader, Stat, StatPersisted, Writer } from '@baton/jute'
 import type { Id } from '@baton/jute'
+import CRC32 from 'crc-32'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { OWN_SCHEMES } from './acl.ts'
 import { DataTree } from './data-tree.ts'
-import { crc32Bytes, crc32End, CRC32_START } from './crc32.ts'
 import { DigestSum } from './digest.ts'
 import { baseName, parentPath } from './path.ts'
 import { CONTAINER_OWNER, type Znode } from './znode.ts'
@@ -21,7 +21,7 @@ function digestFromScratch(tree: DataTree): DigestSum {
     // czxid and mzxid, pzxid, the rest.
     const fields = [stat.subarray(0, 16), stat.subarray(52), stat.subarray(16, 52)]
     const text = Buffer.concat([Buffer.from(node.path), node.data ?? Buffer.alloc(0), ...fields])
-    if (!path.startsWith('/zookeeper/')) sum.add(crc32End(crc32Bytes(CRC32_START, text)))
+    if (!path.startsWith('/zookeeper/')) sum.add(CRC32.buf(text))
     for (const name of node.childNames()) visit(`${path === '/' ? '' : path}/${name}`)
   }
   visit('/')

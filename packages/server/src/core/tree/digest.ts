@@ -7,13 +7,23 @@
  * start compares them with the tree that it comes to. Nodes below /zookeeper count nothing, since
  * servers change the quota statistics there without a txn.
  */
-import { crc32Bytes, crc32End, CRC32_START } from './crc32.ts'
-import { aclAt, dataAt, endOf, LENGTH_BYTES, statAt, StatOffset } from './znode-record.ts'
+import CRC32 from 'crc-32'
+import { Slab } from './slabs.ts'
+import { ACL_BYTES, aclAt, copy, dataAt, LENGTH_BYTES } from './znode-record.ts'
+import { STAT_PERSISTED_BYTES, StatOffset } from './znode-record.ts'
 import type { Bytes } from './znode-record.ts'
 
 export const DIGEST_VERSION = 2
 
 const UNCOUNTED = Buffer.from('/zookeeper/')
+
+/**
+ * The library takes whole views, and to make one costs as much as the CRC of a small znode. So the
+ * parts are put side by side in here, and the view of each length is kept.
+ */
+const GATHERED_BYTES_MAX = 512
+const gathered = new Slab(GATHERED_BYTES_MAX)
+const gatheredUpTo = Array.from<Buffer | undefined>({ length: GATHERED_BYTES_MAX + 1 })
 
 /** A 64-bit sum in two halves: a double would lose bits, a BigInt would be made anew each time. */
 export class DigestSum {
@@ -53,18 +63,31 @@ export class DigestSum {
 }
 
 /** CRC-32 of the znode whose record begins at `at`, as a signed int; 0 where it does not count. */
-export function digestOf({ buffer, view }: Bytes, at: number): number {
+export function digestOf(record: Bytes, at: number): number {
   const path = at + LENGTH_BYTES
-  const data = dataAt(view, at)
-  if (!isCounted(buffer, path, data)) return 0
-  const stat = statAt(view, at)
-  let crc = crc32Bytes(CRC32_START, buffer, path, data)
-  crc = crc32Bytes(crc, buffer, data + LENGTH_BYTES, aclAt(view, at))
+  const data = dataAt(record.view, at)
+  if (!isCounted(record.buffer, path, data)) return 0
+  const acl = aclAt(record.view, at)
+  const stat = acl + ACL_BYTES
+  let crc = 0
+  let end = 0
+  if (acl - path + STAT_PERSISTED_BYTES <= GATHERED_BYTES_MAX) {
+    end = gather(record, data + LENGTH_BYTES, acl, gather(record, path, data, 0))
+  } else {
+    crc = CRC32.buf(record.buffer.subarray(path, data))
+    crc = CRC32.buf(record.buffer.subarray(data + LENGTH_BYTES, acl), crc)
+  }
   // The digest's order of fields is not the record's: pzxid comes right after mzxid.
-  crc = crc32Bytes(crc, buffer, stat, stat + StatOffset.ctime)
-  crc = crc32Bytes(crc, buffer, stat + StatOffset.pzxid, endOf(view, at))
-  crc = crc32Bytes(crc, buffer, stat + StatOffset.ctime, stat + StatOffset.pzxid)
-  return crc32End(crc)
+  end = gather(record, stat, stat + StatOffset.ctime, end)
+  end = gather(record, stat + StatOffset.pzxid, stat + STAT_PERSISTED_BYTES, end)
+  end = gather(record, stat + StatOffset.ctime, stat + StatOffset.pzxid, end)
+  return CRC32.buf((gatheredUpTo[end] ??= gathered.buffer.subarray(0, end)), crc)
+}
+
+/** Gives where the next part goes. */
+function gather(record: Bytes, start: number, end: number, at: number): number {
+  copy(record, start, end, gathered, at)
+  return at + end - start
 }
 
 function isCounted(buffer: Uint8Array, path: number, end: number): boolean {
