@@ -3,6 +3,7 @@ import { ConfigurationError, GssError } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { Command } from 'commander'
 import type { CliIo } from './cli-io.ts'
+import { EXIT } from './exit-codes.ts'
 import { UsageError, type GenericOptions } from './generic-options.ts'
 import { hintWhereNoneWasRead } from './load-configuration.ts'
 import { readOptions } from './read-options.ts'
@@ -14,7 +15,7 @@ export type Run = (
   showHelp: () => Promise<number>,
 ) => Promise<number>
 
-export const EXIT = { ok: 0, problem: 1, usage: 2, interrupted: 130 } as const
+export { EXIT }
 
 export interface Given<Options> extends GenericOptions {
   readonly io: CliIo
