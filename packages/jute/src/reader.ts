@@ -45,20 +45,20 @@ export class Reader {
   }
 
   int(): number {
-    return this.buffer.readInt32BE(this.take(4, 'int'))
+    return intAt(this.buffer, this.take(4, 'int'))
   }
 
   /** A long that fits a double; zxids, times and versions do. */
   long(): number {
     const at = this.take(8, 'long')
-    const value = this.buffer.readInt32BE(at) * 0x1_0000_0000 + this.buffer.readUInt32BE(at + 4)
+    const value = intAt(this.buffer, at) * 0x1_0000_0000 + (intAt(this.buffer, at + 4) >>> 0)
     if (!Number.isSafeInteger(value)) throw new JuteError('long: beyond 2^53')
     return value
   }
 
   long64(): bigint {
     const at = this.take(8, 'long64')
-    return bigIntOf(this.buffer.readInt32BE(at), this.buffer.readInt32BE(at + 4))
+    return bigIntOf(intAt(this.buffer, at), intAt(this.buffer, at + 4))
   }
 
   boolean(): boolean {
@@ -80,4 +80,14 @@ export class Reader {
     const at = this.take(length, 'string')
     return this.buffer.toString('utf8', at, at + length)
   }
+}
+
+/** `readInt32BE` checks again what `take` has checked. */
+function intAt(bytes: Uint8Array, at: number): number {
+  return (
+    ((bytes[at] as number) << 24) |
+    ((bytes[at + 1] as number) << 16) |
+    ((bytes[at + 2] as number) << 8) |
+    (bytes[at + 3] as number)
+  )
 }

@@ -133,7 +133,7 @@ export class SnapshotBodyReader {
   #holdsAcl(reader: Reader): boolean {
     let at = reader.offset + ACL_ID_BYTES
     if (at + INT_BYTES > reader.end) return false
-    const count = reader.buffer.readInt32BE(at)
+    const count = reader.view.getInt32(at)
     at += INT_BYTES
     for (let i = 0; i < count; i++) {
       at += INT_BYTES
@@ -155,7 +155,7 @@ export class SnapshotBodyReader {
     if (dataLength === undefined) return false
     if (dataAt + INT_BYTES + dataLength + ACL_ID_BYTES + STAT_BYTES > reader.end) return false
     const at = reader.offset
-    if (reader.buffer.readInt32BE(at) < 0) throw new JuteError('snapshot: a node without a path')
+    if (reader.view.getInt32(at) < 0) throw new JuteError('snapshot: a node without a path')
     if (this.#tree.restore(reader)) return true
     const path = reader.buffer.toString('utf8', at + INT_BYTES, dataAt)
     throw new JuteError(`snapshot: ${JSON.stringify(path)} comes twice or has no parent`)
@@ -177,7 +177,7 @@ export class SnapshotBodyReader {
   /** Of a string or buffer at `at`, null counting as empty; undefined where it is not there yet. */
   #lengthAt(reader: Reader, at: number): number | undefined {
     if (at + INT_BYTES > reader.end) return undefined
-    const length = reader.buffer.readInt32BE(at)
+    const length = reader.view.getInt32(at)
     if (length < -1 || length > this.#recordBytesMax) {
       throw new JuteError(`snapshot: a length of ${length} bytes`)
     }

@@ -17,9 +17,12 @@ import type { Znode } from '../core/tree/znode.ts'
 export const AclList = nullableVector(ACL)
 /** The path that ends the nodes; no node is written under it. */
 export const END_PATH = '/'
-/** After so many bytes, or nodes, others have their turn. */
+/**
+ * After so many bytes, or nodes, others go on. With smaller pieces a snapshot falls far behind a busy
+ * server, and the next start has all the more of the log to apply.
+ */
 export const PIECE_BYTES = 256 * 1024
-const PIECE_NODES_COUNT = 512
+const PIECE_NODES_COUNT = 2048
 
 /**
  * Writes in steps; after each the caller takes what is in `writer` and sets its offset back. What

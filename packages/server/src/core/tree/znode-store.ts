@@ -2,6 +2,7 @@
  * What a tree keeps of its znodes, outside of JavaScript's heap: for each a row of numbers
  * (`znode-rows.ts`) and a record (`znode-record.ts`). The number of the row is the znode's id.
  */
+import type { Reader } from '@baton/jute'
 import type { AclCache } from './acl-cache.ts'
 import { Slabs, type Slab } from './slabs.ts'
 import { aclAt, copy, dataAt, endOf, LENGTH_BYTES } from './znode-record.ts'
@@ -13,6 +14,8 @@ export class ZnodeStore {
   /** `zookeeper.extendedTypesEnabled`. */
   readonly extendedTypes: boolean
   readonly #slabs = new Slabs()
+  /** Up to the end of either, the slab has the reader's bytes, `shift` further on. */
+  #copiedAhead: { readonly from: Reader; readonly slab: Slab; readonly shift: number } | undefined
 
   constructor(acls: AclCache, extendedTypes: boolean) {
     this.acls = acls
@@ -23,6 +26,22 @@ export class ZnodeStore {
   add(length: number): number {
     const id = this.rows.take()
     this.#place(id, length)
+    return id
+  }
+
+  /**
+   * A new znode whose record stands in `from`. The records that follow it there come next, and will
+   * follow it in the slab: one copy for all of them takes a fraction of the time of one for each.
+   */
+  addCopy(from: Reader, at: number, length: number): number {
+    const id = this.add(length)
+    const slab = this.slabOf(id)
+    const shift = this.offsetOf(id) - at
+    const ahead = this.#copiedAhead
+    if (ahead?.from !== from || ahead.slab !== slab || ahead.shift !== shift) {
+      from.buffer.copy(slab.buffer, at + shift, at, from.end)
+      this.#copiedAhead = { from, slab, shift }
+    }
     return id
   }
 
@@ -59,6 +78,7 @@ export class ZnodeStore {
 
   /** Moves on what lives in sparse slabs. `idAt`: whose path the record has, if anybody's. */
   tidyUp(idAt: (from: Slab, at: number) => number): void {
+    this.#copiedAhead = undefined
     for (let slab = this.#slabs.takeSparse(); slab !== undefined; slab = this.#slabs.takeSparse()) {
       const from = this.#slabs.get(slab)
       for (let at = 0, end = 0; from.liveBytes > 0; at = end) {

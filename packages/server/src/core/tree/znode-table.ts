@@ -7,7 +7,7 @@ import type { Reader } from '@baton/jute'
 import type { AclCache, AclEntry } from './acl-cache.ts'
 import { PathIndex } from './path-index.ts'
 import { Slab } from './slabs.ts'
-import { aclAt, copy, dataAt, endOf, getLong, hashOf, isSame } from './znode-record.ts'
+import { aclAt, dataAt, endOf, getLong, hashOf, isSame } from './znode-record.ts'
 import { LENGTH_BYTES, recordBytes, writeRecord } from './znode-record.ts'
 import type { Bytes } from './znode-record.ts'
 import { Column, NONE } from './znode-rows.ts'
@@ -104,8 +104,7 @@ export class ZnodeTable {
     const isRoot = pathEnd === pathAt
     const parent = isRoot ? NONE : this.#parentOf(reader, pathAt, pathEnd)
     if (!isRoot && parent === NONE) return undefined
-    const id = this.#store.add(length)
-    copy(reader, at, at + length, this.#store.slabOf(id), this.#store.offsetOf(id))
+    const id = this.#store.addCopy(reader, at, length)
     this.#store.acls.acquireById(getLong(reader.view, aclAt(reader.view, at)))
     return this.#join(id, hash, parent)
   }
