@@ -5,7 +5,7 @@
  * A refused connect is reported at once unless the caller asks for retries: Java's fixed sleep of
  * a second there is most of what a stock failover waits for.
  */
-import { NetworkError } from '@baton/runtime'
+import { NetworkError, sleep } from '@baton/runtime'
 import type { Address, Cancel, Connection, Runtime } from '@baton/runtime'
 import type { Method } from '../protocol/method.ts'
 import type { LoggedIn, LogIn } from './log-in.ts'
@@ -214,23 +214,9 @@ export class IpcClient {
         const left = error.code === 'connectTimeout' ? timeoutsLeft-- : failuresLeft--
         if (left <= 0) throw error
       }
-      await this.#sleep(retryIntervalMs, address, signal)
+      await sleep(this.#runtime.clock, retryIntervalMs, signal)
+      if (signal.aborted) throw aborted(address)
     }
-  }
-
-  #sleep(delayMs: number, address: Address, signal: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const onAbort = (): void => {
-        cancel()
-        reject(aborted(address))
-      }
-      const cancel = this.#runtime.clock.after(delayMs, () => {
-        signal.removeEventListener('abort', onAbort)
-        resolve()
-      })
-      if (signal.aborted) onAbort()
-      else signal.addEventListener('abort', onAbort, { once: true })
-    })
   }
 
   async #connect(

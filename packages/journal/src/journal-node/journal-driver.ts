@@ -5,7 +5,7 @@
  * as a restart would, until the disk works; calls are refused meanwhile. A journal whose directory
  * was removed stays out of use until a restart.
  */
-import { CoreRunner, DiskError, unreachable } from '@baton/runtime'
+import { CoreRunner, DiskError, sleep, unreachable } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../core/journal-node/journal-error.ts'
 import type {
@@ -153,7 +153,7 @@ export class JournalDriver {
     const { clock, logger, open } = this.#parts
     let told = ''
     while (!this.#isClosed) {
-      await new Promise<void>(resolve => void clock.after(REOPEN_INTERVAL_MS, resolve))
+      await sleep(clock, REOPEN_INTERVAL_MS)
       if (this.#isClosed || this.#isBusy) continue
       try {
         await this.#opened.storage.close()

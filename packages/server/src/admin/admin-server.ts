@@ -2,7 +2,7 @@
  * The AdminServer (ZooKeeper 3.9 `JettyAdminServer`): commands by HTTP, answered in JSON. What is
  * answered is in `admin-commands.ts`; this knows paths, who may, and how often.
  */
-import { textAnswer } from '@baton/runtime'
+import { oneByOne, textAnswer } from '@baton/runtime'
 import type { Clock, Disk, HttpAnswer, HttpRequest, Logger } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import { dataDirectories, listDataFiles } from '../storage/data-files.ts'
@@ -65,8 +65,8 @@ export class AdminServer {
   readonly #options: AdminOptions
   readonly #snapshots: RateLimit
   readonly #restores: RateLimit
-  /** One at a time, as each may take as much memory as the tree; never rejects. */
-  #making: Promise<unknown> = Promise.resolve()
+  /** One at a time, as each may take as much memory as the tree. */
+  readonly #making = oneByOne()
 
   constructor(options: AdminOptions) {
     this.#options = options
@@ -173,9 +173,7 @@ export class AdminServer {
     const { server } = this.#options
     const isStreamed = query.get('streaming') !== 'false'
     try {
-      const made = this.#making.then(() => this.#make(isStreamed))
-      this.#making = made.catch(() => {})
-      const { file, zxid } = await made
+      const { file, zxid } = await this.#making(() => this.#make(isStreamed))
       const sizeBytes = await file.size()
       const headers = { last_zxid: formatZxid(zxid), snapshot_size: String(sizeBytes) }
       if (isStreamed) {

@@ -3,7 +3,7 @@
  * than the process: a container is started, then its name is made known. And it may be one of this
  * host alone, as installers write it into /etc/hosts.
  */
-import { NetworkError, type Clock, type Runtime } from '@baton/runtime'
+import { NetworkError, sleep, type Runtime } from '@baton/runtime'
 import { isLoopback, quorumBindAddresses } from './quorum-config.ts'
 import type { ServerConfig } from './config.ts'
 
@@ -34,8 +34,4 @@ export async function waitForOwnName(
     }
     await sleep(clock, RETRY_MS)
   }
-}
-
-function sleep(clock: Pick<Clock, 'after'>, ms: number): Promise<void> {
-  return new Promise(resolve => clock.after(ms, resolve))
 }

@@ -6,7 +6,7 @@
  * with `learnerRequireSasl`, and whoever does not is refused with `serverRequireSasl`.
  */
 import { JuteError } from '@baton/jute'
-import { NetworkError } from '@baton/runtime'
+import { NetworkError, sleep, within } from '@baton/runtime'
 import type { Address, Clock, Connection, ConnectOptions, Listener } from '@baton/runtime'
 import type { Network, SecuredOptions, TlsSource } from '@baton/runtime'
 import type { PeerWarnings } from '../election/peer-warnings.ts'
@@ -71,7 +71,7 @@ export class AuthenticatedNetwork implements Network {
       if (signal?.aborted === true) throw new NetworkError('ABORTED', address, 'no longer wanted')
       const text = `we could not log in there: ${messageOf(error)}`
       warnings.warn(address, 'login', text)
-      await new Promise<void>(resolve => clock.after(RETRY_MS, resolve))
+      await sleep(clock, RETRY_MS)
       throw new NetworkError('EACCES', address, text)
     } finally {
       end()
@@ -145,17 +145,11 @@ export class AuthenticatedNetwork implements Network {
     }
   }
 
-  #wantsLogin(link: ReadAhead): Promise<boolean> {
+  async #wantsLogin(link: ReadAhead): Promise<boolean> {
     const { auth, clock } = this.#options
     const isLogin = beginsWithLogin(link)
     if (auth.serverRequireSasl) return isLogin
-    return new Promise(resolve => {
-      const cancel = clock.after(SILENCE_MS, () => resolve(false))
-      void isLogin.then(found => {
-        cancel()
-        resolve(found)
-      })
-    })
+    return (await within(clock, SILENCE_MS, isLogin)) ?? false
   }
 
   #endAfterTime(connection: Connection): () => void {

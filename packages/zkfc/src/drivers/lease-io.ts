@@ -1,7 +1,15 @@
 import { HAServiceProtocol, IpcError, RemoteException } from '@baton/hadoop'
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import { CoreRunner, DiskError, parentDirectory, readFile, unreachable } from '@baton/runtime'
-import type { Address, Cancel, Runtime } from '@baton/runtime'
+import {
+  CoreRunner,
+  DiskError,
+  parentDirectory,
+  readFile,
+  sleep,
+  unreachable,
+  within,
+} from '@baton/runtime'
+import type { Address, Runtime } from '@baton/runtime'
 import type { HeldRole } from '../core/held-role.ts'
 import { LeaseKeeper } from '../core/lease-keeper.ts'
 import type { LeaseEffect, LeaseInput, LeaseInputBody, LeaseRecord } from '../core/lease-keeper.ts'
@@ -117,12 +125,7 @@ export class LeaseIo {
     const { runtime, znode, namenodeId, path } = this.#options
     this.#isWithdrawn = true
     if (this.#core.state.phase === 'off') return
-    let cancel: Cancel = () => {}
-    const late = new Promise<boolean>(resolve => {
-      cancel = runtime.clock.after(WITHDRAW_MS_MAX, () => resolve(false))
-    })
-    const isRemoved = await Promise.race([znode.remove(namenodeId), late])
-    cancel()
+    const isRemoved = await within(runtime.clock, WITHDRAW_MS_MAX, znode.remove(namenodeId))
     if (isRemoved && !this.isFrozen) return this.#step({ kind: 'released' })
     const text =
       'the promise for the case that this host is cut off could not be withdrawn: start this ' +
@@ -139,9 +142,7 @@ export class LeaseIo {
     const { runtime, leaseMs, path } = this.#options
     const { clock, logger } = runtime
     const untilMs = clock.now() + gracefulMs + leaseMs + DRIFT_MS_MAX
-    while (this.#isOwed && clock.now() < untilMs) {
-      await new Promise<void>(resolve => void clock.after(OUTLAST_LOOK_MS, resolve))
-    }
+    while (this.#isOwed && clock.now() < untilMs) await sleep(clock, OUTLAST_LOOK_MS)
     if (!this.#isOwed) return
     const text =
       'its NameNode did not step down, and no other has taken over: stop that NameNode, or start ' +

@@ -1,6 +1,6 @@
 import { CreateMode } from '@baton/client'
 import type { ACL, WatchedEvent, ZooKeeper } from '@baton/client'
-import { DiskError, parentDirectory, readFile } from '@baton/runtime'
+import { DiskError, parentDirectory, readFile, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import type { Pause, PauseRecord } from '../control/pause-requests.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
@@ -70,18 +70,11 @@ export class PauseStore {
   }
 
   /** Resolves once all that was to be kept is in the file, or could not be written in time. */
-  whenWritten(): Promise<void> {
+  async whenWritten(): Promise<void> {
     const { runtime, path } = this.#options
-    return new Promise(resolve => {
-      const cancel = runtime.clock.after(WRITE_LIMIT_MS, () => {
-        this.problem = `a pause is not yet written to ${path}: the disk does not answer`
-        resolve()
-      })
-      void this.#written.then(() => {
-        cancel()
-        resolve()
-      })
-    })
+    const written = this.#written.then(() => true)
+    if (await within(runtime.clock, WRITE_LIMIT_MS, written)) return
+    this.problem = `a pause is not yet written to ${path}: the disk does not answer`
   }
 
   async #write(records: readonly PauseRecord[]): Promise<void> {

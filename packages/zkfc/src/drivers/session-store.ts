@@ -1,4 +1,4 @@
-import { DiskError, parentDirectory, readFile, removeIfThere } from '@baton/runtime'
+import { DiskError, oneByOne, parentDirectory, readFile, removeIfThere } from '@baton/runtime'
 import type { Disk, DiskLock, Runtime } from '@baton/runtime'
 
 /*
@@ -62,7 +62,7 @@ export class SessionStore {
   readonly usable: boolean
   readonly #runtime: Pick<Runtime, 'disk' | 'logger'>
   readonly #lock: DiskLock | undefined
-  #lastAccess: Promise<unknown> = Promise.resolve()
+  readonly #oneByOne = oneByOne()
 
   private constructor(
     runtime: Pick<Runtime, 'disk' | 'logger'>,
@@ -188,17 +188,6 @@ export class SessionStore {
         'a restart of this controller may not keep the role',
     )
     return false
-  }
-
-  /** Runs one access at a time, in the order of the calls. */
-  #oneByOne<T>(run: () => Promise<T>): Promise<T> {
-    const result = this.#lastAccess.then(run)
-    // The chain goes on after a failure; the failure itself reaches the caller through `result`.
-    this.#lastAccess = result.then(
-      () => undefined,
-      () => undefined,
-    )
-    return result
   }
 }
 

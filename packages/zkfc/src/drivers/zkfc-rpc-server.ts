@@ -1,11 +1,10 @@
 import { implement, IpcServer, ServiceException, ZKFCProtocol } from '@baton/hadoop'
 import type { CallContext, IpcServerOptions } from '@baton/hadoop'
-import { DiskError, formatAddress } from '@baton/runtime'
+import { DiskError, formatAddress, oneByOne } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { ControlProtocol } from '../control/control-protocol.ts'
 import { PAUSE_MS_MAX } from '../control/pause-requests.ts'
 import type { PauseRequest, ResumeRequest } from '../control/pause-requests.ts'
-import { oneByOne } from '../history/event-page.ts'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../report.ts'
 import type { EventSender } from './event-sender.ts'
@@ -54,12 +53,15 @@ export class ZkfcRpcServer {
   /** When those of the last minute came. */
   #refusedMs: readonly number[] = []
   #readCount = 0
-  readonly #readOneByOne: (request: EventsRequest) => Promise<EventsPage>
+  /**
+   * Reads wait for each other. On a disk that hangs each would else keep one of the few threads that
+   * also look up hosts, and a failover would wait for those who only watch.
+   */
+  readonly #readOneByOne = oneByOne()
   #open = false
 
   constructor(options: ZkfcRpcServerOptions) {
     this.#options = options
-    this.#readOneByOne = oneByOne(options.readEvents)
     const { runtime, address, logIn, authorize } = options
     const guards = { ...(logIn && { logIn }), ...(authorize && { authorize }) }
     this.#server = new IpcServer(runtime, { address, ...guards })
@@ -136,10 +138,11 @@ export class ZkfcRpcServer {
     if (this.#readCount >= READS_MAX) throw new ServiceException(IO_EXCEPTION, 'try again later')
     this.#readCount += 1
     try {
-      return await this.#readOneByOne({
+      const request = {
         ...(typeof after === 'string' ? { after } : {}),
         ...(typeof sinceMs === 'number' ? { sinceMs } : {}),
-      })
+      }
+      return await this.#readOneByOne(() => this.#options.readEvents(request))
     } catch (error) {
       if (error instanceof DiskError) throw new ServiceException(IO_EXCEPTION, error.message)
       throw error

@@ -1,3 +1,4 @@
+import { within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
 import { namedIn, znodeData } from '../core/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
@@ -48,17 +49,13 @@ export class ZnodeSpelling {
 }
 
 /** Whether two names, or IP literals, have an address in common; no where that takes too long. */
-export function isOneHost(
+export async function isOneHost(
   { clock, network }: Pick<Runtime, 'clock' | 'network'>,
   a: string,
   b: string,
 ): Promise<boolean> {
   const lookUp = (host: string): Promise<readonly string[]> => network.resolve(host).catch(() => []) // no such name, so no such host
-  return new Promise(resolve => {
-    const cancel = clock.after(LOOKUP_LIMIT_MS, () => resolve(false))
-    void Promise.all([lookUp(a), lookUp(b)]).then(([ipsOfA, ipsOfB]) => {
-      cancel()
-      resolve(ipsOfA.some(ip => ipsOfB.includes(ip)))
-    })
-  })
+  const found = await within(clock, LOOKUP_LIMIT_MS, Promise.all([lookUp(a), lookUp(b)]))
+  const [ipsOfA, ipsOfB] = found ?? [[], []]
+  return ipsOfA.some(ip => ipsOfB.includes(ip))
 }

@@ -1,4 +1,5 @@
 import type { NamespaceInfo } from '@baton/hadoop'
+import { sleep } from '@baton/runtime'
 import type { Clock } from '@baton/runtime'
 import type { FenceRequest, MethodVerdict } from './fence-method.ts'
 
@@ -60,7 +61,7 @@ export class LeaseFence {
     if (signal.aborted) return failed('called off')
     const epoch = await this.#raise(namespace, signal)
     if (typeof epoch === 'string') return failed(epoch)
-    await this.#wait(promise.leaseMs + DRIFT_MS_MAX, signal)
+    await sleep(this.#options.clock, promise.leaseMs + DRIFT_MS_MAX, signal)
     if (signal.aborted) return failed('called off')
     const cause =
       `epoch ${epoch} keeps it from writing, and its controller has frozen it by now, as it had ` +
@@ -75,16 +76,6 @@ export class LeaseFence {
       if (error instanceof Error) return error.message
       throw error
     }
-  }
-
-  #wait(durationMs: number, signal: AbortSignal): Promise<void> {
-    return new Promise(resolve => {
-      const cancel = this.#options.clock.after(durationMs, resolve)
-      signal.addEventListener('abort', () => {
-        cancel()
-        resolve()
-      })
-    })
   }
 }
 

@@ -1,6 +1,6 @@
 import { ConfigurationError, promoteKeys } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
-import { DiskError } from '@baton/runtime'
+import { DiskError, within } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY } from './fence-method.ts'
 import { NodeFencer } from './node-fencer.ts'
@@ -82,13 +82,7 @@ export class ReloadedFencers {
   refresh(): Promise<void> | undefined {
     const { reload, runtime } = this.#options
     if (reload === undefined) return undefined
-    return new Promise(resolve => {
-      const cancel = runtime.clock.after(WAIT_LIMIT_MS, resolve)
-      void this.#refresh(reload).then(() => {
-        cancel()
-        resolve()
-      })
-    })
+    return within(runtime.clock, WAIT_LIMIT_MS, this.#refresh(reload))
   }
 
   #refresh(reload: () => Promise<Configuration>): Promise<void> {

@@ -56,21 +56,6 @@ export async function readEventPage(
   }
 }
 
-/**
- * Reads wait for each other. On a disk that hangs each would else keep one of the few threads that
- * also look up hosts, and a failover would wait for those who only watch.
- */
-export function oneByOne<Request, Page>(
-  read: (request: Request) => Promise<Page>,
-): (request: Request) => Promise<Page> {
-  let last: Promise<unknown> = Promise.resolve()
-  return request => {
-    const page = last.then(() => read(request))
-    last = page.catch(() => {}) // told to whoever asked
-    return page
-  }
-}
-
 async function readFrom(parts: readonly Part[], request: EventsRequest): Promise<EventsPage> {
   const { after = '', sinceMs = -Infinity } = request
   const [id, offset] = after.split(':')

@@ -1,7 +1,7 @@
 import { kerberosLogin, parseConnectString, saslServerPrincipal } from '@baton/client'
 import type { BeginSaslLogin } from '@baton/client'
 import type { KerberosService } from '@baton/hadoop'
-import { NetworkError } from '@baton/runtime'
+import { NetworkError, sleep } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
 import type { SaslLogin } from '@baton/security'
@@ -73,7 +73,7 @@ export async function untilLogin(
     const text = `waits for Kerberos tickets, to log in to ZooKeeper: ${why}`
     if (text !== told) runtime.logger.warn({}, text)
     told = text
-    await new Promise<void>(resolve => void runtime.clock.after(TICKET_LOOK_MS, resolve))
+    await sleep(runtime.clock, TICKET_LOOK_MS)
   }
 }
 

@@ -5,8 +5,8 @@
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
-import { DiskError, formatAddress } from '@baton/runtime'
-import type { Address, Cancel, Clock, Logger } from '@baton/runtime'
+import { DiskError, formatAddress, sleep } from '@baton/runtime'
+import type { Address, Clock, Logger } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
@@ -44,10 +44,8 @@ const STAYS_BLANK =
 export class JournalNodeSyncer {
   readonly #options: SyncerOptions
   readonly #abort = new AbortController()
-  #cancel: Cancel | undefined
   #running: Promise<void> = Promise.resolve()
   #roundCount = 0
-  #isStopped = false
   /** Of the restorer. */
   readonly #memory: { firstLook?: FirstLook } = {}
 
@@ -56,35 +54,36 @@ export class JournalNodeSyncer {
   }
 
   start(): void {
-    this.#plan(0)
+    this.#running = this.#run()
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true
-    this.#cancel?.()
     this.#abort.abort('the JournalNode stops')
     await this.#running
   }
 
-  #plan(delayMs: number): void {
-    if (this.#isStopped) return
-    this.#cancel = this.#options.clock.after(delayMs, () => {
-      this.#running = this.#round()
-    })
+  async #run(): Promise<void> {
+    const { clock, journal, intervalMs } = this.#options
+    const { signal } = this.#abort
+    await sleep(clock, 0, signal)
+    while (!signal.aborted) {
+      await this.#round()
+      const isBlank = journal.state.info === undefined
+      await sleep(clock, isBlank ? Math.min(RESTORE_INTERVAL_MS, intervalMs) : intervalMs, signal)
+    }
   }
 
   async #round(): Promise<void> {
-    const { journal, intervalMs, logger } = this.#options
+    const { journal, logger } = this.#options
     try {
       if (journal.state.info === undefined) await this.#restore()
       else await this.#sync()
     } catch (error) {
       if (!isExpected(error)) throw error
-      if (!this.#isStopped) logger.warn({ error: error.message }, 'could not synchronize segments')
+      const { aborted } = this.#abort.signal
+      if (!aborted) logger.warn({ error: error.message }, 'could not synchronize segments')
       if (journal.state.info === undefined) journal.waits(error.message)
     }
-    const isBlank = journal.state.info === undefined
-    this.#plan(isBlank ? Math.min(RESTORE_INTERVAL_MS, intervalMs) : intervalMs)
   }
 
   async #restore(): Promise<void> {

@@ -3,6 +3,7 @@
  * a long one leaves disk and network to the writers. Time that was not used is made up for by half
  * a second at most, as in Java.
  */
+import { sleep } from '@baton/runtime'
 import type { Clock, SentFile } from '@baton/runtime'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 
@@ -30,7 +31,7 @@ export class TransferThrottle {
   /** Resolves when so many bytes may be moved. */
   async admit(bytes: number): Promise<void> {
     const waitMs = this.#dueMs - this.#clock.now()
-    if (waitMs > 0) await new Promise<void>(resolve => void this.#clock.after(waitMs, resolve))
+    if (waitMs > 0) await sleep(this.#clock, waitMs)
     const sinceMs = Math.max(this.#dueMs, this.#clock.now() - CREDIT_MS_MAX)
     this.#dueMs = sinceMs + (bytes * 1_000) / this.#bytesPerSecMax
   }
