@@ -73,6 +73,26 @@ export class DiskError extends Error {
   }
 }
 
+/** The file is closed when `use` has ended, however it did. */
+export async function withFile<T>(
+  disk: Pick<Disk, 'open'>,
+  path: string,
+  mode: OpenMode,
+  use: (file: DiskFile) => Promise<T>,
+): Promise<T> {
+  const file = await disk.open(path, mode)
+  try {
+    return await use(file)
+  } finally {
+    await file.close()
+  }
+}
+
+/** For `catch`: undefined where the file or directory is missing. */
+export function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
+}
+
 /** The whole file, or undefined where it is missing. Refuses more than `bytesMax` with `EFBIG`. */
 export async function readFile(
   disk: Disk,
@@ -82,12 +102,7 @@ export async function readFile(
   const found = await disk.stat(path)
   if (found === undefined) return undefined
   if (found.size > bytesMax) throw new DiskError('EFBIG', path, `${path} is larger than expected`)
-  const file = await disk.open(path, 'read')
-  try {
-    return await file.read(0, found.size)
-  } finally {
-    await file.close()
-  }
+  return withFile(disk, path, 'read', file => file.read(0, found.size))
 }
 
 /**
@@ -103,25 +118,18 @@ export async function replaceFile(
   const aside = `${path}.tmp`
   // What a crash left there may have a mode that lets nobody write it.
   if (accessOf !== undefined && (await disk.stat(aside)) !== undefined) await disk.remove(aside)
-  const file = await disk.open(aside, 'write')
-  try {
+  await withFile(disk, aside, 'write', async file => {
     if (accessOf !== undefined) await disk.copyAccess(accessOf, aside)
     await file.truncate(0)
     await file.write(0, content)
     await file.sync()
-  } finally {
-    await file.close()
-  }
+  })
   await disk.rename(aside, path)
   await disk.syncDirectory(parentDirectory(path))
 }
 
-export async function removeIfThere(disk: Disk, path: string): Promise<void> {
-  try {
-    await disk.remove(path)
-  } catch (error) {
-    if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-  }
+export function removeIfThere(disk: Disk, path: string): Promise<void> {
+  return disk.remove(path).catch(unlessMissing)
 }
 
 export function parentDirectory(path: string): string {

@@ -1,4 +1,11 @@
-import { DiskError, oneByOne, parentDirectory, readFile, removeIfThere } from '@baton/runtime'
+import {
+  DiskError,
+  oneByOne,
+  parentDirectory,
+  readFile,
+  removeIfThere,
+  withFile,
+} from '@baton/runtime'
 import type { Disk, DiskLock, Runtime } from '@baton/runtime'
 
 /*
@@ -241,13 +248,10 @@ export async function replaceExclusively(
 ): Promise<void> {
   const aside = `${path}.tmp`
   await removeIfThere(disk, aside)
-  const file = await disk.open(aside, 'create')
-  try {
+  await withFile(disk, aside, 'create', async file => {
     await file.append(content)
     await file.sync()
-  } finally {
-    await file.close()
-  }
+  })
   await disk.rename(aside, path)
   await disk.syncDirectory(parentDirectory(path))
 }

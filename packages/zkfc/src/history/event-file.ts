@@ -1,5 +1,5 @@
-import { DiskError } from '@baton/runtime'
-import type { Disk, Runtime } from '@baton/runtime'
+import { unlessMissing, withFile } from '@baton/runtime'
+import type { Disk, DiskFile, Runtime } from '@baton/runtime'
 import type { ControllerEvent, EventListener } from '../events.ts'
 
 /*
@@ -81,15 +81,12 @@ export class EventFile {
     if (size > 0 && size + bytes.length > BYTES_MAX) {
       await disk.rename(this.path, `${this.path}${OLDER}`)
     }
-    const file = await disk.open(this.path, 'write')
-    try {
+    await withFile(disk, this.path, 'write', async file => {
       if (this.#mayBeTorn) await endLastLine(file)
       this.#mayBeTorn = true
       await file.append(bytes)
       this.#mayBeTorn = false
-    } finally {
-      await file.close()
-    }
+    })
   }
 
   #droppedLine(): string {
@@ -123,7 +120,7 @@ function lineOf(event: ControllerEvent): string {
   return `${JSON.stringify(event)}\n`
 }
 
-async function endLastLine(file: Awaited<ReturnType<Disk['open']>>): Promise<void> {
+async function endLastLine(file: DiskFile): Promise<void> {
   const size = await file.size()
   if (size === 0) return
   const [last] = await file.read(size - 1, 1)
@@ -138,10 +135,7 @@ export async function readEventFiles(
   disk: Pick<Disk, 'list' | 'open'>,
   directory: string,
 ): Promise<readonly ControllerEvent[]> {
-  const names = await disk.list(directory).catch((error: unknown) => {
-    if (error instanceof DiskError && error.code === 'ENOENT') return []
-    throw error
-  })
+  const names = (await disk.list(directory).catch(unlessMissing)) ?? []
   const found = names.filter(name => name.endsWith(ENDING) || name.endsWith(ENDING + OLDER))
   const texts = await Promise.all(found.map(name => readText(disk, `${directory}/${name}`)))
   const lines = new Set(texts.flatMap(text => text.split('\n')))
@@ -150,12 +144,8 @@ export async function readEventFiles(
 }
 
 async function readText(disk: Pick<Disk, 'open'>, path: string): Promise<string> {
-  const file = await disk.open(path, 'read')
-  try {
-    return new TextDecoder().decode(await file.read(0, await file.size()))
-  } finally {
-    await file.close()
-  }
+  const bytes = await withFile(disk, path, 'read', async file => file.read(0, await file.size()))
+  return new TextDecoder().decode(bytes)
 }
 
 /** undefined: a line that a crash has torn, or none of ours. */

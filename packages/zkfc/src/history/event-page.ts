@@ -1,4 +1,4 @@
-import { DiskError } from '@baton/runtime'
+import { unlessMissing } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import type { ControllerEvent } from '../events.ts'
 import { eventOf, OLDER } from './event-file.ts'
@@ -105,10 +105,7 @@ async function openParts(disk: Pick<Disk, 'open'>, path: string): Promise<readon
 }
 
 async function openPart(disk: Pick<Disk, 'open'>, path: string): Promise<Part | undefined> {
-  const file = await disk.open(path, 'read').catch((error: unknown) => {
-    if (error instanceof DiskError && error.code === 'ENOENT') return undefined
-    throw error
-  })
+  const file = await disk.open(path, 'read').catch(unlessMissing)
   if (file === undefined) return undefined
   const size = await file.size()
   const id = String(timeIn(new TextDecoder().decode(await file.read(0, 64))) ?? 'x')

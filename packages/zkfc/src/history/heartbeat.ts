@@ -1,4 +1,4 @@
-import { DiskError, readFile } from '@baton/runtime'
+import { DiskError, readFile, withFile } from '@baton/runtime'
 import type { Cancel, Disk, Runtime } from '@baton/runtime'
 import type { Identity, ServiceState } from '@baton/hadoop'
 import type { LastSeen } from '../events.ts'
@@ -66,12 +66,8 @@ export class Heartbeat {
         ...(activeAtMs === undefined ? {} : { activeAtMs }),
       }
       const text = JSON.stringify({ version: VERSION, ...this.#owner, ...seen })
-      const file = await disk.open(this.#path, 'write')
-      try {
-        await file.write(0, new TextEncoder().encode(`${text.padEnd(LENGTH)}\n`))
-      } finally {
-        await file.close()
-      }
+      const bytes = new TextEncoder().encode(`${text.padEnd(LENGTH)}\n`)
+      await withFile(disk, this.#path, 'write', file => file.write(0, bytes))
     } catch (error) {
       // The event file beside it says what is wrong with the disk.
       if (!(error instanceof DiskError)) throw error

@@ -4,7 +4,7 @@
  * comes again with the writer's next call. It is written aside and renamed, since a number of which
  * half is written could be larger than any that was told, and would refuse the writer.
  */
-import { DiskError } from '@baton/runtime'
+import { DiskError, withFile } from '@baton/runtime'
 import type { Cancel, Clock, Disk, Logger } from '@baton/runtime'
 import { encodeCommitted } from './jn-files.ts'
 
@@ -69,12 +69,7 @@ export class CommittedTxidFile {
 
   async #put(bytes: Uint8Array): Promise<void> {
     const aside = `${this.#path}.tmp`
-    const file = await this.#disk.open(aside, 'write')
-    try {
-      await file.write(0, bytes)
-    } finally {
-      await file.close()
-    }
+    await withFile(this.#disk, aside, 'write', file => file.write(0, bytes))
     await this.#disk.rename(aside, this.#path)
   }
 }

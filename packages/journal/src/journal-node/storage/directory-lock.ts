@@ -2,7 +2,7 @@
  * Locks a journal's directory: `in_use.lock`, locked by the operating system while the process
  * lives, as Java does it, so that neither uses the other's directory. The text in it is for people.
  */
-import { DiskError, readFile } from '@baton/runtime'
+import { DiskError, readFile, withFile } from '@baton/runtime'
 import type { Disk, DiskLock } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { LOCK_FILE } from './jn-files.ts'
@@ -34,11 +34,8 @@ export async function lockDirectory(
 
 /** Not synced: after a crash of the machine nobody needs it. */
 async function write(disk: Disk, path: string, text: string): Promise<void> {
-  const file = await disk.open(path, 'write')
-  try {
+  await withFile(disk, path, 'write', async file => {
     await file.truncate(0)
     await file.write(0, new TextEncoder().encode(text))
-  } finally {
-    await file.close()
-  }
+  })
 }

@@ -7,7 +7,7 @@
  * one whose failure a crash could hide, and removed when all is written. It need not be durable:
  * a power loss takes the pages in question with it.
  */
-import { DiskError } from '@baton/runtime'
+import { DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import { describeDiskError, orDoubt } from './disk-doubt.ts'
 import { inProgressName, partName } from './jn-files.ts'
@@ -63,18 +63,12 @@ export async function rewriteInProgress(
   const aside = directory.path(partName(firstTxid, NO_EPOCH))
   directory.logger.warn({ path }, 'a sync failed: the segment in progress is written anew')
   await directory.removeIfThere(aside)
-  const from = await directory.disk.open(path, 'read')
-  try {
-    const to = await directory.disk.open(aside, 'create')
-    try {
+  await withFile(directory.disk, path, 'read', from =>
+    withFile(directory.disk, aside, 'create', async to => {
       await copy(from, to)
       await orDoubt(to.sync())
-    } finally {
-      await to.close()
-    }
-  } finally {
-    await from.close()
-  }
+    }),
+  )
   await directory.rename(aside, path)
   await directory.syncNames(directory.current)
 }

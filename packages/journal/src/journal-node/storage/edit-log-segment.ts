@@ -6,7 +6,7 @@
  * sync that failed may not be tried again: the kernel forgot which pages it would have to write.
  * So the file is cut back, through a handle of its own, to what an earlier sync made durable.
  */
-import { DiskError, parentDirectory } from '@baton/runtime'
+import { DiskError, parentDirectory, withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import { encodeHeader, OP_INVALID } from '../../core/edit-log/edit-log-ops.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
@@ -126,13 +126,10 @@ export class EditLogSegment {
       await this.#file.close()
       // To open it would make another one, of zeros.
       if (loss !== undefined) throw loss
-      const file = await this.#disk.open(this.path, 'write')
-      try {
+      await withFile(this.#disk, this.path, 'write', async file => {
         await file.truncate(this.#durableBytes)
         await file.sync()
-      } finally {
-        await file.close()
-      }
+      })
     } catch (error) {
       if (!(error instanceof DiskError) || !(cause instanceof DiskError)) throw error
       const both = [cause, error].map(describeDiskError)

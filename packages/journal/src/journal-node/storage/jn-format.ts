@@ -1,5 +1,5 @@
 /** Makes a directory new: empty, or restored from the other JournalNodes. */
-import { parentDirectory } from '@baton/runtime'
+import { parentDirectory, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import type { StorageInfo } from '@baton/hadoop'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -120,8 +120,7 @@ export async function checkStaged(
   if (said?.kind !== 'finalized' && said?.kind !== 'inProgress') {
     throw new JournalError('io', `${path} is not a segment`)
   }
-  const file = await directory.disk.open(path, 'write')
-  try {
+  await withFile(directory.disk, path, 'write', async file => {
     const wanted = said.kind === 'finalized' ? said.lastTxid : undefined
     const scan = await scanFile(file, said.firstTxid, wanted)
     if (scan.lastTxid < Math.max(lastTxidMin, said.firstTxid)) {
@@ -131,7 +130,5 @@ export async function checkStaged(
     }
     if (scan.isTailClean) await file.sync()
     else await clearTail(file, scan)
-  } finally {
-    await file.close()
-  }
+  })
 }

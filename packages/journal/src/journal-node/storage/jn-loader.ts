@@ -3,7 +3,7 @@
  * two steps of an operation: what was decided is finished here, what was only begun is removed, and
  * all that is reported is durable first, since promises rest on it.
  */
-import { assert, DiskError } from '@baton/runtime'
+import { assert, DiskError, withFile } from '@baton/runtime'
 import type { PersistedRecoveryPaxosData, StorageInfo } from '@baton/hadoop'
 import { INVALID_TXID } from '@baton/hadoop'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -178,15 +178,12 @@ export class JournalLoader {
     await this.#directory.syncNames(paxos)
   }
 
-  async #endsWith(name: string, firstTxid: number, endTxid: number): Promise<boolean> {
-    const file = await this.#directory.disk.open(this.#directory.path(name), 'write')
-    try {
+  #endsWith(name: string, firstTxid: number, endTxid: number): Promise<boolean> {
+    return withFile(this.#directory.disk, this.#directory.path(name), 'write', async file => {
       const { lastTxid } = await scanFile(file, firstTxid)
       await file.sync()
       return lastTxid === endTxid
-    } finally {
-      await file.close()
-    }
+    })
   }
 
   /** Fetched, but never decided for: the next writer asks again. */

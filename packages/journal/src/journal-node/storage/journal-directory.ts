@@ -1,5 +1,5 @@
 /** The directory of one journal, with the file operations that several modules need. */
-import { DiskError, parentDirectory, readFile } from '@baton/runtime'
+import { DiskError, parentDirectory, readFile, withFile } from '@baton/runtime'
 import type { Disk, Logger } from '@baton/runtime'
 import type { StorageInfo } from '@baton/hadoop'
 import { layoutProblem } from '../../core/edit-log/edit-log-ops.ts'
@@ -71,13 +71,10 @@ export class JournalDirectory {
     const aside = `${path}.tmp`
     // A file whose sync failed must not be used again.
     await this.removeIfThere(aside)
-    const file = await this.disk.open(aside, 'create')
-    try {
+    await withFile(this.disk, aside, 'create', async file => {
       await file.write(0, bytes)
       await file.sync()
-    } finally {
-      await file.close()
-    }
+    })
     await this.rename(aside, path)
     await this.syncNames(parentDirectory(path))
   }

@@ -1,5 +1,5 @@
 /** The segment files that nobody is writing: finds, scans and repairs them. */
-import { DiskError } from '@baton/runtime'
+import { DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type { Segment } from '../../core/journal-node/inputs-and-effects.ts'
@@ -151,11 +151,7 @@ export class SegmentFiles {
     const known = this.#scans.get(firstTxid)
     if (known !== undefined) return known
     const path = this.#directory.path(inProgressName(firstTxid))
-    const scan = await this.#with(path, async file => {
-      const found = await scanFile(file, firstTxid)
-      await orDoubt(file.sync())
-      return found
-    })
+    const scan = await this.#scanDurably(path, firstTxid)
     if (!scan.isTailClean && scan.lastTxid >= firstTxid) {
       const { lastTxid, why } = scan
       this.#directory.logger.warn({ path, lastTxid, why }, 'an edit log file has a torn end')
@@ -169,11 +165,7 @@ export class SegmentFiles {
     const { firstTxid, lastTxid } = file
     const name = nameOf(file)
     const path = this.#directory.path(name)
-    const scan = await this.#with(path, async opened => {
-      const found = await scanFile(opened, firstTxid, lastTxid)
-      await orDoubt(opened.sync())
-      return found
-    })
+    const scan = await this.#scanDurably(path, firstTxid, lastTxid)
     if (scan.lastTxid === lastTxid) return
     const why = scan.why ?? 'ends there'
     const text = `${name} can be read up to txid ${scan.lastTxid} only, then it ${why}`
@@ -214,13 +206,16 @@ export class SegmentFiles {
     await this.#directory.syncNames(current)
   }
 
-  async #with<T>(path: string, run: (file: DiskFile) => Promise<T>): Promise<T> {
-    const file = await this.#directory.disk.open(path, 'write')
-    try {
-      return await run(file)
-    } finally {
-      await file.close()
-    }
+  #scanDurably(path: string, firstTxid: number, lastTxidMax?: number): Promise<Scan> {
+    return this.#with(path, async file => {
+      const scan = await scanFile(file, firstTxid, lastTxidMax)
+      await orDoubt(file.sync())
+      return scan
+    })
+  }
+
+  #with<T>(path: string, run: (file: DiskFile) => Promise<T>): Promise<T> {
+    return withFile(this.#directory.disk, path, 'write', run)
   }
 }
 

@@ -2,7 +2,7 @@
  * The JournalNode's part in the recovery of a segment: the segment another one holds, fetched
  * beside ours, and put in its place once the decision for it is on disk (HDFS-3955).
  */
-import { AssertionFailure, DiskError } from '@baton/runtime'
+import { AssertionFailure, DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import type { PersistedRecoveryPaxosData } from '@baton/hadoop'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -62,8 +62,7 @@ export class SegmentRecovery {
   async #fetchPart(order: FetchOrder, part: string, signal: AbortSignal): Promise<Scan> {
     const scanner = new SegmentScanner(order.txid, order.endTxid)
     await this.#directory.removeIfThere(part)
-    const file = await this.#directory.disk.open(part, 'create')
-    try {
+    return withFile(this.#directory.disk, part, 'create', async file => {
       await this.#receive(order, file, scanner, signal)
       const scan = scanner.finish()
       if (scan.lastTxid !== order.endTxid) {
@@ -74,9 +73,7 @@ export class SegmentRecovery {
       if (scan.isTailClean) await file.sync()
       else await clearTail(file, scan)
       return { ...scan, isTailClean: true }
-    } finally {
-      await file.close()
-    }
+    })
   }
 
   async #receive(

@@ -4,7 +4,7 @@
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
-import { DiskError, silentLogger } from '@baton/runtime'
+import { silentLogger, unlessMissing } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import {
@@ -113,7 +113,9 @@ class Verifier {
     this.#onSegment(name)
     const { firstTxid } = said
     const isInProgress = said.kind === 'inProgress'
-    const file = await this.#open(name)
+    const path = this.#directory.path(name)
+    // It may have been finalized, or purged, since the directory was listed.
+    const file = await this.#directory.disk.open(path, 'read').catch(unlessMissing)
     if (file === undefined) return
     try {
       const { lastTxid, sizeBytes, why } = await scanFile(file, firstTxid)
@@ -123,16 +125,6 @@ class Verifier {
       this.#problems.push(`${text}; then it ${why ?? 'ends'}`)
     } finally {
       await file.close()
-    }
-  }
-
-  /** Finalized, or purged, since the directory was listed. */
-  async #open(name: string): Promise<Awaited<ReturnType<Disk['open']>> | undefined> {
-    try {
-      return await this.#directory.disk.open(this.#directory.path(name), 'read')
-    } catch (error) {
-      if (error instanceof DiskError && error.code === 'ENOENT') return undefined
-      throw error
     }
   }
 
