@@ -1,5 +1,8 @@
-/** One after the other, in one array; `length` is that of all of them. */
-export function joinBytes(parts: readonly Uint8Array[], length: number): Uint8Array {
+/** One after the other, in one array. */
+export function joinBytes(
+  parts: readonly Uint8Array[],
+  length = parts.reduce((sum, part) => sum + part.length, 0),
+): Uint8Array {
   const all = new Uint8Array(length)
   let at = 0
   for (const part of parts) {
@@ -7,4 +10,10 @@ export function joinBytes(parts: readonly Uint8Array[], length: number): Uint8Ar
     at += part.length
   }
   return all
+}
+
+export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false
+  for (let at = 0; at < a.length; at += 1) if (a[at] !== b[at]) return false
+  return true
 }

@@ -175,7 +175,7 @@ function requestBytes(
     'Connection: close',
   ]
   const head = encoder.encode(`${lines.join('\r\n')}\r\n\r\n`)
-  return joinBytes([head, body], head.length + body.length)
+  return joinBytes([head, body])
 }
 
 function headOf(text: string, ticketProblem: string | undefined): HttpHead {

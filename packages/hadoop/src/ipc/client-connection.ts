@@ -7,7 +7,7 @@
  * in any order. A call that ran out of time fails alone and its late answer is dropped; the
  * connection lives on, because only its owner can say what the silence means.
  */
-import { assert, joinBytes } from '@baton/runtime'
+import { assert, joinBytes, messageOf, sameBytes } from '@baton/runtime'
 import type { Address, Cancel, Clock, CloseCause, Connection } from '@baton/runtime'
 import type { Method } from '../protocol/method.ts'
 import { DelimitedReader, LENGTH_BYTES } from './delimited.ts'
@@ -145,7 +145,7 @@ export class ClientConnection implements IpcConnection {
     try {
       return method.decodeResponse(body)
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause)
+      const reason = messageOf(cause)
       throw ipcError('protocol', this.remote, `the answer to ${method.name} is broken: ${reason}`)
     }
   }
@@ -223,7 +223,7 @@ export class ClientConnection implements IpcConnection {
     const { clientId, user, isLoggedIn, protocol } = this.#options
     const header = isLoggedIn ? new Uint8Array(0) : encodeConnectionHeader()
     const context = encodeConnectionContext({ clientId, user, protocol, callerContext })
-    return joinBytes([header, context, call], header.length + context.length + call.length)
+    return joinBytes([header, context, call])
   }
 
   #armPing(delayMs: number): void {
@@ -257,7 +257,7 @@ export class ClientConnection implements IpcConnection {
   }
 
   #brokenStream(cause: unknown): Error {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = messageOf(cause)
     if (cause instanceof FrameLengthError && cause.length > 0) {
       const allowed = `${RESPONSE_LIMIT_KEY} allows ${this.#options.responseBytesMax}`
       return this.#error('tooLarge', `the answer has ${cause.length} bytes, and ${allowed}`)
@@ -286,12 +286,9 @@ export class ClientConnection implements IpcConnection {
   }
 
   /** A server may leave it out, or empty where it did not get as far as reading ours. */
-  #checkClientId(header: AnswerHeader): void {
-    const theirs = header.clientId
-    if (theirs.length === 0) return
-    const ours = this.#options.clientId
-    const same = theirs.length === ours.length && theirs.every((byte, at) => byte === ours[at])
-    if (!same) throw new RangeError('the answer carries the client id of another client')
+  #checkClientId({ clientId }: AnswerHeader): void {
+    if (clientId.length === 0 || sameBytes(clientId, this.#options.clientId)) return
+    throw new RangeError('the answer carries the client id of another client')
   }
 
   #settle(callId: number): PendingCall | undefined {

@@ -7,6 +7,7 @@
  *
  * The version is judged as if the magic were right, so the fifth byte of any other protocol is taken for it.
  */
+import { sameBytes } from '@baton/runtime'
 import {
   AUTH_NONE,
   AUTH_SASL,
@@ -40,12 +41,12 @@ const text = new TextEncoder()
 /** `bytes`: exactly the seven of the header. */
 export function judgeConnectionHeader(bytes: Uint8Array): HeaderVerdict {
   const magic = bytes.subarray(0, MAGIC.length)
-  if (equalBytes(magic, HTTP_GET)) {
+  if (sameBytes(magic, HTTP_GET)) {
     const reason = 'an HTTP request on the RPC port'
     return { kind: 'raw', answer: text.encode(HTTP_ANSWER), reason }
   }
   const version = ((bytes[4] ?? 0) << 24) >> 24 // a Java byte is signed
-  if (!equalBytes(magic, MAGIC) || version !== IPC_VERSION) return badVersion(version)
+  if (!sameBytes(magic, MAGIC) || version !== IPC_VERSION) return badVersion(version)
   const auth = bytes[6] ?? 0
   if (auth === AUTH_NONE) return { kind: 'simple' }
   if (auth === AUTH_SASL) return { kind: 'sasl' }
@@ -78,8 +79,4 @@ function encodeOldVersionRefusal(version: number, message: string): Uint8Array {
     answer.push(part.length & 0xff, ...part)
   }
   return new Uint8Array(answer)
-}
-
-function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at])
 }

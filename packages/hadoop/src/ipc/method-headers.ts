@@ -1,3 +1,4 @@
+import { sameBytes } from '@baton/runtime'
 import type { RequestHeader } from '../protocol/gen/rpc_pb.ts'
 import { decodeMethodHeader } from './rpc-messages.ts'
 
@@ -14,19 +15,12 @@ export class MethodHeaders {
 
   /** Throws `ProtocolError`. */
   decode(bytes: Uint8Array): RequestHeader {
-    if (this.#header !== undefined && this.#isLast(bytes)) return this.#header
+    if (this.#header !== undefined && sameBytes(bytes, this.#bytes)) return this.#header
     const header = decodeMethodHeader(bytes)
     if (bytes.length > KEPT_BYTES_MAX) return header
     // A copy: the frame around it may be large.
     this.#bytes = bytes.slice()
     this.#header = header
     return header
-  }
-
-  #isLast(bytes: Uint8Array): boolean {
-    const last = this.#bytes
-    if (bytes.length !== last.length) return false
-    for (let at = 0; at < last.length; at += 1) if (bytes[at] !== last[at]) return false
-    return true
   }
 }

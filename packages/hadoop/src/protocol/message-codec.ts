@@ -3,6 +3,7 @@
  * without a required field is refused in Java's words, and so is one whose parts do not fit into each
  * other. Unknown fields are dropped, so that what we write holds only what our own `.proto` files name.
  */
+import { messageOf } from '@baton/runtime'
 import { create, fromBinary, isFieldSet, ScalarType, toBinary } from '@bufbuild/protobuf'
 import type { DescField, DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
 import {
@@ -42,7 +43,7 @@ export function decodeMessage<Desc extends DescMessage>(
     message = fromBinary(schema, bytes, READ_OPTIONS)
     checkParts(schema, new BinaryReader(bytes), bytes.length)
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = messageOf(cause)
     throw new ProtocolError(`not a valid ${schema.name} message: ${reason}`, { cause })
   }
   const missing = missingFields(schema, message)

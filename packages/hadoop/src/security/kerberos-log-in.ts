@@ -2,7 +2,7 @@
  * The login of a client of Hadoop RPC with Kerberos: carries out what `SaslClient` decides. KDCs are
  * asked on another thread, so that all else goes on meanwhile.
  */
-import { assert, CoreRunner, formatAddress, unreachable } from '@baton/runtime'
+import { assert, CoreRunner, formatAddress, messageOf, unreachable } from '@baton/runtime'
 import type { Connection, GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
 import type { Configuration } from '../conf/index.ts'
 import { canonicalHostName, httpPolicy, isKerberosOn, openWebClientTls } from '../conf/index.ts'
@@ -130,7 +130,7 @@ class KerberosLogIn {
       }
     } catch (cause) {
       if (cause instanceof RemoteException) this.#fail(this.#ofServer(cause))
-      else this.#fail(this.#error('protocol', `no login by SASL: ${textOf(cause)}`))
+      else this.#fail(this.#error('protocol', `no login by SASL: ${messageOf(cause)}`))
     }
   }
 
@@ -237,8 +237,4 @@ class KerberosLogIn {
   #error(code: Parameters<typeof ipcError>[0], what: string): Error {
     return ipcError(code, this.#link.remote, what)
   }
-}
-
-function textOf(cause: unknown): string {
-  return cause instanceof Error ? cause.message : String(cause)
 }

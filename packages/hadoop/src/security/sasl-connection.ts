@@ -2,6 +2,7 @@
  * A link after a login with `integrity` or `privacy`: each piece that is sent, whole RPC frames with
  * their lengths, leaves in one signed or sealed token, and what comes in is taken out of its own.
  */
+import { messageOf } from '@baton/runtime'
 import type { Address, CloseCause, Connection } from '@baton/runtime'
 import type { RpcSasl } from '../protocol/gen/rpc_pb.ts'
 import {
@@ -116,7 +117,7 @@ export class SaslConnection implements Connection {
       return frame && this.#unwrap(frame)
     } catch (cause) {
       const limit = cause instanceof FrameLengthError ? ` (${this.#side.limitKey})` : ''
-      this.#link.destroy(`${cause instanceof Error ? cause.message : String(cause)}${limit}`)
+      this.#link.destroy(`${messageOf(cause)}${limit}`)
       return undefined
     }
   }

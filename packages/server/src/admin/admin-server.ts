@@ -2,7 +2,7 @@
  * The AdminServer (ZooKeeper 3.9 `JettyAdminServer`): commands by HTTP, answered in JSON. What is
  * answered is in `admin-commands.ts`; this knows paths, who may, and how often.
  */
-import { oneByOne, textAnswer } from '@baton/runtime'
+import { messageOf, oneByOne, textAnswer } from '@baton/runtime'
 import type { Clock, Disk, HttpAnswer, HttpRequest, Logger } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import { dataDirectories, listDataFiles } from '../storage/data-files.ts'
@@ -223,7 +223,7 @@ export class AdminServer {
   }
 
   #failed(command: Guarded, error: unknown): Promise<HttpAnswer> {
-    const text = error instanceof Error ? error.message : String(error)
+    const text = messageOf(error)
     this.#options.runtime.logger.error({ error: text }, `a ${command} was asked for, and failed`)
     return this.#json(command, { error: text }, 500)
   }

@@ -6,7 +6,7 @@
  * with `learnerRequireSasl`, and whoever does not is refused with `serverRequireSasl`.
  */
 import { JuteError } from '@baton/jute'
-import { NetworkError, sleep, within } from '@baton/runtime'
+import { messageOf, NetworkError, sleep, within } from '@baton/runtime'
 import type { Address, Clock, Connection, ConnectOptions, Listener } from '@baton/runtime'
 import type { Network, SecuredOptions, TlsSource } from '@baton/runtime'
 import type { PeerWarnings } from '../election/peer-warnings.ts'
@@ -156,8 +156,4 @@ export class AuthenticatedNetwork implements Network {
     const { clock, timeoutMs } = this.#options
     return clock.after(timeoutMs, () => connection.destroy(`no login within ${timeoutMs} ms`))
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

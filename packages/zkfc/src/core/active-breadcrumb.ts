@@ -1,5 +1,6 @@
 import { decodeActiveNodeInfo, encodeActiveNodeInfo, ProtocolError } from '@baton/hadoop'
 import type { ActiveNodeInfo } from '@baton/hadoop'
+import { sameBytes } from '@baton/runtime'
 import type { NodeRef } from './inputs-and-effects.ts'
 import type { NodeName } from '../events.ts'
 
@@ -126,8 +127,4 @@ export function nodeName(node: NodeRef): NodeName {
 
 export function isSamePlace(a: NodeRef, b: NodeRef): boolean {
   return a.namenodeId === b.namenodeId && a.host === b.host && a.port === b.port
-}
-
-export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at])
 }

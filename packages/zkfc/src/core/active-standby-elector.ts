@@ -1,5 +1,5 @@
-import { unreachable } from '@baton/runtime'
-import { nameOf, sameBytes } from './active-breadcrumb.ts'
+import { sameBytes, unreachable } from '@baton/runtime'
+import { nameOf } from './active-breadcrumb.ts'
 import { BreadcrumbRemoval } from './breadcrumb-removal.ts'
 import type { CrumbProof } from './breadcrumb-removal.ts'
 import type { LocalNameNode } from './local-name-node.ts'

@@ -1,4 +1,4 @@
-import { sameBytes } from './active-breadcrumb.ts'
+import { sameBytes } from '@baton/runtime'
 import type { ZkResult } from './inputs-and-effects.ts'
 import type { StepContext } from './step-context.ts'
 import { isAbsent } from './zk-session.ts'

@@ -1,6 +1,7 @@
+import { sameBytes } from '@baton/runtime'
 import { ALREADY_ACTIVE } from '../events.ts'
 import type { Activation } from './activation.ts'
-import { isSamePlace, judgeBreadcrumb, namedIn, sameBytes, znodeData } from './active-breadcrumb.ts'
+import { isSamePlace, judgeBreadcrumb, namedIn, znodeData } from './active-breadcrumb.ts'
 import type { ActiveStandbyElector } from './active-standby-elector.ts'
 import { BreadcrumbReaders } from './breadcrumb-readers.ts'
 import type { LocalNameNode } from './local-name-node.ts'

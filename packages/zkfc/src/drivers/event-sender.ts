@@ -1,5 +1,5 @@
 import type { Identity } from '@baton/hadoop'
-import { CoreRunner } from '@baton/runtime'
+import { CoreRunner, messageOf } from '@baton/runtime'
 import type { Logger, Runtime } from '@baton/runtime'
 import type { CoreEvent } from '../core/inputs-and-effects.ts'
 import { describeEvent, notifyAll } from '../events.ts'
@@ -64,7 +64,7 @@ export class EventSender {
     const event: ControllerEvent = { at, nameserviceId, namenodeId, ...details }
     this.#logger[levelOf(event)]({ event }, describeEvent(event))
     notifyAll(this.#listeners, event, error => {
-      const text = error instanceof Error ? error.message : String(error)
+      const text = messageOf(error)
       this.#logger.error({ kind: event.kind, error: text }, 'an event listener threw')
     })
   }

@@ -1,4 +1,4 @@
-import { unlessMissing, withFile } from '@baton/runtime'
+import { messageOf, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk, DiskFile, Runtime } from '@baton/runtime'
 import type { ControllerEvent, EventListener } from '../events.ts'
 
@@ -107,7 +107,7 @@ export class EventFile {
   #failed(error: unknown): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     this.#runtime.logger.warn(
       { path: this.path },
       `events cannot be written to ${this.path} (${reason}): the last ${QUEUE_LENGTH_MAX} are ` +

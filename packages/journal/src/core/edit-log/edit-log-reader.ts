@@ -3,7 +3,8 @@
  * growing by one), and gives those of a range (Java `EditLogFileInputStream`). Memory: one piece
  * and one op.
  */
-import { HEADER_BYTES, OLDEST_LAYOUT, readOp } from './edit-log-ops.ts'
+import { joinBytes } from '@baton/runtime'
+import { HEADER_BYTES, OLDEST_LAYOUT, readOp, txidAt } from './edit-log-ops.ts'
 
 /** `dfs.namenode.max.op.size` where it is not set. */
 export const READ_OP_BYTES_MAX = 50 * 1024 * 1024
@@ -67,13 +68,7 @@ export class EditLogReader {
   #joined(): Uint8Array {
     const [first] = this.#parts
     if (first !== undefined && this.#parts.length === 1) return first
-    const all = new Uint8Array(this.#partBytes)
-    let at = 0
-    for (const part of this.#parts) {
-      all.set(part, at)
-      at += part.length
-    }
-    return all
+    return joinBytes(this.#parts, this.#partBytes)
   }
 
   #readHeader(bytes: Uint8Array): void {
@@ -129,8 +124,7 @@ export class EditLogReader {
   }
 
   #chunk(bytes: Uint8Array, from: number, to: number): EditsChunk {
-    const view = new DataView(bytes.buffer, bytes.byteOffset + from, to - from)
-    const firstTxid = view.getInt32(5) * 0x1_0000_0000 + view.getUint32(9)
+    const firstTxid = txidAt(bytes, from)
     return { firstTxid, lastTxid: this.lastTxid ?? firstTxid, records: bytes.subarray(from, to) }
   }
 

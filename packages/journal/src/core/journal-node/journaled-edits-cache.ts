@@ -9,7 +9,7 @@
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import { assert, joinBytes } from '@baton/runtime'
-import { encodeHeader, HEADER_BYTES, OLDEST_LAYOUT, readOp } from '../edit-log/edit-log-ops.ts'
+import { encodeHeader, OLDEST_LAYOUT, readOp } from '../edit-log/edit-log-ops.ts'
 import { JournalError } from './journal-error.ts'
 
 const CHUNK_BYTES_MAX = 64 * 1024
@@ -116,7 +116,6 @@ export class JournaledEditsCache {
     const lastTxid = Math.min(newest.lastTxid, sinceTxid + txnsMax - 1)
     if (lastTxid < sinceTxid) return NOTHING
     const pieces: Uint8Array[] = [encodeHeader(this.#layoutVersion)]
-    let editLogBytes = HEADER_BYTES
     for (const chunk of this.#chunks) {
       if (chunk.lastTxid < sinceTxid) continue
       if (chunk.firstTxid > lastTxid) break
@@ -125,9 +124,8 @@ export class JournaledEditsCache {
         chunk.lastTxid > lastTxid ? startOf(chunk, lastTxid + 1) : chunk.usedBytes,
       )
       pieces.push(piece)
-      editLogBytes += piece.length
     }
-    return { txnCount: lastTxid - sinceTxid + 1, editLog: joinBytes(pieces, editLogBytes) }
+    return { txnCount: lastTxid - sinceTxid + 1, editLog: joinBytes(pieces) }
   }
 
   /** With Java's messages. */

@@ -7,6 +7,7 @@
  * that a majority has **byte for byte** are durable.
  */
 import type { GetJournaledEditsResponse } from '@baton/hadoop'
+import { sameBytes } from '@baton/runtime'
 import { HEADER_BYTES } from '../edit-log/edit-log-ops.ts'
 import { EditLogError, EditLogReader } from '../edit-log/edit-log-reader.ts'
 import type { EditsChunk } from '../edit-log/edit-log-reader.ts'
@@ -39,8 +40,7 @@ export function chooseEdits(
 
 /** Longest first, so all that may hold the whole `chunk` are compared. */
 function begins(editLog: Uint8Array, { records }: EditsChunk): boolean {
-  const theirs = editLog.subarray(HEADER_BYTES, HEADER_BYTES + records.length)
-  return theirs.length === records.length && records.every((byte, at) => byte === theirs[at])
+  return sameBytes(records, editLog.subarray(HEADER_BYTES, HEADER_BYTES + records.length))
 }
 
 function read(editLog: Uint8Array, sinceTxid: number, endTxid: number): EditsChunk {

@@ -7,7 +7,7 @@
  * begins the next segment. Until then it only hears once a second how far the others are, so that
  * it knows that it is behind.
  */
-import { assert } from '@baton/runtime'
+import { assert, joinBytes } from '@baton/runtime'
 import { deadlineIn, hasExpired } from './deadline.ts'
 import type { Deadline } from './deadline.ts'
 import type { NodeCall, NodeMethod } from './inputs-and-effects.ts'
@@ -40,13 +40,6 @@ type Queued =
 type InFlight =
   | { readonly kind: 'call'; readonly work: Work }
   | { readonly kind: 'edits'; readonly lastTxid: number; readonly bytes: number }
-  | { readonly kind: 'heartbeat' }
-  | { readonly kind: 'committed' }
-
-/** What an answer meant, for the writer to act on. */
-export type Answered =
-  | { readonly kind: 'call'; readonly work: Work }
-  | { readonly kind: 'edits' }
   | { readonly kind: 'heartbeat' }
   | { readonly kind: 'committed' }
 
@@ -242,7 +235,8 @@ export class LoggerChannel {
     return this.#requests.journal(this.node, undefined)
   }
 
-  onAnswer(outcome: NodeOutcome): Answered {
+  /** Returns what was answered, for the writer to act on. */
+  onAnswer(outcome: NodeOutcome): InFlight {
     const answered = this.#inFlight
     assert(answered !== undefined, 'an answer follows a call')
     this.#inFlight = undefined
@@ -340,12 +334,10 @@ function joinEdits(batch: readonly Edits[], bytes: number): Edits {
   const last = batch.at(-1)
   assert(first !== undefined && last !== undefined, 'a batch has edits')
   if (first === last) return first
-  const records = new Uint8Array(bytes)
-  let at = 0
-  for (const edits of batch) {
-    assert(edits.segmentTxid === first.segmentTxid, 'a batch is of one segment')
-    records.set(edits.records, at)
-    at += edits.records.length
-  }
+  assert(first.segmentTxid === last.segmentTxid, 'a batch is of one segment')
+  const records = joinBytes(
+    batch.map(edits => edits.records),
+    bytes,
+  )
   return { ...first, lastTxid: last.lastTxid, records }
 }

@@ -1,4 +1,5 @@
 /** Names of a JournalNode's files, and what stands in the small ones: Java's, byte for byte. */
+import { joinBytes } from '@baton/runtime'
 import { decodePaxosData, encodePaxosData, INVALID_TXID, ProtocolError } from '@baton/hadoop'
 import type { PersistedRecoveryPaxosData } from '@baton/hadoop'
 
@@ -128,12 +129,7 @@ export function encodePaxosFile(data: PersistedRecoveryPaxosData): Uint8Array {
     '',
     '',
   ].join('\n')
-  const words = new TextEncoder().encode(text)
-  const bytes = new Uint8Array(1 + message.length + words.length)
-  bytes[0] = message.length
-  bytes.set(message, 1)
-  bytes.set(words, 1 + message.length)
-  return bytes
+  return joinBytes([Uint8Array.of(message.length), message, new TextEncoder().encode(text)])
 }
 
 /** undefined: this is not a decision. */

@@ -260,7 +260,7 @@ async function headOf({ fetch, signal }: PeerTools, url: string): Promise<Uint8A
   }
   try {
     await fetch(url, limits, bytes => {
-      head = joinBytes([head, bytes], head.length + bytes.length)
+      head = joinBytes([head, bytes])
       if (head.length >= HEADER_BYTES) enough.abort('the header is here')
       return Promise.resolve()
     })
