@@ -2,7 +2,7 @@
  * Who asks on a web port of a cluster with Kerberos (Hadoop's `AuthenticationFilter`): a ticket by
  * SPNEGO once, then a signed cookie.
  */
-import { createHash } from 'node:crypto'
+import { createHmac } from 'node:crypto'
 import { readFile, textAnswer } from '@baton/runtime'
 import type { HttpAnswer, HttpCaller, HttpRequest, Runtime, StartHttp } from '@baton/runtime'
 import { GssError, LibGssapi } from '@baton/security'
@@ -229,9 +229,7 @@ export class WebLogIn {
   }
 
   #sign(text: string): string {
-    return Buffer.from(hmacSha256(this.#options.secret, new TextEncoder().encode(text))).toString(
-      'base64',
-    )
+    return createHmac('sha256', this.#options.secret).update(text).digest('base64')
   }
 }
 
@@ -250,25 +248,4 @@ function decode(text: string): string {
   } catch {
     return text
   }
-}
-
-const BLOCK_BYTES = 64
-
-/** RFC 2104. */
-function hmacSha256(secret: Uint8Array, text: Uint8Array): Uint8Array {
-  const hash = (...parts: readonly Uint8Array[]): Uint8Array => {
-    const made = createHash('sha256')
-    for (const part of parts) made.update(part)
-    return made.digest()
-  }
-  const key = new Uint8Array(BLOCK_BYTES)
-  key.set(secret.length > BLOCK_BYTES ? hash(secret) : secret)
-  const inner = hash(
-    key.map(byte => byte ^ 0x36),
-    text,
-  )
-  return hash(
-    key.map(byte => byte ^ 0x5c),
-    inner,
-  )
 }

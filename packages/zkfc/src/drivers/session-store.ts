@@ -1,3 +1,4 @@
+import CRC32 from 'crc-32'
 import {
   DiskError,
   oneByOne,
@@ -337,10 +338,6 @@ function asObject(value: unknown): Record<string, unknown> | undefined {
 
 /** CRC-32 (IEEE): against torn writes and careless editing, not against an attacker. */
 function checksumOf(session: SessionFields): string {
-  let crc = 0xffff_ffff
-  for (const byte of new TextEncoder().encode(JSON.stringify(session))) {
-    crc ^= byte
-    for (let bit = 0; bit < 8; bit += 1) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb8_8320 : 0)
-  }
-  return ((crc ^ 0xffff_ffff) >>> 0).toString(16).padStart(8, '0')
+  const crc = CRC32.buf(new TextEncoder().encode(JSON.stringify(session)))
+  return (crc >>> 0).toString(16).padStart(8, '0')
 }
