@@ -2,12 +2,13 @@
 import { assert } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import type { SimProcess, SimulationOptions } from '@baton/simulation'
-import { Configuration } from '@baton/hadoop'
+import { Configuration, IpcClient } from '@baton/hadoop'
 import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '../src/index.ts'
 import { simHttp } from '../../../test/simulation/journal/sim-http.ts'
 import type { JournalNodeConfig, SegmentFetch } from '../src/index.ts'
 import type { EditsChunk, QuorumJournalOptions } from '../src/index.ts'
 import { NAMESPACE, ops, startOp } from './journal-world.ts'
+import { upgraderOf, type Upgrader } from './upgrader.ts'
 
 const RPC_PORT = 8485
 const HTTP_PORT = 8480
@@ -109,6 +110,25 @@ export class QuorumCluster {
     await this.sim.runUntil(() => journal !== undefined)
     assert(journal !== undefined && real !== undefined, 'it was made')
     return new Writer(this.sim, process, journal, real)
+  }
+
+  /** One step of an upgrade, asked of all JournalNodes by a process of its own. */
+  async upgrade<T>(step: (upgrader: Upgrader) => Promise<T>): Promise<T> {
+    let done: Promise<T> | undefined
+    let isOver = false
+    this.sim.host('upgrader').spawn('namenode', runtime => {
+      const client = new IpcClient(runtime, { user: 'hdfs' })
+      const journalNodes = NAMES.map(host => ({ host, port: RPC_PORT }))
+      done = step(upgraderOf(client, journalNodes, 'j'))
+      const end = (): void => {
+        client.close()
+        isOver = true
+      }
+      done.then(end, end)
+    })
+    await this.sim.runUntil(() => isOver)
+    assert(done !== undefined, 'it was begun')
+    return done
   }
 
   /** Formatted, recovered. */

@@ -125,7 +125,7 @@ export const QJOURNAL_TIMEOUT_KEYS = {
   ...QJOURNAL_MAJORITY_KEYS,
   /** A source without any byte for so long has failed. */
   httpReadMs: hadoop('dfs.qjournal.http.read.timeout.ms', duration),
-  /** Format, upgrade and their kin. */
+  /** Format, and calls without a key of their own. */
   operationsMs: hadoop('dfs.qjm.operations.timeout', duration),
 }
 

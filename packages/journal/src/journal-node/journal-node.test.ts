@@ -8,6 +8,7 @@ import { formatAddress, silentLogger } from '@baton/runtime'
 import type { Logger, Runtime, StartHttp } from '@baton/runtime'
 import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { upgraderOf } from '../../test/upgrader.ts'
 import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '../index.ts'
 
 import { NAMESPACE, startOp } from '../../test/journal-world.ts'
@@ -214,13 +215,16 @@ describe('nameservices with directories of their own', () => {
   })
 
   test('an upgrade, which names no nameservice, finds the journal', async () => {
-    const writer = writerOf(await written(), 'ns2')
-    await writer.doPreUpgrade()
-    await writer.doUpgrade({ ...NAMESPACE.storageInfo, cTime: 5_000 })
-    expect(await writer.getJournalCTime()).toBe(5_000)
+    const { rpcAddress } = await written()
+    const client = new IpcClient(createNodeRuntime(), { user: 'hdfs' })
+    closers.push(() => client.close())
+    const upgrader = upgraderOf(client, [rpcAddress], 'ns2', 'ns2')
+    await upgrader.doPreUpgrade()
+    await upgrader.doUpgrade({ ...NAMESPACE.storageInfo, cTime: 5_000 })
+    expect(await upgrader.getJournalCTime()).toBe(5_000)
     expect(files('two')).toContain('ns2/previous')
-    await writer.doRollback()
-    expect(await writer.getJournalCTime()).toBe(0)
+    await upgrader.doRollback()
+    expect(await upgrader.getJournalCTime()).toBe(0)
   })
 })
 

@@ -17,30 +17,30 @@ async function written(seed: number): Promise<{ cluster: QuorumCluster; writer: 
   return { cluster, writer }
 }
 
-async function upgraded(writer: Writer): Promise<void> {
-  await writer.run(journal => journal.doPreUpgrade())
-  await writer.run(journal => journal.doUpgrade(after))
-  expect(await writer.run(journal => journal.getJournalCTime())).toBe(5_000)
+async function upgraded(cluster: QuorumCluster): Promise<void> {
+  await cluster.upgrade(all => all.doPreUpgrade())
+  await cluster.upgrade(all => all.doUpgrade(after))
+  expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(5_000)
 }
 
 test('an upgrade keeps the edits, and finalizing it removes what was before', async () => {
-  const { cluster, writer } = await written(1)
-  await upgraded(writer)
+  const { cluster } = await written(1)
+  await upgraded(cluster)
   const young = await cluster.writer({ namespace: { ...NAMESPACE, storageInfo: after } })
   await young.run(journal => journal.recoverUnfinalizedSegments())
   expect((await young.read(1)).lastTxid).toBe(3)
-  await young.run(journal => journal.doFinalize())
+  await cluster.upgrade(all => all.doFinalize())
   const paths = cluster.sim.host('jn1').disk.paths()
   expect(paths.filter(path => path.includes('/previous'))).toEqual([])
 })
 
 test('an upgrade can be rolled back on all, or is not', async () => {
-  const { writer } = await written(2)
-  await upgraded(writer)
+  const { cluster } = await written(2)
+  await upgraded(cluster)
   const ask = { storage: after, prevStorage: before, targetLayoutVersion: LAYOUT }
-  expect(await writer.run(journal => journal.canRollBack(ask))).toBe(true)
-  await writer.run(journal => journal.doRollback())
-  expect(await writer.run(journal => journal.getJournalCTime())).toBe(0)
+  expect(await cluster.upgrade(all => all.canRollBack(ask))).toBe(true)
+  await cluster.upgrade(all => all.doRollback())
+  expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(0)
 })
 
 /** Longer than a JournalNode takes to look whether its directory is still there. */
@@ -51,11 +51,11 @@ test('JournalNodes stay in use however long the steps of an upgrade take', async
   const journalNodes = [...cluster.nodes.values()]
   for (let pauseMs = 0; pauseMs <= SAVING_THE_NAMESPACE_MS; pauseMs += 100) {
     for (const end of ['doRollback', 'doFinalize'] as const) {
-      await writer.run(journal => journal.doPreUpgrade())
+      await cluster.upgrade(all => all.doPreUpgrade())
       await cluster.sim.runFor(pauseMs)
-      await writer.run(journal => journal.doUpgrade(after))
+      await cluster.upgrade(all => all.doUpgrade(after))
       await cluster.sim.runFor(pauseMs)
-      await writer.run(journal => journal[end]())
+      await cluster.upgrade(all => all[end]())
       await cluster.sim.runFor(pauseMs)
       const troubles = journalNodes.map(({ node }) => node.journals.get('j')?.outOfUse)
       expect(troubles, `${end}, with pauses of ${pauseMs} ms`).toEqual([
@@ -73,16 +73,18 @@ test('segments from a txid on are discarded on all; the journal goes on before i
   await writer.segment(4, 5)
   await writer.run(journal => journal.finalizeLogSegment(4, 5))
   await cluster.sim.runFor(1_000)
-  await writer.run(journal => journal.discardSegments(4))
+  await cluster.upgrade(all => all.discardSegments(4))
   expect((await writer.read(1)).lastTxid).toBe(3)
-  await writer.segment(4)
+  const young = await cluster.writer()
+  await young.run(journal => journal.recoverUnfinalizedSegments())
+  await young.segment(4)
 })
 
 test('one JournalNode that is away fails what all have to do, by name', async () => {
   const { cluster, writer } = await written(4)
   cluster.kill('jn2')
-  const refused = writer.run(journal => journal.doPreUpgrade())
-  await expect(refused).rejects.toThrow(/doPreUpgrade: 1 failed[^]*jn2:8485/)
+  const refused = writer.run(journal => journal.format(true))
+  await expect(refused).rejects.toThrow(/format: 1 failed[^]*jn2:8485/)
 })
 
 test('what holds data is not formatted again unless that is wanted', async () => {
@@ -96,10 +98,10 @@ test('what holds data is not formatted again unless that is wanted', async () =>
 })
 
 test('an upgrade is finalized under a writer, which notices nothing', async () => {
-  const { writer } = await written(6)
-  await upgraded(writer)
+  const { cluster, writer } = await written(6)
+  await upgraded(cluster)
   await writer.segment(4)
-  await writer.run(journal => journal.doFinalize())
+  await cluster.upgrade(all => all.doFinalize())
   await writer.write(5)
   await writer.run(journal => journal.finalizeLogSegment(4, 5))
 })

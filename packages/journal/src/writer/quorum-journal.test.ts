@@ -66,7 +66,7 @@ describe('a writer of a journal on three JournalNodes', () => {
     const error = await caught(old.write(2))
     expect(error.kind).toBe('fenced')
     expect(error.message).toContain('a newer writer was promised epoch 2')
-    expect(await old.run(journal => journal.whenFenced)).toBe(error)
+    expect(await old.run(journal => journal.whenEnded)).toBe(error)
     expect((await young.read(1)).lastTxid).toBe(1)
   })
 

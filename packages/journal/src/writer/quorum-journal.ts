@@ -3,7 +3,7 @@
  * `quorum-journal-manager.ts` for writing, of `quorum-input-stream.ts` for reading.
  */
 import { IpcClient } from '@baton/hadoop'
-import type { CanRollBackRequest, LogIn, NamespaceInfo, StorageInfo } from '@baton/hadoop'
+import type { LogIn, NamespaceInfo } from '@baton/hadoop'
 import { assert, CoreRunner, unreachable } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { JournalNodeLink } from './journal-node-link.ts'
@@ -12,7 +12,6 @@ import type { QuorumError } from '../core/writer/quorum-error.ts'
 import type { NodeWord } from '../core/writer/quorum-error.ts'
 import { QUEUED_EDITS_BYTES_MAX, QUORUM_TIMEOUTS } from '../core/writer/inputs-and-effects.ts'
 import type {
-  EveryNodeCall,
   NodeCall,
   QuorumEffect,
   QuorumInput,
@@ -51,17 +50,7 @@ export interface QuorumJournalOptions {
 }
 
 /** Input without the ticket, which the driver gives. */
-type Request =
-  | { readonly kind: 'recover' }
-  | { readonly kind: 'startLogSegment'; readonly txid: number; readonly layoutVersion: number }
-  | {
-      readonly kind: 'journal'
-      readonly firstTxid: number
-      readonly count: number
-      readonly records: Uint8Array
-    }
-  | { readonly kind: 'finalizeLogSegment'; readonly firstTxid: number; readonly lastTxid: number }
-  | { readonly kind: 'everyNode'; readonly call: EveryNodeCall }
+type Request<Input = QuorumInput> = Input extends { ticket: number } ? Omit<Input, 'ticket'> : never
 
 interface Waiter {
   readonly resolve: (result: unknown) => void
@@ -80,11 +69,8 @@ export class QuorumJournal {
   #ticketCount = 0
   #isClosed = false
   #onEnded: (error: QuorumError) => void = () => {}
-  #onFenced: (error: QuorumError) => void = () => {}
   /** Resolves once this writer can write no more, whatever the reason. */
   readonly whenEnded = new Promise<QuorumError>(resolve => (this.#onEnded = resolve))
-  /** Resolves once a newer writer took this one's place: which epoch, and who said so. */
-  readonly whenFenced = new Promise<QuorumError>(resolve => (this.#onFenced = resolve))
 
   constructor(options: QuorumJournalOptions) {
     const { runtime, journalNodes, journalId, namespace, nameServiceId, user, logIn } = options
@@ -129,12 +115,12 @@ export class QuorumJournal {
 
   /** Whether any JournalNode is formatted. All must answer. */
   async hasSomeData(): Promise<boolean> {
-    return (await this.#onEveryNode({ method: 'isFormatted' })) === true
+    return (await this.#ask({ kind: 'everyNode', call: { method: 'isFormatted' } })) === true
   }
 
   /** On all JournalNodes. Without `force` one that holds files refuses. */
   async format(force: boolean): Promise<void> {
-    await this.#onEveryNode({ method: 'format', force })
+    await this.#ask({ kind: 'everyNode', call: { method: 'format', force } })
   }
 
   /** Takes an epoch, finishes the last segment of whoever wrote before; only then may it write. */
@@ -169,38 +155,6 @@ export class QuorumJournal {
     return this.#input.readEdits(sinceTxid, options, onEdits)
   }
 
-  async getJournalCTime(): Promise<number> {
-    const cTime = await this.#onEveryNode({ method: 'getJournalCTime' })
-    assert(typeof cTime === 'number', 'a time is a number')
-    return cTime
-  }
-
-  async doPreUpgrade(): Promise<void> {
-    await this.#onEveryNode({ method: 'doPreUpgrade' })
-  }
-
-  async doUpgrade(info: StorageInfo): Promise<void> {
-    await this.#onEveryNode({ method: 'doUpgrade', info })
-  }
-
-  async doFinalize(): Promise<void> {
-    await this.#onEveryNode({ method: 'doFinalize' })
-  }
-
-  async canRollBack(
-    ask: Pick<CanRollBackRequest, 'storage' | 'prevStorage' | 'targetLayoutVersion'>,
-  ): Promise<boolean> {
-    return (await this.#onEveryNode({ method: 'canRollBack', ask })) === true
-  }
-
-  async doRollback(): Promise<void> {
-    await this.#onEveryNode({ method: 'doRollback' })
-  }
-
-  async discardSegments(startTxid: number): Promise<void> {
-    await this.#onEveryNode({ method: 'discardSegments', startTxid })
-  }
-
   /** Rejects what waits. Nothing is finalized: the next writer recovers the segment. */
   close(): void {
     this.#isClosed = true
@@ -209,10 +163,6 @@ export class QuorumJournal {
     this.#run.close()
     for (const link of this.#links) link.abandon('the writer was closed')
     this.#client.close()
-  }
-
-  #onEveryNode(call: EveryNodeCall): Promise<unknown> {
-    return this.#ask({ kind: 'everyNode', call })
   }
 
   #ask(request: Request): Promise<unknown> {
@@ -236,8 +186,6 @@ export class QuorumJournal {
         return this.#waiterOf(effect.ticket).reject(effect.error)
       case 'ended':
         return this.#onEnd(effect.error)
-      case 'fenced':
-        return this.#onFenced(effect.error)
       case 'rollWanted': {
         const { words } = this.#core
         return this.#options.onRollWanted?.(words[effect.node]?.node ?? '')
@@ -268,7 +216,6 @@ export class QuorumJournal {
     const fields = { journal: this.#options.journalId, epoch }
     const onlyRead = this.#isClosed && epoch === undefined
     if (!onlyRead) logger.info(fields, `the writer ended: ${error.message}`)
-    if (error.kind === 'fenced') this.#onFenced(error)
     this.#onEnded(error)
   }
 }

@@ -144,11 +144,11 @@ export class AsyncLoggerSet implements ChannelRequests {
     return { method: 'heartbeat', request: { reqInfo: this.reqInfo(node) }, timeoutMs }
   }
 
-  /** Of what is known, edits beyond `txid` are gone; undefined: nobody knows what is left. */
-  forgetBeyond(txid: number | undefined): void {
-    this.endTxid = lesser(this.endTxid, txid)
-    this.committedTxid = lesser(this.committedTxid, txid)
-    for (const channel of this.channels) channel.ackedTxid = lesser(channel.ackedTxid, txid)
+  /** After a format. */
+  forgetEdits(): void {
+    this.endTxid = undefined
+    this.committedTxid = undefined
+    for (const channel of this.channels) channel.ackedTxid = undefined
   }
 
   /** It has said where it serves segments. */
@@ -269,9 +269,4 @@ export class AsyncLoggerSet implements ChannelRequests {
     const waited = `waited ${waitedMs} of ${deadline.timeoutMs} ms for ${call.name}`
     this.log('warn', `${waited}; ${words.join('; ')}`)
   }
-}
-
-/** undefined where either is. */
-function lesser(a: number | undefined, b: number | undefined): number | undefined {
-  return a === undefined || b === undefined ? undefined : Math.min(a, b)
 }

@@ -1,7 +1,7 @@
 /** What the writer's core is told, what it wants done, and how long it waits for it. */
 import { QJOURNAL_KEYS, QJOURNAL_TIMEOUT_KEYS } from '@baton/hadoop'
-import type { CanRollBackRequest, QJournalProtocol } from '@baton/hadoop'
-import type { NamespaceInfo, StorageInfo } from '@baton/hadoop'
+import type { QJournalProtocol } from '@baton/hadoop'
+import type { NamespaceInfo } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { defaultsOf, type ValuesOf } from '@baton/runtime/settings'
 import type { QuorumError } from './quorum-error.ts'
@@ -44,16 +44,6 @@ export interface NodeCall {
 export type EveryNodeCall =
   | { readonly method: 'isFormatted' }
   | { readonly method: 'format'; readonly force: boolean }
-  | { readonly method: 'getJournalCTime' }
-  | { readonly method: 'doPreUpgrade' }
-  | { readonly method: 'doUpgrade'; readonly info: StorageInfo }
-  | { readonly method: 'doFinalize' }
-  | {
-      readonly method: 'canRollBack'
-      readonly ask: Pick<CanRollBackRequest, 'storage' | 'prevStorage' | 'targetLayoutVersion'>
-    }
-  | { readonly method: 'doRollback' }
-  | { readonly method: 'discardSegments'; readonly startTxid: number }
 
 /** `ticket`: whoever waits, named by it in `done` or `failed`. */
 export type QuorumInput =
@@ -94,8 +84,6 @@ export type QuorumEffect =
   | { readonly kind: 'failed'; readonly ticket: number; readonly error: QuorumError }
   /** This writer is at its end: everything asked of it fails from now on. */
   | { readonly kind: 'ended'; readonly error: QuorumError }
-  /** After `ended` for another reason: a newer writer is behind it, as a late answer says. */
-  | { readonly kind: 'fenced'; readonly error: QuorumError }
   /** A JournalNode that missed edits is back and waits for the next segment. */
   | { readonly kind: 'rollWanted'; readonly node: number }
   | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly message: string }

@@ -338,20 +338,6 @@ describe('a newer writer', () => {
     expect(world.made).toHaveLength(calls)
   })
 
-  test('is told of when its refusal comes after the end', () => {
-    const world = new QuorumWorld().begun()
-    world.script = (node, call) => {
-      if (node === 0) return unreachable
-      return node === 1 ? undefined : willing(node, call)
-    }
-    world.journal(2)
-    world.script = (node, call) => (node === 2 ? unreachable : deaf(node, call))
-    world.journal(3)
-    expect(world.ended).toMatchObject({ error: { kind: 'noQuorum' } })
-    world.answer(1, newer(9))
-    expect(world.effects.at(-1)).toMatchObject({ kind: 'fenced', error: { kind: 'fenced' } })
-  })
-
   test('is noticed at the end of a segment too', () => {
     const world = new QuorumWorld().open()
     world.journal(1)

@@ -17,11 +17,9 @@ import { deadlineIn } from './deadline.ts'
 import type { LoggerChannel } from './logger-channel.ts'
 import { OpenSegment } from './open-segment.ts'
 import { txidOfMajority } from './quorum-call.ts'
-import type { NodeOutcome } from './quorum-call.ts'
 import { failureInWords, newerEpochOf, QuorumError } from './quorum-error.ts'
 import type { NodeWord, QuorumErrorKind } from './quorum-error.ts'
 import type { NodeMethod, QuorumEffect, QuorumInput, WriterOptions } from './inputs-and-effects.ts'
-import { askEveryNode, lastTxidKept } from './quorum-maintenance.ts'
 import { QuorumRecovery } from './quorum-recovery.ts'
 
 type InputOf<Kind extends QuorumInput['kind']> = Extract<QuorumInput, { kind: Kind }>
@@ -41,7 +39,6 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
   /** While one is written or finalized, and after the writer's end. */
   #segment: OpenSegment | undefined
   #end: QuorumError | undefined
-  #isFencedTold = false
 
   constructor(options: WriterOptions) {
     this.#loggers = new AsyncLoggerSet(options)
@@ -220,18 +217,33 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     if (this.#loggers.isFull) {
       return this.#refuse(ticket, 'full', `${call.method}: too many calls wait already`)
     }
-    const change = lastTxidKept(call)
-    if (change !== undefined && !BETWEEN_SEGMENTS.has(this.#phase)) {
-      const what = `${call.method} cannot be done while this writer is ${this.#phase}`
+    if (call.method === 'format' && !BETWEEN_SEGMENTS.has(this.#phase)) {
+      const what = `format cannot be done while this writer is ${this.#phase}`
       return this.#refuse(ticket, 'misuse', what)
     }
-    const onDone = (result: unknown): void => {
-      if (change !== undefined) this.#loggers.forgetBeyond(change.kept)
-      this.#effects.emit({ kind: 'done', ticket, result })
+    const { jid, nameServiceId, nodes, options } = this.#loggers
+    const ofJournal = { jid, ...nameServiceId }
+    const onDone = (result?: boolean): void => this.#effects.emit({ kind: 'done', ticket, result })
+    const onFailed = (error: QuorumError): void =>
+      this.#effects.emit({ kind: 'failed', ticket, error })
+    const ofAll = { need: nodes.length, onFailed }
+    if (call.method === 'isFormatted') {
+      return this.#loggers.ask({
+        ...ofAll,
+        method: 'isFormatted',
+        request: () => ofJournal,
+        onAnswers: answers => onDone([...answers.values()].some(({ isFormatted }) => isFormatted)),
+      })
     }
-    askEveryNode(this.#loggers, call, onDone, error =>
-      this.#effects.emit({ kind: 'failed', ticket, error }),
-    )
+    this.#loggers.ask({
+      ...ofAll,
+      method: 'format',
+      request: () => ({ ...ofJournal, nsInfo: options.namespace, force: call.force }),
+      onAnswers: () => {
+        this.#loggers.forgetEdits()
+        onDone()
+      },
+    })
   }
 
   #onPurge({ minTxidToKeep }: InputOf<'purgeLogs'>): void {
@@ -251,20 +263,11 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     assert(channel !== undefined, 'an answer is of one of the JournalNodes')
     const { sync } = channel
     const { kind } = channel.onAnswer(outcome)
-    if (this.#end !== undefined) return this.#onLateAnswer(this.#end, outcome)
+    if (this.#end !== undefined) return
     if (sync !== 'lost' && channel.sync === 'lost') this.#onLost(channel)
     if (kind === 'edits' && outcome.kind === 'ok') this.#onAcked()
     if (kind === 'heartbeat' && outcome.kind === 'ok') this.#onBack(channel)
     this.#checkMajority()
-  }
-
-  /** Why a majority was lost may be known only now. */
-  #onLateAnswer({ kind, words }: QuorumError, outcome: NodeOutcome): void {
-    const newer = outcome.kind === 'failed' ? newerEpochOf(outcome.failure) : undefined
-    if (newer === undefined || kind === 'fenced' || this.#isFencedTold) return
-    this.#isFencedTold = true
-    const error = new QuorumError('fenced', `a newer writer was promised epoch ${newer}`, words)
-    this.#effects.emit({ kind: 'fenced', error })
   }
 
   #onAcked(): void {

@@ -1,0 +1,41 @@
+/* What Hadoop's NameNode asks of every JournalNode around an upgrade. Baton's own writer never does. */
+import { QJournalProtocol } from '@baton/hadoop'
+import type { CanRollBackRequest, IpcClient, Method, StorageInfo } from '@baton/hadoop'
+import type { Address } from '@baton/runtime'
+
+export function upgraderOf(
+  client: IpcClient,
+  journalNodes: readonly Address[],
+  journalId: string,
+  nameServiceId?: string,
+) {
+  const jid = { identifier: journalId }
+  const named = nameServiceId === undefined ? { jid } : { jid, nameServiceId }
+  /** The answer on which all agree. */
+  async function ask<Request, Response>(method: Method<Request, Response>, request: Request) {
+    const options = { rpcTimeoutMs: 60_000 }
+    const answers = await Promise.all(
+      journalNodes.map(node => client.call(node, method, request, options)),
+    )
+    const different = new Set(answers.map(answer => JSON.stringify(answer)))
+    if (different.size !== 1) throw new Error(`the answers to ${method.name} differ`)
+    return answers[0] as Response
+  }
+  return {
+    doPreUpgrade: () => ask(QJournalProtocol.doPreUpgrade, { jid }),
+    doUpgrade: (sInfo: StorageInfo) => ask(QJournalProtocol.doUpgrade, { jid, sInfo }),
+    doFinalize: () => ask(QJournalProtocol.doFinalize, named),
+    doRollback: () =>
+      ask(QJournalProtocol.doRollback, {
+        jid,
+        ...(nameServiceId && { nameserviceId: nameServiceId }),
+      }),
+    discardSegments: (startTxId: number) =>
+      ask(QJournalProtocol.discardSegments, { ...named, startTxId }),
+    getJournalCTime: async () => (await ask(QJournalProtocol.getJournalCTime, named)).resultCTime,
+    canRollBack: async (request: Omit<CanRollBackRequest, 'jid'>) =>
+      (await ask(QJournalProtocol.canRollBack, { ...named, ...request })).canRollBack,
+  }
+}
+
+export type Upgrader = ReturnType<typeof upgraderOf>
