@@ -3,6 +3,7 @@
  * JournalNodes ask of each other. Fields have Java's names; see `java-values.ts` for their types.
  */
 import type { DescMessage } from '@bufbuild/protobuf'
+import { assert } from '@baton/runtime'
 import * as pb from './gen/qjournal_pb.ts'
 import { javaShape } from './java-values.ts'
 import { defineMethod, emptyShape } from './method.ts'
@@ -167,115 +168,59 @@ export interface DiscardSegmentsRequest extends OfJournal {
 const NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol'
 const INTER_NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol'
 
-function asks<Request extends object, Response extends object>(
-  name: string,
-  request: DescMessage,
-  response: DescMessage,
-  protocol = NAME,
-): Method<Request, Response> {
-  return defineMethod(protocol, name, javaShape<Request>(request), javaShape<Response>(response))
+/** Hadoop names the two messages of a method after it. */
+function schemaOf(method: string, side: 'Request' | 'Response'): DescMessage {
+  const name = `${method.charAt(0).toUpperCase()}${method.slice(1)}${side}`
+  const schema = pb.file_qjournal.messages.find(message => message.name === name)
+  assert(schema !== undefined, `there is a message ${name}`)
+  return schema
 }
 
-function tells<Request extends object>(
+function asks<Request extends object, Response extends object>(
   name: string,
-  request: DescMessage,
-  response: DescMessage,
-): Method<Request, Empty> {
-  return defineMethod(NAME, name, javaShape<Request>(request), emptyShape(response))
+): Method<Request, Response> {
+  const request = javaShape<Request>(schemaOf(name, 'Request'))
+  return defineMethod(NAME, name, request, javaShape<Response>(schemaOf(name, 'Response')))
+}
+
+function tells<Request extends object>(name: string): Method<Request, Empty> {
+  const request = javaShape<Request>(schemaOf(name, 'Request'))
+  return defineMethod(NAME, name, request, emptyShape(schemaOf(name, 'Response')))
 }
 
 /** Twin of `org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol`. */
 export const QJournalProtocol = {
   name: NAME,
-  isFormatted: asks<OfJournal, { readonly isFormatted: boolean }>(
-    'isFormatted',
-    pb.IsFormattedRequestSchema,
-    pb.IsFormattedResponseSchema,
-  ),
-  getJournalCTime: asks<OfJournal, { readonly resultCTime: number }>(
-    'getJournalCTime',
-    pb.GetJournalCTimeRequestSchema,
-    pb.GetJournalCTimeResponseSchema,
-  ),
-  doPreUpgrade: tells<{ readonly jid: JournalId }>(
-    'doPreUpgrade',
-    pb.DoPreUpgradeRequestSchema,
-    pb.DoPreUpgradeResponseSchema,
-  ),
-  doUpgrade: tells<DoUpgradeRequest>(
-    'doUpgrade',
-    pb.DoUpgradeRequestSchema,
-    pb.DoUpgradeResponseSchema,
-  ),
-  doFinalize: tells<OfJournal>(
-    'doFinalize',
-    pb.DoFinalizeRequestSchema,
-    pb.DoFinalizeResponseSchema,
-  ),
-  canRollBack: asks<CanRollBackRequest, { readonly canRollBack: boolean }>(
-    'canRollBack',
-    pb.CanRollBackRequestSchema,
-    pb.CanRollBackResponseSchema,
-  ),
-  doRollback: tells<DoRollbackRequest>(
-    'doRollback',
-    pb.DoRollbackRequestSchema,
-    pb.DoRollbackResponseSchema,
-  ),
-  discardSegments: tells<DiscardSegmentsRequest>(
-    'discardSegments',
-    pb.DiscardSegmentsRequestSchema,
-    pb.DiscardSegmentsResponseSchema,
-  ),
-  getJournalState: asks<OfJournal, GetJournalStateResponse>(
-    'getJournalState',
-    pb.GetJournalStateRequestSchema,
-    pb.GetJournalStateResponseSchema,
-  ),
-  format: tells<FormatRequest>('format', pb.FormatRequestSchema, pb.FormatResponseSchema),
-  newEpoch: asks<NewEpochRequest, NewEpochResponse>(
-    'newEpoch',
-    pb.NewEpochRequestSchema,
-    pb.NewEpochResponseSchema,
-  ),
-  journal: tells<JournalRequest>('journal', pb.JournalRequestSchema, pb.JournalResponseSchema),
-  heartbeat: tells<OfWriter>('heartbeat', pb.HeartbeatRequestSchema, pb.HeartbeatResponseSchema),
-  startLogSegment: tells<StartLogSegmentRequest>(
-    'startLogSegment',
-    pb.StartLogSegmentRequestSchema,
-    pb.StartLogSegmentResponseSchema,
-  ),
-  finalizeLogSegment: tells<FinalizeLogSegmentRequest>(
-    'finalizeLogSegment',
-    pb.FinalizeLogSegmentRequestSchema,
-    pb.FinalizeLogSegmentResponseSchema,
-  ),
-  purgeLogs: tells<PurgeLogsRequest>(
-    'purgeLogs',
-    pb.PurgeLogsRequestSchema,
-    pb.PurgeLogsResponseSchema,
-  ),
+  isFormatted: asks<OfJournal, { readonly isFormatted: boolean }>('isFormatted'),
+  getJournalCTime: asks<OfJournal, { readonly resultCTime: number }>('getJournalCTime'),
+  doPreUpgrade: tells<{ readonly jid: JournalId }>('doPreUpgrade'),
+  doUpgrade: tells<DoUpgradeRequest>('doUpgrade'),
+  doFinalize: tells<OfJournal>('doFinalize'),
+  canRollBack: asks<CanRollBackRequest, { readonly canRollBack: boolean }>('canRollBack'),
+  doRollback: tells<DoRollbackRequest>('doRollback'),
+  discardSegments: tells<DiscardSegmentsRequest>('discardSegments'),
+  getJournalState: asks<OfJournal, GetJournalStateResponse>('getJournalState'),
+  format: tells<FormatRequest>('format'),
+  newEpoch: asks<NewEpochRequest, NewEpochResponse>('newEpoch'),
+  journal: tells<JournalRequest>('journal'),
+  heartbeat: tells<OfWriter>('heartbeat'),
+  startLogSegment: tells<StartLogSegmentRequest>('startLogSegment'),
+  finalizeLogSegment: tells<FinalizeLogSegmentRequest>('finalizeLogSegment'),
+  purgeLogs: tells<PurgeLogsRequest>('purgeLogs'),
   getEditLogManifest: asks<GetEditLogManifestRequest, GetEditLogManifestResponse>(
     'getEditLogManifest',
-    pb.GetEditLogManifestRequestSchema,
-    pb.GetEditLogManifestResponseSchema,
   ),
-  getJournaledEdits: asks<GetJournaledEditsRequest, GetJournaledEditsResponse>(
-    'getJournaledEdits',
-    pb.GetJournaledEditsRequestSchema,
-    pb.GetJournaledEditsResponseSchema,
-  ),
-  prepareRecovery: asks<PrepareRecoveryRequest, PrepareRecoveryResponse>(
-    'prepareRecovery',
-    pb.PrepareRecoveryRequestSchema,
-    pb.PrepareRecoveryResponseSchema,
-  ),
-  acceptRecovery: tells<AcceptRecoveryRequest>(
-    'acceptRecovery',
-    pb.AcceptRecoveryRequestSchema,
-    pb.AcceptRecoveryResponseSchema,
-  ),
+  getJournaledEdits: asks<GetJournaledEditsRequest, GetJournaledEditsResponse>('getJournaledEdits'),
+  prepareRecovery: asks<PrepareRecoveryRequest, PrepareRecoveryResponse>('prepareRecovery'),
+  acceptRecovery: tells<AcceptRecoveryRequest>('acceptRecovery'),
 } as const
+
+const getStorageInfo = defineMethod(
+  INTER_NAME,
+  'getStorageInfo',
+  javaShape<OfJournal>(pb.GetStorageInfoRequestSchema),
+  javaShape<StorageInfo>(pb.StorageInfoSchema),
+)
 
 /**
  * Twin of `InterQJournalProtocol`. `getStorageInfo` is of Hadoop 3.5 (HDFS-16690); Baton 0.1 knows it
@@ -283,24 +228,13 @@ export const QJournalProtocol = {
  */
 export const InterQJournalProtocol = {
   name: INTER_NAME,
-  getEditLogManifestFromJournal: asks<GetEditLogManifestRequest, GetEditLogManifestResponse>(
-    'getEditLogManifestFromJournal',
-    pb.GetEditLogManifestRequestSchema,
-    pb.GetEditLogManifestResponseSchema,
-    INTER_NAME,
-  ),
-  getStorageInfo: asks<OfJournal, StorageInfo>(
-    'getStorageInfo',
-    pb.GetStorageInfoRequestSchema,
-    pb.StorageInfoSchema,
-    INTER_NAME,
-  ),
-  getStorageInfoFromJournal: asks<OfJournal, StorageInfo>(
-    'getStorageInfoFromJournal',
-    pb.GetStorageInfoRequestSchema,
-    pb.StorageInfoSchema,
-    INTER_NAME,
-  ),
+  getEditLogManifestFromJournal: {
+    ...QJournalProtocol.getEditLogManifest,
+    protocol: INTER_NAME,
+    name: 'getEditLogManifestFromJournal',
+  },
+  getStorageInfo,
+  getStorageInfoFromJournal: { ...getStorageInfo, name: 'getStorageInfoFromJournal' },
 } as const
 
 /** Without the length that stands in front of it in its file. `decode` throws `ProtocolError`. */

@@ -1,5 +1,6 @@
 /** ZKFCProtocol, version 1: what controllers and `haadmin` ask of a controller. */
-import { defineMethod, emptyShape, messageShape } from './method.ts'
+import { javaShape } from './java-values.ts'
+import { defineMethod, emptyShape } from './method.ts'
 import {
   CedeActiveRequestSchema,
   CedeActiveResponseSchema,
@@ -15,11 +16,7 @@ export interface CedeActiveRequest {
 const NAME = 'org.apache.hadoop.ha.ZKFCProtocol'
 
 /** The field is uint32 and the Java value an int: -1 travels as `08 ff ff ff ff 0f`. */
-const cede = messageShape(
-  CedeActiveRequestSchema,
-  ({ millisToCede }: CedeActiveRequest) => ({ millisToCede: millisToCede >>> 0 }),
-  ({ millisToCede }) => ({ millisToCede: millisToCede | 0 }),
-)
+const cede = javaShape<CedeActiveRequest>(CedeActiveRequestSchema)
 
 /** Twin of `org.apache.hadoop.ha.ZKFCProtocol`. */
 export const ZKFCProtocol = {
