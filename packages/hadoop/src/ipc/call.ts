@@ -57,8 +57,6 @@ export interface IpcServerOptions {
   readonly callsInFlightMax?: number
   /** The same for one connection, so that one peer cannot take them all. Default 100. */
   readonly callsPerConnectionMax?: number
-  /** Default 10,000; a further connection is closed at once. */
-  readonly connectionsMax?: number
   /** Answers waiting for a slow reader; beyond this the connection is reset. Default 8 MiB. */
   readonly answerBytesMax?: number
 }

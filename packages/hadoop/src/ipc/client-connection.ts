@@ -32,11 +32,11 @@ import {
 const CALLS_PENDING_MAX = 10_000
 
 export interface ConnectionCallOptions {
-  /** 0: none. */
+  /** From the moment the call is sent; 0: none. */
   readonly rpcTimeoutMs: number
-  readonly callerContext?: string
-  /** Given up at once; the call's outcome is unknown then. */
-  readonly signal?: AbortSignal
+  readonly callerContext?: string | undefined
+  /** Given up at once, with `aborted`; the outcome of a call already sent is unknown then. */
+  readonly signal?: AbortSignal | undefined
   /** Above 0 where the same call was tried before, at another server. */
   readonly retryCount?: number
 }

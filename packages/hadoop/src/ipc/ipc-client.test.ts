@@ -67,43 +67,25 @@ describe('connecting', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('refusals and time-outs are counted apart, with the wait between tries', async () => {
-    const { client, clock, connects } = world([
-      'ECONNREFUSED',
-      'ETIMEDOUT',
-      'ECONNREFUSED',
-      'ETIMEDOUT',
-      'ECONNREFUSED',
-    ])
-    const call = client
-      .call(
-        ADDRESS,
-        STATUS,
-        {},
-        {
-          rpcTimeoutMs: 0,
-          connectRetries: 2,
-          connectRetriesOnTimeouts: 5,
-          retryIntervalMs: 300,
-          connectTimeoutMs: 77,
-        },
-      )
-      .catch(code)
+  test('a connect that timed out is tried again as often as asked, after a wait', async () => {
+    const { client, clock, connects } = world(Array.from({ length: 5 }, () => 'ETIMEDOUT'))
+    const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 4, connectTimeoutMs: 77 }
+    const call = client.call(ADDRESS, STATUS, {}, options).catch(code)
     for (let tries = 1; tries <= 5; tries += 1) {
       await settled()
       expect(connects.length).toBe(tries)
-      clock.advance(299)
+      clock.advance(999)
       await settled()
       expect(connects.length).toBe(tries)
       clock.advance(1)
     }
-    expect(await call).toBe('refused')
+    expect(await call).toBe('connectTimeout')
     expect(connects.map(({ timeoutMs }) => timeoutMs)).toEqual([77, 77, 77, 77, 77])
   })
 
   test('an unknown host is not tried again', async () => {
     const { client, connects } = world(['ENOTFOUND'])
-    const options = { rpcTimeoutMs: 0, connectRetries: 5 }
+    const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 5 }
     expect(await client.call(ADDRESS, STATUS, {}, options).catch(code)).toBe('unknownHost')
     expect(connects.length).toBe(1)
   })
@@ -126,9 +108,9 @@ describe('connecting', () => {
   })
 
   test('an abort ends the wait between two tries', async () => {
-    const { client, clock, connects } = world(['ECONNREFUSED'])
+    const { client, clock, connects } = world(['ETIMEDOUT'])
     const { signal, abort } = abortable()
-    const options = { rpcTimeoutMs: 0, connectRetries: 9, signal }
+    const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 9, signal }
     const call = client.call(ADDRESS, STATUS, {}, options).catch(code)
     await settled()
     abort()

@@ -2,14 +2,18 @@
  * The client side of Hadoop RPC (Java `Client`): one client id, call ids counted over all its
  * connections, one pooled connection per address and protocol, dedicated ones by `open`.
  *
- * A refused connect is reported at once unless the caller asks for retries: Java's fixed sleep of
- * a second there is most of what a stock failover waits for.
+ * A refused connect is reported at once: Java's fixed sleep of a second before its next try
+ * is most of what a stock failover waits for.
  */
 import { NetworkError, sleep } from '@baton/runtime'
 import type { Address, Cancel, Connection, Runtime } from '@baton/runtime'
 import type { Method } from '../protocol/method.ts'
 import type { LoggedIn, LogIn } from './log-in.ts'
-import { ClientConnection, type IpcConnection } from './client-connection.ts'
+import {
+  ClientConnection,
+  type ConnectionCallOptions,
+  type IpcConnection,
+} from './client-connection.ts'
 import { IpcError, ipcError, type IpcErrorCode } from './ipc-error.ts'
 
 export interface IpcClientOptions {
@@ -31,21 +35,10 @@ export interface IpcClientOptions {
   readonly requestBytesMax?: number
 }
 
-export interface CallOptions {
-  /** From the moment the call is sent; 0: none. */
-  readonly rpcTimeoutMs: number
-  /** Further tries after a refused or failed connect, not after a time-out. Default 0. */
-  readonly connectRetries?: number
+export interface CallOptions extends ConnectionCallOptions {
   /** Further tries after a connect that timed out. Default 0. */
   readonly connectRetriesOnTimeouts?: number
-  /** Wait before a further try. Default 1,000, as `ipc.client.connect.retry.interval`. */
-  readonly retryIntervalMs?: number
   readonly connectTimeoutMs?: number
-  readonly callerContext?: string
-  /** Given up at once, with `aborted`; the outcome of a call already sent is unknown then. */
-  readonly signal?: AbortSignal
-  /** See `ConnectionCallOptions`. */
-  readonly retryCount?: number
 }
 
 type IpcRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
@@ -65,6 +58,7 @@ const CONNECT_TIMEOUT_MS = 20_000
 const PING_INTERVAL_MS = 60_000
 const MAX_IDLE_MS = 10_000
 const FRAME_BYTES_MAX = 128 * 1024 * 1024
+/** As `ipc.client.connect.retry.interval`. */
 const RETRY_INTERVAL_MS = 1_000
 const CLIENT_ID_BYTES = 16
 const CALL_ID_MASK = 0x7fff_ffff
@@ -201,20 +195,16 @@ export class IpcClient {
     options: CallOptions,
     signal: AbortSignal,
   ): Promise<ClientConnection> {
-    const retryIntervalMs = options.retryIntervalMs ?? RETRY_INTERVAL_MS
     const connectTimeoutMs =
       options.connectTimeoutMs ?? this.#options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS
-    let failuresLeft = options.connectRetries ?? 0
-    let timeoutsLeft = options.connectRetriesOnTimeouts ?? 0
-    for (;;) {
+    for (let triesLeft = options.connectRetriesOnTimeouts ?? 0; ; triesLeft--) {
       try {
         return await this.#connect(address, protocol, connectTimeoutMs, signal)
       } catch (error) {
-        if (!(error instanceof IpcError) || !RETRIED.has(error.code)) throw error
-        const left = error.code === 'connectTimeout' ? timeoutsLeft-- : failuresLeft--
-        if (left <= 0) throw error
+        const isTimeout = error instanceof IpcError && error.code === 'connectTimeout'
+        if (!isTimeout || triesLeft <= 0) throw error
       }
-      await sleep(this.#runtime.clock, retryIntervalMs, signal)
+      await sleep(this.#runtime.clock, RETRY_INTERVAL_MS, signal)
       if (signal.aborted) throw aborted(address)
     }
   }
@@ -293,8 +283,6 @@ export class IpcClient {
     pooled.connection.close()
   }
 }
-
-const RETRIED: ReadonlySet<IpcErrorCode> = new Set(['refused', 'connectTimeout', 'unreachable'])
 
 const CONNECT_ERRORS: Readonly<Record<string, IpcErrorCode>> = {
   ECONNREFUSED: 'refused',

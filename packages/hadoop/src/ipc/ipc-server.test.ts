@@ -299,13 +299,6 @@ describe('a server keeps its bounds', () => {
     expect([idle, young].map(link => link.closed?.reason)).toEqual(['idle', undefined])
     expect(server.connectionCount).toBe(1)
   })
-
-  test('one connection too many is closed at once', async () => {
-    const { link: connect } = await serve({ connectionsMax: 1 })
-    const first = connect()
-    expect(connect().closed).toBeDefined()
-    expect(first.closed).toBeUndefined()
-  })
 })
 
 describe('garbage never crashes a server', () => {

@@ -54,8 +54,6 @@ const DEFAULT_LIMITS: ServerLimits = {
   handshakeTimeoutMs: 20_000,
   callsInFlightMax: 1_000,
   callsPerConnectionMax: 100,
-  // The listener ends the last ones where the process has no more files.
-  connectionsMax: Infinity,
   answerBytesMax: 8 * 1024 * 1024,
 }
 const IDLE_SCAN_INTERVAL_MS = 10_000
@@ -120,16 +118,8 @@ export class IpcServer {
     return this.#callsInFlight
   }
 
+  /** As many as come: the listener refuses the last ones where the process has no more files. */
   #accept(link: Connection): void {
-    if (this.#connections.size >= this.#limits.connectionsMax) {
-      const fields = {
-        peer: formatAddress(link.remote),
-        connectionsMax: this.#limits.connectionsMax,
-      }
-      this.#runtime.logger.warn(fields, 'RPC connection refused: too many connections')
-      link.destroy('too many connections')
-      return
-    }
     const connection: ServerConnection = new ServerConnection(link, {
       clock: this.#runtime.clock,
       limits: this.#limits,

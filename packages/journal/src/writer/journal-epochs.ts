@@ -4,7 +4,7 @@
  * `QuorumJournalManager.createNewUniqueEpoch`).
  */
 import { IpcError, QJournalProtocol, RemoteException } from '@baton/hadoop'
-import type { Configuration, IpcClient, NamespaceInfo } from '@baton/hadoop'
+import type { CallOptions, Configuration, IpcClient, NamespaceInfo } from '@baton/hadoop'
 import { assert, formatAddress } from '@baton/runtime'
 import type { Address, Network } from '@baton/runtime'
 import { membersOf, peersOf } from '../journal-node/sync/quorum-members.ts'
@@ -93,18 +93,11 @@ export class JournalEpochs {
   async #call(
     at: number,
     { limitMs, signal }: CallLimits,
-    run: (
-      address: Address,
-      options: { rpcTimeoutMs: number; connectTimeoutMs: number; signal?: AbortSignal },
-    ) => Promise<number>,
+    run: (address: Address, options: CallOptions) => Promise<number>,
   ): Promise<number | string> {
     const address = this.#peers.all[at]
     assert(address !== undefined, 'only those of the list are asked')
-    const options = {
-      rpcTimeoutMs: limitMs,
-      connectTimeoutMs: limitMs,
-      ...(signal === undefined ? {} : { signal }),
-    }
+    const options = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs, signal }
     try {
       return await run(address, options)
     } catch (error) {

@@ -61,11 +61,8 @@ export class JournalNodeLink {
   ): Promise<ResponseOf<M>> {
     const { timeoutMs, signal } = options
     const connectTimeoutMs = Math.min(timeoutMs, CONNECT_TIMEOUT_MS)
-    return this.#client.call(this.address, methodOf<M>(method), request, {
-      rpcTimeoutMs: timeoutMs,
-      connectTimeoutMs,
-      ...(signal === undefined ? {} : { signal }),
-    })
+    const limits = { rpcTimeoutMs: timeoutMs, connectTimeoutMs, signal }
+    return this.#client.call(this.address, methodOf<M>(method), request, limits)
   }
 
   close(): void {

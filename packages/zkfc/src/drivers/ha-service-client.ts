@@ -128,11 +128,7 @@ export class HaServiceClient {
     limitMs: number,
     callerContext: string | undefined,
   ): void {
-    const options = {
-      rpcTimeoutMs: limitMs,
-      connectTimeoutMs: limitMs,
-      ...(callerContext === undefined ? {} : { callerContext }),
-    }
+    const options = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs, callerContext }
     const done =
       call === 'transitionToStandby'
         ? this.#ipc

@@ -36,11 +36,7 @@ export class RemoteNodes {
   /** Asks a controller to step out of the election. */
   cede(effect: Extract<Effect, { kind: 'cedeRemote' }>): void {
     const { id, namenodeId, periodMs, limitMs, callerContext } = effect
-    const options = {
-      ...this.#limits(limitMs),
-      ...(callerContext === undefined ? {} : { callerContext }),
-    }
-    const control = new ControlClient(this.#ipc, options)
+    const control = new ControlClient(this.#ipc, { ...this.#limits(limitMs), callerContext })
     this.#callController(id, namenodeId, async address => {
       const answer = await control.cedeActive(address, { millisToCede: periodMs })
       return answer.kind === 'told' ? { ok: true } : outcomeOf(answer.error)
