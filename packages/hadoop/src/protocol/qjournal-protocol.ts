@@ -24,7 +24,7 @@ export interface RequestInfo {
   readonly ipcSerialNumber: number
   /** What the writer knows to be safe; absent or `INVALID_TXID`: nothing yet. */
   readonly committedTxId?: number
-  readonly nameServiceId?: string
+  readonly nameServiceId?: string | undefined
 }
 
 export interface StorageInfo {
@@ -73,7 +73,7 @@ interface OfWriter {
 }
 interface OfJournal {
   readonly jid: JournalId
-  readonly nameServiceId?: string
+  readonly nameServiceId?: string | undefined
 }
 
 export interface JournalRequest extends OfWriter {

@@ -30,7 +30,7 @@ interface CalledNode {
 
 interface OfJournal {
   readonly jid: JournalId
-  readonly nameServiceId?: string
+  readonly nameServiceId?: string | undefined
   /** As `doRollback` has it. */
   readonly nameserviceId?: string
 }

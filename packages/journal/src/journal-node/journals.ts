@@ -2,7 +2,6 @@
 import { INVALID_TXID } from '@baton/hadoop'
 import { DiskError, parentDirectory } from '@baton/runtime'
 import type { Disk, Logger, Runtime } from '@baton/runtime'
-import type { SegmentFetch } from '../edit-log/http-get.ts'
 import type { JournalNodeConfig } from './journal-config.ts'
 import { JournalDriver } from './journal-driver.ts'
 import type { OpenedJournal } from './journal-driver.ts'
@@ -10,19 +9,15 @@ import { JournalError } from '../core/journal-node/journal-error.ts'
 import { JournalMetrics } from './journal-metrics.ts'
 import { Journal } from '../core/journal-node/journal.ts'
 import { JournaledEditsCache } from '../core/journal-node/journaled-edits-cache.ts'
-import { JNStorage } from './storage/jn-storage.ts'
+import { JNStorage, type JNStorageOptions } from './storage/jn-storage.ts'
 import { JournalDirectory } from './storage/journal-directory.ts'
 
-export interface JournalsOptions {
+export interface JournalsOptions extends Pick<
+  JNStorageOptions,
+  'fetch' | 'lockText' | 'isRollback' | 'growthBytes'
+> {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
   readonly config: Pick<JournalNodeConfig, 'editsDirectories' | 'cacheBytesMax'>
-  readonly fetch: SegmentFetch
-  /** `pid@host`, for the lock files. */
-  readonly lockText: string
-  /** Journals are read as they were before an upgrade, for `doRollback`. */
-  readonly isRollback?: boolean
-  /** See `JNStorageOptions`. */
-  readonly growthBytes?: number
 }
 
 /** Journals that are not formatted: made-up ids must not fill memory or dashboards. */
@@ -173,18 +168,8 @@ export class Journals {
   }
 
   async #read(id: string, directory: string, logger: Logger): Promise<OpenedJournal> {
-    const { runtime, lockText, fetch, isRollback = false, growthBytes } = this.#options
-    const { clock, disk } = runtime
-    const storage = await JNStorage.open({
-      disk,
-      clock,
-      logger,
-      directory,
-      lockText,
-      fetch,
-      isRollback,
-      ...(growthBytes === undefined ? {} : { growthBytes }),
-    })
+    const { runtime, ...options } = this.#options
+    const storage = await JNStorage.open({ ...options, ...runtime, logger, directory })
     try {
       const stored = await storage.load()
       const { promisedEpoch, writerEpoch, committedTxid } = stored

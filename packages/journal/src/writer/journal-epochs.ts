@@ -84,9 +84,9 @@ export class JournalEpochs {
     })
   }
 
-  get #journal(): { jid: { identifier: string }; nameServiceId?: string } {
+  get #journal(): { jid: { identifier: string }; nameServiceId: string | undefined } {
     const { journalId: identifier, nameServiceId } = this.#peers
-    return { jid: { identifier }, ...(nameServiceId === undefined ? {} : { nameServiceId }) }
+    return { jid: { identifier }, nameServiceId }
   }
 
   /** A text: why it did not do it. */

@@ -6,8 +6,7 @@
  * Where a source fails in the middle, the next goes on behind the last edit that was handed over.
  * Every edit is checked (frame, checksum, order), and none is handed over twice.
  */
-import type { NamespaceInfo } from '@baton/hadoop'
-import type { Address, Runtime } from '@baton/runtime'
+import type { Runtime } from '@baton/runtime'
 import { failureOf } from './journal-node-link.ts'
 import type { JournalNodeLink } from './journal-node-link.ts'
 import { EditLogError, EditLogReader } from '../core/edit-log/edit-log-reader.ts'
@@ -25,9 +24,9 @@ import { QuorumError } from '../core/writer/quorum-error.ts'
 import type { NodeWord } from '../core/writer/quorum-error.ts'
 import type {
   NodeMethod,
-  QuorumTimeouts,
   RequestTo,
   ResponseOf,
+  WriterOptions,
 } from '../core/writer/inputs-and-effects.ts'
 import { deadlineIn, hasExpired } from '../core/writer/deadline.ts'
 import { segmentUrl } from '../core/edit-log/segment-url.ts'
@@ -45,13 +44,11 @@ export interface ReadOptions {
 /** Takes edits in order. It is awaited, so the reader sets the pace. */
 export type EditsHandler = (edits: EditsChunk) => void | Promise<void>
 
-export interface QuorumInputStreamOptions {
+export interface QuorumInputStreamOptions extends Omit<
+  WriterOptions,
+  'queuedEditsBytesMax' | 'updateCommittedTxid'
+> {
   readonly links: readonly JournalNodeLink[]
-  readonly journalNodes: readonly Address[]
-  readonly journalId: string
-  readonly nameServiceId?: string
-  readonly namespace: NamespaceInfo
-  readonly timeouts: QuorumTimeouts
   /** `dfs.namenode.max.op.size`. */
   readonly opBytesMax: number
   readonly transfer: SegmentFetch
@@ -221,8 +218,7 @@ export class QuorumInputStream {
 
   get #journal(): RequestTo<'isFormatted'> {
     const { journalId, nameServiceId } = this.#options
-    const jid = { identifier: journalId }
-    return nameServiceId === undefined ? { jid } : { jid, nameServiceId }
+    return { jid: { identifier: journalId }, nameServiceId }
   }
 
   /** The answers of a majority. Asked again where this process was stopped: see `deadline.ts`. */

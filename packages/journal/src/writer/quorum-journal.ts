@@ -76,13 +76,7 @@ export class QuorumJournal {
     const { runtime, journalNodes, journalId, namespace, nameServiceId, user, logIn } = options
     const timeouts = { ...QUORUM_TIMEOUTS, ...options.timeouts }
     const { queuedEditsBytesMax = QUEUED_EDITS_BYTES_MAX, updateCommittedTxid = false } = options
-    const owner = {
-      journalNodes,
-      journalId,
-      namespace,
-      timeouts,
-      ...(nameServiceId === undefined ? {} : { nameServiceId }),
-    }
+    const owner = { journalNodes, journalId, nameServiceId, namespace, timeouts }
     this.#options = options
     this.#client = new IpcClient(runtime, { user, ...(logIn && { logIn }) })
     this.#links = journalNodes.map(address => new JournalNodeLink(address, this.#client))

@@ -71,7 +71,7 @@ export class AsyncLoggerSet implements ChannelRequests {
   readonly names: readonly string[]
   readonly nodes: readonly number[]
   readonly majority: number
-  readonly jid: JournalId
+  readonly #jid: JournalId
   readonly effects = new Effects<QuorumEffect>()
   /** When the input came that is handled. */
   now = 0
@@ -92,7 +92,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     this.names = options.journalNodes.map(formatAddress)
     this.nodes = options.journalNodes.map((_, node) => node)
     this.majority = majorityOf(this.nodes.length)
-    this.jid = { identifier: options.journalId }
+    this.#jid = { identifier: options.journalId }
     this.#serials = this.nodes.map(() => 0)
     this.channels = this.nodes.map(
       node => new LoggerChannel(node, this, options.queuedEditsBytesMax),
@@ -104,9 +104,8 @@ export class AsyncLoggerSet implements ChannelRequests {
   }
 
   /** For a call without an epoch. */
-  get nameServiceId(): { readonly nameServiceId?: string } {
-    const { nameServiceId } = this.options
-    return nameServiceId === undefined ? {} : { nameServiceId }
+  get ofJournal(): RequestTo<'getJournalState'> {
+    return { jid: this.#jid, nameServiceId: this.options.nameServiceId }
   }
 
   /** Numbers the call, so it is made when the call is sent, and once. */
@@ -116,11 +115,11 @@ export class AsyncLoggerSet implements ChannelRequests {
     const ipcSerialNumber = this.#serials[node] ?? 0
     this.#serials[node] = ipcSerialNumber + 1
     return {
-      journalId: this.jid,
+      journalId: this.#jid,
       epoch,
       ipcSerialNumber,
       ...(committedTxid === undefined ? {} : { committedTxId: committedTxid }),
-      ...this.nameServiceId,
+      nameServiceId: this.options.nameServiceId,
     }
   }
 

@@ -17,7 +17,7 @@ export const QUEUED_EDITS_BYTES_MAX = defaultsOf(QJOURNAL_KEYS).queuedEditsBytes
 export interface WriterOptions {
   readonly journalNodes: readonly Address[]
   readonly journalId: string
-  readonly nameServiceId?: string
+  readonly nameServiceId?: string | undefined
   readonly namespace: NamespaceInfo
   readonly timeouts: QuorumTimeouts
   readonly queuedEditsBytesMax: number

@@ -221,8 +221,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
       const what = `format cannot be done while this writer is ${this.#phase}`
       return this.#refuse(ticket, 'misuse', what)
     }
-    const { jid, nameServiceId, nodes, options } = this.#loggers
-    const ofJournal = { jid, ...nameServiceId }
+    const { ofJournal, nodes, options } = this.#loggers
     const onDone = (result?: boolean): void => this.#effects.emit({ kind: 'done', ticket, result })
     const onFailed = (error: QuorumError): void =>
       this.#effects.emit({ kind: 'failed', ticket, error })

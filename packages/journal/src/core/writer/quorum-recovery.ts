@@ -41,13 +41,11 @@ export class QuorumRecovery {
     of: Pick<Question<'getJournalState'>, 'nodes' | 'need'>,
     onAnswers: (states: Answers<'getJournalState'>) => void,
   ): void {
-    const { jid, nameServiceId } = this.#q
-    const request = () => ({ jid, ...nameServiceId })
-    this.#ask({ ...of, method: 'getJournalState', request, onAnswers })
+    this.#ask({ ...of, method: 'getJournalState', request: () => this.#q.ofJournal, onAnswers })
   }
 
   #onStates(states: Answers<'getJournalState'>): void {
-    const { jid, nameServiceId, options } = this.#q
+    const { ofJournal, options } = this.#q
     const promised = [...states.values()].map(({ lastPromisedEpoch }) => lastPromisedEpoch)
     const epoch = Math.max(0, ...promised) + 1
     if (!Number.isSafeInteger(epoch)) {
@@ -56,7 +54,7 @@ export class QuorumRecovery {
     this.#ask({
       method: 'newEpoch',
       name: `newEpoch(${epoch})`,
-      request: () => ({ jid, nsInfo: options.namespace, epoch, ...nameServiceId }),
+      request: () => ({ ...ofJournal, nsInfo: options.namespace, epoch }),
       onAnswers: answers => this.#onPromised(epoch, answers),
     })
   }

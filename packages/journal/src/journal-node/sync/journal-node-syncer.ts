@@ -11,27 +11,21 @@ import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { segmentUrl } from '../../core/edit-log/segment-url.ts'
 import { DiskDoubt } from '../storage/disk-doubt.ts'
 import { FetchError } from '../../edit-log/http-get.ts'
+import type { JournalNodeConfig } from '../journal-config.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import { manifestOf } from './journal-peers.ts'
 import type { PeerTools } from './journal-peers.ts'
-import type { JournalPeers } from './quorum-members.ts'
+import type { Quorum } from './quorum-members.ts'
 import { restore } from './journal-restorer.ts'
 import type { FirstLook } from './journal-restorer.ts'
 import { stageSegment } from './segment-transfer.ts'
 
-export interface SyncerOptions {
+export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
   readonly clock: Clock
   readonly logger: Logger
   readonly journal: JournalDriver
-  readonly peers: JournalPeers
-  /** Without this JournalNode. */
-  readonly others: readonly Address[]
-  readonly client: PeerTools['client']
-  readonly fetch: PeerTools['fetch']
   readonly intervalMs: number
-  /** See `JournalNodeConfig`, as the next. */
-  readonly isRestored: boolean
-  readonly majorityWaitMsMax: number
+  readonly config: Pick<JournalNodeConfig, 'isRestored' | 'majorityWaitMsMax'>
 }
 
 /** A blank journal is tried more often: its quorum lacks a member. */
@@ -87,7 +81,8 @@ export class JournalNodeSyncer {
   }
 
   async #restore(): Promise<void> {
-    const { journal, peers, others, logger, clock, majorityWaitMsMax, isRestored } = this.#options
+    const { journal, peers, others, logger, clock, config } = this.#options
+    const { isRestored, majorityWaitMsMax } = config
     if (!isRestored) return this.#waits(STAYS_BLANK)
     const tools = { ...this.#tools, logger, clock, majorityWaitMsMax }
     const restoration = await restore(tools, journal, peers, others, this.#memory)
@@ -113,12 +108,8 @@ export class JournalNodeSyncer {
     this.#roundCount += 1
     if (address === undefined) return
     const { nameServiceId } = peers
-    const request = {
-      jid: { identifier: journal.id },
-      ...(nameServiceId === undefined ? {} : { nameServiceId }),
-      sinceTxId: 0,
-      inProgressOk: false,
-    }
+    const jid = { identifier: journal.id }
+    const request = { jid, nameServiceId, sinceTxId: 0, inProgressOk: false }
     const options = { rpcTimeoutMs: RPC_TIMEOUT_MS, signal: this.#abort.signal }
     const answer = await manifestOf(client, address, request, options)
     for (const log of this.#missing(answer.manifest.logs)) {

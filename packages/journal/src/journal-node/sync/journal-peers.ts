@@ -66,8 +66,7 @@ export async function askPeer(
   address: Address,
   { journalId, nameServiceId }: Pick<JournalPeers, 'journalId' | 'nameServiceId'>,
 ): Promise<PeerJournal | SilentPeer> {
-  const jid = { identifier: journalId }
-  const request = nameServiceId === undefined ? { jid } : { jid, nameServiceId }
+  const request = { jid: { identifier: journalId }, nameServiceId }
   try {
     const { client, signal } = tools
     const options = { rpcTimeoutMs: RPC_TIMEOUT_MS, connectTimeoutMs: CONNECT_TIMEOUT_MS, signal }

@@ -92,7 +92,6 @@ export class JournalSyncers {
   #synchronize(journal: JournalDriver, quorum: Quorum): void {
     const { runtime, config, client } = this.#options
     const { syncIntervalMs: intervalMs, syncedBytesPerSecMax } = config
-    const { isRestored, majorityWaitMsMax } = config
     assert(intervalMs !== undefined, 'nothing is synchronized where it is switched off')
     const { clock } = runtime
     const fetch = throttledFetch(this.#options.fetch, clock, syncedBytesPerSecMax)
@@ -105,8 +104,7 @@ export class JournalSyncers {
       client,
       fetch,
       intervalMs,
-      isRestored,
-      majorityWaitMsMax,
+      config,
     })
     this.#syncers.push(syncer)
     syncer.start()

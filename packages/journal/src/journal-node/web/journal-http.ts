@@ -11,7 +11,7 @@ import { jmxText } from './jmx-text.ts'
 import { journalBeans } from './journal-beans.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import type { JournalNodeView } from './journal-node-view.ts'
-import { journalPage } from './journal-page.ts'
+import { escaped, journalPage } from './journal-page.ts'
 import { journalSamples } from './journal-samples.ts'
 import { throttledFile, TransferThrottle } from '../sync/transfer-throttle.ts'
 
@@ -159,21 +159,20 @@ function foreignStorage({ state }: JournalDriver, theirs: string | null): string
   return `This node has ${own} but the requesting node expected ${wanted}`
 }
 
-function text(type: string, content: string): HttpAnswer {
-  const body = new TextEncoder().encode(content)
-  const headers = { ...NO_CACHE, 'Content-Type': type, 'Content-Length': String(body.length) }
-  return { status: 200, headers, body }
+function text(type: string, content: string, status = 200): HttpAnswer {
+  const answer = textAnswer(status, content, type)
+  return { ...answer, headers: { ...NO_CACHE, ...answer.headers } }
 }
 
 function json(value: object, status = 200): HttpAnswer {
-  return { ...text('application/json; charset=utf8', jmxText(value)), status }
+  return text('application/json; charset=utf8', jmxText(value), status)
 }
 
 /** Like Jetty's pages: readers look for the reason in the title. */
 function failure(status: number, message: string): HttpAnswer {
-  const safe = message.replace(/[&<>"']/g, found => `&#${found.charCodeAt(0)};`)
+  const safe = escaped(message)
   const page =
     `<html>\n<head>\n<title>Error ${status} ${safe}</title>\n</head>\n` +
     `<body><h2>HTTP ERROR ${status} ${safe}</h2>\n</body>\n</html>\n`
-  return { ...text('text/html;charset=utf-8', page), status }
+  return text('text/html;charset=utf-8', page, status)
 }

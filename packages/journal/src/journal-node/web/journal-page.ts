@@ -63,6 +63,6 @@ export function journalPage(node: JournalNodeView): string {
   ].join('\n')
 }
 
-function escaped(text: string): string {
+export function escaped(text: string): string {
   return text.replace(/[&<>"']/g, found => `&#${found.charCodeAt(0)};`)
 }
