@@ -10,6 +10,7 @@ import {
   within,
 } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
+import { decodeJson, encodeJson } from '../stored-json.ts'
 import type { HeldRole } from '../core/held-role.ts'
 import { LeaseKeeper } from '../core/lease-keeper.ts'
 import type { LeaseEffect, LeaseInput, LeaseInputBody, LeaseRecord } from '../core/lease-keeper.ts'
@@ -215,7 +216,7 @@ export class LeaseIo {
         return this.#step({ kind: 'recorded', ok: false, text })
       }
       await disk.makeDirectory(parentDirectory(path))
-      await replaceExclusively(disk, path, new TextEncoder().encode(`${JSON.stringify(record)}\n`))
+      await replaceExclusively(disk, path, encodeJson(record))
       this.#step({ kind: 'recorded', ok: true, text: '' })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -257,16 +258,8 @@ export class LeaseIo {
 
 /** undefined: there is none, or none of ours. */
 function decodeRecord(bytes: Uint8Array | undefined): LeaseRecord | undefined {
-  if (bytes === undefined) return undefined
-  try {
-    const found = (JSON.parse(new TextDecoder().decode(bytes)) ?? {}) as Partial<LeaseRecord>
-    const { identity, epochs, isActivating } = found
-    if (typeof identity?.pid !== 'number' || typeof identity.startTicks !== 'string')
-      return undefined
-    if (!Array.isArray(epochs)) return undefined
-    return { identity, epochs, ...(isActivating === true ? { isActivating } : {}) }
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined
-    throw error
-  }
+  const { identity, epochs, isActivating } = decodeJson<LeaseRecord>(bytes) ?? {}
+  if (typeof identity?.pid !== 'number' || typeof identity.startTicks !== 'string') return undefined
+  if (!Array.isArray(epochs)) return undefined
+  return { identity, epochs, ...(isActivating === true ? { isActivating } : {}) }
 }

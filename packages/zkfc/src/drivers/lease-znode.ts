@@ -1,5 +1,6 @@
 import { CreateMode } from '@baton/client'
 import type { ACL, ZooKeeper } from '@baton/client'
+import { decodeJson, encodeJson } from '../stored-json.ts'
 import { decodeBreadcrumb } from '../core/active-breadcrumb.ts'
 import { CRUMB_NAME } from './zk-session-io.ts'
 
@@ -50,7 +51,7 @@ export class LeaseZnode {
       if (typeof named === 'string' || named.namenodeId !== namenodeId) {
         return told('refused', 'the breadcrumb does not name its NameNode')
       }
-      const data = encode({ ...promise, crumb: String(found?.stat.mzxid) })
+      const data = encodeJson({ ...promise, crumb: String(found?.stat.mzxid) } satisfies Stored)
       this.#put(client, this.#path(namenodeId), data, told)
     })
   }
@@ -129,21 +130,10 @@ interface Stored extends LeasePromise {
   readonly crumb: string
 }
 
-function encode(stored: Stored): Uint8Array {
-  return new TextEncoder().encode(`${JSON.stringify(stored)}\n`)
-}
-
 /** undefined: none of ours. */
 function decode(data: Uint8Array | undefined): Stored | undefined {
-  if (data === undefined) return undefined
-  try {
-    const found = (JSON.parse(new TextDecoder().decode(data)) ?? {}) as Partial<Stored>
-    const { leaseMs, quorum, crumb } = found
-    if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined
-    if (typeof quorum !== 'string' || typeof crumb !== 'string') return undefined
-    return { leaseMs, quorum, crumb }
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined
-    throw error
-  }
+  const { leaseMs, quorum, crumb } = decodeJson<Stored>(data) ?? {}
+  if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined
+  if (typeof quorum !== 'string' || typeof crumb !== 'string') return undefined
+  return { leaseMs, quorum, crumb }
 }

@@ -2,6 +2,7 @@ import { CreateMode } from '@baton/client'
 import type { ACL, WatchedEvent, ZooKeeper } from '@baton/client'
 import { DiskError, parentDirectory, readFile, within } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
+import { decodeJson, encodeJson } from '../stored-json.ts'
 import type { Pause, PauseRecord } from '../control/pause-requests.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
 import { mergeRecords, pauseOf, sameRecords } from '../core/pauses.ts'
@@ -81,7 +82,7 @@ export class PauseStore {
     const { runtime, path } = this.#options
     try {
       await runtime.disk.makeDirectory(parentDirectory(path))
-      await replaceExclusively(runtime.disk, path, encodePauses(records))
+      await replaceExclusively(runtime.disk, path, encodeJson({ pauses: records }))
       this.problem = ''
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
@@ -131,7 +132,7 @@ export class PauseStore {
     if (sameRecords(records, shared.records)) return
     this.#shared = undefined
     const path = this.#znode
-    const data = encodePauses(records)
+    const data = encodeJson({ pauses: records })
     const { version } = shared
     const reply = (error: { readonly codeName: string } | undefined): void => {
       if (error === undefined || client !== this.#client) return
@@ -154,10 +155,6 @@ const RACES: ReadonlySet<string> = new Set(['badVersion', 'nodeExists'])
 const BUSY: ReadonlySet<string> = new Set(['throttledOp', 'requestTimeout'])
 const LATER: ReadonlySet<string> = new Set(['noNode', ...BUSY])
 
-function encodePauses(pauses: readonly PauseRecord[]): Uint8Array {
-  return new TextEncoder().encode(`${JSON.stringify({ pauses })}\n`)
-}
-
 /** Where the pauses of a nameservice are, below the znode of its election. */
 export const PAUSES_ZNODE = 'BatonPauses'
 
@@ -168,13 +165,8 @@ export function pausesHolding(data: Uint8Array, nowMs: number): readonly Pause[]
 
 /** undefined: the bytes are none of ours. */
 function decodePauses(bytes: Uint8Array): readonly PauseRecord[] | undefined {
-  try {
-    const { pauses } = JSON.parse(new TextDecoder().decode(bytes)) as { pauses?: unknown }
-    return Array.isArray(pauses) ? pauses.filter(isRecord) : undefined
-  } catch (error) {
-    if (error instanceof SyntaxError || error instanceof TypeError) return undefined
-    throw error
-  }
+  const { pauses } = decodeJson<{ pauses: unknown }>(bytes) ?? {}
+  return Array.isArray(pauses) ? pauses.filter(isRecord) : undefined
 }
 
 function isRecord(value: unknown): value is PauseRecord {

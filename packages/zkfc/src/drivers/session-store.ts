@@ -1,3 +1,4 @@
+import { decodeJson } from '../stored-json.ts'
 import CRC32 from 'crc-32'
 import {
   DiskError,
@@ -277,13 +278,17 @@ function encode(stored: StoredSession): Uint8Array {
 
 /** The session, or why it is none. Takes any bytes. */
 function decode(bytes: Uint8Array): StoredSession | string {
-  const outer = parseObject(new TextDecoder().decode(bytes))
+  const outer = decodeJson<{
+    format: string
+    crc32: string
+    session: Partial<SessionFields> | null
+  }>(bytes)
   if (outer === undefined) return 'it is damaged (not JSON)'
-  if (outer['format'] !== FORMAT) return `its format is not ${FORMAT}`
-  const raw = asObject(outer['session'])
-  if (raw === undefined || !isSessionFields(raw)) return 'it is damaged (fields are missing)'
+  if (outer.format !== FORMAT) return `its format is not ${FORMAT}`
+  const raw = outer.session ?? {}
+  if (!isSessionFields(raw)) return 'it is damaged (fields are missing)'
   const session = inOrder(raw)
-  if (checksumOf(session) !== outer['crc32']) return 'it is damaged (wrong checksum)'
+  if (checksumOf(session) !== outer.crc32) return 'it is damaged (wrong checksum)'
   return {
     ...session,
     sessionId: BigInt.asIntN(64, BigInt(session.sessionId)),
@@ -305,10 +310,8 @@ function inOrder(fields: SessionFields): SessionFields {
   }
 }
 
-function isSessionFields(
-  raw: Record<string, unknown>,
-): raw is Record<string, unknown> & SessionFields {
-  const { sessionId, password, sessionTimeoutMs, savedAt } = raw as Partial<SessionFields>
+function isSessionFields(raw: Partial<SessionFields>): raw is SessionFields {
+  const { sessionId, password, sessionTimeoutMs, savedAt } = raw
   return (
     KEY_FIELDS.every(field => typeof raw[field] === 'string') &&
     typeof sessionId === 'string' &&
@@ -319,21 +322,6 @@ function isSessionFields(
     Number.isSafeInteger(sessionTimeoutMs) &&
     Number.isFinite(savedAt)
   )
-}
-
-function parseObject(text: string): Record<string, unknown> | undefined {
-  try {
-    return asObject(JSON.parse(text))
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined
-    throw error
-  }
-}
-
-function asObject(value: unknown): Record<string, unknown> | undefined {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as Record<string, unknown>)
-    : undefined
 }
 
 /** CRC-32 (IEEE): against torn writes and careless editing, not against an attacker. */

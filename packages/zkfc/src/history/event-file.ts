@@ -1,5 +1,6 @@
 import { messageOf, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk, DiskFile, Runtime } from '@baton/runtime'
+import { decodeJson } from '../stored-json.ts'
 import type { ControllerEvent, EventListener } from '../events.ts'
 
 /*
@@ -150,12 +151,7 @@ async function readText(disk: Pick<Disk, 'open'>, path: string): Promise<string>
 
 /** undefined: a line that a crash has torn, or none of ours. */
 export function eventOf(line: string): ControllerEvent | undefined {
-  try {
-    const parsed = JSON.parse(line) as Partial<ControllerEvent> | null
-    const isEvent = typeof parsed?.at === 'number' && typeof parsed.kind === 'string'
-    return isEvent ? (parsed as ControllerEvent) : undefined
-  } catch (error) {
-    if (error instanceof SyntaxError) return undefined
-    throw error
-  }
+  const parsed = decodeJson<ControllerEvent>(line)
+  const isEvent = typeof parsed?.at === 'number' && typeof parsed.kind === 'string'
+  return isEvent ? (parsed as ControllerEvent) : undefined
 }

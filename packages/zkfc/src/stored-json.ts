@@ -1,0 +1,17 @@
+/** The JSON that a controller keeps in files and znodes. */
+
+/** One line. */
+export function encodeJson(value: object): Uint8Array {
+  return new TextEncoder().encode(`${JSON.stringify(value)}\n`)
+}
+
+/** undefined: there is none, or it is no JSON object. The caller checks the fields. */
+export function decodeJson<T>(stored: Uint8Array | string | undefined): Partial<T> | undefined {
+  try {
+    const found = JSON.parse(typeof stored === 'string' ? stored : new TextDecoder().decode(stored))
+    return typeof found === 'object' && found !== null && !Array.isArray(found) ? found : undefined
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
