@@ -5,7 +5,7 @@ import {
   NamenodeProtocol,
   RemoteException,
 } from '@baton/hadoop'
-import type { IpcClient, IpcConnection } from '@baton/hadoop'
+import type { IpcClient, IpcConnection, ServiceStatus } from '@baton/hadoop'
 import type { Address, CloseCause, Network } from '@baton/runtime'
 import type { Called, CallOutcome, HangInput, HealthInput } from '../core/inputs-and-effects.ts'
 
@@ -97,13 +97,10 @@ export class HaServiceClient {
    * takes the lock of the namespace, and leaves no line in the audit log. An error is an answer, too.
    */
   askNamespace(id: number): void {
-    const answered = (): void => this.#step({ kind: 'namespaceAnswered', id })
-    this.#ipc
+    void this.#ipc
       .call(this.#address, NamenodeProtocol.versionRequest, {}, NO_TIMEOUT)
-      .then(answered, (error: unknown) => {
-        if (!(error instanceof IpcError || error instanceof RemoteException)) throw error
-        answered()
-      })
+      .catch(unlessOfPeer)
+      .then(() => this.#step({ kind: 'namespaceAnswered', id }))
   }
 
   #onHealthCallFailed(id: number, error: unknown): void {
@@ -190,6 +187,25 @@ const NOT_SENT: ReadonlySet<string> = new Set([
   'unknownHost',
   'login',
 ])
+
+/** What a NameNode says of itself; undefined: nothing within `limitMs`, or an error. */
+export function statusOf(
+  ipc: IpcClient,
+  address: Address,
+  limitMs: number,
+): Promise<ServiceStatus | undefined> {
+  const limits = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs }
+  return ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits).catch(unlessOfPeer)
+}
+
+/** A NameNode in safe mode cannot take over, for half an hour perhaps. */
+export function isReadyStandby(status: ServiceStatus | undefined): boolean {
+  return status?.state === 'standby' && status.readyToBecomeActive
+}
+
+function unlessOfPeer(error: unknown): undefined {
+  if (!(error instanceof IpcError || error instanceof RemoteException)) throw error
+}
 
 /** What a failed call says about what the server did. Rethrows our own mistakes. */
 export function outcomeOf(error: unknown): CallOutcome {

@@ -1,4 +1,3 @@
-import { HAServiceProtocol, IpcError, RemoteException } from '@baton/hadoop'
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import {
   CoreRunner,
@@ -10,6 +9,7 @@ import {
   within,
 } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
+import { isReadyStandby, statusOf } from './ha-service-client.ts'
 import { decodeJson, encodeJson } from '../stored-json.ts'
 import type { HeldRole } from '../core/held-role.ts'
 import { LeaseKeeper } from '../core/lease-keeper.ts'
@@ -228,30 +228,16 @@ export class LeaseIo {
 
   async #askOwnState(id: number): Promise<void> {
     const { ipc, own, leaseMs } = this.#options
-    const limits = { rpcTimeoutMs: leaseMs / 4, connectTimeoutMs: leaseMs / 4 }
-    try {
-      const { state } = await ipc.call(own, HAServiceProtocol.getServiceStatus, {}, limits)
-      this.#step({ kind: 'ownState', id, isInactive: state !== 'active' })
-    } catch (error) {
-      if (!(error instanceof IpcError || error instanceof RemoteException)) throw error
-      this.#step({ kind: 'ownState', id, isInactive: undefined })
-    }
+    const status = await statusOf(ipc, own, leaseMs / 4)
+    this.#step({ kind: 'ownState', id, isInactive: status && status.state !== 'active' })
   }
 
   #askOthers(): void {
     const { ipc, others } = this.#options
-    const limits = { rpcTimeoutMs: ANSWER_MS_MAX, connectTimeoutMs: ANSWER_MS_MAX }
     for (const address of others) {
-      ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits).then(
-        ({ state, readyToBecomeActive }) => {
-          // A NameNode in safe mode cannot take over, for half an hour perhaps.
-          const isReady = state === 'standby' && readyToBecomeActive
-          if (isReady || state === 'active') this.#step({ kind: 'otherReady' })
-        },
-        error => {
-          if (!(error instanceof IpcError || error instanceof RemoteException)) throw error
-        },
-      )
+      void statusOf(ipc, address, ANSWER_MS_MAX).then(status => {
+        if (isReadyStandby(status) || status?.state === 'active') this.#step({ kind: 'otherReady' })
+      })
     }
   }
 }

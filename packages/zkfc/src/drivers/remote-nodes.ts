@@ -1,18 +1,13 @@
 import { HAServiceProtocol } from '@baton/hadoop'
-import type { IpcClient } from '@baton/hadoop'
+import type { CallOptions, IpcClient } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerAnswer } from '../control/control-client.ts'
 import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.ts'
 import { addressOf } from '../ha-service-target.ts'
 import type { HaServiceTarget } from '../ha-service-target.ts'
-import { outcomeOf } from './ha-service-client.ts'
+import { isReadyStandby, outcomeOf, statusOf } from './ha-service-client.ts'
 
-interface Limits {
-  readonly rpcTimeoutMs: number
-  readonly connectTimeoutMs: number
-}
-
-const READY_LIMITS: Limits = { rpcTimeoutMs: 1000, connectTimeoutMs: 1000 }
+const READY_LIMIT_MS = 1000
 
 /** Calls to the other NameNodes and their controllers. Each ends with the input `called`. */
 export class RemoteNodes {
@@ -62,16 +57,8 @@ export class RemoteNodes {
 
   /** Whether one of the NameNodes could become active now, as it says itself. */
   async isAnyReady(): Promise<boolean> {
-    const asked = this.#targets.map(({ address }) =>
-      this.#ipc.call(address, HAServiceProtocol.getServiceStatus, {}, READY_LIMITS).then(
-        ({ state, readyToBecomeActive }) => state === 'standby' && readyToBecomeActive,
-        error => {
-          outcomeOf(error)
-          return false
-        },
-      ),
-    )
-    return (await Promise.all(asked)).includes(true)
+    const asked = this.#targets.map(({ address }) => statusOf(this.#ipc, address, READY_LIMIT_MS))
+    return (await Promise.all(asked)).some(isReadyStandby)
   }
 
   #callController(
@@ -89,7 +76,7 @@ export class RemoteNodes {
     void called.then(outcome => this.#step({ kind: 'called', id, outcome }))
   }
 
-  #limits(limitMs: number): Limits {
+  #limits(limitMs: number): CallOptions {
     return { rpcTimeoutMs: limitMs, connectTimeoutMs: Math.min(limitMs, this.#connectTimeoutMs) }
   }
 }
