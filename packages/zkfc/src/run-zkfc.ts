@@ -1,10 +1,8 @@
 import { localIdentity, promoteKeys } from '@baton/hadoop'
-import type { Configuration, Identity } from '@baton/hadoop'
-import type { Cancel, Runtime, StartHttp } from '@baton/runtime'
+import type { Identity } from '@baton/hadoop'
+import type { Cancel } from '@baton/runtime'
 import { readZkfcConfig } from './config.ts'
-import type { EventListener } from './events.ts'
 import { formatZk } from './format-zk.ts'
-import type { LocalProcesses } from './drivers/local-processes.ts'
 import { Zkfc } from './drivers/zkfc.ts'
 import type { ZkfcOptions } from './drivers/zkfc.ts'
 import { asStartError, logIn, resolveTargets, StartError } from './drivers/start-checks.ts'
@@ -39,22 +37,12 @@ command [genericOptions] [commandOptions]
 export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 
 /** All that the command sees of the process it runs in. */
-export interface RunZkfcOptions {
-  readonly runtime: Runtime
-  readonly conf: Configuration
-  /** Reads it again, as it is now. */
-  readonly reload?: () => Promise<Configuration>
+export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | 'stateDirectory'> {
   /** Whether generic options stood in front of the arguments: `-help` counts only alone. */
   readonly hadGenericOptions: boolean
   readonly env: Readonly<Record<string, string | undefined>>
-  readonly user: string
   /** IP literals of this machine's interfaces. */
   readonly localAddresses: readonly string[]
-  readonly localProcesses: LocalProcesses
-  readonly listeners?: readonly EventListener[]
-  readonly droppedEvents?: () => Readonly<Record<string, number>>
-  readonly startHttp?: StartHttp
-  readonly openJournal?: ZkfcOptions['openJournal']
   readonly stdout: (text: string) => void
   readonly stderr: (text: string) => void
   /** The next line of standard input; undefined once it is closed. */
@@ -152,21 +140,12 @@ async function askYesOrNo(question: string, options: RunZkfcOptions): Promise<bo
 }
 
 async function runController(identity: Identity, options: RunZkfcOptions): Promise<number> {
-  const { runtime, conf, reload, localProcesses, user, listeners, droppedEvents, startHttp } =
-    options
-  const { openJournal } = options
+  const { runtime } = options
   const env: Record<string, string> = {}
   for (const [name, value] of Object.entries(options.env)) {
     if (value !== undefined) env[name] = value
   }
-  const zkfc = new Zkfc({
-    ...{ runtime, conf, identity, localProcesses, user, env },
-    ...(reload && { reload }),
-    ...(listeners && { listeners }),
-    ...(droppedEvents && { droppedEvents }),
-    ...(startHttp && { startHttp }),
-    ...(openJournal && { openJournal }),
-  })
+  const zkfc = new Zkfc({ ...options, identity, env })
   // SIGUSR2 hands over whatever the key says: `systemctl stop` and a shutdown of the host send it.
   const cancel = options.onSignal(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'], name => {
     runtime.logger.info({ signal: name }, `RECEIVED SIGNAL: ${name}`)

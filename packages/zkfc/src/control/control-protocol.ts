@@ -1,9 +1,7 @@
-import { CONTROL_PROTOCOL, defineJsonMethod } from '@baton/hadoop'
+import { CONTROL_PROTOCOL, defineJsonMethod, type Empty } from '@baton/hadoop'
 import type { EventsPage, EventsRequest } from '../history/event-page.ts'
 import type { ControllerReport } from '../report.ts'
 import type { PauseRequest, ResumeRequest } from './pause-requests.ts'
-
-type Nothing = Readonly<Record<never, never>>
 
 /**
  * What Baton's controllers answer on their RPC port beside ZKFCProtocol. A field that is new in a
@@ -12,7 +10,7 @@ type Nothing = Readonly<Record<never, never>>
 export const ControlProtocol = {
   name: CONTROL_PROTOCOL,
   /** Moves nothing, and is answered to everybody who may connect; `getEvents` likewise. */
-  getControllerStatus: defineJsonMethod<Nothing, ControllerReport>(
+  getControllerStatus: defineJsonMethod<Empty, ControllerReport>(
     CONTROL_PROTOCOL,
     'getControllerStatus',
   ),
@@ -20,5 +18,5 @@ export const ControlProtocol = {
   /** For administrators alone, as `gracefulFailover` is; so are the next two. */
   pause: defineJsonMethod<PauseRequest, ControllerReport>(CONTROL_PROTOCOL, 'pause'),
   resume: defineJsonMethod<ResumeRequest, ControllerReport>(CONTROL_PROTOCOL, 'resume'),
-  retry: defineJsonMethod<Nothing, ControllerReport>(CONTROL_PROTOCOL, 'retry'),
+  retry: defineJsonMethod<Empty, ControllerReport>(CONTROL_PROTOCOL, 'retry'),
 } as const

@@ -229,13 +229,7 @@ export class ZkSessionIo {
   }
 }
 
-type Request =
-  | OperationOf<'exists'>
-  | OperationOf<'getData'>
-  | OperationOf<'create'>
-  | OperationOf<'setData'>
-  | OperationOf<'delete'>
-  | OperationOf<'sync'>
+type Request = OperationOf<ZkOperation['op']>
 
 function submitTo(client: ZooKeeper, request: Request, reply: (result: ZkResult) => void): void {
   client.submit(request, (error, value) => {

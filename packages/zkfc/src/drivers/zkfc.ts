@@ -27,16 +27,6 @@ export type { ZkfcOptions } from './zkfc-parts.ts'
 
 export type StopMode = 'keep' | 'handOver' | 'abort'
 
-export interface ZkfcStatus {
-  readonly health: string
-  readonly role: string
-  readonly task: string
-  readonly expected: string
-  readonly reported: string
-  readonly session: string
-  readonly rpcAddress: string
-}
-
 const STOP_EXTRA_MS = 5000
 
 /**
@@ -52,7 +42,6 @@ export class Zkfc {
   #stopTickets: Cancel = () => {}
   #store: SessionStore | undefined
   #controller: RunningController | undefined
-  #rpcAddress: Address | undefined
   /** The start is complete. */
   #hasBegun = false
   #isOver = false
@@ -158,9 +147,9 @@ export class Zkfc {
       leaseWarning(config, journal !== undefined),
     ]
     for (const text of warnings) if (text !== undefined) runtime.logger.warn({}, text)
-    this.#rpcAddress = await parts.rpc.listen()
+    const rpcAddress = await parts.rpc.listen()
     signal.throwIfAborted()
-    this.#begin(controller, this.#rpcAddress, earlier)
+    this.#begin(controller, rpcAddress, earlier)
   }
 
   #begin(controller: RunningController, address: Address, earlier: LastSeen | undefined): void {
@@ -253,16 +242,14 @@ export class Zkfc {
     await this.#store?.close()
   }
 
-  status(): ZkfcStatus {
+  /** Where it stands in the election. */
+  status(): Readonly<Record<'role' | 'task' | 'expected' | 'session', string>> {
     const core = this.#controller?.core
     return {
-      health: core?.health.state.health ?? 'initializing',
       role: core?.elector.state.role ?? 'init',
       task: core?.elector.phase ?? 'none',
       expected: core?.nameNode.state.expected ?? 'initializing',
-      reported: core?.nameNode.state.reported ?? 'unknown',
       session: core?.elector.session.state.link ?? 'none',
-      rpcAddress: this.#rpcAddress === undefined ? '' : formatAddress(this.#rpcAddress),
     }
   }
 }
