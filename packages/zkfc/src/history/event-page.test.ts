@@ -1,6 +1,6 @@
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
-import { oneByOne, readEventPage } from './event-page.ts'
+import { readEventPage } from './event-page.ts'
 
 const PATH = '/state/zkfc-ns-nn1.events'
 const SECOND_MS = 1000
@@ -67,20 +67,4 @@ test('without a place it is the newest page, and a place that is gone is said', 
   expect(hasMore).toBe(false)
   disk.put(PATH, lines(3000, 3002))
   expect(await read({ after: next })).toMatchObject({ hasGap: true, events: [{}, {}] })
-})
-
-test('of many readers one reads at a time, also after one that failed', async () => {
-  const begun: string[] = []
-  const end = new Map()
-  const read = oneByOne(
-    name => new Promise((resolve, reject) => void end.set(begun.push(name), { resolve, reject })),
-  )
-  const pages = ['a', 'b', 'c'].map(read)
-  await expect.poll(() => begun).toEqual(['a'])
-  end.get(1).reject(new Error('EIO'))
-  await expect(pages[0]).rejects.toThrow('EIO')
-  await expect.poll(() => begun).toEqual(['a', 'b'])
-  end.get(2).resolve('page')
-  expect(await pages[1]).toBe('page')
-  await expect.poll(() => begun).toEqual(['a', 'b', 'c'])
 })

@@ -1,5 +1,5 @@
+import { sameBytes } from '@baton/runtime'
 import type { Effect, ZkOperation, ZkResult } from '../../src/core/inputs-and-effects.ts'
-import { sameBytes } from '../../src/core/active-breadcrumb.ts'
 import { DATA } from './golden.ts'
 import type { CoreWorld } from './core-world.ts'
 

@@ -106,8 +106,7 @@ test('what was missed is fetched as it is, up to what is known here to be commit
       journal,
       client,
       intervalMs: 100,
-      isRestored: true,
-      majorityWaitMsMax: 0,
+      config: { isRestored: true, majorityWaitMsMax: 0 },
       peers: { journalId: JOURNAL, nameServiceId: undefined, all: [] },
       others: [whole.rpcAddress],
       fetch: (url, limits, onBytes) => {
