@@ -11,13 +11,13 @@ import {
   ProblemCollector,
   zkfcBindAddress,
 } from '@baton/hadoop'
-import type { Configuration, IpcClientOptions } from '@baton/hadoop'
+import type { Configuration, IpcClientOptions, TlsRuntime } from '@baton/hadoop'
 import { formatAddress, parseAddress } from '@baton/runtime'
 import type { Address, TlsSource } from '@baton/runtime'
 import type { ValuesOf } from '@baton/runtime/settings'
 import { HTTP_ADDRESS, STATE_DIRECTORY, ZKFC_KEYS } from './zkfc-settings.ts'
 import { readJaasLogin } from './zookeeper/zookeeper-jaas.ts'
-import { openZooKeeperTls, type TlsRuntime } from './zookeeper/zookeeper-tls.ts'
+import { openZooKeeperTls } from './zookeeper/zookeeper-tls.ts'
 
 /** Rows alone say these. */
 const KEYS = { ...CONTROLLER_KEYS, ...ZKFC_KEYS }

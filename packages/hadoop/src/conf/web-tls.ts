@@ -32,7 +32,7 @@ export function httpPolicy(conf: Configuration): HttpPolicy {
   throw conf.problem(POLICY, `expected ${Object.keys(POLICIES).join(' or ')}`)
 }
 
-type TlsRuntime = Pick<Runtime, 'disk' | 'clock' | 'logger'>
+export type TlsRuntime = Pick<Runtime, 'disk' | 'clock' | 'logger'>
 
 /** For who serves. Rejects with a `ConfigurationError`. */
 export async function openWebServerTls(
@@ -46,16 +46,13 @@ export async function openWebServerTls(
   }
   const needsClient = conf.read(COMMON_KEYS.needsClientCertificate)
   const trustStore = await storeOf(conf, 'server.truststore', runtime.disk)
-  return open({
-    runtime,
-    settings: {
-      keyStore,
-      // As Hadoop's own port: without such a store only those of its own are trusted, not the world's.
-      trustStore: trustStore ?? keyStore,
-      versions: versionsOf(conf),
-      ciphers: ciphersOf(conf),
-      clientAuth: needsClient ? 'need' : 'none',
-    },
+  return openTls(runtime, {
+    keyStore,
+    // As Hadoop's own port: without such a store only those of its own are trusted, not the world's.
+    trustStore: trustStore ?? keyStore,
+    versions: versionsOf(conf),
+    ciphers: ciphersOf(conf),
+    clientAuth: needsClient ? 'need' : 'none',
   })
 }
 
@@ -65,7 +62,7 @@ export function openPemServerTls(
   runtime: TlsRuntime,
 ): Promise<TlsSource> {
   const keyStore = { file: certificate, keyFile: key }
-  return open({ runtime, settings: { keyStore, clientAuth: 'none' } })
+  return openTls(runtime, { keyStore, clientAuth: 'none' })
 }
 
 /** For who fetches from such a port. Rejects with a `ConfigurationError`. */
@@ -74,24 +71,21 @@ export async function openWebClientTls(
   runtime: TlsRuntime,
 ): Promise<TlsSource> {
   const verifier = conf.getTrimmed('hadoop.ssl.hostname.verifier') ?? 'DEFAULT'
-  return open({
-    runtime,
-    settings: {
-      keyStore: await storeOf(conf, 'client.keystore', runtime.disk),
-      trustStore: await storeOf(conf, 'client.truststore', runtime.disk),
-      checksServerName: verifier.toUpperCase() !== 'ALLOW_ALL',
-    },
+  return openTls(runtime, {
+    keyStore: await storeOf(conf, 'client.keystore', runtime.disk),
+    trustStore: await storeOf(conf, 'client.truststore', runtime.disk),
+    checksServerName: verifier.toUpperCase() !== 'ALLOW_ALL',
   })
 }
 
-async function open(given: {
-  readonly settings: TlsSettings
-  readonly runtime: TlsRuntime
-}): Promise<TlsSource> {
-  const { disk, clock, logger } = given.runtime
+/** Rejects with a `ConfigurationError`. */
+export async function openTls(
+  { disk, clock, logger }: TlsRuntime,
+  settings: TlsSettings,
+): Promise<TlsSource> {
   const read = (path: string) => readFile(disk, path, STORE_BYTES_MAX)
   try {
-    return (await TlsStores.open(given.settings, { read, clock, logger })).current
+    return (await TlsStores.open(settings, { read, clock, logger })).current
   } catch (error) {
     if (error instanceof KeyStoreError) throw new ConfigurationError([error.message])
     throw error

@@ -1,35 +1,25 @@
 /** TLS to the coordination service, by the keys that Hadoop's controller has for it. */
-import { ConfigurationError, getPassword, type Configuration } from '@baton/hadoop'
-import { readFile, type Runtime, type TlsSource } from '@baton/runtime'
-import { KeyStoreError, TlsStores, type StoreSettings } from '@baton/security'
+import { getPassword, openTls, type Configuration, type TlsRuntime } from '@baton/hadoop'
+import type { Runtime, TlsSource } from '@baton/runtime'
+import type { StoreSettings } from '@baton/security'
 
 const ENABLED = 'hadoop.zk.ssl.enabled'
 const ENABLED_HERE = 'dfs.ha.zkfc.client.ssl.enabled'
-const STORE_BYTES_MAX = 16 * 1024 * 1024
-
-export type TlsRuntime = Pick<Runtime, 'disk' | 'clock' | 'logger'>
 
 /** undefined: without TLS. */
 export async function openZooKeeperTls(
   conf: Configuration,
-  { disk, clock, logger }: TlsRuntime,
+  runtime: TlsRuntime,
 ): Promise<TlsSource | undefined> {
   // The general key, once it says anything, beats the controller's own.
   if (!(isOn(conf, ENABLED) ?? isOn(conf, ENABLED_HERE) ?? false)) return undefined
   const [keyStore, trustStore] = await Promise.all(
-    ['keystore', 'truststore'].map(kind => storeOf(conf, kind, disk)),
+    ['keystore', 'truststore'].map(kind => storeOf(conf, kind, runtime.disk)),
   )
   if (trustStore === undefined) {
     throw conf.problem('hadoop.zk.ssl.truststore.location', `${ENABLED} needs this file`)
   }
-  const read = (path: string) => readFile(disk, path, STORE_BYTES_MAX)
-  try {
-    const stores = await TlsStores.open({ keyStore, trustStore }, { read, clock, logger })
-    return stores.current
-  } catch (error) {
-    if (error instanceof KeyStoreError) throw new ConfigurationError([error.message])
-    throw error
-  }
+  return openTls(runtime, { keyStore, trustStore })
 }
 
 /** What is neither on nor off must not be taken for off because of a typing error. */
