@@ -2,6 +2,9 @@ import type { Cancel, Logger, Runtime } from '@baton/runtime'
 
 export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 
+/** By which a person, a service manager or a terminal that closes ends a command. */
+export const INTERRUPTS: readonly Signal[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
+
 /** All that a command sees of the process it runs in, so that a test can run it in its own. */
 export interface CliIo {
   readonly env: Readonly<Record<string, string | undefined>>
@@ -82,4 +85,21 @@ export function untilSignal(
       resolve(name)
     })
   })
+}
+
+/** `over` is aborted at an interrupt. undefined: `run` has rejected after that. */
+export async function unlessInterrupted<T>(
+  { onSignal }: Pick<CliIo, 'onSignal'>,
+  run: (over: AbortSignal) => Promise<T>,
+): Promise<T | undefined> {
+  const over = new AbortController()
+  const cancel = onSignal(INTERRUPTS, () => over.abort())
+  try {
+    return await run(over.signal)
+  } catch (error) {
+    if (!over.signal.aborted) throw error
+    return undefined
+  } finally {
+    cancel()
+  }
 }

@@ -1,37 +1,24 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceState } from '@baton/hadoop'
+import { Gauge, type Instruments } from '../drill/gauge.ts'
 import type { StateWatch } from '../drill/state-watch.ts'
-import type { Writer } from '../drill/writer.ts'
 import { NAMENODES, SERVERS } from './demo-cluster.ts'
 import type { DemoCluster, NameNodeId } from './demo-cluster.ts'
-import { until, type Look } from '../until.ts'
-
-const FLOWING_MS = 150
 
 /** What a step of the tour acts on, and waits for. */
-export class DemoHands {
+export class DemoHands extends Gauge<NameNodeId> {
   readonly cluster: DemoCluster
   readonly watch: StateWatch<NameNodeId>
-  readonly writer: Writer
-  /** Ends every wait. */
-  readonly #over: AbortSignal
 
-  constructor(cast: Pick<DemoHands, 'cluster' | 'watch' | 'writer'>, over: AbortSignal) {
-    this.cluster = cast.cluster
-    this.watch = cast.watch
-    this.writer = cast.writer
-    this.#over = over
-  }
-
-  /** The one that is active, or will be soon: on a busy machine an answer may be late. */
-  active(): Promise<NameNodeId> {
-    return this.#until('a NameNode is active', () => this.watch.active)
+  constructor(cluster: DemoCluster, instruments: Omit<Instruments<NameNodeId>, 'events'>) {
+    super({ ...instruments, events: () => cluster.events() })
+    this.cluster = cluster
+    this.watch = instruments.watch
   }
 
   /** The server that leads the coordination service, and how long it took to find one. */
   async leader(): Promise<{ readonly id: number; readonly afterMs: number }> {
     const startedAt = performance.now()
-    const id = await this.#until('a server leads the coordination service', async () => {
+    const id = await this.until('a server leads the coordination service', async () => {
       const at = (await this.#modes()).indexOf('leader')
       return at >= 0 && at + 1
     })
@@ -40,7 +27,7 @@ export class DemoHands {
 
   async untilServing(): Promise<void> {
     const serve = async (): Promise<boolean> => !(await this.#modes()).includes(undefined)
-    await this.#until('every server serves', serve)
+    await this.until('every server serves', serve)
   }
 
   #modes(): Promise<readonly (string | undefined)[]> {
@@ -50,7 +37,7 @@ export class DemoHands {
   /** It takes edits since its start; resolves with how long that took, in ms. */
   async untilJournalNodeWrites(id: number): Promise<number> {
     const startedAt = performance.now()
-    await this.#until(`JournalNode ${id} takes edits`, async () => {
+    await this.until(`JournalNode ${id} takes edits`, async () => {
       return ((await this.cluster.txnsWrittenBy(`journalnode${id}`)) ?? 0) > 0
     })
     return performance.now() - startedAt
@@ -62,7 +49,7 @@ export class DemoHands {
    */
   async untilPromised(): Promise<void> {
     const active = await this.active()
-    await this.#until(`the controller of ${active} has given its promise`, async () => {
+    await this.until(`the controller of ${active} has given its promise`, async () => {
       const report = (await this.cluster.reports()).find(({ namenodeId }) => namenodeId === active)
       return report?.lease?.problem === ''
     })
@@ -75,16 +62,7 @@ export class DemoHands {
   }
 
   async untilState(id: NameNodeId, state: ServiceState): Promise<void> {
-    await this.#until(`${id} is ${state}`, () => this.watch.stateOf(id) === state)
-  }
-
-  async quietFor(ms: number): Promise<void> {
-    await sleep(ms, undefined, { signal: this.#over })
-  }
-
-  async untilWritesFlow(): Promise<void> {
-    await this.#until('writes are acknowledged', () => this.writer.sinceLastAckMs < 50)
-    await this.quietFor(FLOWING_MS)
+    await this.until(`${id} is ${state}`, () => this.watch.stateOf(id) === state)
   }
 
   /** One active, one standby, writes flowing, and both controllers in the election. */
@@ -93,12 +71,8 @@ export class DemoHands {
       const states = NAMENODES.map(id => this.watch.stateOf(id)).sort()
       return states.join() === 'active,standby'
     }
-    await this.#until('one NameNode is active and one standby', isSettled)
-    await this.#until('both controllers are in the election', () => this.cluster.areInElection())
+    await this.until('one NameNode is active and one standby', isSettled)
+    await this.until('both controllers are in the election', () => this.cluster.areInElection())
     await this.untilWritesFlow()
-  }
-
-  #until<T>(what: string, look: Look<T>): Promise<T> {
-    return until(what, look, this.#over)
   }
 }

@@ -5,18 +5,14 @@ import {
   SESSION_GONE_MS,
   type NameNodeId,
 } from './demo-cluster.ts'
+import type { Fault } from '../drill/gauge.ts'
 import type { DemoHands } from './demo-hands.ts'
 
-export interface TourStep {
-  readonly name: string
+export interface TourStep extends Pick<Fault, 'name' | 'isPlanned' | 'keepsSessions'> {
   /** What the onlooker is told before it happens. */
   readonly says: (active: NameNodeId) => string
   /** Another NameNode must be active afterwards; absent: the same one. */
   readonly moves?: true
-  /** Nobody has to notice anything: it is asked for. */
-  readonly isPlanned?: true
-  /** Every controller must keep its session and its place in the election. */
-  readonly keepsSessions?: true
   /** Before it is said and measured. */
   readonly prepare?: (hands: DemoHands) => Promise<void>
   /** Returns what else is worth telling. */

@@ -1,10 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import { IpcClient } from '@baton/hadoop'
 import type { Address, Runtime } from '@baton/runtime'
 import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 import { Command } from 'commander'
-import type { CliIo } from '../cli-io.ts'
+import { INTERRUPTS, type CliIo } from '../cli-io.ts'
 import { EXIT, ownCommand } from '../own-command.ts'
 import {
   DemoCluster,
@@ -22,9 +21,9 @@ import type { NameNodeId } from './demo-cluster.ts'
 import { openDoor, type Tell } from './demo-door.ts'
 import { DEMO_DRILLS, type DrillKind } from './demo-drills.ts'
 import { DemoHands } from './demo-hands.ts'
-import { judge, sessionLossesOf, stamped, tellResult, timesOf } from './demo-report.ts'
-import type { StepFindings, TourResult } from './demo-report.ts'
+import { stamped, tellResult, type TourResult } from './demo-report.ts'
 import { TOUR, type TourStep } from './demo-tour.ts'
+import type { Fault } from '../drill/gauge.ts'
 import { standInNamespace } from '../drill/stand-in-namespace.ts'
 import { StateWatch } from '../drill/state-watch.ts'
 import { Writer } from '../drill/writer.ts'
@@ -73,7 +72,7 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   const over = new AbortController()
   const { signal } = over
   // For good: npm passes on the Ctrl-C that the terminal has sent already, and that may come late.
-  io.onSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], () => over.abort())
+  io.onSignal(INTERRUPTS, () => over.abort())
   const story = new Story(options.json ? io.stderr : io.stdout)
   const onEvent = (event: ControllerEvent): void => story.event(event)
   const runtime = await io.runtime()
@@ -124,7 +123,7 @@ async function play(stage: Stage): Promise<number> {
   })
   const writer = startWriter(stage)
   try {
-    const hands = new DemoHands({ cluster, watch, writer }, over)
+    const hands = new DemoHands(cluster, { watch, writer, over })
     await hands.untilSettled()
     const result = await takeTour(story, hands, options.tour)
     const exitCode = tellResult(io, result, options.json, options.summary)
@@ -167,49 +166,32 @@ async function startCluster({ cluster, over }: Stage): Promise<void> {
   await started('both controllers are in the election', () => cluster.areInElection())
 }
 
-async function takeTour(
-  story: Story,
-  hands: DemoHands,
-  tour: readonly TourStep[],
-): Promise<TourResult> {
-  const { watch, writer } = hands
-  const twoActiveBefore = watch.twoActiveCount
-  const steps: StepFindings[] = []
-  for (const step of tour) steps.push(await takeStep(story, hands, step))
-  await writer.stop()
-  const lost = await writer.lostOn(await hands.active())
-  const acknowledgedCount = writer.acknowledged.length
-  const twoActiveCount = watch.twoActiveCount - twoActiveBefore
-  return judge({ steps, totalMs: story.elapsedMs, acknowledgedCount, lost, twoActiveCount })
+function takeTour(story: Story, hands: DemoHands, tour: readonly TourStep[]): Promise<TourResult> {
+  const faults = tour.map(step => () => announce(story, hands, step))
+  return hands.measure(faults, story.startedAt)
 }
 
-async function takeStep(story: Story, hands: DemoHands, step: TourStep): Promise<StepFindings> {
-  const { cluster, watch, writer } = hands
+async function announce(story: Story, hands: DemoHands, step: TourStep): Promise<Fault> {
   await step.prepare?.(hands)
   const from = await hands.active()
   story.act(step.says(from))
-  const movesBefore = watch.movesCount
-  writer.mark()
-  const faultAt = Date.now()
-  const note = await step.fault(hands, from)
-  const expected = step.moves ? otherThan(from) : from
-  if (step.moves) await hands.untilState(expected, 'active')
-  await hands.untilWritesFlow()
-  const writeOutageMs = Math.round(writer.longestPauseMs)
-  const to = await hands.active()
-  const outage = `no write was acknowledged for at most ${writeOutageMs} ms`
-  story.result([...(note ? [note] : []), `${to} is active`, outage].join('; '))
-  const times = timesOf(await cluster.events(), faultAt)
-  const detectionMs = step.moves && !step.isPlanned ? times.detectionMs : undefined
-  if (!step.isLeft) {
-    await step.repair?.(hands, from)
-    await hands.untilSettled()
+  const notes: string[] = []
+  return {
+    ...step,
+    from,
+    next: step.moves ? otherThan(from) : from,
+    begin: async () => {
+      const note = await step.fault(hands, from)
+      if (note) notes.push(note)
+    },
+    afterwards: async (to, writeOutageMs) => {
+      const outage = `no write was acknowledged for at most ${writeOutageMs} ms`
+      story.result([...notes, `${to} is active`, outage].join('; '))
+      if (step.isLeft) return
+      await step.repair?.(hands, from)
+      await hands.untilSettled()
+    },
   }
-  const losses = step.keepsSessions ? sessionLossesOf(await cluster.events(), faultAt) : []
-  const movesCount = watch.movesCount - movesBefore
-  const falseFailoverCount = Math.max(0, movesCount - (step.moves ? 1 : 0))
-  const found = { from, to, ...times, detectionMs, writeOutageMs, falseFailoverCount }
-  return { row: { event: step.name, ...found }, expected, losses }
 }
 
 /** Only ever rejects, at the interruption. */
@@ -224,7 +206,7 @@ async function stayUp(stage: Stage, hands: DemoHands): Promise<never> {
     if (!over.aborted && active !== undefined) story.say(thingsToTry(stage, active))
   })
   story.say(thingsToTry(stage, await hands.active()))
-  for (;;) await sleep(DAY_MS, undefined, { signal: over })
+  for (;;) await hands.quietFor(DAY_MS)
 }
 
 function thingsToTry({ io, cluster }: Stage, active: NameNodeId): string {
@@ -262,7 +244,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
   if (step === undefined) return tell({ refused: `this demo knows no drill "${kind}"` })
   const cancel = story.listen(text => tell({ text }))
   const writer = startWriter(stage, prefix)
-  const hands = new DemoHands({ cluster, watch, writer }, over)
+  const hands = new DemoHands(cluster, { watch, writer, over })
   try {
     // Who paused it may have killed what is missing, and needs it so.
     const [pause] = (await cluster.reports()).flatMap(({ pauses }) => pauses)
@@ -285,7 +267,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
 /** What the onlooker reads, each line with the seconds since the start. */
 class Story {
   readonly #readers: Set<(text: string) => void>
-  readonly #startedAt = performance.now()
+  readonly startedAt = performance.now()
 
   constructor(write: (text: string) => void) {
     this.#readers = new Set([write])
@@ -299,10 +281,6 @@ class Story {
 
   #write(text: string): void {
     for (const write of this.#readers) write(text)
-  }
-
-  get elapsedMs(): number {
-    return Math.round(performance.now() - this.#startedAt)
   }
 
   say(text: string): void {
@@ -328,7 +306,7 @@ class Story {
   }
 
   #line(text: string): void {
-    this.say(stamped(this.#startedAt, text))
+    this.say(stamped(this.startedAt, text))
   }
 }
 

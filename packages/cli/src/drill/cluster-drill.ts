@@ -3,7 +3,6 @@
  * where a person agrees. It acts on processes of this host alone, and has them go on again however it
  * ends.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
 import {
   CONTROLLER_KEYS,
   getNameNodeIds,
@@ -14,11 +13,11 @@ import {
 } from '@baton/hadoop'
 import type { Setting } from '@baton/runtime/settings'
 import { FENCING_METHODS_KEY, parseFencingMethods } from '@baton/zkfc'
-import { userName } from '../cli-io.ts'
+import { unlessInterrupted, userName } from '../cli-io.ts'
 import { confirm } from '../confirm.ts'
 import type { ClusterDrillKind } from '../demo/demo-drills.ts'
-import { judge, stamped, tellResult, timesOf, type TourResult } from '../demo/demo-report.ts'
-import { RunFailure, until } from '../until.ts'
+import { stamped, tellResult, type TourResult } from '../demo/demo-report.ts'
+import { RunFailure } from '../until.ts'
 import { lookAhead } from '../switchover/look-ahead.ts'
 import type { Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from '../switchover/render-preflight.ts'
@@ -27,6 +26,7 @@ import { EXIT } from '../own-command.ts'
 import { signalProcess } from '../own-processes.ts'
 import { pageOf } from '../text-page.ts'
 import { cardOf } from './card.ts'
+import { Gauge, type Fault } from './gauge.ts'
 import { openNamespace, type OpenedNamespace } from './open-namespace.ts'
 import { OnlyDrill } from './only-drill.ts'
 import { StateWatch } from './state-watch.ts'
@@ -35,7 +35,8 @@ import { Writer } from './writer.ts'
 
 /** Fencing may have to switch a host off first. */
 const TAKE_OVER_MS = 120_000
-const FLOWING_MS = 200
+/** What was cut off comes back in this time, and must not take the role again. */
+const SETTLE_MS = 2_000
 
 /** Ends the drill with this text before anything was done. */
 class Refusal extends Error {}
@@ -160,8 +161,6 @@ async function measure(
   const { tools, plan, say } = scene
   const { io, conf, nameservice, runtime } = tools
   const ids = getNameNodeIds(conf, nameservice)
-  const over = new AbortController()
-  const cancel = io.onSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], () => over.abort())
   const startedAt = performance.now()
   const watch = new StateWatch({
     clock: runtime.clock,
@@ -171,13 +170,14 @@ async function measure(
   })
   const writer = new Writer({ namespace, nameNodes: ids, directory })
   try {
-    return await breakAndWatch(scene, { watch, writer, over: over.signal })
-  } catch (error) {
-    if (!over.signal.aborted) throw error
+    const result = await unlessInterrupted(io, over => {
+      const gauge = new Gauge({ watch, writer, events: () => eventsOf(tools), over })
+      return gauge.measure([() => faultOf(scene, gauge, watch)], startedAt)
+    })
+    if (result !== undefined) return result
     io.stderr(`Interrupted: all processes that were stopped continue. See baton status\n`)
     return undefined
   } finally {
-    cancel()
     await writer.stop()
     await clean(watch.active ?? plan.to.id)
     writer.close()
@@ -185,60 +185,37 @@ async function measure(
   }
 }
 
-interface Cast {
-  readonly watch: StateWatch<string>
-  readonly writer: Writer
-  readonly over: AbortSignal
-}
-
-async function breakAndWatch(scene: Scene, { watch, writer, over }: Cast): Promise<TourResult> {
+async function faultOf(
+  scene: Scene,
+  gauge: Gauge<string>,
+  watch: StateWatch<string>,
+): Promise<Fault> {
   const { tools, kind, plan, say } = scene
-  const { from, to: target } = plan
-  const startedAt = performance.now()
-  const isFlowing = (): boolean =>
-    writer.acknowledged.length > 0 && writer.sinceLastAckMs < FLOWING_MS
-  const flows = (): Promise<unknown> => until('writes are acknowledged', isFlowing, over)
-  await flows()
-  await until(`${from.id} is active`, () => watch.active === from.id, over)
-  const own = promoteKeys(tools.conf, tools.nameservice, from.id)
+  const [from, next] = [plan.from.id, plan.to.id]
+  await gauge.untilWritesFlow()
+  await gauge.until(`${from} is active`, () => watch.active === from)
+  const own = promoteKeys(tools.conf, tools.nameservice, from)
   const { healthTimeoutMs, sessionTimeoutMs } = own.readAll(CONTROLLER_KEYS)
-  const limitMs = healthTimeoutMs + sessionTimeoutMs + TAKE_OVER_MS
+  const withinMs = healthTimeoutMs + sessionTimeoutMs + TAKE_OVER_MS
   // Anew: since the question a process may have ended, and its number be another's.
   const victims = await victimsOf(scene)
-  writer.mark()
-  const movesBefore = watch.movesCount
-  const faultAt = Date.now()
-  const freeze = kind === 'hang' || kind === 'isolate' ? new Freeze(victims, limitMs) : undefined
-  try {
-    if (kind === 'kill') for (const { pid } of victims) signalProcess(pid, 'SIGKILL')
-    const refusal = kind === 'switchover' ? await askForRole(tools, target.id) : undefined
-    if (refusal !== undefined) throw new RunFailure(`the role was not moved: ${refusal}`)
-    const isMoved = (): boolean => watch.active !== undefined && watch.active !== from.id
-    await until('another NameNode is active', isMoved, over, limitMs)
-    await flows()
-  } finally {
-    freeze?.thaw()
+  let freeze: Freeze | undefined
+  return {
+    name: kind,
+    from,
+    next,
+    withinMs,
+    begin: async () => {
+      if (kind === 'hang' || kind === 'isolate') freeze = new Freeze(victims, withinMs)
+      if (kind === 'kill') for (const { pid } of victims) signalProcess(pid, 'SIGKILL')
+      const refusal = kind === 'switchover' ? await askForRole(tools, next) : undefined
+      if (refusal !== undefined) throw new RunFailure(`the role was not moved: ${refusal}`)
+    },
+    end: () => freeze?.thaw(),
+    settleMs: SETTLE_MS,
+    afterwards: () => {
+      if (watch.stateOf(from) !== 'down') return
+      say(`\n${from} is down. Start it again: systemctl start hadoop-hdfs-namenode`)
+    },
   }
-  const writeOutageMs = Math.round(writer.longestPauseMs)
-  // What was cut off comes back now, and must not take the role again.
-  await sleep(FLOWING_MS * 10, undefined, { signal: over })
-  await writer.stop()
-  const to = watch.active ?? 'nobody'
-  const ids = getNameNodeIds(tools.conf, tools.nameservice)
-  const events = await eventsOf(tools)
-  const lost = await writer.lostOn(to)
-  if (watch.stateOf(from.id) === 'down') {
-    say(`\n${from.id} is down. Start it again: systemctl start hadoop-hdfs-namenode`)
-  }
-  const row = {
-    ...{ event: kind, from: from.id, to, ...timesOf(events, faultAt), writeOutageMs },
-    falseFailoverCount: Math.max(0, watch.movesCount - movesBefore - 1),
-  }
-  return judge({
-    steps: [{ row, expected: ids.includes(to) && to !== from.id ? to : target.id, losses: [] }],
-    totalMs: Math.round(performance.now() - startedAt),
-    acknowledgedCount: writer.acknowledged.length,
-    lost,
-    twoActiveCount: watch.twoActiveCount,
-  })
 }

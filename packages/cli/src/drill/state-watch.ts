@@ -32,8 +32,12 @@ export class StateWatch<Id extends string> {
     return [...this.#options.nameNodes.keys()]
   }
 
+  get allActive(): readonly Id[] {
+    return this.#ids.filter(id => this.#states.get(id) === 'active')
+  }
+
   get active(): Id | undefined {
-    return this.#ids.find(id => this.#states.get(id) === 'active')
+    return this.allActive[0]
   }
 
   stateOf(id: Id): ServiceState | 'down' {
@@ -66,7 +70,7 @@ export class StateWatch<Id extends string> {
     if (this.#closed) return
     this.#states = new Map(answers)
     if (this.active !== before) this.#onChange()
-    const active = answers.flatMap(([id, state]) => (state === 'active' ? [id] : []))
+    const active = this.allActive
     if (active.length > 1 && (await this.#areAllActive(active))) this.#twoActiveCount++
     this.#asking = false
   }

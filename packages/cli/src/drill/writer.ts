@@ -49,10 +49,6 @@ export class Writer {
     return Math.max(this.#longestPauseMs, performance.now() - this.#lastAckMs)
   }
 
-  get sinceLastAckMs(): number {
-    return performance.now() - this.#lastAckMs
-  }
-
   async stop(): Promise<void> {
     this.#running = false
     await this.#done

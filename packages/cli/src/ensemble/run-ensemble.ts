@@ -5,7 +5,7 @@
  */
 import { DiskError, formatAddress } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
-import type { CliIo } from '../cli-io.ts'
+import { INTERRUPTS, type CliIo } from '../cli-io.ts'
 import { RunFailure, until } from '../until.ts'
 import { EXIT } from '../own-command.ts'
 import { OwnProcesses, type OwnProcess, type ProcessEnd } from '../own-processes.ts'
@@ -61,7 +61,7 @@ async function serve(
   const runtime = await io.runtime()
   const over = new AbortController()
   const processes = new OwnProcesses(io.env)
-  const cancelSignals = io.onSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], () => {
+  const cancelSignals = io.onSignal(INTERRUPTS, () => {
     // At the second one nothing is waited for.
     if (over.signal.aborted) processes.signal('SIGKILL')
     over.abort()

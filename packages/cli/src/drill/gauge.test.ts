@@ -1,0 +1,85 @@
+import type { IpcClient } from '@baton/hadoop'
+import { createNodeRuntime } from '@baton/runtime/node'
+import { expect, onTestFinished, test } from 'vitest'
+import { Gauge, type Fault } from './gauge.ts'
+import { StateWatch } from './state-watch.ts'
+import { Writer } from './writer.ts'
+
+const IDS = ['nn1', 'nn2', 'nn3']
+
+/** Three NameNodes that share their names; the test says which one is active. */
+function open() {
+  const cluster = { active: 'nn1', names: new Set<string>() }
+  const call = async ({ host }: { host: string }) => ({
+    state: host === cluster.active ? 'active' : 'standby',
+  })
+  const watch = new StateWatch({
+    clock: createNodeRuntime().clock,
+    client: { call, close() {} } as unknown as IpcClient,
+    nameNodes: new Map(IDS.map(id => [id, { host: id, port: 1 }])),
+    onActive() {},
+  })
+  const namespace = {
+    makeDirectory: async (id: string, path: string) =>
+      id === cluster.active && cluster.names.add(path.slice(1)).size > 0,
+    list: async () => cluster.names,
+    close() {},
+  }
+  const writer = new Writer({ namespace, nameNodes: IDS, directory: '/' })
+  onTestFinished(() => {
+    writer.close()
+    watch.close()
+  })
+  const gauge = new Gauge({
+    watch,
+    writer,
+    events: async () => [],
+    over: new AbortController().signal,
+  })
+  const measure = (fault: Partial<Fault>) => {
+    const prepare = async (): Promise<Fault> => {
+      await gauge.untilWritesFlow()
+      const from = await gauge.active()
+      return { name: 'it', from, next: 'nn2', async begin() {}, afterwards() {}, ...fault }
+    }
+    return gauge.measure([prepare], performance.now())
+  }
+  const moveTo = async (id: string): Promise<void> => {
+    cluster.active = id
+    await gauge.until(`${id} is active`, () => watch.active === id)
+  }
+  return { cluster, gauge, measure, moveTo }
+}
+
+test('any other NameNode may take over, and the outage lasts until it takes writes', async () => {
+  const { gauge, measure, moveTo, cluster } = open()
+  const begin = async (): Promise<void> => {
+    cluster.active = 'none'
+    await gauge.quietFor(300)
+    await moveTo('nn3')
+  }
+  const { rows, broken } = await measure({ begin })
+  expect(broken).toEqual([])
+  expect(rows).toMatchObject([{ from: 'nn1', to: 'nn3', falseFailoverCount: 0 }])
+  expect(rows[0]?.writeOutageMs).toBeGreaterThan(290)
+})
+
+test('a role that comes back afterwards, and writes that are gone, break promises', async () => {
+  const { measure, moveTo, cluster } = open()
+  const afterwards = async (): Promise<void> => {
+    await moveTo('nn1')
+    cluster.names.clear()
+  }
+  const { broken } = await measure({ begin: () => moveTo('nn2'), afterwards })
+  expect(broken).toEqual([
+    'it: the role moved 1 times without need',
+    expect.stringContaining('acknowledged writes are lost'),
+  ])
+})
+
+test('a fault is ended also where nobody takes over', async () => {
+  let isEnded = false
+  const measured = open().measure({ withinMs: 1, end: () => (isEnded = true) })
+  await expect(measured).rejects.toThrow('another NameNode is active')
+  expect(isEnded).toBe(true)
+})

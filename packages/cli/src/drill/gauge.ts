@@ -1,0 +1,111 @@
+/** How a fault is measured, on the cluster of the demo as on a running one. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ControllerEvent } from '@baton/zkfc'
+import { judge, sessionLossesOf, timesOf } from '../demo/demo-report.ts'
+import type { StepFindings, TourResult } from '../demo/demo-report.ts'
+import { until, type Look } from '../until.ts'
+import type { StateWatch } from './state-watch.ts'
+import type { Writer } from './writer.ts'
+
+const FLOWING_MS = 150
+
+export interface Fault {
+  readonly name: string
+  /** The NameNode that is active before it. */
+  readonly from: string
+  /** The one that is likely to take over, though any other will do; `from`: none may. */
+  readonly next: string
+  /** How long that may take. */
+  readonly withinMs?: number
+  /** Nobody has to notice anything: it is asked for. */
+  readonly isPlanned?: true
+  /** Every controller must keep its session and its place in the election. */
+  readonly keepsSessions?: true
+  readonly begin: () => Promise<void>
+  /** Once writes flow again, or cannot be waited for any longer. */
+  readonly end?: () => void
+  /** How long after that the role is looked at. */
+  readonly settleMs?: number
+  /** No part of the outage; but where the role moves meanwhile, it does so without need. */
+  readonly afterwards: (to: string, writeOutageMs: number) => Promise<void> | void
+}
+
+export interface Instruments<Id extends string> {
+  readonly watch: StateWatch<Id>
+  readonly writer: Writer
+  /** What the controllers have told; the oldest first. */
+  readonly events: () => Promise<readonly ControllerEvent[]>
+  /** Ends every wait. */
+  readonly over: AbortSignal
+}
+
+export class Gauge<Id extends string> {
+  readonly #instruments: Instruments<Id>
+
+  constructor(instruments: Instruments<Id>) {
+    this.#instruments = instruments
+  }
+
+  /** Each is made when its time has come. `startedAt`: of `performance.now()`. Ends the writer. */
+  async measure(faults: readonly (() => Promise<Fault>)[], startedAt: number): Promise<TourResult> {
+    const { watch, writer } = this.#instruments
+    const twoActiveBefore = watch.twoActiveCount
+    const steps: StepFindings[] = []
+    for (const prepare of faults) steps.push(await this.#measureOne(await prepare()))
+    await writer.stop()
+    return judge({
+      steps,
+      lost: await writer.lostOn(await this.active()),
+      acknowledgedCount: writer.acknowledged.length,
+      twoActiveCount: watch.twoActiveCount - twoActiveBefore,
+      totalMs: Math.round(performance.now() - startedAt),
+    })
+  }
+
+  async #measureOne(fault: Fault): Promise<StepFindings> {
+    const { watch, writer, events } = this.#instruments
+    const { name, from, next } = fault
+    const moves = next !== from
+    const movesBefore = watch.movesCount
+    writer.mark()
+    const faultAt = Date.now()
+    try {
+      await fault.begin()
+      const isMoved = (): boolean => watch.allActive.some(id => id !== from)
+      if (moves) await this.until('another NameNode is active', isMoved, fault.withinMs)
+      await this.untilWritesFlow()
+    } finally {
+      fault.end?.()
+    }
+    const writeOutageMs = Math.round(writer.longestPauseMs)
+    await this.quietFor(fault.settleMs ?? 0)
+    const to = await this.active()
+    const times = timesOf(await events(), faultAt)
+    const detectionMs = moves && !fault.isPlanned ? times.detectionMs : undefined
+    await fault.afterwards(to, writeOutageMs)
+    const losses = fault.keepsSessions ? sessionLossesOf(await events(), faultAt) : []
+    const falseFailoverCount = Math.max(0, watch.movesCount - movesBefore - (moves ? 1 : 0))
+    const row = { event: name, from, to, ...times, detectionMs, writeOutageMs, falseFailoverCount }
+    return { row, expected: moves && to !== from ? to : next, losses }
+  }
+
+  /** The one that is active, or will be soon: on a busy machine an answer may be late. */
+  active(): Promise<Id> {
+    return this.until('a NameNode is active', () => this.#instruments.watch.active)
+  }
+
+  async untilWritesFlow(): Promise<void> {
+    const { acknowledged } = this.#instruments.writer
+    const countBefore = acknowledged.length
+    await this.until('writes are acknowledged', () => acknowledged.length > countBefore)
+    await this.quietFor(FLOWING_MS)
+  }
+
+  quietFor(ms: number): Promise<void> {
+    return sleep(ms, undefined, { signal: this.#instruments.over })
+  }
+
+  until<T>(what: string, look: Look<T>, withinMs?: number): Promise<T> {
+    return until(what, look, this.#instruments.over, withinMs)
+  }
+}
