@@ -6,6 +6,10 @@ export function printJson(io: Pick<CliIo, 'stdout'>, value: unknown): void {
   io.stdout(`${JSON.stringify(value, undefined, 2)}\n`)
 }
 
+export function linesText(lines: readonly string[]): string {
+  return lines.map(line => `${line}\n`).join('')
+}
+
 export function table(rows: readonly (readonly string[])[]): string {
   return `${tableLines(rows).join('\n')}\n`
 }

@@ -14,7 +14,6 @@ const COLOURS = {
   yellow: { mark: '\ufdd1', code: '\x1b[33m' },
   green: { mark: '\ufdd2', code: '\x1b[1;32m' },
   dim: { mark: '\ufdd3', code: '\x1b[2m' },
-  bold: { mark: '\ufdd4', code: '\x1b[1m' },
 } as const
 const END = { mark: '\ufdd5', code: '\x1b[0m' } as const
 export type Colour = keyof typeof COLOURS

@@ -8,14 +8,13 @@ import { UsageError } from '../generic-options.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { durationOf, minuteText, nextMomentOf } from '../moments.ts'
 import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
-import { ownCommand, type Given, type Run } from '../own-command.ts'
-import { printJson } from '../print.ts'
+import { EXIT, ownCommand, type Given, type Run } from '../own-command.ts'
+import { linesText, printJson } from '../print.ts'
 import { lookNow } from '../status/look-now.ts'
 import { renderJudgement } from '../status/render.ts'
 import { pageOf, plain } from '../text-page.ts'
 import { Controllers, type Answered, type Controller } from './controllers.ts'
 
-const EXIT = { done: 0, incomplete: 1 } as const
 const DEFAULT_FOR = '1h'
 
 type Act = 'pause' | 'resume' | 'retry'
@@ -176,9 +175,9 @@ function show(io: CliIo, { json }: Asked, { head, answered, foot, problemOf }: S
       const problems = answer.value.problems.map(text => `; ${text}`).join('')
       return `  ${namenodeId}: told${problems}`
     })
-    io.stdout([head, ...lines, ...foot].map(line => `${plain(line)}\n`).join(''))
+    io.stdout(linesText([head, ...lines, ...foot].map(plain)))
   }
-  return isComplete ? EXIT.done : EXIT.incomplete
+  return isComplete ? EXIT.ok : EXIT.problem
 }
 
 function whyNotPaused({ answer }: Answered): string {
@@ -233,9 +232,9 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   if (!isActive && !isWell && !given.json) {
     const statuses = await lookNow(io, controllers.conf, controllers.nameservice)
     const lines = statuses.flatMap(status => ['', ...renderJudgement(status, pageOf(io))])
-    io.stdout(lines.map(line => `${line}\n`).join(''))
+    io.stdout(linesText(lines))
   }
-  return isWell && !answered.some(isTurnedAway) ? EXIT.done : EXIT.incomplete
+  return isWell && !answered.some(isTurnedAway) ? EXIT.ok : EXIT.problem
 }
 
 /** As who may not ask for it. That nothing had failed is no refusal. */

@@ -1,4 +1,5 @@
 /** Findings for a person: the gravest first, each with its files and what to do. */
+import { linesText } from '../print.ts'
 import { paint, wrap, type Colour, type Page } from '../text-page.ts'
 import type { Files } from '../core/check/facts.ts'
 import { SEVERITIES, type Finding, type Severity } from '../core/check/findings.ts'
@@ -23,7 +24,7 @@ export function render(
     ...wrap(`checked: ${checked.join(', ')}`, page, '  '),
     summaryOf(findings),
   ]
-  return lines.map(line => `${line}\n`).join('')
+  return linesText(lines)
 }
 
 /** A name that the path has in it is not said twice. */

@@ -4,7 +4,7 @@ import { ConsoleFeed } from '@baton/console/web'
 import { requireOffered } from '@baton/hadoop'
 import { formatAddress, NetworkError, parseAddress } from '@baton/runtime'
 import { Command } from 'commander'
-import { untilSignal, type CliIo } from '../cli-io.ts'
+import { INTERRUPTS, untilSignal, type CliIo } from '../cli-io.ts'
 import { cliLogger } from '../cli-logger.ts'
 import { UsageError, type GenericOptions } from '../generic-options.ts'
 import { loadNearest } from '../load-nearest.ts'
@@ -104,7 +104,7 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
     const server = await serveConsole(options.address, feed, PAGE_DIRECTORY, access)
     const scheme = options.isSecured ? 'https' : 'http'
     io.stdout(`${scheme}://${formatAddress(server.address)}/ shows the cluster, until Ctrl-C\n`)
-    await untilSignal(io, ['SIGTERM', 'SIGINT', 'SIGHUP'])
+    await untilSignal(io, INTERRUPTS)
     await server.close()
     return EXIT.ok
   } finally {

@@ -6,7 +6,7 @@ import type { CliIo } from '../cli-io.ts'
 import { hintWhereNoneWasRead } from '../load-configuration.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
-import { ownCommand, type Given, type Run } from '../own-command.ts'
+import { EXIT, ownCommand, type Given, type Run } from '../own-command.ts'
 import { printJson } from '../print.ts'
 import { lookNow } from '../status/look-now.ts'
 import { askControllers } from './ask-controllers.ts'
@@ -15,8 +15,6 @@ import { parserOf, readArguments } from './read-arguments.ts'
 import type { Arguments, HistoryCommand, Options } from './read-arguments.ts'
 import { renderChange, renderHistory, timeText, type Numbered } from './render-history.ts'
 import { explainWhyNot } from './why-not-now.ts'
-
-const EXIT = { done: 0, problem: 1 } as const
 
 type Show = (
   given: Arguments,
@@ -46,7 +44,7 @@ async function tell(
   const isTold = given.isWhyNot && (await explainWhyNot(io, conf, given, collected))
   const isEmpty = !isTold && collected.events.length === 0
   for (const problem of collected.problems) io.stderr(`${isEmpty ? '' : 'WARN: '}${problem}\n`)
-  if (isTold) return EXIT.done
+  if (isTold) return EXIT.ok
   if (!isEmpty) return show(given, collected, io, conf)
   if (collected.problems.length === 0) {
     const whose = given.ns === undefined ? '' : ` for ${given.ns}`
@@ -80,12 +78,12 @@ async function list(
       ...change,
     }))
     printJson(io, { changes })
-    return EXIT.done
+    return EXIT.ok
   }
   if (shown.length === 0) {
     const from = Math.max(since, collected.events[0]?.at ?? 0)
     io.stdout(`the active NameNode has not changed since ${timeText(from)} UTC\n`)
-    return EXIT.done
+    return EXIT.ok
   }
   const hasSeveral = new Set(all.map(({ change }) => change.nameserviceId)).size > 1
   const { clock } = await io.runtime()
@@ -93,7 +91,7 @@ async function list(
   io.stdout(renderHistory(rows, hasSeveral, clock.wallTime()))
   const more = found.length - shown.length
   if (more > 0) io.stdout(`${more} older: --limit ${found.length}\n`)
-  return EXIT.done
+  return EXIT.ok
 }
 
 /** Events do not say whether an outage goes on: a controller that stores none may have taken over. */
@@ -124,10 +122,7 @@ async function explain(given: Arguments, collected: Collected, io: CliIo): Promi
       .filter(({ nameserviceId }) => nameserviceId === change.nameserviceId)
       .map(({ namenodeId }) => namenodeId),
   )
-  io.stdout(
-    given.json
-      ? `${JSON.stringify({ number, ...change }, undefined, 2)}\n`
-      : renderChange(change, tellers.size === 1),
-  )
-  return EXIT.done
+  if (given.json) printJson(io, { number, ...change })
+  else io.stdout(renderChange(change, tellers.size === 1))
+  return EXIT.ok
 }

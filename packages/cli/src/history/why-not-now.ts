@@ -2,6 +2,7 @@
 import type { Configuration } from '@baton/hadoop'
 import { whyNot } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
+import { linesText, printJson } from '../print.ts'
 import { lookNow } from '../status/look-now.ts'
 import { renderJudgement } from '../status/render.ts'
 import { pageOf } from '../text-page.ts'
@@ -23,13 +24,13 @@ export async function explainWhyNot(
   const findings = whyNot(events, nodes, stopped)
   if (findings.length === 0 && nameservices.length === 0) return false
   if (json) {
-    io.stdout(`${JSON.stringify({ findings, nameservices }, undefined, 2)}\n`)
+    printJson(io, { findings, nameservices })
     return true
   }
   const page = pageOf(io)
   const judged = nameservices.flatMap(status => [...renderJudgement(status, page), ''])
   // What to do is said once, by the one who has asked all parts.
   const told = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)
-  io.stdout(judged.map(line => `${line}\n`).join('') + renderWhyNot(told))
+  io.stdout(linesText(judged) + renderWhyNot(told))
   return true
 }

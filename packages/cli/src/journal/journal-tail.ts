@@ -2,6 +2,7 @@ import { opcodeName, qjournalOptions, QuorumJournal, readOp } from '@baton/journ
 import type { PeerJournal } from '@baton/journal'
 import { userName } from '../cli-io.ts'
 import { EXIT, InputError } from '../own-command.ts'
+import { linesText } from '../print.ts'
 import { askJournal, openAccess } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 
@@ -71,5 +72,5 @@ function linesOf(records: Uint8Array, asJson: boolean): string {
     lines.push(asJson ? JSON.stringify({ txid, op: name, bytes }) : `${txid}\t${name}\t${bytes} B`)
     at = op.end
   }
-  return lines.map(line => `${line}\n`).join('')
+  return linesText(lines)
 }

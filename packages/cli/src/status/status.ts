@@ -2,10 +2,10 @@
 import type { NameserviceStatus, NameserviceWatch, Outcome } from '@baton/console/status'
 import { requireOffered } from '@baton/hadoop'
 import { Command } from 'commander'
-import type { CliIo } from '../cli-io.ts'
+import { INTERRUPTS, type CliIo } from '../cli-io.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { ownCommand } from '../own-command.ts'
-import { printJson } from '../print.ts'
+import { linesText, printJson } from '../print.ts'
 import { LiveScreen } from './live-screen.ts'
 import { openWatches } from './open-watches.ts'
 import { render } from './render.ts'
@@ -67,9 +67,7 @@ async function once(
 }
 
 function textOf(io: CliIo, statuses: readonly NameserviceStatus[]): string {
-  return render(statuses, pageOf(io))
-    .map(line => `${line}\n`)
-    .join('')
+  return linesText(render(statuses, pageOf(io)))
 }
 
 /** Until a signal comes. On a terminal the last look stays to be read. */
@@ -83,7 +81,7 @@ async function watch(
   const isOver = new Promise<undefined>(resolve => {
     over.signal.addEventListener('abort', () => resolve(undefined))
   })
-  const cancel = io.onSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], () => over.abort())
+  const cancel = io.onSignal(INTERRUPTS, () => over.abort())
   const screen = json || io.columns() === undefined ? undefined : new LiveScreen(io)
   let last: readonly NameserviceStatus[] | undefined
   let told = ''

@@ -5,9 +5,11 @@ import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import { roleChanges } from '@baton/zkfc'
 import { Command } from 'commander'
+import { INTERRUPTS, unlessInterrupted } from '../cli-io.ts'
 import { UsageError } from '../generic-options.ts'
 import { minuteText, nextMomentOf } from '../moments.ts'
-import { ownCommand } from '../own-command.ts'
+import { EXIT, ownCommand } from '../own-command.ts'
+import { linesText, printJson } from '../print.ts'
 import { render, renderJudgement } from '../status/render.ts'
 import { pageOf } from '../text-page.ts'
 import { expectedOutage, outageText, type ExpectedOutage } from './expected-outage.ts'
@@ -15,8 +17,6 @@ import { lookAhead } from './look-ahead.ts'
 import { preflight, type Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from './render-preflight.ts'
 import { askForRole, closeTools, eventsOf, isActive, openTools, type Tools } from './tools.ts'
-
-const EXIT = { done: 0, failed: 1, interrupted: 130 } as const
 
 interface Options {
   readonly ns?: string
@@ -96,8 +96,8 @@ class Switchover {
         typeof plan === 'string' ? [plan] : renderPreflight(nameservice, plan, pageOf(io))
       const wait = durationText(Math.max(0, atMs - runtime.clock.wallTime()))
       const last = `This is the state now. The switchover begins at ${minuteText(atMs)} UTC, in ${wait}, after another check. Ctrl-C cancels it`
-      for (const line of [...text, last]) io.stderr(`${line}\n`)
-      if (!(await this.#waitUntil(atMs))) {
+      io.stderr(linesText([...text, last]))
+      if (!(await unlessInterrupted(io, over => this.#waitUntil(atMs, over)))) {
         io.stderr('Cancelled: nothing was changed\n')
         return EXIT.interrupted
       }
@@ -117,27 +117,16 @@ class Switchover {
     const lines = isReady
       ? [`By hand: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`]
       : render([status], pageOf(io))
-    io.stderr(lines.map(line => `${line}\n`).join(''))
-    return EXIT.failed
+    io.stderr(linesText(lines))
+    return EXIT.problem
   }
 
-  /** False: called off. */
-  async #waitUntil(atMs: number): Promise<boolean> {
-    const { io, runtime } = this.#tools
-    const over = new AbortController()
-    const cancel = io.onSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], () => over.abort())
-    try {
-      // In short steps: the host may be suspended meanwhile, or its clock be set.
-      for (;;) {
-        const leftMs = atMs - runtime.clock.wallTime()
-        if (leftMs <= 0) return true
-        await sleep(Math.min(leftMs, WAIT_STEP_MS), undefined, { signal: over.signal })
-      }
-    } catch (error) {
-      if (!over.signal.aborted) throw error
-      return false
-    } finally {
-      cancel()
+  /** In short steps: the host may be suspended meanwhile, or its clock be set. */
+  async #waitUntil(atMs: number, signal: AbortSignal): Promise<true> {
+    for (;;) {
+      const leftMs = atMs - this.#tools.runtime.clock.wallTime()
+      if (leftMs <= 0) return true
+      await sleep(Math.min(leftMs, WAIT_STEP_MS), undefined, { signal })
     }
   }
 
@@ -146,27 +135,27 @@ class Switchover {
     const { to, json, dryRun } = this.#options
     const { status, plan: found, events } = await lookAhead(this.#tools, to)
     if (to !== undefined && isActive(status, to)) {
-      if (json) this.#tellJson({ nameservice, isDone: true, active: to })
+      if (json) printJson(io, { nameservice, isDone: true, active: to })
       else io.stdout(`${to} is active already: there is nothing to do\n`)
-      return EXIT.done
+      return EXIT.ok
     }
     if (typeof found === 'string') {
       const lines = [found, '', ...renderJudgement(status, pageOf(io))]
-      io.stderr(lines.map(line => `${line}\n`).join(''))
-      return EXIT.failed
+      io.stderr(linesText(lines))
+      return EXIT.problem
     }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
     const plan = { ...found, expected: expectedOutage(events, nodes, nameservice) }
     if (!json) this.#show(plan)
     if (dryRun || !plan.isReady) {
-      if (json) this.#tellJson(recordOf(nameservice, plan))
-      return plan.isReady ? EXIT.done : EXIT.failed
+      if (json) printJson(io, recordOf(nameservice, plan))
+      return plan.isReady ? EXIT.ok : EXIT.problem
     }
     const outcome = await this.#act(plan)
     if (outcome === undefined) return EXIT.interrupted
-    if (json) this.#tellJson({ ...recordOf(nameservice, plan), ...outcome })
+    if (json) printJson(io, { ...recordOf(nameservice, plan), ...outcome })
     else io.stdout(this.#textOf(plan, outcome))
-    return outcome.isDone ? EXIT.done : EXIT.failed
+    return outcome.isDone ? EXIT.ok : EXIT.problem
   }
 
   #show(plan: Plan): void {
@@ -176,14 +165,14 @@ class Switchover {
       ? `expected: ${outageText(expected)}`
       : `the role is NOT moved: ${from.id} stays active`
     const lines = [...renderPreflight(nameservice, plan, pageOf(io)), last]
-    io.stdout(lines.map(text => `${text}\n`).join(''))
+    io.stdout(linesText(lines))
   }
 
   /** undefined: interrupted. */
   async #act({ from, to }: Plan): Promise<Outcome | undefined> {
     const { io, runtime, conf, nameservice, client, watch } = this.#tools
     let isInterrupted = false
-    const cancel = io.onSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], () => {
+    const cancel = io.onSignal(INTERRUPTS, () => {
       isInterrupted = true
       client.close()
     })
@@ -222,11 +211,7 @@ class Switchover {
       'This is the state now:',
       ...render([status], pageOf(this.#tools.io)),
     ]
-    return lines.map(line => `${line}\n`).join('')
-  }
-
-  #tellJson(record: object): void {
-    this.#tools.io.stdout(`${JSON.stringify(record, undefined, 2)}\n`)
+    return linesText(lines)
   }
 }
 
