@@ -1,12 +1,12 @@
 /** What commands without a twin do alike: their help, their arguments, and what is told of a failure. */
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
-import type { Command } from 'commander'
 import type { CliIo } from './cli-io.ts'
 import { EXIT } from './exit-codes.ts'
 import { UsageError, type GenericOptions } from './generic-options.ts'
 import { hintWhereNoneWasRead } from './load-configuration.ts'
 import { readOptions } from './read-options.ts'
+import { parserOf, type Readers } from './usage-parser.ts'
 
 /** Resolves with the exit code. `showHelp` prints what `--help` does. */
 export type Run = (
@@ -27,9 +27,11 @@ export interface Given<Options> extends GenericOptions {
 export interface OwnCommand<Options> {
   /** As it is typed, without `baton`. */
   readonly name: string
-  /** Shown below what is wrong with the arguments. */
-  readonly usage?: string
-  readonly parser: () => Command
+  /** Its arguments and options, as `parserOf` reads them. */
+  readonly usage: string
+  readonly readers?: Readers
+  /** Of one of a group, below its usage; absent: `main.ts` has it. */
+  readonly help?: string
   /** May throw `UsageError` and `InputError`. */
   readonly run: (given: Given<Options>) => Promise<number>
   /** The exit code for wrong arguments and for a configuration that does not do. Default 2. */
@@ -43,10 +45,15 @@ export class InputError extends Error {
 
 const HELP: ReadonlySet<string> = new Set(['--help', '-help', '-h'])
 export function ownCommand<Options extends object>(command: OwnCommand<Options>): Run {
-  const { name, usage = '', exitWrong = EXIT.usage } = command
+  const { name, help, exitWrong = EXIT.usage } = command
+  const usage = help === undefined ? '' : `Usage: baton ${name} ${command.usage}\n`
   return async (io, generic, showHelp) => {
-    if (generic.rest.some(arg => HELP.has(arg))) return showHelp()
-    const parser = command.parser()
+    if (generic.rest.some(arg => HELP.has(arg))) {
+      if (help === undefined) return showHelp()
+      io.stdout(`${usage}${help}\n`)
+      return EXIT.ok
+    }
+    const parser = parserOf(command.usage, command.readers)
     const problem = readOptions(parser, generic.rest)
     if (problem !== undefined) {
       io.stderr(`baton ${name}: ${problem} (see --help)\n${usage}`)

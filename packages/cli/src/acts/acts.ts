@@ -2,7 +2,6 @@
 import { requireOffered } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { PAUSE_MS_MAX, type ControlClient, type ControllerReport } from '@baton/zkfc'
-import { Command } from 'commander'
 import type { CliIo } from '../cli-io.ts'
 import { UsageError } from '../generic-options.ts'
 import { loadNearest } from '../load-nearest.ts'
@@ -34,12 +33,9 @@ interface Asked extends Options {
 }
 
 export function runAct(act: Act, ...given: Parameters<Run>): Promise<number> {
-  const parser = (): Command => {
-    const common = new Command().option('--ns <id>').option('--json').argument('[namenode]')
-    if (act !== 'pause') return common
-    return common.option('--reason <text>').option('--for <time>').option('--until <time>')
-  }
-  return ownCommand<Options>({ name: act, parser, run: one => carryOut(act, one) })(...given)
+  const own = act === 'pause' ? '[--reason <text>] [--for <time>] [--until <time>]' : ''
+  const usage = `[<namenode>] [--ns <id>] [--json] ${own}`
+  return ownCommand<Options>({ name: act, usage, run: one => carryOut(act, one) })(...given)
 }
 
 async function carryOut(

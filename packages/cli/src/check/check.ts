@@ -1,7 +1,6 @@
 /** `baton check`: the configuration of all nodes, against each other and against what runs. */
 import { dirname } from 'node:path'
 import { ConfigurationError, GssError } from '@baton/hadoop'
-import { Command } from 'commander'
 import type { CliIo } from '../cli-io.ts'
 import { hintWhereNoneWasRead } from '../load-configuration.ts'
 import { loadNearest } from '../load-nearest.ts'
@@ -36,13 +35,8 @@ const append = (value: string, all: readonly string[] = []): readonly string[] =
 export const runCheck = ownCommand<Options>({
   name: 'check',
   exitWrong: 3,
-  parser: () =>
-    new Command()
-      .argument('[places...]')
-      .option('--conf <dir>', '', append)
-      .option('--ns <id>')
-      .option('--offline')
-      .option('--json'),
+  usage: '[<places>...] [--conf <dir>] [--ns <id>] [--offline] [--json]',
+  readers: { conf: append },
   run: async ({ io, overrides, args, options, ...generic }) => {
     const { conf = [], json = false, ns, offline = false } = options
     const confs = [...generic.confs, ...conf]

@@ -3,7 +3,6 @@ import { serveConsole } from '@baton/console/node'
 import { ConsoleFeed } from '@baton/console/web'
 import { requireOffered } from '@baton/hadoop'
 import { formatAddress, NetworkError, parseAddress } from '@baton/runtime'
-import { Command } from 'commander'
 import { INTERRUPTS, untilSignal, type CliIo } from '../cli-io.ts'
 import { cliLogger } from '../cli-logger.ts'
 import { UsageError, type GenericOptions } from '../generic-options.ts'
@@ -23,15 +22,9 @@ interface Options extends AccessOptions {
 
 export const runConsole = ownCommand<Given>({
   name: 'console',
-  parser: () =>
-    new Command()
-      .option('--ns <id>')
-      .option('--http <address>')
-      .option('--https <address>')
-      .option('--cert <file>')
-      .option('--key <file>')
-      .option('--password-file <file>')
-      .option('--without-login'),
+  usage:
+    '[--ns <id>] [--http <address>] [--https <address>] [--cert <file>] [--key <file>] ' +
+    '[--password-file <file>] [--without-login]',
   run: async ({ io, options, ...generic }) => {
     try {
       return await serve(io, generic, optionsOf(options))

@@ -2,7 +2,6 @@ import { IpcClient } from '@baton/hadoop'
 import type { Address, Runtime } from '@baton/runtime'
 import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
-import { Command } from 'commander'
 import { INTERRUPTS, type CliIo } from '../cli-io.ts'
 import { EXIT, ownCommand } from '../own-command.ts'
 import {
@@ -43,9 +42,9 @@ import { RunFailure, until, type Look } from '../until.ts'
 
 export interface DemoOptions {
   /** Stays up after the tour until Ctrl-C. */
-  readonly keep: boolean
+  readonly keep?: boolean
   /** The result as data on standard output; what happens goes to standard error. */
-  readonly json: boolean
+  readonly json?: boolean
   readonly tour: readonly TourStep[]
   /** The result for a person. Default: a table of all steps. */
   readonly summary?: (result: TourResult) => string
@@ -63,7 +62,7 @@ const DAY_MS = 86_400_000
 export const runDemoCommand = ownCommand<Pick<DemoOptions, 'keep' | 'json'>>({
   name: 'demo',
   exitWrong: EXIT.problem,
-  parser: () => new Command().option('--keep', '', false).option('--json', '', false),
+  usage: '[--keep] [--json]',
   run: ({ io, options }) => runDemo(io, { ...options, tour: TOUR }),
 })
 
@@ -126,7 +125,7 @@ async function play(stage: Stage): Promise<number> {
     const hands = new DemoHands(cluster, { watch, writer, over })
     await hands.untilSettled()
     const result = await takeTour(story, hands, options.tour)
-    const exitCode = tellResult(io, result, options.json, options.summary)
+    const exitCode = tellResult(io, result, options.json === true, options.summary)
     if (options.keep) await stayUp(stage, hands)
     return exitCode
   } finally {

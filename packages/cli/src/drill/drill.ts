@@ -1,12 +1,11 @@
 /** `baton drill`: a fault on purpose, measured. On the cluster of the demo unless told otherwise. */
 import type { Socket } from 'node:net'
-import { Command, Option } from 'commander'
 import type { CliIo } from '../cli-io.ts'
 import { tellResult } from '../demo/demo-report.ts'
 import { askDoor, findDoor } from '../demo/demo-door.ts'
 import { runDemo } from '../demo/demo.ts'
 import { UsageError, type GenericOptions } from '../generic-options.ts'
-import { EXIT, InputError, ownCommand } from '../own-command.ts'
+import { EXIT, InputError, ownCommand, type Run } from '../own-command.ts'
 import { cardOf } from './card.ts'
 import { DEMO_DRILLS, DRILL_KINDS } from '../demo/demo-drills.ts'
 import type { DrillKind } from '../demo/demo-drills.ts'
@@ -14,25 +13,24 @@ import type { DrillKind } from '../demo/demo-drills.ts'
 interface Options {
   readonly json?: true
   readonly ns?: string
-  readonly cluster?: string
 }
 
-export const runDrill = ownCommand<Options>({
+export const runDrill: Run = (io, generic, showHelp) => {
+  // What it was called first.
+  const rest = generic.rest.map(arg => arg.replace(/^--?cluster(?==|$)/, '--ns'))
+  return drill(io, { ...generic, rest }, showHelp)
+}
+
+const drill = ownCommand<Options>({
   name: 'drill',
-  parser: () =>
-    new Command()
-      .argument('[kind]')
-      .option('--json')
-      .option('--ns <id>')
-      // What it was called first.
-      .addOption(new Option('--cluster <id>').hideHelp()),
+  usage: '[<kind>] [--json] [--ns <id>]',
   run: async ({ io, args: [word], options, ...generic }) => {
     const kind = DRILL_KINDS.find(one => one === word)
     if (kind === undefined) {
       const what = word === undefined ? 'say what is to happen' : `there is no drill "${word}"`
       throw new UsageError(`${what}: ${DRILL_KINDS.join(', ')}`)
     }
-    const { json = false, cluster, ns = cluster } = options
+    const { json = false, ns } = options
     if (ns !== undefined) return drillRunning(io, generic, { kind, json, ns })
     const door = await findDoor()
     if (door !== undefined) return drillThere(io, door.socket, kind, json)

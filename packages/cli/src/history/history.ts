@@ -1,18 +1,16 @@
 /** `baton history` and `baton explain`: who became active when and why, out of controllers' events. */
 import type { Configuration } from '@baton/hadoop'
 import { roleChanges } from '@baton/zkfc'
-import type { Command } from 'commander'
 import type { CliIo } from '../cli-io.ts'
 import { hintWhereNoneWasRead } from '../load-configuration.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
-import { EXIT, ownCommand, type Given, type Run } from '../own-command.ts'
+import { EXIT, ownCommand, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
 import { lookNow } from '../status/look-now.ts'
 import { askControllers } from './ask-controllers.ts'
 import { collectEvents, type Collected } from './collect-events.ts'
-import { parserOf, readArguments } from './read-arguments.ts'
-import type { Arguments, HistoryCommand, Options } from './read-arguments.ts'
+import { readArguments, type Arguments, type Options } from './read-arguments.ts'
 import { renderChange, renderHistory, timeText, type Numbered } from './render-history.ts'
 import { explainWhyNot } from './why-not-now.ts'
 
@@ -23,13 +21,17 @@ type Show = (
   conf: Configuration,
 ) => Promise<number>
 
-export const runHistory = historyCommand('history', list)
-export const runExplain = historyCommand('explain', explain)
+export const runHistory = ownCommand<Options>({
+  name: 'history',
+  usage: '[--ns <id>] [--json] [--since <when>] [--limit <count>]',
+  run: given => tell(given, list),
+})
 
-function historyCommand(name: HistoryCommand, show: Show): Run {
-  const parser = (): Command => parserOf(name)
-  return ownCommand<Options>({ name, parser, run: given => tell(given, show) })
-}
+export const runExplain = ownCommand<Options>({
+  name: 'explain',
+  usage: '[<number>...] [--ns <id>] [--json] [--why-not]',
+  run: given => tell(given, explain),
+})
 
 async function tell(
   { io, runtime, options, args, ...generic }: Given<Options>,

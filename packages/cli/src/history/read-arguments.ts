@@ -1,4 +1,3 @@
-import { Command } from 'commander'
 import { UsageError } from '../generic-options.ts'
 import { durationOf, momentOf } from '../moments.ts'
 
@@ -13,14 +12,7 @@ export interface Arguments {
   readonly number: number
 }
 
-export type HistoryCommand = 'history' | 'explain'
 const LIMIT = '20'
-
-export function parserOf(command: HistoryCommand): Command {
-  const parser = new Command().option('--ns <id>').option('--json')
-  if (command === 'history') return parser.option('--since <when>').option('--limit <count>')
-  return parser.argument('[number]').option('--why-not').allowExcessArguments(true)
-}
 
 /** Throws `UsageError`. `now`: wall time. */
 export function readArguments(

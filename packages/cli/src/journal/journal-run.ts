@@ -10,14 +10,14 @@ import { ipcClients } from '../ipc-clients.ts'
 import { InputError } from '../own-command.ts'
 
 export interface JournalOptions {
-  readonly ns: string | undefined
-  readonly journal: string | undefined
-  readonly dir: string | undefined
-  readonly from: number | undefined
-  readonly json: boolean
-  readonly segments: boolean
-  readonly follow: boolean
-  readonly dryRun: boolean
+  readonly ns?: string
+  readonly journal?: string
+  readonly dir?: string
+  readonly from?: number
+  readonly json?: true
+  readonly segments?: true
+  readonly follow?: true
+  readonly dryRun?: true
 }
 
 export interface JournalRun {

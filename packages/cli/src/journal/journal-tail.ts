@@ -37,7 +37,7 @@ export async function tail(run: JournalRun): Promise<number> {
     do {
       const ask = { inProgressOk: true, onlyDurable: false }
       const last = await journal.readEdits(next, ask, ({ records }) => {
-        io.stdout(linesOf(records, options.json))
+        io.stdout(linesOf(records, options.json === true))
       })
       next = last + 1
       if (options.follow)

@@ -1,4 +1,4 @@
-import { Command, InvalidArgumentError } from 'commander'
+import { InvalidArgumentError } from 'commander'
 import { ConfigurationError } from '@baton/hadoop'
 import { EditLogError, FetchError, JournalError, QuorumError } from '@baton/journal'
 import { DiskError } from '@baton/runtime'
@@ -12,21 +12,14 @@ import type { JournalOptions, JournalRun } from './journal-run.ts'
 import { tail } from './journal-tail.ts'
 import { verify } from './journal-verify.ts'
 
+const USAGE =
+  '[--ns <id>] [--journal <id>] [--dir <directory>] [--from <txid>] [--json] [--segments] ' +
+  '[-f|--follow] [--dry-run]'
 const EXPECTED = [EditLogError, FetchError, JournalError, QuorumError, DiskError]
 const OF_CONFIGURATION = [ConfigurationError, InputError]
 
 /** Each shows the help of all. */
 function journalCommand(task: (run: JournalRun) => Promise<number>): Run {
-  const parser = (): Command =>
-    new Command()
-      .option('--ns <id>')
-      .option('--journal <id>')
-      .option('--dir <directory>')
-      .option('--from <txid>', '', txid)
-      .option('--json', '', false)
-      .option('--segments', '', false)
-      .option('-f, --follow', '', false)
-      .option('--dry-run', '', false)
   const run = async ({ io, runtime, options, ...generic }: Given<JournalOptions>) => {
     try {
       const conf = await loadConfiguration(io, generic)
@@ -45,7 +38,7 @@ function journalCommand(task: (run: JournalRun) => Promise<number>): Run {
       return EXIT.problem
     }
   }
-  return ownCommand({ name: 'journal', parser, run })
+  return ownCommand({ name: 'journal', usage: USAGE, readers: { from: txid }, run })
 }
 
 function txid(text: string): number {

@@ -1,7 +1,6 @@
 /** `baton status`: who is active, whether a failover would work now, and what to do if not. */
 import type { NameserviceStatus, NameserviceWatch, Outcome } from '@baton/console/status'
 import { requireOffered } from '@baton/hadoop'
-import { Command } from 'commander'
 import { INTERRUPTS, type CliIo } from '../cli-io.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { ownCommand } from '../own-command.ts'
@@ -25,15 +24,14 @@ const LOOK_EVERY_MS = 1_000
 
 interface Options {
   readonly ns?: string
-  readonly json: boolean
-  readonly watch: boolean
+  readonly json?: true
+  readonly watch?: true
 }
 
 export const runStatus = ownCommand<Options>({
   name: 'status',
   exitWrong: CANNOT_TELL,
-  parser: () =>
-    new Command().option('--ns <id>').option('--json', '', false).option('--watch', '', false),
+  usage: '[--ns <id>] [--json] [--watch]',
   run: async ({ io, options, ...generic }) => {
     const conf = await loadNearest(io, generic)
     requireOffered(conf, ['rpc'])

@@ -3,35 +3,18 @@ import { ZooKeeperError } from '@baton/client'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, formatZxid, PersistenceError } from '@baton/server'
 import type { HistoryState } from '@baton/server'
-import type { Command } from 'commander'
 import type { CliIo } from '../cli-io.ts'
 import { EXIT, InputError, ownCommand } from '../own-command.ts'
 import type { Given, OwnCommand, Run } from '../own-command.ts'
-import { parserOf, type Readers } from '../usage-parser.ts'
 import { ArgumentError } from '../zkcli/arguments.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
 import { NoServerError } from '../zkcli/session.ts'
 
-/** One of a group, which has a help of its own. */
-interface StoredCommand<Options> extends Omit<OwnCommand<Options>, 'parser'> {
-  /** Says what it takes, to people as to the parser. */
-  readonly usage: string
-  readonly readers?: Readers
-  readonly help: string
-}
-
-export function storedCommand<Options extends object>(command: StoredCommand<Options>): Run {
-  const usage = `Usage: baton ${command.name} ${command.usage}\n`
-  return (io, generic) => {
-    const run = (given: Given<Options>): Promise<number> =>
-      command.run(given).catch((error: unknown) => failed(io, command.name, error))
-    const showHelp = (): Promise<number> => {
-      io.stdout(`${usage}${command.help}\n`)
-      return Promise.resolve(EXIT.ok)
-    }
-    const parser = (): Command => parserOf(command.usage, command.readers)
-    return ownCommand({ ...command, usage, parser, run })(io, generic, showHelp)
-  }
+/** Tells what goes wrong with files and servers, too. */
+export function storedCommand<Options extends object>(command: OwnCommand<Options>): Run {
+  const run = (given: Given<Options>): Promise<number> =>
+    command.run(given).catch((error: unknown) => failed(given.io, command.name, error))
+  return ownCommand({ ...command, run })
 }
 
 function failed(io: CliIo, name: string, error: unknown): number {

@@ -4,7 +4,6 @@ import type { NameserviceStatus } from '@baton/console/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import { durationText } from '@baton/runtime'
 import { roleChanges } from '@baton/zkfc'
-import { Command } from 'commander'
 import { INTERRUPTS, unlessInterrupted } from '../cli-io.ts'
 import { UsageError } from '../generic-options.ts'
 import { minuteText, nextMomentOf } from '../moments.ts'
@@ -29,14 +28,7 @@ interface Options {
 
 export const runSwitchover = ownCommand<Options>({
   name: 'switchover',
-  parser: () =>
-    new Command()
-      .option('--ns <id>')
-      .option('--to <namenode>')
-      .option('--reason <text>')
-      .option('--dry-run')
-      .option('--at <time>')
-      .option('--json'),
+  usage: '[--ns <id>] [--to <namenode>] [--reason <text>] [--dry-run] [--at <time>] [--json]',
   run: async ({ io, runtime, options, ...generic }) => {
     const atMs = atOf(options, runtime.clock.wallTime())
     const tools = await openTools(io, generic, options)
