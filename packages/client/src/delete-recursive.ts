@@ -3,7 +3,7 @@
  * atomic: a znode that another client adds meanwhile is found on a further pass.
  */
 import { ErrorCode } from '@baton/jute'
-import { ZooKeeperError } from './zookeeper-error.ts'
+import { isCode, orAbsent, ZooKeeperError } from './zookeeper-error.ts'
 import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
 import { CALL_OPTIONS, optionsProblem } from './options.ts'
@@ -59,7 +59,7 @@ export async function deleteRecursive(
       for (const level of found.reverse()) await deleteAll(tree, level)
       return
     } catch (error) {
-      if (codeOf(error) !== ErrorCode.notEmpty || pass === PASS_MAX) throw error
+      if (!isCode(error, 'notEmpty') || pass === PASS_MAX) throw error
     }
   }
 }
@@ -81,27 +81,16 @@ async function listSubtree(tree: Tree, root: string): Promise<string[][]> {
 }
 
 async function childrenOf(tree: Tree, path: string): Promise<readonly string[]> {
-  const found = await absentAs(undefined, tree.getChildren(path))
+  const found = await orAbsent(tree.getChildren(path))
   const prefix = path === '/' ? '/' : `${path}/`
   return (found?.children ?? []).map(name => prefix + name)
 }
 
+/** Where someone else deleted one first, what we want is so. */
 async function deleteAll(tree: Tree, paths: readonly string[]): Promise<void> {
   for (const batch of batches(paths, tree.batchMax)) {
-    await Promise.all(batch.map(path => absentAs(undefined, tree.delete(path))))
+    await Promise.all(batch.map(path => orAbsent(tree.delete(path))))
   }
-}
-
-/** Someone else deleted it first: what we want is so. */
-function absentAs<T, A>(absent: A, asked: Promise<T>): Promise<T | A> {
-  return asked.catch((error: unknown) => {
-    if (codeOf(error) === ErrorCode.noNode) return absent
-    throw error
-  })
-}
-
-function codeOf(error: unknown): number | undefined {
-  return error instanceof ZooKeeperError ? error.code : undefined
 }
 
 function* batches<T>(items: readonly T[], most: number): Generator<readonly T[]> {

@@ -6,7 +6,7 @@ import type { Watch, WatchedEvent } from './core/watch-manager.ts'
 import { onAbort } from './on-abort.ts'
 import { optionsProblem } from './options.ts'
 import type { OptionNames } from './options.ts'
-import { AbortError, ZooKeeperError } from './zookeeper-error.ts'
+import { AbortError, isCode, ZooKeeperError } from './zookeeper-error.ts'
 
 export interface EventsOptions {
   /** What is below the znode, too. */
@@ -82,8 +82,7 @@ async function arm(
     try {
       return await zk.addWatch(path, mode, watch, { signal })
     } catch (error) {
-      const isLost = error instanceof ZooKeeperError && error.code === ErrorCode.connectionLoss
-      if (!isLost || zk.isOver) throw error
+      if (!isCode(error, 'connectionLoss') || zk.isOver) throw error
     }
   }
 }

@@ -82,6 +82,32 @@ export class MultiError extends ZooKeeperError {
   }
 }
 
+/** Whether it is a `ZooKeeperError` with one of these codes. */
+export function isCode(error: unknown, ...names: readonly ErrorName[]): boolean {
+  return error instanceof ZooKeeperError && names.includes(error.codeName)
+}
+
+/** undefined where there is no such znode. */
+export async function orAbsent<T>(asked: Promise<T>): Promise<T | undefined> {
+  try {
+    return await asked
+  } catch (error) {
+    if (isCode(error, 'noNode')) return undefined
+    throw error
+  }
+}
+
+/** Of a create. False: the znode was there already. */
+export async function wasCreated(asked: Promise<unknown>): Promise<boolean> {
+  try {
+    await asked
+    return true
+  } catch (error) {
+    if (isCode(error, 'nodeExists')) return false
+    throw error
+  }
+}
+
 function messageOf(code: number, context: ErrorContext): string {
   const known = knownErrorName(code)
   const text = context.detail ?? (known === undefined ? undefined : texts[known])

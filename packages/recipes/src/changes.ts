@@ -37,3 +37,9 @@ export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Prom
     zk.unwatch(path, watch)
   }
 }
+
+/** As `waitForChange`. True: there is no such znode. */
+export function waitForAbsence(zk: ZooKeeper, path: string, signal: AbortSignal): Promise<boolean> {
+  const read = (options: ReadOptions): Promise<unknown> => zk.exists(path, options)
+  return waitForChange(zk, { path, signal, read, isDone: stat => stat === undefined })
+}

@@ -4,9 +4,9 @@
  * Guaranteed: what resolved has happened, and once. Where the connection breaks just then and nobody
  * can tell whether it has, the call rejects with `mayHaveHappened`.
  */
-import { CreateMode, ErrorCode } from '@baton/client'
+import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { isCode, isOutage, keepTrying, orAbsent } from './keep-trying.ts'
+import { ifThere, isOutage, keepTrying } from './keep-trying.ts'
 import { createWithParents } from './own-znode.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
 
@@ -66,11 +66,8 @@ export class DistributedAtomicLong {
   }
 
   async #read(signal: AbortSignal): Promise<Present> {
-    const read = (): ReturnType<ZooKeeper['getData']> => this.#zk.getData(this.#path, { signal })
-    const found = await orAbort(
-      signal,
-      keepTrying(this.#zk, () => orAbsent(read())),
-    )
+    const read = ifThere(this.#zk, () => this.#zk.getData(this.#path, { signal }))
+    const found = await orAbort(signal, read)
     if (found === undefined) return { value: 0n, version: undefined }
     const data = Buffer.from(found.data ?? [])
     // As Curator has it: made by hand, or as the parent of another.
@@ -111,8 +108,10 @@ export class DistributedAtomicLong {
       }
       return true
     } catch (error) {
-      const faster = version === undefined ? [ErrorCode.nodeExists] : FASTER
-      if (faster.some(code => isCode(error, code))) return false
+      // The number was made, changed or deleted since we read it.
+      const isOvertaken =
+        version === undefined ? isCode(error, 'nodeExists') : isCode(error, 'badVersion', 'noNode')
+      if (isOvertaken) return false
       if (!isOutage(this.#zk, error)) throw error
       if (!error.mayHaveHappened) return false
       // Who cannot look does not know: the first error says so.
@@ -127,6 +126,3 @@ export class DistributedAtomicLong {
     return (await this.#read(signal)).version === version
   }
 }
-
-/** The number was changed or deleted since we read it. */
-const FASTER = [ErrorCode.badVersion, ErrorCode.noNode]

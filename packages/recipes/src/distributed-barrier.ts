@@ -2,11 +2,11 @@
  * All wait until somebody opens (Curator `DistributedBarrier`). The barrier stands while its znode
  * does.
  */
-import { CreateMode, ErrorCode } from '@baton/client'
+import { CreateMode } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { waitForChange } from './changes.ts'
-import { isCode, keepTrying, remove } from './keep-trying.ts'
-import { createWithParents } from './own-znode.ts'
+import { waitForAbsence } from './changes.ts'
+import { remove } from './keep-trying.ts'
+import { createIfAbsent } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
 
 export class DistributedBarrier {
@@ -20,20 +20,10 @@ export class DistributedBarrier {
 
   /** From now on all wait. One that stands already will do. */
   setBarrier(options: CallOptions = {}): Promise<void> {
-    const zk = this.#zk
-    const path = this.#path
-    return withCallOptions(
-      zk,
-      { operation: 'setBarrier', path, isWrite: true },
-      options,
-      async signal => {
-        const create = (): Promise<unknown> =>
-          createWithParents(zk, path, null, CreateMode.persistent, { signal })
-        await keepTrying(zk, create).catch((error: unknown) => {
-          if (!isCode(error, ErrorCode.nodeExists)) throw error
-        })
-      },
-    )
+    const subject = { operation: 'setBarrier', path: this.#path, isWrite: true }
+    return withCallOptions(this.#zk, subject, options, async signal => {
+      await createIfAbsent(this.#zk, this.#path, null, CreateMode.persistent, { signal })
+    })
   }
 
   /** Lets everybody through. */
@@ -46,16 +36,9 @@ export class DistributedBarrier {
 
   /** Resolves as soon as there is no barrier. */
   waitOnBarrier(options: CallOptions = {}): Promise<void> {
-    const zk = this.#zk
-    const path = this.#path
-    return withCallOptions(zk, { operation: 'waitOnBarrier', path }, options, async signal => {
-      const waiting = {
-        path,
-        signal,
-        read: (watched: CallOptions) => zk.exists(path, watched),
-        isDone: (stat: unknown) => stat === undefined,
-      }
-      while (!(await waitForChange(zk, waiting)));
+    const subject = { operation: 'waitOnBarrier', path: this.#path }
+    return withCallOptions(this.#zk, subject, options, async signal => {
+      while (!(await waitForAbsence(this.#zk, this.#path, signal)));
     })
   }
 }

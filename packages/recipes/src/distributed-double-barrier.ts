@@ -3,11 +3,11 @@
  *
  * Guaranteed: nobody is let in before all have come, nor out before all have left or died.
  */
-import { CreateMode, ErrorCode, EventType } from '@baton/client'
+import { CreateMode, EventType } from '@baton/client'
 import type { CallOptions, ReadOptions, WatchedEvent, ZooKeeper } from '@baton/client'
-import { waitForChange } from './changes.ts'
-import { isCode, keepTrying, orAbsent, remove } from './keep-trying.ts'
-import { createWithParents, join, nameOf, uuid } from './own-znode.ts'
+import { waitForAbsence, waitForChange } from './changes.ts'
+import { childrenOf, remove } from './keep-trying.ts'
+import { createIfAbsent, join, nameOf, uuid } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
 import { deleteInBackground } from './wait-queue.ts'
 
@@ -45,10 +45,11 @@ export class DistributedDoubleBarrier {
           isDoneBy: (event: WatchedEvent) => event.type === EventType.nodeCreated,
         }
         do {
-          // Again in a new session: the others count on it.
-          await this.#create(own, CreateMode.ephemeral, signal)
+          // Again in a new session: the others count on it. One that exists already is ours, or as good.
+          await createIfAbsent(zk, own, null, CreateMode.ephemeral, { signal })
           if ((await this.#members(signal)).length >= this.#memberCount) {
-            return this.#create(ready, CreateMode.persistent, signal)
+            await createIfAbsent(zk, ready, null, CreateMode.persistent, { signal })
+            return
           }
         } while (!(await waitForChange(zk, opening)))
       })
@@ -72,27 +73,14 @@ export class DistributedDoubleBarrier {
         const isFirst = first === nameOf(this.#own)
         if (!isFirst || names.length === 1) await remove(zk, this.#own, { signal })
         if (first === undefined || last === undefined || (isFirst && names.length === 1)) break
-        const path = join(this.#path, isFirst ? last : first)
-        const read = (watched: ReadOptions): Promise<unknown> => zk.exists(path, watched)
-        await waitForChange(zk, { path, signal, read, isDone: stat => stat === undefined })
+        await waitForAbsence(zk, join(this.#path, isFirst ? last : first), signal)
       }
       await remove(zk, join(this.#path, READY), { signal })
     })
   }
 
   async #members(signal: AbortSignal): Promise<string[]> {
-    const list = (): ReturnType<ZooKeeper['getChildren']> =>
-      this.#zk.getChildren(this.#path, { signal })
-    const found = await keepTrying(this.#zk, () => orAbsent(list()))
-    return (found?.children ?? []).filter(name => name !== READY).toSorted()
-  }
-
-  /** A znode that exists already is ours, or as good. */
-  async #create(path: string, mode: CreateMode, signal: AbortSignal): Promise<void> {
-    try {
-      await keepTrying(this.#zk, () => createWithParents(this.#zk, path, null, mode, { signal }))
-    } catch (error) {
-      if (!isCode(error, ErrorCode.nodeExists)) throw error
-    }
+    const names = await childrenOf(this.#zk, this.#path, { signal })
+    return names.filter(name => name !== READY).toSorted()
   }
 }

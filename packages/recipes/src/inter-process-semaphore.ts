@@ -5,10 +5,10 @@
  * Guaranteed: order and return as with `InterProcessMutex`. Not guaranteed: what a holder does after
  * it has stood still for too long.
  */
+import { orAbsent } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
 import { InterProcessMutex } from './inter-process-mutex.ts'
-import { orAbsent } from './keep-trying.ts'
 import { Hold, Lease } from './lease.ts'
 import { dataOf } from './lock.ts'
 import type { InterProcessLock, LockOptions } from './lock.ts'

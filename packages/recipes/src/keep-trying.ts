@@ -2,23 +2,13 @@
  * What every recipe does when the connection breaks: it asks again. The client itself waits for a
  * server and paces its tries, so no pause is needed here.
  */
-import { ErrorCode, ZooKeeperError } from '@baton/client'
-import type { CallOptions, ZooKeeper } from '@baton/client'
-
-const LOST: readonly number[] = [
-  ErrorCode.connectionLoss,
-  ErrorCode.operationTimeout,
-  ErrorCode.sessionMoved,
-]
+import { isCode, orAbsent } from '@baton/client'
+import type { CallOptions, ZooKeeper, ZooKeeperError } from '@baton/client'
 
 /** The connection or the session was lost, and the client goes on. */
 export function isOutage(zk: ZooKeeper, error: unknown): error is ZooKeeperError {
-  if (!(error instanceof ZooKeeperError) || zk.isOver) return false
-  return LOST.includes(error.code) || error.code === ErrorCode.sessionExpired
-}
-
-export function isCode(error: unknown, code: number): boolean {
-  return error instanceof ZooKeeperError && error.code === code
+  if (zk.isOver) return false
+  return isCode(error, 'connectionLoss', 'operationTimeout', 'sessionMoved', 'sessionExpired')
 }
 
 /** For what may happen twice: reads, and writes that find their work done. */
@@ -32,14 +22,18 @@ export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promi
   }
 }
 
-/** undefined where there is no such znode. */
-export async function orAbsent<T>(asked: Promise<T>): Promise<T | undefined> {
-  try {
-    return await asked
-  } catch (error) {
-    if (isCode(error, ErrorCode.noNode)) return undefined
-    throw error
-  }
+/** The same; undefined where there is no such znode. */
+export function ifThere<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T | undefined> {
+  return keepTrying(zk, () => orAbsent(ask()))
+}
+
+/** Their names; none where there is no such znode. */
+export async function childrenOf(
+  zk: ZooKeeper,
+  path: string,
+  options: CallOptions,
+): Promise<readonly string[]> {
+  return (await ifThere(zk, () => zk.getChildren(path, options)))?.children ?? []
 }
 
 /** Deletes a znode through any outage; one that is gone already is what we want. */
@@ -48,5 +42,5 @@ export async function remove(
   path: string,
   options: CallOptions = {},
 ): Promise<void> {
-  await orAbsent(keepTrying(zk, () => zk.delete(path, options)))
+  await ifThere(zk, () => zk.delete(path, options))
 }

@@ -7,7 +7,7 @@
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { keepTrying, orAbsent } from './keep-trying.ts'
+import { childrenOf, ifThere } from './keep-trying.ts'
 import type { Lease } from './lease.ts'
 import { join } from './own-znode.ts'
 import { untilAnyAborts, orAbort, withCallOptions } from './call-options.ts'
@@ -96,10 +96,10 @@ export async function participantsOf(
   queue: WaitQueue,
   options: CallOptions,
 ): Promise<readonly Participant[]> {
-  const found = await keepTrying(zk, () => orAbsent(zk.getChildren(queue.directory, options)))
-  const asked = queue.sorted(found?.children ?? []).map(name => {
-    return keepTrying(zk, () => orAbsent(zk.getData(join(queue.directory, name), options)))
-  })
+  const names = queue.sorted(await childrenOf(zk, queue.directory, options))
+  const asked = names.map(name =>
+    ifThere(zk, () => zk.getData(join(queue.directory, name), options)),
+  )
   const there = (await Promise.all(asked)).filter(one => one !== undefined)
   return there.map(({ data }, at) => ({ id: String(data ?? ''), isLeader: at === 0 }))
 }

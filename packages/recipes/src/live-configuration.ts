@@ -4,11 +4,11 @@
  * Guaranteed: `value` is always a good one. What does not parse is reported, and the last good value
  * stays; where there was none yet, or the znode is absent, the one given as default.
  */
-import { checkOptions, CreateMode, ErrorCode } from '@baton/client'
+import { checkOptions, CreateMode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { isCode, keepTrying, orAbsent } from './keep-trying.ts'
+import { ifThere } from './keep-trying.ts'
 import { NodeCache } from './node-cache.ts'
-import { createWithParents } from './own-znode.ts'
+import { createIfAbsent } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
 import { Listeners, report } from './report.ts'
 import type { Listener } from './report.ts'
@@ -75,16 +75,9 @@ export class LiveConfiguration<T> {
     const zk = this.#zk
     const path = this.#path
     for (;;) {
-      const set = await keepTrying(zk, () => orAbsent(zk.setData(path, data, { signal })))
+      const set = await ifThere(zk, () => zk.setData(path, data, { signal }))
       if (set !== undefined) return
-      try {
-        const create = (): Promise<unknown> =>
-          createWithParents(zk, path, data, CreateMode.persistent, { signal })
-        await keepTrying(zk, create)
-        return
-      } catch (error) {
-        if (!isCode(error, ErrorCode.nodeExists)) throw error
-      }
+      if (await createIfAbsent(zk, path, data, CreateMode.persistent, { signal })) return
     }
   }
 

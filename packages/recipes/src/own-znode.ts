@@ -5,9 +5,9 @@
  * its name nobody could tell which one it is. So its name begins with a random id made here,
  * `_c_<uuid>-`, by which it is found again.
  */
-import { CreateMode, ErrorCode } from '@baton/client'
+import { CreateMode, isCode, wasCreated } from '@baton/client'
 import type { CallOptions, CreateOptions, Data, Stat, ZooKeeper } from '@baton/client'
-import { isCode, isOutage, keepTrying } from './keep-trying.ts'
+import { isOutage, keepTrying } from './keep-trying.ts'
 
 /**
  * What stands in a znode of which nothing is said. Not null: Curator's queue takes that for no item,
@@ -85,18 +85,18 @@ export async function createWithParents(
       return await zk.create2(path, data ?? NO_DATA, { ...options, mode })
     } catch (error) {
       // At the top it is the chroot that is missing, and that is for the user to make.
-      if (!isCode(error, ErrorCode.noNode) || parentOf(path) === '/') throw error
+      if (!isCode(error, 'noNode') || parentOf(path) === '/') throw error
     }
-    await createContainer(zk, parentOf(path), options)
+    await createIfAbsent(zk, parentOf(path), null, CreateMode.container, options)
   }
 }
 
-async function createContainer(zk: ZooKeeper, path: string, options: CallOptions): Promise<void> {
-  try {
-    await keepTrying(zk, () => createWithParents(zk, path, null, CreateMode.container, options))
-  } catch (error) {
-    if (!isCode(error, ErrorCode.nodeExists)) throw error
-  }
+/** The same through any outage. False: it was there already, perhaps by a try whose reply was lost. */
+export function createIfAbsent(
+  zk: ZooKeeper,
+  ...what: [string, Data, ModeOption, CallOptions?]
+): Promise<boolean> {
+  return wasCreated(keepTrying(zk, () => createWithParents(zk, ...what)))
 }
 
 export function join(directory: string, name: string): string {

@@ -5,10 +5,10 @@
  * Guaranteed: it comes back, with the last data given. Not guaranteed: that it is never absent; nor
  * that it is ours alone, where another program keeps the same path.
  */
-import { checkOptions, CreateMode, ErrorCode } from '@baton/client'
-import type { CallOptions, Data, Stat, ZooKeeper } from '@baton/client'
-import { waitForChange } from './changes.ts'
-import { isCode, isOutage, keepTrying, orAbsent } from './keep-trying.ts'
+import { checkOptions, CreateMode, isCode } from '@baton/client'
+import type { CallOptions, Data, ZooKeeper } from '@baton/client'
+import { waitForAbsence } from './changes.ts'
+import { ifThere, isOutage } from './keep-trying.ts'
 import { removeOwn } from './lease.ts'
 import { createWithParents, NO_DATA } from './own-znode.ts'
 import { orAbort, withCallOptions } from './call-options.ts'
@@ -68,7 +68,7 @@ export class PersistentNode {
     const subject = { operation: 'setData', path: this.path, isWrite: true }
     await withCallOptions(this.#zk, subject, options, signal => {
       // An absent one is on its way already.
-      return keepTrying(this.#zk, () => orAbsent(this.#zk.setData(this.path, given, { signal })))
+      return ifThere(this.#zk, () => this.#zk.setData(this.path, given, { signal }))
     })
   }
 
@@ -85,10 +85,7 @@ export class PersistentNode {
       await orAbort(signal, this.#make(), () => deleteInBackground(this.#zk, this))
       this.#isThere = true
       for (const resolve of this.#onThere.splice(0)) resolve()
-      const read = (options: CallOptions): Promise<Stat | undefined> =>
-        this.#zk.exists(this.path, options)
-      const isGone = (stat: Stat | undefined): boolean => stat === undefined
-      while (!(await waitForChange(this.#zk, { path: this.path, signal, read, isDone: isGone })));
+      while (!(await waitForAbsence(this.#zk, this.path, signal)));
     }
   }
 
@@ -102,8 +99,8 @@ export class PersistentNode {
         // The program may have set other data while the parents were made.
         if (data === this.#data) return
       } catch (error) {
-        if (isCode(error, ErrorCode.nodeExists)) {
-          const set = await keepTrying(zk, () => orAbsent(zk.setData(this.path, this.#data)))
+        if (isCode(error, 'nodeExists')) {
+          const set = await ifThere(zk, () => zk.setData(this.path, this.#data))
           if (set !== undefined) return
         } else if (!isOutage(zk, error)) throw error
       }

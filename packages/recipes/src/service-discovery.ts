@@ -7,7 +7,7 @@
  */
 import { optionsProblem } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { keepTrying, orAbsent } from './keep-trying.ts'
+import { childrenOf } from './keep-trying.ts'
 import { join, uuid } from './own-znode.ts'
 import { PathChildrenCache } from './path-children-cache.ts'
 import { PersistentNode } from './persistent-node.ts'
@@ -93,10 +93,8 @@ export class ServiceDiscovery<T = unknown> {
   }
 
   /** The names under which services are, or were, registered. */
-  async names(options: CallOptions = {}): Promise<readonly string[]> {
-    const list = (): Promise<{ children: readonly string[] } | undefined> =>
-      orAbsent(this.#zk.getChildren(this.#path, options))
-    return (await keepTrying(this.#zk, list))?.children ?? []
+  names(options: CallOptions = {}): Promise<readonly string[]> {
+    return childrenOf(this.#zk, this.#path, options)
   }
 
   /** Who is up under a name, now and from now on. Resolves when it is known. */

@@ -4,11 +4,10 @@
  * Guaranteed: every program has the last value soon after it was set; `trySetValue` writes only over
  * the value that was seen.
  */
-import { CreateMode, ErrorCode } from '@baton/client'
+import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
-import { isCode, isOutage } from './keep-trying.ts'
 import { NodeCache } from './node-cache.ts'
-import { createWithParents, NO_DATA } from './own-znode.ts'
+import { createIfAbsent, createWithParents, NO_DATA } from './own-znode.ts'
 import { checkListener } from './report.ts'
 import type { Listener } from './report.ts'
 
@@ -19,7 +18,6 @@ export interface VersionedValue<T> {
 
 /** The version of a znode that was not there when we looked. */
 const ABSENT = -1
-const CHANGED = [ErrorCode.badVersion, ErrorCode.nodeExists, ErrorCode.noNode]
 
 export class SharedValue {
   readonly #zk: ZooKeeper
@@ -38,7 +36,7 @@ export class SharedValue {
 
   /** Resolves when the value is known. */
   async start(): Promise<void> {
-    for (let isThere = false; !isThere;) isThere = await this.#createSeed()
+    await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent)
     await this.#cache.start()
   }
 
@@ -73,7 +71,7 @@ export class SharedValue {
       } else await zk.setData(path, value ?? NO_DATA, { ...options, version })
       return true
     } catch (error) {
-      if (CHANGED.some(code => isCode(error, code))) return false
+      if (isCode(error, 'badVersion', 'nodeExists', 'noNode')) return false
       throw error
     }
   }
@@ -86,16 +84,5 @@ export class SharedValue {
 
   close(): void {
     this.#cache.close()
-  }
-
-  async #createSeed(): Promise<boolean> {
-    try {
-      await createWithParents(this.#zk, this.#path, this.#seed, CreateMode.persistent)
-      return true
-    } catch (error) {
-      if (isCode(error, ErrorCode.nodeExists)) return true
-      if (isOutage(this.#zk, error)) return false
-      throw error
-    }
   }
 }

@@ -6,10 +6,10 @@
  * while one is offered, the call rejects with `mayHaveHappened`. It is for some thousand items at a
  * time, since everybody lists them all.
  */
-import { CreateMode } from '@baton/client'
+import { CreateMode, orAbsent } from '@baton/client'
 import type { CallOptions, Data, ReadOptions, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
-import { isOutage, keepTrying, orAbsent } from './keep-trying.ts'
+import { childrenOf, ifThere, isOutage } from './keep-trying.ts'
 import { createWithParents, join } from './own-znode.ts'
 import { withCallOptions } from './call-options.ts'
 
@@ -86,7 +86,7 @@ export class SimpleDistributedQueue {
   }
 
   #read(path: string, signal: AbortSignal): Promise<{ readonly data: Data } | undefined> {
-    return keepTrying(this.#zk, () => orAbsent(this.#zk.getData(path, { signal })))
+    return ifThere(this.#zk, () => this.#zk.getData(path, { signal }))
   }
 
   /**
@@ -107,10 +107,8 @@ export class SimpleDistributedQueue {
   }
 
   async #items(signal: AbortSignal): Promise<readonly string[]> {
-    const list = (): ReturnType<ZooKeeper['getChildren']> =>
-      this.#zk.getChildren(this.#path, { signal })
-    const found = await keepTrying(this.#zk, () => orAbsent(list()))
-    const names = (found?.children ?? []).filter(name => name.startsWith(PREFIX))
+    const children = await childrenOf(this.#zk, this.#path, { signal })
+    const names = children.filter(name => name.startsWith(PREFIX))
     return names.toSorted().map(name => join(this.#path, name))
   }
 

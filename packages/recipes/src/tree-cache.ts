@@ -8,9 +8,9 @@
  * Each znode has the watches of an ordinary read, which any server knows. When one fires, its znode
  * is read again, and once only however many fired meanwhile.
  */
-import { checkOptions, ErrorCode } from '@baton/client'
+import { checkOptions, isCode } from '@baton/client'
 import type { Data, Stat, WatchedEvent, ZooKeeper } from '@baton/client'
-import { isCode, keepTrying, orAbsent } from './keep-trying.ts'
+import { ifThere, keepTrying } from './keep-trying.ts'
 import { join, nameOf, parentOf } from './own-znode.ts'
 import { Listeners, report, wasClosed } from './report.ts'
 import type { Listener } from './report.ts'
@@ -185,7 +185,7 @@ export class TreeCache {
   /** A znode that we may not read is left out; when the client is over, the cache stands still. */
   #onFailure(path: string, error: unknown): void {
     if (this.#ends.signal.aborted) return
-    if (isCode(error, ErrorCode.noAuth)) this.#drop(path)
+    if (isCode(error, 'noAuth')) this.#drop(path)
     else this.#unread.set(path, error)
     if (this.#zk.isOver) {
       const isNews = this.#failure === undefined && !wasClosed(this.#zk)
@@ -199,12 +199,12 @@ export class TreeCache {
     const zk = this.#zk
     const options = { watch: this.#watch, signal: this.#ends.signal }
     const hasChildren = this.#depthOf(path) < this.#depthMax
-    const read = (): Promise<unknown> =>
+    const found = await ifThere(zk, () =>
       Promise.all([
         zk.getData(path, options),
         hasChildren ? zk.getChildren(path, options) : undefined,
-      ])
-    const found = (await keepTrying(zk, () => orAbsent(read()))) as Found | undefined
+      ]),
+    )
     if (this.#ends.signal.aborted) return
     this.#unread.delete(path)
     if (found === undefined) return this.#onAbsent(path)
@@ -279,8 +279,3 @@ export class TreeCache {
     return below.split('/').length - 1
   }
 }
-
-type Found = readonly [
-  { readonly data: Data; readonly stat: Stat },
-  { readonly children: readonly string[] } | undefined,
-]

@@ -3,9 +3,10 @@
  * ephemeral znode with a number, and watches one other znode alone, so that a release wakes one
  * waiter and not all.
  */
+import { orAbsent } from '@baton/client'
 import type { CreateMode, Data, ZooKeeper } from '@baton/client'
 import { waitForChange } from './changes.ts'
-import { keepTrying, orAbsent } from './keep-trying.ts'
+import { childrenOf } from './keep-trying.ts'
 import { Hold, Lease, removeOwn } from './lease.ts'
 import { createOwn, join } from './own-znode.ts'
 import type { OwnZnode } from './own-znode.ts'
@@ -45,23 +46,20 @@ export function sortByNumber(names: readonly string[], children: readonly string
     .map(([, child]) => child)
 }
 
-type Children = { readonly children: readonly string[] } | undefined
-
 /** Resolves once we have the lock. When the signal aborts, our znode is deleted and this rejects. */
 export async function acquireInQueue(
   zk: ZooKeeper,
   queue: WaitQueue,
   signal: AbortSignal,
 ): Promise<Lease> {
-  const list = (): Promise<Children> => orAbsent(zk.getChildren(queue.directory, { signal }))
   for (;;) {
     const leave = (own: OwnZnode): void => deleteInBackground(zk, own)
     const creating = createOwn(zk, queue)
     // Asked right behind it, so that both are answered at once.
-    const first = list().catch(() => undefined)
+    const first = zk.getChildren(queue.directory, { signal }).catch(() => undefined)
     const own = await orAbort(signal, creating, leave)
     try {
-      if (await waitForPredecessors(zk, queue, own, signal, await first))
+      if (await waitForPredecessors(zk, queue, own, signal, (await first)?.children ?? []))
         return new Lease(new Hold(zk, own))
       leave(own)
     } catch (error) {
@@ -77,16 +75,14 @@ async function waitForPredecessors(
   queue: WaitQueue,
   own: OwnZnode,
   signal: AbortSignal,
-  first: Children,
+  first: readonly string[],
 ): Promise<boolean> {
   const { directory } = queue
-  const isIn = (found: Children): boolean => found?.children.includes(own.name) === true
-  const list = (): Promise<Children> => {
-    return keepTrying(zk, () => orAbsent(zk.getChildren(directory, { signal })))
-  }
+  const isIn = (found: readonly string[]): boolean => found.includes(own.name)
+  const list = (): Promise<readonly string[]> => childrenOf(zk, directory, { signal })
   for (let found = isIn(first) ? first : await list(); isIn(found); found = await list()) {
     if (!isOfThisSession(zk, own)) return false
-    const names = queue.sorted(found?.children ?? [])
+    const names = queue.sorted(found)
     const at = names.indexOf(own.name)
     const predecessor = queue.predecessor(names, at)
     if (predecessor === undefined) return true

@@ -1,4 +1,4 @@
-import { CREATOR_ALL_ACL, CreateMode, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { CREATOR_ALL_ACL, CreateMode, wasCreated, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import { isKerberosOn, promoteKeys } from '@baton/hadoop'
 import { minuteText } from '../moments.ts'
@@ -42,8 +42,7 @@ export class OnlyDrill {
     const acl = isKnown ? { acl: CREATOR_ALL_ACL } : {}
     const data = new TextEncoder().encode(who)
     const options = { mode: CreateMode.ephemeral, ...acl, timeoutMs: WITHIN_MS }
-    const take = (): Promise<boolean> =>
-      zookeeper.create(path, data, options).then(() => true, falseIfThere)
+    const take = (): Promise<boolean> => wasCreated(zookeeper.create(path, data, options))
     try {
       let isOurs = await take()
       if (!isOurs) {
@@ -73,11 +72,6 @@ export class OnlyDrill {
   end(): Promise<void> {
     return this.#zookeeper.close()
   }
-}
-
-function falseIfThere(error: unknown): false {
-  if (error instanceof ZooKeeperError && error.codeName === 'nodeExists') return false
-  throw error
 }
 
 /** `: hdfs at nn1, since 2026-12-21 03:00 UTC`; empty where it has ended meanwhile. */

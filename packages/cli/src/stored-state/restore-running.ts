@@ -6,7 +6,7 @@
  * would begin at zero, and meet the names that came back. So it gets as many children as it had, and
  * loses them at once.
  */
-import { ZooKeeperError } from '@baton/client'
+import { orAbsent } from '@baton/client'
 import type { MultiOp, ZooKeeper } from '@baton/client'
 import { CreateMode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import type { DataTree } from '@baton/server'
@@ -35,7 +35,7 @@ export async function restoreRunning(
   )
   for (let at = 0; at < nodes.length; at += BATCH_COUNT) {
     const batch = nodes.slice(at, at + BATCH_COUNT)
-    const found = await Promise.all(batch.map(([path]) => dataOf(zk, path)))
+    const found = await Promise.all(batch.map(([path]) => orAbsent(zk.getData(path))))
     // One session's writes are done in their order, so parents come first.
     const writes = batch.map(([path, node], index) => {
       const there = found[index]
@@ -72,15 +72,6 @@ function modeOf({ kind, ephemeralOwner }: Znode) {
   if (kind !== 'ttl') return {}
   const ttlMs = Number(BigInt.asUintN(TTL_BITS, ephemeralOwner))
   return { mode: CreateMode.persistentWithTtl, ttlMs }
-}
-
-async function dataOf(zk: ZooKeeper, path: string) {
-  try {
-    return await zk.getData(path)
-  } catch (error) {
-    if (error instanceof ZooKeeperError && error.codeName === 'noNode') return undefined
-    throw error
-  }
 }
 
 async function countOn(zk: ZooKeeper, path: string, { cversion }: Znode): Promise<void> {

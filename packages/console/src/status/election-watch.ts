@@ -1,4 +1,4 @@
-import { changedServers, ZooKeeper, ZooKeeperError, type Stat } from '@baton/client'
+import { changedServers, orAbsent, ZooKeeper, type Stat } from '@baton/client'
 import { decodeActiveNodeInfo } from '@baton/hadoop'
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { PAUSES_ZNODE, pausesHolding, zooKeeperAccess } from '@baton/zkfc'
@@ -59,23 +59,13 @@ export class ElectionWatch {
 
   /** ZooKeeper before 3.5 has no such list. */
   async #servers(): Promise<readonly Address[]> {
-    try {
-      const { data } = await this.#zookeeper.getConfig(LIMITS)
-      return membersIn(String(data ?? ''), this.#isSecured)
-    } catch (error) {
-      if (error instanceof ZooKeeperError && error.codeName === 'noNode') return []
-      throw error
-    }
+    const found = await orAbsent(this.#zookeeper.getConfig(LIMITS))
+    return membersIn(String(found?.data ?? ''), this.#isSecured)
   }
 
   async #read(name: string): Promise<Znode | undefined> {
-    try {
-      const { data, stat } = await this.#zookeeper.getData(`${this.#parentPath}/${name}`, LIMITS)
-      return { data: data ?? new Uint8Array(0), stat }
-    } catch (error) {
-      if (error instanceof ZooKeeperError && error.codeName === 'noNode') return undefined
-      throw error
-    }
+    const found = await orAbsent(this.#zookeeper.getData(`${this.#parentPath}/${name}`, LIMITS))
+    return found && { ...found, data: found.data ?? new Uint8Array(0) }
   }
 
   close(): Promise<void> {

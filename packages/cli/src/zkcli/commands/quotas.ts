@@ -3,9 +3,11 @@
  * `zookeeper_limits` has what is allowed, and the server keeps what there is in `zookeeper_stats`.
  */
 import {
+  isCode,
   OPEN_ACL_UNSAFE,
   OpCode,
-  ZooKeeperError,
+  orAbsent,
+  wasCreated,
   type MultiOp,
   type ZooKeeper,
 } from '@baton/client'
@@ -123,18 +125,14 @@ function quotaPath({ chroot }: CommandContext, parsed: ParsedCommand): string {
 }
 
 async function readLimits(zk: ZooKeeper, path: string, name: string): Promise<Limits | undefined> {
-  try {
-    const { data } = await zk.getData(`${ROOT}${path}/${name}`)
-    return Object.fromEntries(
-      String(data ?? '')
-        .split(/[,;]+/)
-        .map(pair => pair.split('='))
-        .flatMap(([key = '', value = '']) => (key === '' ? [] : [[key, Number(value)]])),
-    )
-  } catch (error) {
-    if (codeOf(error) === 'noNode') return undefined
-    throw error
-  }
+  const found = await orAbsent(zk.getData(`${ROOT}${path}/${name}`))
+  if (found === undefined) return undefined
+  return Object.fromEntries(
+    String(found.data ?? '')
+      .split(/[,;]+/)
+      .map(pair => pair.split('='))
+      .flatMap(([key = '', value = '']) => (key === '' ? [] : [[key, Number(value)]])),
+  )
 }
 
 /** Releases before 3.7 read it too: the first two in front, an `=` that ends it for them. */
@@ -169,9 +167,7 @@ async function createQuota(zk: ZooKeeper, path: string, limits: Limits): Promise
   let parent = ROOT
   for (const name of path.split('/').slice(1)) {
     parent = `${parent}/${name}`
-    await zk.create(parent, null).catch((error: unknown) => {
-      if (codeOf(error) !== 'nodeExists') throw error
-    })
+    await wasCreated(zk.create(parent, null))
   }
   const create = (name: string, content: Limits): MultiOp => {
     const body = { path: `${ROOT}${path}/${name}`, acl: OPEN_ACL_UNSAFE, flags: 0 }
@@ -186,12 +182,8 @@ async function deleteEmpty(zk: ZooKeeper, path: string): Promise<void> {
     try {
       await zk.delete(at)
     } catch (error) {
-      if (codeOf(error) === 'notEmpty') return
+      if (isCode(error, 'notEmpty')) return
       throw error
     }
   }
-}
-
-function codeOf(error: unknown): string | undefined {
-  return error instanceof ZooKeeperError ? error.codeName : undefined
 }

@@ -1,5 +1,5 @@
 /** Commands that read and change znodes. */
-import { CreateMode, ZooKeeperError, type ReadOptions, type ZooKeeper } from '@baton/client'
+import { CreateMode, orAbsent, type ReadOptions, type ZooKeeper } from '@baton/client'
 import {
   checkedPath,
   CommandError,
@@ -190,14 +190,9 @@ async function childrenOf(
   mustBeThere: boolean,
   options: ReadOptions,
 ): Promise<readonly string[] | undefined> {
-  try {
-    const { children } = await zk.getChildren(path, options)
-    return [...children].sort().map(child => `${path === '/' ? '' : path}/${child}`)
-  } catch (error) {
-    const isGone = error instanceof ZooKeeperError && error.codeName === 'noNode'
-    if (isGone && !mustBeThere) return undefined
-    throw error
-  }
+  const asked = zk.getChildren(path, options)
+  const found = await (mustBeThere ? asked : orAbsent(asked))
+  return found?.children.toSorted().map(child => `${path === '/' ? '' : path}/${child}`)
 }
 
 async function get(context: CommandContext, parsed: ParsedCommand): Promise<Answer> {
