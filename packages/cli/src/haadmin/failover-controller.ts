@@ -159,7 +159,7 @@ export class FailoverController {
     try {
       const rpcTimeoutMs = calls.newActiveTimeoutMs
       await calls.transition(to, 'transitionToActive', source, { rpcTimeoutMs })
-      const { state } = await calls.getStatus(to, calls.checkTimeoutMs)
+      const { state } = await calls.getStatus(to)
       if (state === 'active') return undefined
       throw new Error(`it accepted the transition and then said that it is ${state}`)
     } catch (error) {

@@ -46,7 +46,7 @@ interface Identity {
  */
 export class HaCalls {
   readonly #client: IpcClient
-  readonly checkTimeoutMs: number
+  readonly #checkTimeoutMs: number
   readonly gracefulFenceTimeoutMs: number
   readonly gracefulFenceRetries: number
   readonly newActiveTimeoutMs: number
@@ -54,7 +54,7 @@ export class HaCalls {
   /** Throws `ConfigurationError` where a time-out is no number. */
   constructor(conf: Configuration, runtime: Runtime, who: Identity) {
     const { hasPings, pingIntervalMs, ...limits } = conf.readAll(HAADMIN_KEYS)
-    this.checkTimeoutMs = limits.checkTimeoutMs
+    this.#checkTimeoutMs = limits.checkTimeoutMs
     this.gracefulFenceRetries = limits.gracefulFenceRetries
     this.gracefulFenceTimeoutMs = limits.gracefulFenceTimeoutMs
     this.newActiveTimeoutMs = limits.newActiveTimeoutMs
@@ -67,12 +67,12 @@ export class HaCalls {
     })
   }
 
-  getStatus(target: HaTarget, rpcTimeoutMs: number): Promise<ServiceStatus> {
+  getStatus(target: HaTarget, rpcTimeoutMs = this.#checkTimeoutMs): Promise<ServiceStatus> {
     const limit = { rpcTimeoutMs }
     return this.#client.call(target.address, HAServiceProtocol.getServiceStatus, {}, limit)
   }
 
-  async monitorHealth(target: HaTarget, rpcTimeoutMs: number): Promise<void> {
+  async monitorHealth(target: HaTarget, rpcTimeoutMs = this.#checkTimeoutMs): Promise<void> {
     await this.#client.call(target.address, HAServiceProtocol.monitorHealth, {}, { rpcTimeoutMs })
   }
 

@@ -1,4 +1,4 @@
-/** The commands of haadmin, one function each; the exit code is what they return. */
+/** The commands of haadmin, one function each; a failure is thrown. */
 import {
   nameNodeHostName,
   ConfigurationError,
@@ -14,28 +14,29 @@ import {
 } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import { describePause } from '@baton/zkfc'
+import { INTERRUPTS } from '../cli-io.ts'
 import { cliLogger } from '../cli-logger.ts'
 import { printJson } from '../print.ts'
 import {
   confirmState,
-  EXIT_FAILED,
-  EXIT_INTERRUPTED,
-  EXIT_OK,
   HaAdminError,
-  isManualAllowed,
   onlyTarget,
+  requireManual,
+  Stop,
   transition,
   type HaAdminRun,
 } from './haadmin-run.ts'
-import { HEALTH_CHECK_FAILED, isRemote, SERVICE_FAILED, type Transition } from './ha-calls.ts'
+import { HEALTH_CHECK_FAILED, isRemote, SERVICE_FAILED } from './ha-calls.ts'
 import { resolveTarget, targetText } from './ha-target.ts'
 import { usageOf } from './haadmin-usage.ts'
 
-type Command = (run: HaAdminRun) => Promise<number>
+const EXIT_INTERRUPTED = 130
+
+type Command = (run: HaAdminRun) => Promise<void>
 
 export const HA_COMMANDS: Readonly<Record<string, Command>> = {
   '-transitionToActive': transitionToActive,
-  '-transitionToStandby': transitionToStandby,
+  '-transitionToStandby': run => transition(run, 'transitionToStandby'),
   '-transitionToObserver': transitionToObserver,
   '-failover': failover,
   '-getServiceState': getServiceState,
@@ -43,16 +44,14 @@ export const HA_COMMANDS: Readonly<Record<string, Command>> = {
   '-checkHealth': checkHealth,
 }
 
-async function getServiceState(run: HaAdminRun): Promise<number> {
+async function getServiceState(run: HaAdminRun): Promise<void> {
   const target = onlyTarget(run)
-  if (target === undefined) return EXIT_FAILED
-  const status = await run.calls.getStatus(target, run.calls.checkTimeoutMs)
+  const status = await run.calls.getStatus(target)
   run.io.stdout(run.json ? `${JSON.stringify(stateRecord(target, status))}\n` : `${status.state}\n`)
-  return EXIT_OK
 }
 
 /** Exit code 0 even where some cannot be reached, as in Java; all are asked at the same time. */
-async function getAllServiceState(run: HaAdminRun): Promise<number> {
+async function getAllServiceState(run: HaAdminRun): Promise<void> {
   const targets = allTargets(run)
   if (targets.length === 0) {
     const misspelt = getNameServiceIds(run.conf).map(id => misspeltNameService(run.conf, id))
@@ -69,7 +68,6 @@ async function getAllServiceState(run: HaAdminRun): Promise<number> {
   } else for (const { line } of answers) run.io.stdout(line)
   // Hadoop's output stays as it is for those who parse it.
   for (const danger of dangers) run.io.stderr(`WARN: ${danger}\n`)
-  return EXIT_OK
 }
 
 async function findPauses(
@@ -94,7 +92,7 @@ async function askForState(run: HaAdminRun, target: HaTarget): Promise<Answer> {
   const format = (text: string): string =>
     `${`${host}:${target.address.port}`.padEnd(50)} ${text.padEnd(10)}\n`
   try {
-    const status = await run.calls.getStatus(target, run.calls.checkTimeoutMs)
+    const status = await run.calls.getStatus(target)
     return { line: format(status.state), record: stateRecord(target, status) }
   } catch (error) {
     if (!isCallError(error)) throw error
@@ -126,70 +124,52 @@ function allTargets(run: HaAdminRun): readonly HaTarget[] {
   )
 }
 
-async function checkHealth(run: HaAdminRun): Promise<number> {
+async function checkHealth(run: HaAdminRun): Promise<void> {
   const target = onlyTarget(run)
-  if (target === undefined) return EXIT_FAILED
   try {
-    await run.calls.monitorHealth(target, run.calls.checkTimeoutMs)
+    await run.calls.monitorHealth(target)
   } catch (error) {
     if (!isRemote(error, HEALTH_CHECK_FAILED)) throw error
-    run.io.stderr(`Health check failed: ${error.message}\n`)
-    return EXIT_FAILED
+    throw new Stop(`Health check failed: ${error.message}\n`)
   }
   if (run.json)
     run.io.stdout(`${JSON.stringify({ namenodeId: target.namenodeId, healthy: true })}\n`)
-  return EXIT_OK
 }
 
-async function transitionToActive(run: HaAdminRun): Promise<number> {
+async function transitionToActive(run: HaAdminRun): Promise<void> {
   const [id] = run.args
   if (id !== undefined && run.args.length === 1 && !run.options.has('forceactive')) {
-    if (await isAnotherActive(run, id)) return EXIT_FAILED
+    await requireNoOtherActive(run, id)
   }
-  return plainTransition(run, 'transitionToActive')
+  await transition(run, 'transitionToActive')
 }
 
 /**
  * Asks every other NameNode, as Java: the first that is active, unreachable, or managed by
  * controllers ends the command (the guard names *that* node, not the given one).
  */
-async function isAnotherActive(run: HaAdminRun, id: string): Promise<boolean> {
+async function requireNoOtherActive(run: HaAdminRun, id: string): Promise<void> {
   const usage = usageOf('-transitionToActive')
   for (const target of allTargets(run)) {
     if (target.namenodeId === id) continue
-    if (!(await isManualAllowed(run, target))) return true
+    await requireManual(run, target)
     try {
       const status = await run.calls.getStatus(target, run.calls.gracefulFenceTimeoutMs)
       if (status.state !== 'active') continue
-      run.io.stderr(`transitionToActive: Node ${target.namenodeId} is already active\n${usage}`)
     } catch (error) {
       if (!isCallError(error)) throw error
-      run.io.stderr(`Unexpected error occurred  ${error.message}\n${usage}`)
+      throw new Stop(`Unexpected error occurred  ${error.message}\n${usage}`)
     }
-    return true
+    throw new Stop(`transitionToActive: Node ${target.namenodeId} is already active\n${usage}`)
   }
-  return false
 }
 
-function transitionToStandby(run: HaAdminRun): Promise<number> {
-  return plainTransition(run, 'transitionToStandby')
-}
-
-async function plainTransition(run: HaAdminRun, kind: Transition): Promise<number> {
-  const target = onlyTarget(run)
-  if (target === undefined) return EXIT_FAILED
-  if (!(await isManualAllowed(run, target))) return EXIT_FAILED
-  await transition(run, target, kind)
-  return EXIT_OK
-}
-
-async function transitionToObserver(run: HaAdminRun): Promise<number> {
+async function transitionToObserver(run: HaAdminRun): Promise<void> {
   try {
-    return await plainTransition(run, 'transitionToObserver')
+    await transition(run, 'transitionToObserver')
   } catch (error) {
     if (!isRemote(error, SERVICE_FAILED)) throw error
-    run.io.stderr(`transitionToObserver failed! ${error.message}\n`)
-    return EXIT_FAILED
+    throw new Stop(`transitionToObserver failed! ${error.message}\n`)
   }
 }
 
@@ -201,12 +181,11 @@ const NOT_REACHED: ReadonlySet<IpcErrorCode> = new Set([
   'unknownHost',
 ])
 
-async function failover(run: HaAdminRun): Promise<number> {
+async function failover(run: HaAdminRun): Promise<void> {
   const [fromId, toId] = run.args
   const optionCount = run.optionCount - (run.json ? 1 : 0)
   if (optionCount > FAILOVER_OPTIONS_MAX || toId === undefined || run.args.length !== 2) {
-    run.io.stderr(`failover: incorrect arguments\n${usageOf('-failover')}`)
-    return EXIT_FAILED
+    throw new Stop(`failover: incorrect arguments\n${usageOf('-failover')}`)
   }
   const from = resolveTarget(run.conf, run.nameserviceId, fromId ?? '')
   const to = resolveTarget(run.conf, run.nameserviceId, toId)
@@ -224,7 +203,6 @@ async function failover(run: HaAdminRun): Promise<number> {
   await haveMoved(run, to)
   await confirmState(run, to, 'active')
   report(run, to, `Failover to ${await targetText(to, run.runtime.network)} successful`)
-  return EXIT_OK
 }
 
 /** The NameNode may be well where its controller is not: says whose port it is. */
@@ -243,7 +221,7 @@ async function failoverByHand(
   from: HaTarget,
   to: HaTarget,
   force: { readonly forceFence: boolean; readonly forceActive: boolean },
-): Promise<number> {
+): Promise<void> {
   // Loaded only here: fencing brings the controller package with it.
   const { FailoverController } = await import('./failover-controller.ts')
   const over = new AbortController()
@@ -255,7 +233,7 @@ async function failoverByHand(
     source: run.source,
     signal: over.signal,
   })
-  const cancelSignals = run.io.onSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], () => {
+  const cancelSignals = run.io.onSignal(INTERRUPTS, () => {
     over.abort()
     run.calls.close()
   })
@@ -263,13 +241,14 @@ async function failoverByHand(
     await controller.failover(from, to, force)
   } catch (error) {
     if (!over.signal.aborted) throw failoverError(error)
-    run.io.stderr(`Interrupted: ${controller.left}. See haadmin -getAllServiceState\n`)
-    return EXIT_INTERRUPTED
+    throw new Stop(
+      `Interrupted: ${controller.left}. See haadmin -getAllServiceState\n`,
+      EXIT_INTERRUPTED,
+    )
   } finally {
     cancelSignals()
   }
   report(run, to, `Failover from ${from.namenodeId} to ${to.namenodeId} successful`)
-  return EXIT_OK
 }
 
 function failoverError(error: unknown): unknown {

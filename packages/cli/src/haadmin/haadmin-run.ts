@@ -7,13 +7,22 @@ import { END_STATE, type HaCalls, type Transition } from './ha-calls.ts'
 import { resolveTarget, targetText } from './ha-target.ts'
 import { GUARD_TEXT, usageOf } from './haadmin-usage.ts'
 
-export const EXIT_OK = 0
 export const EXIT_FAILED = 255
-export const EXIT_INTERRUPTED = 130
 
-/** Ends a command with this text on standard error and exit code 255. */
+/** Ends a command with this line on standard error and exit code 255; the configuration may be at fault. */
 export class HaAdminError extends Error {
   override readonly name = 'HaAdminError'
+}
+
+/** Ends a command with just this text, its last line end included, on standard error. */
+export class Stop extends Error {
+  override readonly name = 'Stop'
+  readonly exitCode: number
+
+  constructor(text: string, exitCode = EXIT_FAILED) {
+    super(text)
+    this.exitCode = exitCode
+  }
 }
 
 /** One run: what the command functions work with. */
@@ -31,30 +40,28 @@ export interface HaAdminRun {
   readonly json: boolean
 }
 
-/** The one NameNode a command names; `undefined` after a usage error was printed. */
-export function onlyTarget(run: HaAdminRun): HaTarget | undefined {
+/** The one NameNode a command names. Throws `Stop`. */
+export function onlyTarget(run: HaAdminRun): HaTarget {
   const [id] = run.args
   if (id !== undefined && run.args.length === 1) {
     return resolveTarget(run.conf, run.nameserviceId, id)
   }
-  const name = run.command.slice(1)
-  run.io.stderr(`${name}: incorrect number of arguments\n${usageOf(run.command)}`)
-  return undefined
+  throw new Stop(`${run.command.slice(1)}: incorrect number of arguments\n${usageOf(run.command)}`)
 }
 
-/** False, with Java's text, where controllers manage this NameNode and nothing was forced. */
-export async function isManualAllowed(run: HaAdminRun, target: HaTarget): Promise<boolean> {
-  if (!isAutomaticFailoverEnabled(run.conf, target.nameserviceId)) return true
+/** Throws `Stop`, with Java's text, where controllers manage this NameNode and nothing was forced. */
+export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<void> {
+  if (!isAutomaticFailoverEnabled(run.conf, target.nameserviceId)) return
   const text = await targetText(target, run.runtime.network, false)
-  if (run.source === 'userForced') {
-    run.io.stderr(
-      'WARN: Proceeding with manual HA state management even though\n' +
-        `automatic failover is enabled for ${text}\n`,
+  if (run.source !== 'userForced') {
+    throw new Stop(
+      `Automatic failover is enabled for ${text}${GUARD_TEXT}${insteadOf(run, target)}`,
     )
-    return true
   }
-  run.io.stderr(`Automatic failover is enabled for ${text}${GUARD_TEXT}${insteadOf(run, target)}`)
-  return false
+  run.io.stderr(
+    'WARN: Proceeding with manual HA state management even though\n' +
+      `automatic failover is enabled for ${text}\n`,
+  )
 }
 
 /** What moves the role where controllers decide; the guard may name another NameNode than was given. */
@@ -67,12 +74,10 @@ function insteadOf({ conf, command, args, nameserviceId }: HaAdminRun, target: H
   return `To move the role: baton haadmin ${ns}-failover ${from} ${to}\n`
 }
 
-/** Sends the transition, then reads the state back: success is said only of what was seen. */
-export async function transition(
-  run: HaAdminRun,
-  target: HaTarget,
-  kind: Transition,
-): Promise<void> {
+/** Sends it to the NameNode that is named, then reads the state back: success is said only of what was seen. */
+export async function transition(run: HaAdminRun, kind: Transition): Promise<void> {
+  const target = onlyTarget(run)
+  await requireManual(run, target)
   await run.calls.transition(target, kind, run.source)
   await confirmState(run, target, END_STATE[kind])
 }
@@ -82,7 +87,7 @@ export async function confirmState(
   target: HaTarget,
   expected: string,
 ): Promise<void> {
-  const { state } = await run.calls.getStatus(target, run.calls.checkTimeoutMs)
+  const { state } = await run.calls.getStatus(target)
   if (state === expected) return
   const text = await targetText(target, run.runtime.network)
   throw new HaAdminError(

@@ -18,15 +18,20 @@ import { UsageError, type GenericOptions } from '../generic-options.ts'
 import { hintWhereNoneWasRead, loadConfiguration } from '../load-configuration.ts'
 import { HaCalls } from './ha-calls.ts'
 import { HA_COMMANDS } from './ha-commands.ts'
-import { EXIT_FAILED, EXIT_OK, HaAdminError, type HaAdminRun } from './haadmin-run.ts'
+import { EXIT_FAILED, HaAdminError, Stop, type HaAdminRun } from './haadmin-run.ts'
 import { COMMANDS, FORCE_MANUAL_QUESTION, fullUsage, helpOf, usageOf } from './haadmin-usage.ts'
 import { parseOptions } from './parse-options.ts'
 
 /** The exit code. `generic` holds what stood in front of the command's own arguments. */
 export async function runHaAdmin(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
-    return await runArguments(io, generic)
+    await runArguments(io, generic)
+    return 0
   } catch (error) {
+    if (error instanceof Stop) {
+      io.stderr(error.message)
+      return error.exitCode
+    }
     io.stderr(`${failureText(error)}\n`)
     const ofConfiguration = error instanceof ConfigurationError || error instanceof HaAdminError
     if (ofConfiguration) io.stderr(await hintWhereNoneWasRead(io, generic))
@@ -45,22 +50,23 @@ function failureText(error: unknown): string {
   return `Operation failed: ${expected ? error.message : (error.stack ?? error.message)}`
 }
 
-async function runArguments(io: CliIo, generic: GenericOptions): Promise<number> {
-  const given = stripNameservice(io, jsonBehind(generic.rest))
-  if (given === undefined) return EXIT_FAILED
+async function runArguments(io: CliIo, generic: GenericOptions): Promise<void> {
+  const given = stripNameservice(jsonBehind(generic.rest))
   const [command = '', ...rest] = given.argv
-  if (!isKnownCommand(io, command)) return EXIT_FAILED
-  if (command === '-help') return help(io, rest)
-  const parsed = parseOptions(rest, COMMANDS[command]?.options ?? [])
+  if (!command.startsWith('-')) {
+    throw new Stop(`Bad command '${command}': expected command starting with '-'\n${fullUsage()}`)
+  }
+  if (command === '-help') return io.stdout(helpText(rest))
+  const [usage, carryOut] = [COMMANDS[command], HA_COMMANDS[command]]
+  if (usage === undefined || carryOut === undefined) {
+    throw new Stop(`${command.slice(1)}: Unknown command\n${fullUsage()}`)
+  }
+  const parsed = parseOptions(rest, usage.options)
   if (parsed === undefined) {
-    io.stderr(`${command.slice(1)}: incorrect arguments\n${usageOf(command)}`)
-    return EXIT_FAILED
+    throw new Stop(`${command.slice(1)}: incorrect arguments\n${usageOf(command)}`)
   }
   const forced = parsed.options.has('forcemanual')
-  if (forced && !(await confirm(io, FORCE_MANUAL_QUESTION))) {
-    io.stderr('Aborted\n')
-    return EXIT_FAILED
-  }
+  if (forced && !(await confirm(io, FORCE_MANUAL_QUESTION))) throw new Stop('Aborted\n')
   const conf = await loadConfiguration(io, generic)
   requireOffered(conf, ['rpc'])
   const runtime = await io.runtime()
@@ -79,7 +85,7 @@ async function runArguments(io: CliIo, generic: GenericOptions): Promise<number>
     json: parsed.options.has('json'),
   }
   try {
-    return await (HA_COMMANDS[command]?.(run) ?? EXIT_FAILED)
+    await carryOut(run)
   } finally {
     calls.close()
   }
@@ -99,50 +105,21 @@ interface Arguments {
   readonly argv: readonly string[]
 }
 
-/** `-ns <id>` counts only as the first argument. undefined: a usage error was printed. */
-function stripNameservice(io: CliIo, argv: readonly string[]): Arguments | undefined {
-  const complaint = nameserviceComplaint(argv)
-  if (complaint !== undefined) {
-    io.stderr(complaint + fullUsage())
-    return undefined
-  }
+/** `-ns <id>` counts only as the first argument. Throws `Stop`. */
+function stripNameservice(argv: readonly string[]): Arguments {
+  if (argv.length === 0) throw new Stop(fullUsage())
   if (argv[0] !== '-ns') return { nameserviceId: undefined, argv }
+  if (argv.length === 1) throw new Stop(`Missing nameservice ID\n${fullUsage()}`)
+  if (argv.length === 2) throw new Stop(`Missing command\n${fullUsage()}`)
   return { nameserviceId: argv[1], argv: argv.slice(2) }
 }
 
-function nameserviceComplaint(argv: readonly string[]): string | undefined {
-  if (argv.length === 0) return ''
-  if (argv[0] !== '-ns' || argv.length > 2) return undefined
-  return argv.length === 1 ? 'Missing nameservice ID\n' : 'Missing command\n'
-}
-
-function isKnownCommand(io: CliIo, command: string): boolean {
-  if (!command.startsWith('-')) {
-    const text = `Bad command '${command}': expected command starting with '-'\n`
-    io.stderr(text + fullUsage())
-    return false
-  }
-  if (Object.hasOwn(COMMANDS, command)) return true
-  io.stderr(`${command.slice(1)}: Unknown command\n${fullUsage()}`)
-  return false
-}
-
-function help(io: CliIo, rest: readonly string[]): number {
-  const [arg] = rest
-  if (arg === undefined) {
-    io.stdout(fullUsage())
-    return EXIT_OK
-  }
-  if (rest.length > 1) {
-    io.stderr(usageOf('-help'))
-    return EXIT_FAILED
-  }
+/** Throws `Stop`. */
+function helpText([arg, ...more]: readonly string[]): string {
+  if (arg === undefined) return fullUsage()
+  if (more.length > 0) throw new Stop(usageOf('-help'))
   const command = arg.startsWith('-') ? arg : `-${arg}`
-  const text = Object.hasOwn(COMMANDS, command) ? helpOf(command) : undefined
-  if (text === undefined) {
-    io.stderr(`${command}: Unknown command\n${fullUsage()}`)
-    return EXIT_FAILED
-  }
-  io.stdout(text)
-  return EXIT_OK
+  const text = helpOf(command)
+  if (text === undefined) throw new Stop(`${command}: Unknown command\n${fullUsage()}`)
+  return text
 }
