@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import type { Disk, Runtime } from '@baton/runtime'
-import type { CliIo } from '../cli-io.ts'
+import type { Given } from '../own-command.ts'
 
 const EACH_MS = 2_000
 const MIB = 1024 * 1024
@@ -11,19 +10,18 @@ const COUNTS = '/proc/self/io'
  * kernel counts it. So short work says nothing.
  */
 export async function withProgress<T>(
-  io: Pick<CliIo, 'stderr'>,
-  { clock, disk }: Pick<Runtime, 'clock' | 'disk'>,
-  task: (disk: Disk) => Promise<T>,
+  { io, runtime }: Given<object>,
+  task: () => Promise<T>,
 ): Promise<T> {
   const before = countedBytes()
-  const cancel = clock.every(EACH_MS, () => {
+  const cancel = runtime.clock.every(EACH_MS, () => {
     const [read = 0, written = 0] = countedBytes().map((bytes, at) =>
       Math.round((bytes - (before[at] ?? 0)) / MIB),
     )
     io.stderr(`… ${read} MiB read${written === 0 ? '' : `, ${written} MiB written`}\n`)
   })
   try {
-    return await task(disk)
+    return await task()
   } finally {
     cancel()
   }

@@ -47,20 +47,19 @@ The file is ZooKeeper's own format: 3.6 and newer start with it. One that is not
 that name. Znodes may hold passwords: the file is as secret as the data directory.
 Exit code: 0; 1 where no backup was made; 2 for wrong arguments or a wrong zoo.cfg.`,
   readers: { at: pointOf },
-  run: async ({ io, runtime, overrides, args, options }) => {
-    const [from = '', to = ''] = args
-    return withProgress(io, runtime, async disk => {
-      const source = await sourceOf(disk, from, io, overrides)
-      const state = await readState(disk, source, options.at)
+  run: run =>
+    withProgress(run, async () => {
+      const { io, runtime, args, options } = run
+      const [from = '', to = ''] = args
+      const state = await readState(run, from, options.at)
       const facts = stateFacts(state)
       const text = stateText(state)
-      const { path } = await writeBackup(disk, to, state, options.compression ?? 'gz')
+      const { path } = await writeBackup(runtime.disk, to, state, options.compression ?? 'gz')
       warnOf(io, state.problems)
       if (options.json) printJson(io, { file: path, ...facts })
       else io.stdout(`${path}\n${text}; written and read back\n`)
       return EXIT.ok
-    })
-  },
+    }),
 })
 
 const RESTORE = storedCommand<RestoreOptions>({
@@ -95,15 +94,15 @@ get the data of the backup, too. --auth <file> has lines such as digest:user:pas
 Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo.cfg.`,
   readers: { at: pointOf, path: pathOf },
   run: async run => {
-    const { io, runtime, overrides, args, options } = run
+    const { io, runtime, args, options } = run
     const [file = '', from = ''] = args
     const isThere = (await runtime.disk.stat(file)) !== undefined
-    if (!isThere && CONNECT_STRING.test(file)) return restoreIntoRunning(run, file, from)
+    if (!isThere && CONNECT_STRING.test(file)) return restoreIntoRunning(run)
     const stray = ['path', 'auth', 'clientConfiguration'].find(name => name in options)
     if (stray !== undefined) {
       throw new InputError(`--${stray} is for a service that runs: name its servers, as zk1:2181`)
     }
-    const target = await sourceOf(runtime.disk, file, io, overrides)
+    const target = await sourceOf(run, file)
     if (target.kind !== 'server') {
       throw new InputError(`${file} is no zoo.cfg: name that of the server to restore`)
     }
@@ -111,19 +110,17 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
     // ZooKeeper's own server takes no lock, but it has its ports.
     const why = await whyNotToListen(target.config, runtime, io)
     if (why !== undefined) throw new InputError(why)
-    return withProgress(io, runtime, async disk => {
-      const state = await readState(disk, await sourceOf(disk, from, io, overrides), options.at)
+    return withProgress(run, async () => {
+      const state = await readState(run, from, options.at)
       const facts = stateFacts(state)
       const text = stateText(state)
       const { config } = target
-      const replaces = options.replace === true
-      const done = await restore(disk, state, { config, owner: io.process, replaces }).catch(
-        (error: unknown) => {
-          if (!(error instanceof DataThereError)) throw error
-          const hint = 'With --replace it gives way, and is kept beside'
-          throw new InputError(`${error.message}. ${hint}`)
-        },
-      )
+      const how = { config, owner: io.process, replaces: options.replace === true }
+      const done = await restore(runtime.disk, state, how).catch((error: unknown) => {
+        if (!(error instanceof DataThereError)) throw error
+        const hint = 'With --replace it gives way, and is kept beside'
+        throw new InputError(`${error.message}. ${hint}`)
+      })
       warnOf(io, state.problems)
       const { kept, endedSessionsCount } = done
       const zxid = formatZxid(done.zxid)
@@ -143,17 +140,14 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
 
 const CONNECT_STRING = /^[^/]+:\d+(\/.*)?$/
 
-async function restoreIntoRunning(
-  { io, runtime, overrides, options }: Given<RestoreOptions>,
-  servers: string,
-  from: string,
-): Promise<number> {
+async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
+  const { io, overrides, args, options } = run
+  const [server = '', from = ''] = args
   const { path = '/', replace: replaces = false, auth, clientConfiguration, at } = options
-  const source = await sourceOf(runtime.disk, from, io, overrides)
-  const state = await withProgress(io, runtime, () => readState(runtime.disk, source, at))
+  const state = await withProgress(run, () => readState(run, from, at))
   warnOf(io, state.problems)
   if (state.tree.get(path) === undefined) throw new InputError(`${from} has no ${path}`)
-  const request = { io, overrides, server: servers, authFile: auth, clientConfiguration }
+  const request = { io, overrides, server, authFile: auth, clientConfiguration }
   const brought = await withSession(request, zk =>
     restoreRunning(zk, state.tree, { path, replaces }),
   )
@@ -197,11 +191,12 @@ Examples:
 
 Two with the same zxid have the same digest, or they differ: baton snapshot compare says where.
 Exit code: 0 all is well; 1 something is wrong; 2 for wrong arguments or a wrong zoo.cfg.`,
-  run: async ({ io, runtime, overrides, args, options }) =>
-    withProgress(io, runtime, async disk => {
+  run: run =>
+    withProgress(run, async () => {
+      const { io, args, options } = run
       const found: CheckedSource[] = []
       for (const given of args) {
-        const state = await readState(disk, await sourceOf(disk, given, io, overrides))
+        const state = await readState(run, given)
         const facts = { source: given, snapshot: state.snapshotPath, ...stateFacts(state) }
         found.push(facts)
         if (options.json) continue

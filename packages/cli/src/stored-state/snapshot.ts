@@ -3,17 +3,16 @@
  * compared (ZooKeeper 3.9 `SnapshotFormatter`, `SnapshotRecursiveSummaryToolkit`, `SnapshotComparer`).
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Disk } from '@baton/runtime'
 import { formatZxid, PersistenceError } from '@baton/server'
 import type { DataTree, HistoryPoint, HistoryState } from '@baton/server'
 import { InvalidArgumentError } from 'commander'
-import { EXIT, oneOf } from '../own-command.ts'
+import { EXIT, oneOf, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
 import { counted, printFirst, warnOf, storedCommand } from './command.ts'
 import { aclText, dataFacts, factsText } from './describe.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
 import { withProgress } from './progress.ts'
-import { pointOf, readState, sourceOf, type Source } from './source.ts'
+import { pointOf, readState, sourceOf } from './source.ts'
 import { below, isOwn, pathOf, type Znode } from './znodes.ts'
 
 interface Common {
@@ -60,10 +59,11 @@ Examples:
 
 Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wrong arguments.`,
   readers: READERS,
-  run: async ({ io, runtime, overrides, args: [given = ''], options }) =>
-    withProgress(io, runtime, async disk => {
+  run: run =>
+    withProgress(run, async () => {
+      const { io, options } = run
       const { at, path: top = '/', data = false, json } = options
-      const state = await readState(disk, await sourceOf(disk, given, io, overrides), at)
+      const state = await readState(run, run.args[0] ?? '', at)
       warnOf(io, state.problems)
       let count = 0
       for (const [path, node] of below(state.tree, top)) {
@@ -102,14 +102,11 @@ Exit code: 0; 1 where the files cannot be read; 2 for wrong arguments.`,
       throw new InvalidArgumentError('Expected a whole number.')
     },
   },
-  run: async ({ io, runtime, overrides, args: [given = ''], options }) =>
-    withProgress(io, runtime, async disk => {
+  run: run =>
+    withProgress(run, async () => {
+      const { io, options } = run
       const { at, path: top = '/', depth = 1, json } = options
-      const { tree, problems } = await readState(
-        disk,
-        await sourceOf(disk, given, io, overrides),
-        at,
-      )
+      const { tree, problems } = await readState(run, run.args[0] ?? '', at)
       warnOf(io, problems)
       const sums = sumsOf(tree, top, depth)
       if (json) printJson(io, sums)
@@ -166,11 +163,10 @@ Examples:
 
 Exit code: 0 the same; 1 they differ, or files cannot be read; 2 for wrong arguments.`,
   readers: READERS,
-  run: async ({ io, runtime, overrides, args, options }) =>
-    withProgress(io, runtime, async disk => {
-      const sources: Source[] = []
-      for (const given of args) sources.push(await sourceOf(disk, given, io, overrides))
-      const states = await statesAtOneTxn(disk, sources, options.at)
+  run: run =>
+    withProgress(run, async () => {
+      const { io, args, options } = run
+      const states = await statesAtOneTxn(run)
       const [one, other] = states
       const names = args.map((name, at) => `${name} (${formatZxid(states[at]?.lastZxid ?? 0)})`)
       warnOf(io, [...one.problems, ...other.problems])
@@ -192,18 +188,15 @@ Exit code: 0 the same; 1 they differ, or files cannot be read; 2 for wrong argum
 
 type Pair<T> = readonly [T, T]
 
-async function statesAtOneTxn(
-  disk: Disk,
-  [first, second]: readonly Source[],
-  at: HistoryPoint | undefined,
-): Promise<Pair<HistoryState>> {
-  if (first === undefined || second === undefined) throw new RangeError('two are compared')
-  const [one, other] = [await readState(disk, first, at), await readState(disk, second, at)]
+async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
+  const [first = '', second = ''] = run.args
+  const { at } = run.options
+  const [one, other] = [await readState(run, first, at), await readState(run, second, at)]
   const zxid = Math.min(one.lastZxid, other.lastZxid)
-  const backTo = async (state: HistoryState, source: Source): Promise<HistoryState> => {
-    if (state.lastZxid === zxid || source.kind === 'snapshot') return state
+  const backTo = async (state: HistoryState, given: string): Promise<HistoryState> => {
+    if (state.lastZxid === zxid || (await sourceOf(run, given)).kind === 'snapshot') return state
     try {
-      return await readState(disk, source, { zxid })
+      return await readState(run, given, { zxid })
     } catch (error) {
       if (!(error instanceof PersistenceError)) throw error
       return state

@@ -7,15 +7,12 @@ import type { Disk } from '@baton/runtime'
 import { dataDirectories, readHistory, readSnapshotAlone, readZooCfg } from '@baton/server'
 import type { DataDirectories, HistoryPoint, HistoryState, ServerConfig } from '@baton/server'
 import { InvalidArgumentError } from 'commander'
-import type { GenericOptions } from '../generic-options.ts'
-import type { CliIo } from '../cli-io.ts'
-import { InputError } from '../own-command.ts'
+import { InputError, type Given } from '../own-command.ts'
 import { momentOf } from '../moments.ts'
 
-export type Source =
+type Source =
   | {
       readonly kind: 'server'
-      readonly file: string
       readonly config: ServerConfig
       readonly directories: DataDirectories
     }
@@ -32,10 +29,8 @@ const LOG_BEGINNING = '5a4b4c47'
 const MAGIC_BYTES = 4
 
 export async function sourceOf(
-  disk: Disk,
+  { io, runtime: { disk }, overrides }: Given<object>,
   given: string,
-  { env }: Pick<CliIo, 'env'>,
-  overrides: GenericOptions['overrides'] = [],
 ): Promise<Source> {
   const path = given.replace(/(?<=.)\/+$/, '')
   const found = await disk.stat(path)
@@ -48,8 +43,8 @@ export async function sourceOf(
   if (SNAPSHOT_BEGINNINGS.some(beginning => magic.startsWith(beginning))) {
     return { kind: 'snapshot', path }
   }
-  const config = await readZooCfg(disk, path, { environment: env, overrides })
-  return { kind: 'server', file: path, config, directories: dataDirectories(config) }
+  const config = await readZooCfg(disk, path, { environment: io.env, overrides })
+  return { kind: 'server', config, directories: dataDirectories(config) }
 }
 
 async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories> {
@@ -82,7 +77,13 @@ async function firstBytes(disk: Disk, path: string): Promise<string> {
   }
 }
 
-export function readState(disk: Disk, source: Source, until?: HistoryPoint): Promise<HistoryState> {
+export async function readState(
+  run: Given<object>,
+  given: string,
+  until?: HistoryPoint,
+): Promise<HistoryState> {
+  const { disk } = run.runtime
+  const source = await sourceOf(run, given)
   if (source.kind !== 'snapshot') return readHistory(disk, source.directories, until)
   if (until === undefined) return readSnapshotAlone(disk, source.path)
   throw new InputError(

@@ -3,10 +3,8 @@ import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { decodeTxn, formatZxid, listDataFiles, logRecords, PersistenceError } from '@baton/server'
 import { InvalidArgumentError } from 'commander'
-import { EXIT, InputError, oneOf } from '../own-command.ts'
+import { EXIT, InputError, oneOf, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
-import type { CliIo } from '../cli-io.ts'
-import type { GenericOptions } from '../generic-options.ts'
 import { counted, printFirst, warnOf, storedCommand } from './command.ts'
 import { factsText, txnFacts } from './describe.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
@@ -27,15 +25,11 @@ function zxidOf(text: string): number {
 }
 
 /** One log, or all of a directory in their order. */
-async function logsOf(
-  disk: Disk,
-  given: string,
-  io: CliIo,
-  overrides: GenericOptions['overrides'],
-): Promise<readonly string[]> {
+async function logsOf(run: Given<object>, given: string): Promise<readonly string[]> {
+  const { disk } = run.runtime
   const found = await disk.stat(given)
   if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
-  const source = await sourceOf(disk, given, io, overrides)
+  const source = await sourceOf(run, given)
   if (source.kind === 'snapshot') {
     throw new InputError(`${given} is a snapshot: baton snapshot show ${given}`)
   }
@@ -46,8 +40,6 @@ async function logsOf(
 
 interface Txns {
   readonly zxid: number
-  readonly path: string
-  readonly offset: number
   /** Good until the next one is asked for. */
   readonly bytes: Buffer
 }
@@ -68,7 +60,7 @@ async function* txnsOf(
       const { offset } = record
       if (record.kind === 'txn') {
         const { bytes } = record
-        yield { zxid: decodeTxn(bytes).header.zxid, path, offset, bytes }
+        yield { zxid: decodeTxn(bytes).header.zxid, bytes }
         continue
       }
       const what = record.isLast
@@ -96,15 +88,16 @@ Examples:
 
 Exit code: 0; 1 where a file is damaged or cannot be read; 2 for wrong arguments.`,
   readers: { from: zxidOf, to: zxidOf },
-  run: async ({ io, runtime: { disk }, overrides, args: [given = ''], options }) => {
+  run: async run => {
+    const { io, runtime, args, options } = run
     const { from = 0, to = Number.POSITIVE_INFINITY, data = false, json = false } = options
     let isDamaged = false
     const onBad = ({ text, isDamage }: BadPart): void => {
       isDamaged ||= isDamage
       io.stderr(`WARN: ${text}\n`)
     }
-    const paths = await logsOf(disk, given, io, overrides)
-    for await (const { zxid, bytes } of txnsOf(disk, paths, onBad)) {
+    const paths = await logsOf(run, args[0] ?? '')
+    for await (const { zxid, bytes } of txnsOf(runtime.disk, paths, onBad)) {
       if (zxid < from || zxid > to) continue
       const { header, txn } = decodeTxn(bytes)
       const facts = txnFacts(txn, data)
@@ -146,18 +139,18 @@ Example:
 
 Exit code: 0 the same; 1 they differ, have nothing in common, or a file is damaged; 2 for wrong
 arguments.`,
-  run: async ({ io, runtime, overrides, args, options }) =>
-    withProgress(io, runtime, async disk => {
+  run: run =>
+    withProgress(run, async () => {
+      const { io, runtime, args, options } = run
       const bad: BadPart[] = []
       const [one, other] = await Promise.all(
         args.map(async given => {
-          const paths = await logsOf(disk, given, io, overrides)
-          return new LogCursor(txnsOf(disk, paths, part => bad.push(part)))
+          const paths = await logsOf(run, given)
+          return new LogCursor(txnsOf(runtime.disk, paths, part => bad.push(part)))
         }),
       )
       if (one === undefined || other === undefined) throw new InputError('two are compared')
-      const names = args.map(String)
-      const { common, differences } = await compareLogs([one, other], names).finally(() =>
+      const { common, differences } = await compareLogs([one, other], args).finally(() =>
         Promise.all([one.close(), other.close()]),
       )
       const isSame = common > 0 && differences.length === 0
@@ -179,7 +172,7 @@ arguments.`,
 /** The next txn of a log, with its bytes as all servers have them. */
 class LogCursor {
   readonly #txns: AsyncGenerator<Txns>
-  next: { readonly zxid: number; readonly bytes: Buffer } | undefined
+  next: Txns | undefined
 
   constructor(txns: AsyncGenerator<Txns>) {
     this.#txns = txns
