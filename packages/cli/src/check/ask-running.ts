@@ -5,7 +5,7 @@ import { formatAddress, parentDirectory, type Address, type Runtime } from '@bat
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
-import { look } from '../status/look-now.ts'
+import { lookAt, withWatches } from '../status/watches.ts'
 import { askClocks } from './ask-clocks.ts'
 import type { NamedNode, Running, RunningServer, Site } from '../core/check/facts.ts'
 import { nameNodesOf, nameservicesOf } from '../core/check/name-nodes.ts'
@@ -25,7 +25,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   const config = node && (await readZkfcConfig(node.conf, node.nameserviceId, runtime))
   const servers = config === undefined ? [] : parseConnectString(config.quorum).servers
   const [statuses, running, clocks, znodes] = await Promise.all([
-    look(io, conf),
+    withWatches(io, conf, undefined, lookAt),
     Promise.all(servers.map(address => askServer(withTls(runtime, config?.tls), address))),
     askClocks(runtime, conf),
     config &&

@@ -9,7 +9,7 @@ import { UsageError, type GenericOptions } from '../generic-options.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { EXIT, ownCommand } from '../own-command.ts'
 import { PAGE_DIRECTORY } from '../package/about.ts'
-import { openWatches } from '../status/open-watches.ts'
+import { lookAt, withWatches } from '../status/watches.ts'
 import { openAccess, type AccessOptions } from './console-access.ts'
 import { HistoryReader } from './history-reader.ts'
 
@@ -87,21 +87,21 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
     runtime: { ...runtime, logger: cliLogger(io.stderr) },
     hostName: io.process.host,
   })
-  const watches = await openWatches(io, conf, nameservice)
-  const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
-  const feed = new ConsoleFeed(runtime.clock, {
-    look: () => Promise.all(watches.map(one => one.look())),
-    history: () => history.read(),
+  return withWatches(io, conf, nameservice, async watches => {
+    const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
+    const feed = new ConsoleFeed(runtime.clock, {
+      look: () => lookAt(watches),
+      history: () => history.read(),
+    })
+    try {
+      const server = await serveConsole(options.address, feed, PAGE_DIRECTORY, access)
+      const scheme = options.isSecured ? 'https' : 'http'
+      io.stdout(`${scheme}://${formatAddress(server.address)}/ shows the cluster, until Ctrl-C\n`)
+      await untilSignal(io, INTERRUPTS)
+      await server.close()
+      return EXIT.ok
+    } finally {
+      history.close()
+    }
   })
-  try {
-    const server = await serveConsole(options.address, feed, PAGE_DIRECTORY, access)
-    const scheme = options.isSecured ? 'https' : 'http'
-    io.stdout(`${scheme}://${formatAddress(server.address)}/ shows the cluster, until Ctrl-C\n`)
-    await untilSignal(io, INTERRUPTS)
-    await server.close()
-    return EXIT.ok
-  } finally {
-    history.close()
-    await Promise.all(watches.map(one => one.close()))
-  }
 }

@@ -50,13 +50,8 @@ async function drillRunning(
     )
   }
   const { drillCluster } = await import('./cluster-drill.ts')
-  const { closeTools, openTools } = await import('../switchover/tools.ts')
-  const tools = await openTools(io, generic, { ns, reason: 'drill' })
-  try {
-    return await drillCluster(tools, kind, json)
-  } finally {
-    await closeTools(tools)
-  }
+  const { withTools } = await import('../switchover/tools.ts')
+  return withTools(io, generic, { ns, reason: 'drill' }, tools => drillCluster(tools, kind, json))
 }
 
 /** On the cluster that `baton demo --keep` keeps. */

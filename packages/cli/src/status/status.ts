@@ -6,7 +6,7 @@ import { loadNearest } from '../load-nearest.ts'
 import { ownCommand } from '../own-command.ts'
 import { linesText, printJson } from '../print.ts'
 import { LiveScreen } from './live-screen.ts'
-import { openWatches } from './open-watches.ts'
+import { lookAt, withWatches } from './watches.ts'
 import { render } from './render.ts'
 import { pageOf } from '../text-page.ts'
 
@@ -35,12 +35,8 @@ export const runStatus = ownCommand<Options>({
   run: async ({ io, options, ...generic }) => {
     const conf = await loadNearest(io, generic)
     requireOffered(conf, ['rpc'])
-    const watches = await openWatches(io, conf, options.ns)
-    try {
-      return await (options.watch ? watch(io, watches, options) : once(io, watches, options))
-    } finally {
-      await Promise.all(watches.map(one => one.close()))
-    }
+    const show = options.watch ? watch : once
+    return withWatches(io, conf, options.ns, watches => show(io, watches, options))
   },
 })
 
@@ -49,16 +45,12 @@ function exitCodeOf(statuses: readonly NameserviceStatus[]): number {
   return WORST_FIRST.find(code => codes.includes(code)) ?? CANNOT_TELL
 }
 
-function look(watches: readonly NameserviceWatch[]): Promise<readonly NameserviceStatus[]> {
-  return Promise.all(watches.map(one => one.look()))
-}
-
 async function once(
   io: CliIo,
   watches: readonly NameserviceWatch[],
   { json }: Options,
 ): Promise<number> {
-  const nameservices = await look(watches)
+  const nameservices = await lookAt(watches)
   if (json) printJson(io, { nameservices })
   else io.stdout(textOf(io, nameservices))
   return exitCodeOf(nameservices)
@@ -86,7 +78,7 @@ async function watch(
   try {
     screen?.show(() => ['asking …'])
     while (!over.signal.aborted) {
-      const found = await Promise.race([look(watches), isOver])
+      const found = await Promise.race([lookAt(watches), isOver])
       if (found === undefined) break
       last = found
       if (json) io.stdout(`${JSON.stringify({ nameservices: found })}\n`)

@@ -15,7 +15,7 @@ import { expectedOutage, outageText, type ExpectedOutage } from './expected-outa
 import { lookAhead } from './look-ahead.ts'
 import { preflight, type Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from './render-preflight.ts'
-import { askForRole, closeTools, eventsOf, isActive, openTools, type Tools } from './tools.ts'
+import { askForRole, eventsOf, isActive, withTools, type Tools } from './tools.ts'
 
 interface Options {
   readonly ns?: string
@@ -31,16 +31,13 @@ export const runSwitchover = ownCommand<Options>({
   usage: '[--ns <id>] [--to <namenode>] [--reason <text>] [--dry-run] [--at <time>] [--json]',
   run: async ({ io, runtime, options, ...generic }) => {
     const atMs = atOf(options, runtime.clock.wallTime())
-    const tools = await openTools(io, generic, options)
-    try {
+    return withTools(io, generic, options, tools => {
       const ids = getNameNodeIds(tools.conf, tools.nameservice)
       if (options.to !== undefined && !ids.includes(options.to)) {
         throw new UsageError(`there is no ${options.to}, only ${ids.join(', ')}`)
       }
-      return await new Switchover(tools, options).run(atMs)
-    } finally {
-      await closeTools(tools)
-    }
+      return new Switchover(tools, options).run(atMs)
+    })
   },
 })
 

@@ -7,7 +7,7 @@ import {
   type Configuration,
   type IpcClient,
 } from '@baton/hadoop'
-import type { Runtime } from '@baton/runtime'
+import { assert, type Runtime } from '@baton/runtime'
 import { contextOf, ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
 import type { GenericOptions } from '../generic-options.ts'
@@ -15,7 +15,7 @@ import { collectEvents } from '../history/collect-events.ts'
 import { ipcClients } from '../ipc-clients.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { oneNameservice } from '../named-nameservice.ts'
-import { openWatches } from '../status/open-watches.ts'
+import { withWatches } from '../status/watches.ts'
 
 const CONTROL_LIMITS = { rpcTimeoutMs: 2_000, connectTimeoutMs: 2_000 }
 
@@ -30,26 +30,27 @@ export interface Tools {
   readonly openClient: () => IpcClient
 }
 
-/** Asks nobody yet. Rejects with `ConfigurationError` or `GssError`. */
-export async function openTools(
+/** Closes them when `task` has ended. Rejects with `ConfigurationError` or `GssError`. */
+export async function withTools<T>(
   io: CliIo,
   generic: GenericOptions,
   { ns, reason }: { readonly ns?: string; readonly reason?: string },
-): Promise<Tools> {
+  task: (tools: Tools) => Promise<T>,
+): Promise<T> {
   const conf = await loadNearest(io, generic)
   requireOffered(conf, ['rpc'])
   const runtime = await io.runtime()
   const nameservice = oneNameservice(conf, ns)
-  const [watch] = await openWatches(io, conf, nameservice)
-  if (watch === undefined)
-    throw conf.problem('dfs.nameservices', `does not name ${nameservice} (-ns)`)
-  const openClient = await ipcClients(io, conf, contextOf(reason))
-  return { io, runtime, conf, nameservice, watch, client: openClient(), openClient }
-}
-
-export async function closeTools({ client, watch }: Tools): Promise<void> {
-  client.close()
-  await watch.close()
+  return withWatches(io, conf, nameservice, async ([watch]) => {
+    assert(watch !== undefined, 'a nameservice that is named has its watch')
+    const openClient = await ipcClients(io, conf, contextOf(reason))
+    const client = openClient()
+    try {
+      return await task({ io, runtime, conf, nameservice, watch, client, openClient })
+    } finally {
+      client.close()
+    }
+  })
 }
 
 /** Has the controller of that NameNode make it active; a text: why it did not. */

@@ -1,8 +1,9 @@
-import { NameserviceWatch } from '@baton/console/status'
+import { NameserviceWatch, type NameserviceStatus } from '@baton/console/status'
 import {
   ConfigurationError,
   getNameNodeIds,
   getNameServiceIds,
+  GssError,
   openKerberosLogIn,
   openWebTickets,
   type Configuration,
@@ -11,23 +12,49 @@ import { userName, type CliIo } from '../cli-io.ts'
 import { startInDemo } from '../demo/demo-directory.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 
-/** One for each nameservice of this cluster, or for the one that is named. */
-export async function openWatches(
+/** Runs `task` with one for each nameservice of this cluster, or for the one that is named. */
+export async function withWatches<T>(
   io: CliIo,
   conf: Configuration,
   named: string | undefined,
-): Promise<readonly NameserviceWatch[]> {
+  task: (watches: readonly NameserviceWatch[]) => Promise<T>,
+): Promise<T> {
   const runtime = await io.runtime()
   const tickets = { conf, runtime, credential: 'ticketCache' } as const
   const logIn = await openKerberosLogIn(tickets)
   const webTicket = await openWebTickets(tickets)
   const common = { runtime, conf, logIn, webTicket, user: userName(io), environment: io.env }
   const here = { localAddresses: io.localAddresses(), startCommand: startInDemo(conf) }
-  return Promise.all(
+  const watches = await Promise.all(
     nameservicesOf(conf, named).map(nameservice =>
       NameserviceWatch.create({ ...common, ...here, nameservice }),
     ),
   )
+  try {
+    return await task(watches)
+  } finally {
+    await Promise.all(watches.map(watch => watch.close()))
+  }
+}
+
+export function lookAt(
+  watches: readonly NameserviceWatch[],
+): Promise<readonly NameserviceStatus[]> {
+  return Promise.all(watches.map(watch => watch.look()))
+}
+
+/** Nothing where the files do not say whom to ask, or nobody has logged in. */
+export async function lookNow(
+  io: CliIo,
+  conf: Configuration,
+  named: string | undefined,
+): Promise<readonly NameserviceStatus[]> {
+  try {
+    return await withWatches(io, conf, named, lookAt)
+  } catch (error) {
+    if (error instanceof ConfigurationError || error instanceof GssError) return []
+    throw error
+  }
 }
 
 function nameservicesOf(conf: Configuration, named: string | undefined): readonly string[] {
