@@ -1,5 +1,5 @@
 import type { SharedEventReader } from '@baton/console'
-import type { NameserviceWatch } from '@baton/console/status'
+import { atMostEvery, type NameserviceWatch } from '@baton/console/status'
 import { EventTail, historyOf, type ConsoleHistory } from '@baton/console/web'
 import { REDIS_URL } from '@baton/console/settings'
 import type { Configuration } from '@baton/hadoop'
@@ -25,13 +25,17 @@ export class HistoryReader {
   readonly #options: HistoryReaderOptions
   readonly #tails: readonly EventTail[]
   readonly #shared: SharedEventReader | undefined
-  #collected: Collected | undefined
-  #collectedAt = -Infinity
+  readonly #collect: () => Promise<Collected>
   #gist = ''
 
   private constructor(options: HistoryReaderOptions, shared: SharedEventReader | undefined) {
     this.#options = options
     this.#shared = shared
+    const { conf, runtime, nameservice } = options
+    const files = conf.with([[REDIS_URL.key, '']])
+    this.#collect = atMostEvery(runtime.clock, COLLECT_EVERY_MS, () =>
+      collectEvents(files, runtime, nameservice),
+    )
     this.#tails = options.watches.flatMap(watch =>
       watch.nameNodeIds.map(id => new EventTail(request => watch.askEvents(id, request))),
     )
@@ -64,17 +68,6 @@ export class HistoryReader {
 
   close(): void {
     this.#shared?.close()
-  }
-
-  async #collect(): Promise<Collected> {
-    const { conf, runtime, nameservice } = this.#options
-    const now = runtime.clock.now()
-    if (this.#collected === undefined || now - this.#collectedAt >= COLLECT_EVERY_MS) {
-      this.#collectedAt = now
-      const files = conf.with([['baton.events.redis.url', '']])
-      this.#collected = await collectEvents(files, runtime, nameservice)
-    }
-    return this.#collected
   }
 
   async #followControllers(): Promise<void> {

@@ -4,6 +4,7 @@ import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '@
 import type { HaServiceTarget } from '@baton/zkfc'
 import type { FencingFacts } from '../core/status/facts.ts'
 import { spareOf } from '../core/status/answers.ts'
+import { atMostEvery } from './at-most-every.ts'
 
 /** How long a rehearsal may take: a login by ssh is part of it. */
 const WITHIN_MS = 5_000
@@ -30,11 +31,12 @@ export class FencingRehearsal {
   readonly #fencer: NodeFencer | undefined
   readonly #mistakes: readonly string[] = []
   readonly #whyNever: string | undefined
-  #last: { readonly found: Promise<Rehearsed>; readonly atMs: number } | undefined
+  readonly #rehearsed: () => Promise<Rehearsed>
 
   constructor(target: HaServiceTarget, options: FencingRehearsalOptions) {
     this.#target = target
     this.#options = options
+    this.#rehearsed = atMostEvery(options.runtime.clock, EVERY_MS, () => this.#rehearse())
     const { environment } = options
     const { namenodeId } = target.ref
     try {
@@ -54,15 +56,11 @@ export class FencingRehearsal {
   /** `whyNot`: what makes a rehearsal pointless now; the configuration is judged all the same. */
   async ask(whyNot: string | undefined): Promise<FencingFacts> {
     const known = { mistakes: this.#mistakes, methods: this.#fencer?.methodNames ?? [] }
-    const { isOurs, runtime } = this.#options
+    const { isOurs } = this.#options
     const elsewhere = isOurs ? undefined : 'only the host of another NameNode can try it'
     const why = this.#whyNever ?? elsewhere ?? whyNot
     if (why !== undefined) return { ...known, failures: { kind: 'withheld', why } }
-    const now = runtime.clock.now()
-    if (this.#last === undefined || now - this.#last.atMs >= EVERY_MS) {
-      this.#last = { found: this.#rehearse(), atMs: now }
-    }
-    return { ...known, ...(await this.#last.found) }
+    return { ...known, ...(await this.#rehearsed()) }
   }
 
   async #rehearse(): Promise<Rehearsed> {

@@ -1,3 +1,4 @@
+export { atMostEvery } from './at-most-every.ts'
 export { NameserviceWatch, type NameserviceWatchOptions } from './nameservice-watch.ts'
 export type { Severity } from '../core/status/rules/index.ts'
 export type { Finding } from '../core/status/findings.ts'

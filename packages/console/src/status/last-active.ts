@@ -3,6 +3,7 @@ import { DiskError, type Runtime } from '@baton/runtime'
 import { holderOf, mergeEvents, readEventFiles, readHeartbeats, roleChanges } from '@baton/zkfc'
 import type { ControllerEvent, HeartbeatRecord } from '@baton/zkfc'
 import { activePeriodsOf } from '../web/active-periods.ts'
+import { atMostEvery } from './at-most-every.ts'
 import type { LastActive } from '../core/status/facts.ts'
 
 /** The files hold much to read, and change little while nobody is active. */
@@ -17,26 +18,11 @@ export interface LastActiveOptions {
   readonly askEvents: (namenodeId: string) => Promise<readonly ControllerEvent[]>
 }
 
-export class LastActiveReader {
-  readonly #options: LastActiveOptions
-  #found: Promise<LastActive | undefined> | undefined
-  #atMs = -Infinity
-
-  constructor(options: LastActiveOptions) {
-    this.#options = options
-  }
-
-  ask(): Promise<LastActive | undefined> {
-    const now = this.#options.runtime.clock.now()
-    if (this.#found === undefined || now - this.#atMs >= ASKED_EVERY_MS) {
-      this.#atMs = now
-      this.#found = this.#read()
-    }
-    return this.#found
-  }
-
-  async #read(): Promise<LastActive | undefined> {
-    const { runtime, nameservice, nodes, directories, askEvents } = this.#options
+export function lastActiveReader(
+  options: LastActiveOptions,
+): () => Promise<LastActive | undefined> {
+  const { runtime, nameservice, nodes, directories, askEvents } = options
+  return atMostEvery(runtime.clock, ASKED_EVERY_MS, async () => {
     const { disk } = runtime
     const [kept, told, heartbeats] = await Promise.all([
       Promise.all(directories.map(path => readEventFiles(disk, path).catch(notReadable))),
@@ -48,7 +34,7 @@ export class LastActiveReader {
     )
     const own = heartbeats.flat().filter(({ nameserviceId }) => nameserviceId === nameservice)
     return lastActiveOf(events, own, { [nameservice]: nodes })
-  }
+  })
 }
 
 /** `events`: in any order, some of them twice. */

@@ -33,12 +33,13 @@ import type {
   Answer,
   CoordinationServerFacts,
   ElectionFacts,
+  LastActive,
   NameNodeFacts,
   NameserviceFacts,
 } from '../core/status/facts.ts'
 import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
-import { LastActiveReader } from './last-active.ts'
+import { lastActiveReader } from './last-active.ts'
 import { LastAnswers } from './last-answers.ts'
 import { statusOf, type NameserviceStatus } from '../core/status/status.ts'
 import { proofsOf, told } from '../core/status/answers.ts'
@@ -75,7 +76,7 @@ export class NameserviceWatch {
   readonly #parts: readonly Part[]
   readonly #coordination: Coordination | undefined
   readonly #journal: JournalPeers | undefined
-  readonly #lastActive: LastActiveReader
+  readonly #lastActive: () => Promise<LastActive | undefined>
 
   private constructor(
     options: NameserviceWatchOptions,
@@ -96,7 +97,7 @@ export class NameserviceWatch {
     const web = { ...runtime, httpsNetwork, ticketFor: webTicket }
     this.#tools = { client, web, lastAnswers: new LastAnswers(runtime.clock) }
     this.#control = new ControlClient(client, CALL_LIMITS)
-    this.#lastActive = new LastActiveReader({
+    this.#lastActive = lastActiveReader({
       ...{ runtime, nameservice: options.nameservice, nodes: this.nameNodeIds },
       directories: stateDirectories(options.conf),
       askEvents: async id => (await this.askEvents(id, {}))?.events ?? [],
@@ -142,7 +143,7 @@ export class NameserviceWatch {
           () => true,
         ),
     ])
-    const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive.ask()
+    const lastActive = nameNodes.some(isActive) ? undefined : await this.#lastActive()
     const facts: NameserviceFacts = {
       lastActive,
       ...{ nameservice, atMs: clock.wallTime(), adviceOnRights: adviceOnRights(this.#options) },
