@@ -124,13 +124,7 @@ export class ReferenceNameNode {
    * Makes the journal on the JournalNodes, once in the life of a nameservice. False, with nothing
    * changed, where one of them holds data and `force` is not given. Rejects as `start`.
    */
-  static format(
-    options: Pick<
-      ReferenceNameNodeOptions,
-      'runtime' | 'conf' | 'nameserviceId' | 'namenodeId' | 'superuser'
-    >,
-    force = false,
-  ): Promise<boolean> {
+  static format(options: ReferenceNameNodeOptions, force = false): Promise<boolean> {
     const { superuser: user = USER } = options
     return new SharedJournal({ ...options, user }).format(force)
   }
@@ -294,7 +288,7 @@ export class ReferenceNameNode {
     assert(writer !== undefined, 'an active NameNode has a writer')
     writer.admit()
     const ops = this.#tailer.namespace.plan(operation, this.#options.runtime.clock.wallTime())
-    this.#tailer.apply(ops)
+    for (const op of ops) this.#tailer.namespace.apply(op)
     return writer.log(ops)
   }
 

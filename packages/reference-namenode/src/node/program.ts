@@ -14,7 +14,7 @@ import { QuorumError } from '@baton/journal'
 import { NetworkError, DiskError } from '@baton/runtime'
 import { createLogger, createNodeRuntime, nodeHttp } from '@baton/runtime/node'
 import { DamagedEditsError } from '../core/edit-log-op.ts'
-import { ReferenceNameNode } from '../reference-namenode.ts'
+import { ReferenceNameNode, type ReferenceNameNodeOptions } from '../reference-namenode.ts'
 import { listenFailure, requireAddress } from './start-failure.ts'
 
 const USAGE =
@@ -53,9 +53,7 @@ function readOptions(argv: readonly string[]): MainOptions | undefined {
   }
 }
 
-type NameNodeOptions = Parameters<typeof ReferenceNameNode.start>[0]
-
-async function nameNodeOptions(options: MainOptions): Promise<NameNodeOptions> {
+async function nameNodeOptions(options: MainOptions): Promise<ReferenceNameNodeOptions> {
   const logger = await createLogger()
   const runtime = createNodeRuntime({ logger })
   const conf = await Configuration.load({
