@@ -82,6 +82,21 @@ export function paint(text: string, colour: Colour, { hasColours }: Page): strin
   return hasColours && text !== '' ? COLOURS[colour].mark + text + END.mark : text
 }
 
+/** The first word of `head` is its severity, and gets the colour; `details` stand below it. */
+export function findingLines(
+  head: string,
+  colour: Colour,
+  details: readonly string[],
+  page: Page,
+): readonly string[] {
+  const [first = '', ...more] = wrap(head, page, '  ')
+  return [
+    first.replace(/^\S+/, severity => paint(severity, colour, page)),
+    ...more,
+    ...details.flatMap(line => wrap(`  ${line}`, page, '     ')),
+  ]
+}
+
 /** All that a command writes passes here on its way out. Only a terminal gets colours. */
 export function shownText(text: string, isTerminal: boolean): string {
   return visibleText(text, isTerminal ? CODES : undefined)

@@ -1,6 +1,6 @@
 /** Findings for a person: the gravest first, each with its files and what to do. */
 import { linesText } from '../print.ts'
-import { paint, wrap, type Colour, type Page } from '../text-page.ts'
+import { findingLines, wrap, type Colour, type Page } from '../text-page.ts'
 import type { Files } from '../core/check/facts.ts'
 import { SEVERITIES, type Finding, type Severity } from '../core/check/findings.ts'
 
@@ -34,16 +34,9 @@ function shownPlace(name: string, path: string): string {
 
 function renderFinding(finding: Finding, page: Page): readonly string[] {
   const { severity, key, why, files, remedy } = finding
-  const word = severity.toUpperCase()
-  const [first = '', ...more] = wrap(`${word} ${key === '' ? '' : `${key}: `}${why}`, page, '  ')
-  const head =
-    paint(first.slice(0, word.length), COLOURS[severity], page) + first.slice(word.length)
-  return [
-    head,
-    ...more,
-    ...(files.length === 0 ? [] : wrap(`  in ${files.join(', ')}`, page, '     ')),
-    ...wrap(`  -> ${remedy}`, page, '     '),
-  ]
+  const head = `${severity.toUpperCase()} ${key === '' ? '' : `${key}: `}${why}`
+  const where = files.length === 0 ? [] : [`in ${files.join(', ')}`]
+  return findingLines(head, COLOURS[severity], [...where, `-> ${remedy}`], page)
 }
 
 function summaryOf(findings: readonly Finding[]): string {

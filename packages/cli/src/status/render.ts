@@ -7,7 +7,7 @@ import type {
   Verdict,
 } from '@baton/console/status'
 import { ageText } from '@baton/runtime'
-import { paint, tableLines, wrap, type Colour, type Page } from '../text-page.ts'
+import { findingLines, paint, tableLines, wrap, type Colour, type Page } from '../text-page.ts'
 
 /** Red is for an outage and for danger alone. */
 const SEVERITY_COLOURS: Readonly<Record<Severity, Colour>> = {
@@ -55,11 +55,9 @@ export function renderFinding(
   { severity, about, why, remedy, never }: Finding,
   page: Page,
 ): readonly string[] {
-  const [first = '', ...more] = wrap(`${severity.toUpperCase()} ${about}: ${why}`, page, '  ')
-  const end = severity.length
-  const head = paint(first.slice(0, end), SEVERITY_COLOURS[severity], page) + first.slice(end)
-  const warning = never === undefined ? [] : wrap(`  never: ${never}`, page, '     ')
-  return [head, ...more, ...wrap(`  -> ${remedy}`, page, '     '), ...warning]
+  const head = `${severity.toUpperCase()} ${about}: ${why}`
+  const warning = never === undefined ? [] : [`never: ${never}`]
+  return findingLines(head, SEVERITY_COLOURS[severity], [`-> ${remedy}`, ...warning], page)
 }
 
 interface Column {

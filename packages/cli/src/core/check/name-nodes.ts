@@ -6,6 +6,7 @@ import {
   type Configuration,
   type Identity,
 } from '@baton/hadoop'
+import type { Found } from './findings.ts'
 
 export interface NameNode extends Identity {
   readonly conf: Configuration
@@ -39,4 +40,9 @@ export function isSet(conf: Configuration, key: string): boolean {
 export function filesOf(conf: Configuration, ...keys: readonly string[]): readonly string[] {
   const found = keys.filter(key => isSet(conf, key)).map(key => conf.sourceOf(key))
   return [...new Set(found.map(source => source.replace(/, from .*$/, '')))]
+}
+
+/** Of a key, in the files that have it. */
+export function about(conf: Configuration, key: string, why: string, remedy: string): Found {
+  return { key, files: filesOf(conf, key), why, remedy }
 }

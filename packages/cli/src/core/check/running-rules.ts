@@ -2,7 +2,7 @@
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
 import type { Running, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
-import { filesOf } from './name-nodes.ts'
+import { about } from './name-nodes.ts'
 import { whoSaysWhat } from './difference-rules.ts'
 
 export interface Compared extends Running {
@@ -56,7 +56,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`
         const remedy = 'deploy/fencing.md, "The host is gone, or cut off", says what it takes'
-        return [{ key: FENCING, files: filesOf(site.conf, FENCING), why, remedy }]
+        return [about(site.conf, FENCING, why, remedy)]
       }),
   },
   {
@@ -66,12 +66,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       statuses
         .flatMap(({ findings }) => findings)
         .filter(({ rule, severity }) => rule === 'quorum-out-of-date' && severity === 'warning')
-        .map(({ why, remedy }) => ({
-          key: QUORUM,
-          files: filesOf(site.conf, QUORUM),
-          why,
-          remedy,
-        })),
+        .map(({ why, remedy }) => about(site.conf, QUORUM, why, remedy)),
   },
   {
     name: 'one-id-twice',
@@ -137,7 +132,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         if (ms >= min && ms <= max) return []
         const why = `${ms} ms is outside of what the server at ${address} allows: it makes it ${ms < min ? min : max}`
         const remedy = 'change it, or minSessionTimeout, maxSessionTimeout or tickTime in zoo.cfg'
-        return [{ key: SESSION.key, files: filesOf(site.conf, SESSION.key), why, remedy }]
+        return [about(site.conf, SESSION.key, why, remedy)]
       })
     },
   },
@@ -153,9 +148,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       const remedy = isMissing
         ? `${own.join(', ')} is not there: if its name is misspelt, correct it, and do not format`
         : 'nothing, if they belong to other clusters'
-      return [
-        { key: 'dfs.nameservices', files: filesOf(site.conf, 'dfs.nameservices'), why, remedy },
-      ]
+      return [about(site.conf, 'dfs.nameservices', why, remedy)]
     },
   },
   {
@@ -168,7 +161,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         const remedy = 'make the files of that host the same as these, and restart its controller'
         if (!known.includes(namenodeId)) {
           const why = `${znode} names ${namenodeId}, which is none of ${known.join(', ')}: a controller runs with other files`
-          return [{ key: list, files: filesOf(conf, list), why, remedy }]
+          return [about(conf, list, why, remedy)]
         }
         const named = [
           [portKey(conf, nameserviceId, namenodeId), port],
@@ -179,7 +172,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
           const ours = /(?:^|:)(\d+)\/?$/.exec(value)?.[1] ?? '8020'
           if (Number(ours) === ran) return []
           const why = `port ${ours} in the file, and ${znode} has port ${ran}: the controller of ${namenodeId} runs with other files, and a failover would fence another port`
-          return [{ key, files: filesOf(conf, key), why, remedy }]
+          return [about(conf, key, why, remedy)]
         })
       }),
   },
@@ -212,9 +205,9 @@ function fencingFindings({ site, statuses }: Running, rules: readonly string[]):
   return statuses.flatMap(({ nameservice, findings }) =>
     findings
       .filter(({ rule }) => rules.includes(rule))
-      .map(({ about, why, remedy }) => {
+      .map(({ about: part, why, remedy }) => {
         const key = effectiveKey(site.conf, FENCING, nameservice)
-        return { key, files: filesOf(site.conf, key), why: `${about}: ${why}`, remedy }
+        return about(site.conf, key, `${part}: ${why}`, remedy)
       }),
   )
 }
@@ -269,6 +262,6 @@ function silentParts(running: Running): readonly Found[] {
     if (silence === undefined) return []
     const why = `${what} cannot be asked at ${address}: ${silence}`
     const remedy = 'start it, or correct the address: baton status says more'
-    return [{ key, files: filesOf(running.site.conf, key), why, remedy }]
+    return [about(running.site.conf, key, why, remedy)]
   })
 }

@@ -26,7 +26,7 @@ import { ZKFC_KEYS } from '@baton/zkfc/settings'
 import { SITE_SETTINGS } from '../../known-keys.ts'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
-import { filesOf, isSet, nameNodesOf, nameservicesOf, type NameNode } from './name-nodes.ts'
+import { about, filesOf, isSet, nameNodesOf, nameservicesOf, type NameNode } from './name-nodes.ts'
 
 const RPC_ADDRESS = 'dfs.namenode.rpc-address'
 const QUORUM = 'ha.zookeeper.quorum'
@@ -206,14 +206,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         if (!isAutomatic || (node.conf.getTrimmed(QUORUM) ?? '') !== '') return []
         const why = 'is not set: controllers do not find the coordination service, and do not start'
         const remedy = 'name its servers in core-site.xml: zk1:2181,zk2:2181,zk3:2181'
-        return [
-          {
-            key: QUORUM,
-            files: filesOf(conf, suffixed('dfs.ha.namenodes', node.nameserviceId)),
-            why,
-            remedy,
-          },
-        ]
+        return [{ key: QUORUM, files: filesListing(conf, node), why, remedy }]
       }),
   },
   {
@@ -223,7 +216,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       nameNodesOf(conf).flatMap(node => {
         if ((node.conf.getTrimmed(SHARED_EDITS) ?? '') !== '') return []
         const why = `is not set for ${node.namenodeId}: a standby has no edits to read; is it misspelt?`
-        const files = filesOf(conf, suffixed('dfs.ha.namenodes', node.nameserviceId))
+        const files = filesListing(conf, node)
         return [
           { key: SHARED_EDITS, files, why, remedy: 'qjournal://jn1:8485;jn2:8485;jn3:8485/ID' },
         ]
@@ -300,8 +293,9 @@ const TIME_OUTS: readonly {
   },
 ]
 
-function about(conf: Configuration, key: string, why: string, remedy: string): Found {
-  return { key, files: filesOf(conf, key), why, remedy }
+/** Where a key belongs that is missing for this NameNode. */
+function filesListing(conf: Configuration, { nameserviceId }: NameNode): readonly string[] {
+  return filesOf(conf, suffixed('dfs.ha.namenodes', nameserviceId))
 }
 
 interface Methods {
@@ -322,8 +316,8 @@ function fencingOf(
   return [...keys].flatMap(([key, node]) => {
     const found = judgeMethods(methodsOf(node.conf))
     if (found === undefined) return []
-    const listed = suffixed('dfs.ha.namenodes', node.nameserviceId)
-    return [{ key, files: filesOf(conf, isSet(conf, key) ? key : listed), ...found }]
+    const files = isSet(conf, key) ? filesOf(conf, key) : filesListing(conf, node)
+    return [{ key, files, ...found }]
   })
 }
 

@@ -1,9 +1,8 @@
 /** What is wrong, the gravest first: what the table of rules finds, where enough answers to judge. */
 import { whyNot } from './answers.ts'
-import type { Answer } from './facts.ts'
 import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
-import { toBeTold, type View } from './view.ts'
+import { answersOf, toBeTold, type View } from './view.ts'
 
 export interface Finding extends Found {
   /** The name of the rule that found it. */
@@ -38,12 +37,8 @@ export const CUT_OFF: Finding = {
 }
 
 /** Whether nothing at all answers: then it is more likely this host that is cut off. */
-function isCutOff({ nameNodes, coordinationServers, journalNodes = [] }: View): boolean {
-  const answers: readonly Answer<unknown>[] = [
-    ...nameNodes.flatMap(({ status, controller }) => [status, controller?.answer ?? status]),
-    ...[...coordinationServers, ...journalNodes].map(({ answer }) => answer),
-  ]
-  return answers.every(({ kind }) => kind === 'silent')
+function isCutOff(view: View): boolean {
+  return answersOf(view).every(({ kind }) => kind === 'silent')
 }
 
 /**

@@ -67,6 +67,15 @@ export function viewOf(facts: NameserviceFacts): View {
   }
 }
 
+/** That of each part. */
+export function answersOf(view: View): readonly Answer<unknown>[] {
+  const { nameNodes, coordinationServers, journalNodes = [] } = view
+  return [
+    ...nameNodes.flatMap(({ status, controller }) => [status, controller?.answer ?? status]),
+    ...[...coordinationServers, ...journalNodes].map(({ answer }) => answer),
+  ]
+}
+
 /** Whether a JournalNode does not do its work as a member of the majority. */
 export function isMissing({ answer }: JournalNodeFacts): boolean {
   return answer.kind === 'silent' || (answer.kind === 'told' && answer.value === null)

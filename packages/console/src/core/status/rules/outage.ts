@@ -4,7 +4,7 @@ import { adviceOn } from '@baton/zkfc'
 import type { FailureReport, FencingReport } from '@baton/zkfc'
 import { hostOf, idsOf, reportOf, whyNot } from '../answers.ts'
 import { NO_ANSWER, REFUSED, toStart, type NameNodeFacts } from '../facts.ts'
-import type { View } from '../view.ts'
+import { answersOf, type View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
 
 export const FORCED =
@@ -86,16 +86,8 @@ function isBeingReplaced({ active, told, nameNodes }: View, id: string): boolean
 }
 
 /** Whether the hosts are there, and no program of this nameservice is. */
-export function isEverythingDown({
-  nameNodes,
-  coordinationServers,
-  journalNodes = [],
-}: View): boolean {
-  const parts = [
-    ...nameNodes.flatMap(({ status, controller }) => [status, controller?.answer ?? status]),
-    ...[...coordinationServers, ...journalNodes].map(({ answer }) => answer),
-  ]
-  return nameNodes.length > 0 && parts.every(answer => whyNot(answer) === REFUSED)
+export function isEverythingDown(view: View): boolean {
+  return view.nameNodes.length > 0 && answersOf(view).every(answer => whyNot(answer) === REFUSED)
 }
 
 /** Names the commands in an order in which each program finds those that it waits for. */
