@@ -15,7 +15,7 @@ import { untilSignal, userName, type CliIo } from './cli-io.ts'
 import type { GenericOptions } from './generic-options.ts'
 import { hintWhereNoneWasRead, loadConfiguration } from './load-configuration.ts'
 import { LOG_LEVEL } from './known-keys.ts'
-import { EXIT } from './own-command.ts'
+import { EXIT } from './exit-codes.ts'
 
 const EDITS_DIR = 'dfs.journalnode.edits.dir'
 

@@ -15,8 +15,6 @@ export type Run = (
   showHelp: () => Promise<number>,
 ) => Promise<number>
 
-export { EXIT }
-
 export interface Given<Options> extends GenericOptions {
   readonly io: CliIo
   readonly runtime: Runtime

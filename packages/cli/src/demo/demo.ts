@@ -3,7 +3,8 @@ import type { Address, Runtime } from '@baton/runtime'
 import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 import { INTERRUPTS, type CliIo } from '../cli-io.ts'
-import { EXIT, ownCommand } from '../own-command.ts'
+import { EXIT } from '../exit-codes.ts'
+import { ownCommand } from '../own-command.ts'
 import {
   DemoCluster,
   GRACEFUL_FENCE_MS,

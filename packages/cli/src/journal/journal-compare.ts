@@ -16,7 +16,7 @@ import type {
   Range,
 } from '../core/journal/journal-differences.ts'
 import { printJson, table } from '../print.ts'
-import { EXIT } from '../own-command.ts'
+import { EXIT } from '../exit-codes.ts'
 import { askAll, journalOf, withTools } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 

@@ -4,7 +4,8 @@ import type { VerifiedJournal } from '@baton/journal'
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { printJson } from '../print.ts'
-import { EXIT, InputError } from '../own-command.ts'
+import { EXIT } from '../exit-codes.ts'
+import { InputError } from '../own-command.ts'
 import type { JournalRun } from './journal-run.ts'
 
 /** `baton journal verify`: the files of a JournalNode on this machine. */
