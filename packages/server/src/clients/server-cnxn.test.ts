@@ -48,7 +48,7 @@ interface World {
 }
 
 /** Every request is answered with its own bytes. */
-function world(): World {
+function world(afterTurn = run => run()): World {
   const link = new FakeConnection()
   const frames: Buffer[] = []
   const words: string[] = []
@@ -76,7 +76,7 @@ function world(): World {
       for (const cnxn of state.dirty.splice(0)) cnxn.flush()
     },
     onReply: () => {},
-    afterTurn: run => run(),
+    afterTurn,
     onError: () => {},
     onEvent: () => {},
     onAnswered: () => {},
@@ -90,8 +90,7 @@ function world(): World {
   return Object.assign(state, { cnxn: new ServerCnxn(link, host, 0) })
 }
 
-function established(): World {
-  const made = world()
+function established(made = world()): World {
   made.link.onData(frame(Buffer.from('connect')))
   made.cnxn.establish(Buffer.from('welcome!'))
   made.cnxn.flush()
@@ -160,6 +159,18 @@ test('all replies of one turn leave in one write', () => {
     { xid: 2, body: 'b' },
     { xid: 3, body: 'c' },
   ])
+})
+
+test('a client with many requests in flight lets the others go on, and loses none', () => {
+  const later = []
+  const made = established(world(run => void later.push(run)))
+  made.link.send = () => true
+  const texts = Array.from({ length: 150 }, (_, at) => String(at))
+  made.link.onData(Buffer.concat(texts.map(text => frame(Buffer.from(text)))))
+  made.cnxn.resume()
+  expect([made.frames.length, made.link.paused]).toEqual([64, true])
+  while (later.length > 0) later.shift()()
+  expect([made.frames.map(String), made.link.paused]).toEqual([texts, false])
 })
 
 test('a reply with an error has no body', () => {

@@ -80,6 +80,8 @@ const TRACE_MASK_BYTES = 8
 const OUTPUT_BYTES_MIN = 128
 /** Output gathered in one turn beyond this is handed to the connection at once. */
 const OUTPUT_GATHER_BYTES_MAX = 256 * 1024
+/** Then the others go on: a client with hundreds of requests in flight would keep them waiting. */
+const FRAMES_IN_A_ROW_MAX = 64
 /** Length, xid, zxid, err. */
 const ERR_OFFSET = 16
 const REPLY_HEADER_BYTES = 20
@@ -119,6 +121,9 @@ export class ServerCnxn implements ClientCnxn {
   #full = false
   #waiting = false
   #decoding = false
+  #framesInARow = 0
+  /** Its next frame waits for the next turn. */
+  #givesWay = false
   #held = false
 
   constructor(connection: Connection, host: CnxnHost, openedWallMs: number) {
@@ -205,6 +210,7 @@ export class ServerCnxn implements ClientCnxn {
   #decode(bytes: Uint8Array): void {
     if (this.#held) return this.#keepBytes(bytes)
     this.#decoding = true
+    this.#framesInARow = 0
     try {
       this.#decoder.push(bytes, payload => this.#onFrame(payload))
     } catch (error) {
@@ -264,13 +270,23 @@ export class ServerCnxn implements ClientCnxn {
     } else {
       this.#host.onRequest(this, payload)
     }
+    if (++this.#framesInARow === FRAMES_IN_A_ROW_MAX) this.#giveWay()
     return this.#mayGoOn()
+  }
+
+  #giveWay(): void {
+    this.#givesWay = true
+    this.#host.afterTurn(() => {
+      this.#givesWay = false
+      this.resume()
+      this.#host.onTurnEnd()
+    })
   }
 
   #mayGoOn(): boolean {
     if (this.#phase === 'closed') return false
-    if (this.#phase === 'established' && !this.#held && !this.#full && !this.#host.mustWait(this))
-      return true
+    const isFree = this.#phase === 'established' && !this.#held && !this.#full && !this.#givesWay
+    if (isFree && !this.#host.mustWait(this)) return true
     this.#wait()
     return false
   }
