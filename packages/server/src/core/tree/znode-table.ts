@@ -56,7 +56,9 @@ export class ZnodeTable {
     const { rows } = this.#store
     // Rows are used again, so a parent may have a later one than its child: it is told before its turn.
     const told = new Set<number>()
-    for (let id = NONE + 1; id < rows.end; id++) {
+    // Rows that come later are all of new znodes, and under load they are a hundred thousand.
+    const { end } = rows
+    for (let id = NONE + 1; id < end; id++) {
       if (told.delete(id)) continue
       for (let top = this.#top(id, told); top !== id; top = this.#top(id, told)) {
         told.add(top)
