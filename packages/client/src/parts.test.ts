@@ -4,7 +4,6 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parseConnectString } from './connect-string.ts'
 import { digestId } from './digest.ts'
-import { Fifo } from './core/fifo.ts'
 import { HostProvider } from './core/host-provider.ts'
 import { ZooKeeperError } from './index.ts'
 import { Chroot, pathProblem } from './paths.ts'
@@ -94,24 +93,6 @@ describe('the order of servers', () => {
       new HostProvider(servers.slice(0, 1), { int: share, bytes: () => new Uint8Array() }).failed()
     expect([pause(() => 0), pause(below => below - 1)]).toEqual([50, 100])
   })
-})
-
-test('a fifo gives back what it was given, in order, through any mix of pushes and takes', () => {
-  fc.assert(
-    fc.property(fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 300 }), steps => {
-      const fifo = new Fifo<number>()
-      const twin: number[] = []
-      steps.forEach((step, i) => {
-        if (step === 0) expect(fifo.shift()).toBe(twin.shift())
-        else for (let n = 0; n < step; n++) twin.push((fifo.push(i), i))
-        expect([fifo.length, fifo.peek()]).toEqual([twin.length, twin[0]])
-      })
-      expect(fifo.takeAll()).toEqual(twin)
-    }),
-  )
-  const long = new Fifo<number>()
-  for (let i = 0; i < 5_000; i++) long.push(i)
-  for (let i = 0; i < 5_000; i++) expect(long.shift()).toBe(i)
 })
 
 test('request ids stay positive and start again after the largest', () => {

@@ -5,11 +5,10 @@
  * that they come in wire order also when such a function asks for something new; they run within
  * the network's or the timer's turn, and never inside a call that the user makes.
  */
-import { CoreRunner, formatAddress, unreachable } from '@baton/runtime'
+import { CoreRunner, Fifo, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, CloseCause, Connection, NetworkError, Runtime } from '@baton/runtime'
 import type { SaslLogin } from '@baton/security'
 import type { ClientCnxn } from './core/client-cnxn.ts'
-import { Fifo } from './core/fifo.ts'
 import { DETACHED } from './core/inputs-and-effects.ts'
 import type { BeginSaslLogin } from './sasl.ts'
 import type {

@@ -4,8 +4,7 @@
  * its connection drops; it is never sent twice, because its outcome is unknown.
  */
 import { RequestHeader, Writer } from '@baton/jute'
-import { assert } from '@baton/runtime'
-import { Fifo } from './fifo.ts'
+import { assert, Fifo } from '@baton/runtime'
 import type { Operation, Reply } from '../operation.ts'
 
 /** A word instead of an operation: what the session itself sends. */

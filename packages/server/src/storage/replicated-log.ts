@@ -9,7 +9,7 @@
  * that lag behind.
  */
 import type { TxnHeader } from '@baton/jute'
-import { assert } from '@baton/runtime'
+import { assert, Fifo } from '@baton/runtime'
 import type { FileTxnSnapLog } from './file-txn-snap-log.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import type { CommittedLog } from '../core/zab/committed-log.ts'
@@ -32,15 +32,12 @@ export interface ReplicatedLogOptions {
   readonly onFailed: (error: Error) => void
 }
 
-const COMPACT_COUNT = 1024
-
 export class ReplicatedLog {
   readonly store: FileTxnSnapLog
   /** Txns of late, delivered or not, the newest last. */
   readonly recent: CommittedLog
   readonly #options: ReplicatedLogOptions
-  #tail: LogEntry[] = []
-  #head = 0
+  readonly #tail = new Fifo<LogEntry>()
   /** False from the very moment a run looked for more and found nothing. */
   #isRunning = false
   #lastRun: Promise<void> = Promise.resolve()
@@ -79,23 +76,15 @@ export class ReplicatedLog {
 
   /** The next txn of the tail, which is committed now. */
   deliver(zxid: number): LogEntry {
-    const entry = this.#tail[this.#head]
+    const entry = this.#tail.shift()
     assert(entry?.header.zxid === zxid, 'txns are delivered in the order of the log')
-    this.#head++
-    if (this.#head === this.#tail.length) {
-      this.#tail = []
-      this.#head = 0
-    } else if (this.#head >= COMPACT_COUNT) {
-      this.#tail = this.#tail.slice(this.#head)
-      this.#head = 0
-    }
     return entry
   }
 
   /** The tail up to `zxid`, in order, as `deliver` would hand it out. */
   *deliverUpTo(zxid: number): Generator<LogEntry> {
     for (;;) {
-      const next = this.#tail[this.#head]?.header.zxid
+      const next = this.#tail.peek()?.header.zxid
       if (next === undefined || next > zxid) return
       yield this.deliver(next)
     }
@@ -137,15 +126,13 @@ export class ReplicatedLog {
   async truncate(zxid: number): Promise<void> {
     await this.settle()
     await this.store.truncate(zxid)
-    this.#tail = this.#tail.slice(this.#head).filter(({ header }) => header.zxid <= zxid)
-    this.#head = 0
+    while (this.#tail.popIf(({ header }) => header.zxid > zxid) !== undefined);
     this.recent.truncate(zxid)
   }
 
   /** Tree and log were replaced by a leader's snapshot. */
   clear(): void {
-    this.#tail = []
-    this.#head = 0
+    this.#tail.takeAll()
     this.recent.clear()
   }
 }

@@ -71,7 +71,7 @@ export class CommitProcessor {
     const queue = request?.queue
     if (queue === undefined) this.#final.apply(header, txn, undefined)
     else {
-      assert(queue.first === request, 'deliveries keep the order in which a session submitted')
+      assert(queue.peek() === request, 'deliveries keep the order in which a session submitted')
       this.#dequeue(queue)
       this.#final.apply(header, txn, request)
       this.#answerReads(queue)
@@ -81,7 +81,7 @@ export class CommitProcessor {
 
   /** Where the log does not say it: what waits here and the txn came of. */
   #requestOf(header: TxnHeader, txn: Txn): Request | undefined {
-    const head = this.#queues.get(header.clientId)?.first
+    const head = this.#queues.get(header.clientId)?.peek()
     if (head === undefined || !isOf(head, header)) return undefined
     head.header = header
     head.txn = txn
@@ -106,7 +106,7 @@ export class CommitProcessor {
    */
   deliverSync(request: Request): boolean {
     const queue = this.#queues.get(request.sessionId)
-    if (queue?.first !== request) return false
+    if (queue?.peek() !== request) return false
     this.#dequeue(queue)
     this.#final.answerQueued(request)
     this.#answerReads(queue)
@@ -130,14 +130,14 @@ export class CommitProcessor {
   }
 
   #dequeue(queue: SessionQueue): void {
-    if (queue.first !== undefined) this.#count(queue.first, -1)
-    queue.shift()
+    const request = queue.shift()
+    if (request !== undefined) this.#count(request, -1)
     this.#dropIfDone(queue)
   }
 
   #answerReads(queue: SessionQueue): void {
     for (;;) {
-      const next = queue.first
+      const next = queue.peek()
       if (next === undefined || next.queue !== undefined) return
       this.#dequeue(queue)
       queue.readsCount--

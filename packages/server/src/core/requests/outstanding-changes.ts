@@ -9,7 +9,7 @@
  * additions (ZOOKEEPER-1624: a failed multi must also give the sequence counter back).
  */
 import type { ACL } from '@baton/jute'
-import { assert } from '@baton/runtime'
+import { assert, Fifo } from '@baton/runtime'
 import type { DataTree } from '../tree/data-tree.ts'
 import type { Znode } from '../tree/znode.ts'
 
@@ -35,16 +35,20 @@ interface Entry {
   readonly replaced: ChangeRecord | undefined
 }
 
-/** The queue's dead front is cut off when it has this many entries. */
-const COMPACT_COUNT = 1024
+/**
+ * The map is made anew after so many records. Each table that a Map has outgrown points to the next:
+ * once one is old, the collector keeps all that follow, with their records, until it looks at the
+ * whole heap.
+ */
+const RENEW_AFTER_COUNT = 1024
 
 export class OutstandingChanges {
   readonly #tree: DataTree
-  readonly #byPath = new Map<string, ChangeRecord>()
+  #byPath = new Map<string, ChangeRecord>()
   /** Ephemerals of queued records by session, so that a close need not look at all records. */
   readonly #newEphemerals = new Map<bigint, Set<string>>()
-  #queue: Entry[] = []
-  #head = 0
+  readonly #queue = new Fifo<Entry>()
+  #appliedCount = 0
 
   constructor(tree: DataTree) {
     this.#tree = tree
@@ -70,9 +74,8 @@ export class OutstandingChanges {
   /** Takes back every record of `zxid`, which must be the newest. */
   rollback(zxid: number): void {
     for (;;) {
-      const last = this.#queue.length > this.#head ? this.#queue.at(-1) : undefined
-      if (last?.zxid !== zxid) return
-      this.#queue.pop()
+      const last = this.#queue.popIf(entry => entry.zxid === zxid)
+      if (last === undefined) return
       const { record, replaced } = last
       assert(this.#byPath.get(record.path) === record, 'a rollback meets its own newest record')
       if (replaced === undefined) this.#byPath.delete(record.path)
@@ -83,20 +86,18 @@ export class OutstandingChanges {
 
   /** Forgets what the tree now holds itself: every record up to `zxid`. */
   applied(zxid: number): void {
-    for (; this.#head < this.#queue.length; this.#head++) {
-      const entry = this.#queue[this.#head]
+    for (;;) {
+      const entry = this.#queue.peek()
       if (entry === undefined || entry.zxid > zxid) break
+      this.#queue.shift()
+      this.#appliedCount++
       const { record } = entry
       if (this.#byPath.get(record.path) === record) this.#byPath.delete(record.path)
       this.#forgetEphemeral(record)
     }
-    if (this.#head === this.#queue.length) {
-      this.#queue = []
-      this.#head = 0
-    } else if (this.#head > COMPACT_COUNT) {
-      this.#queue = this.#queue.slice(this.#head)
-      this.#head = 0
-    }
+    if (this.#appliedCount < Math.max(RENEW_AFTER_COUNT, this.#byPath.size)) return
+    this.#appliedCount = 0
+    this.#byPath = new Map(this.#byPath)
   }
 
   /**
@@ -121,6 +122,25 @@ export class OutstandingChanges {
     const paths = this.#newEphemerals.get(owner)
     paths?.delete(path)
     if (paths?.size === 0) this.#newEphemerals.delete(owner)
+  }
+}
+
+/** Field by field: to spread a record that was itself spread takes several times as long. */
+export function changed(
+  record: ChangeRecord,
+  change: Partial<Omit<ChangeRecord, 'path' | 'kind' | 'owner'>>,
+): ChangeRecord {
+  return {
+    path: record.path,
+    exists: change.exists ?? record.exists,
+    version: change.version ?? record.version,
+    cversion: change.cversion ?? record.cversion,
+    aversion: change.aversion ?? record.aversion,
+    kind: record.kind,
+    owner: record.owner,
+    childCount: change.childCount ?? record.childCount,
+    dataBytes: change.dataBytes ?? record.dataBytes,
+    acl: change.acl ?? record.acl,
   }
 }
 

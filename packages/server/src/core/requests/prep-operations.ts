@@ -25,6 +25,7 @@ import { CONFIG_PATH } from '../tree/data-tree.ts'
 import { isSystemPath, pathProblem, sequentialPath } from '../tree/path.ts'
 import type { AclRoom } from '../tree/acl.ts'
 import type { Txn } from '../tree/txn.ts'
+import { changed } from './outstanding-changes.ts'
 import type { ChangeRecord, OutstandingChanges } from './outstanding-changes.ts'
 import type { QuotaCheck } from './quota-check.ts'
 
@@ -158,11 +159,8 @@ export function create(
 
   const parentCVersion = increment(parent.cversion)
   const kind = nodeKind(mode, type)
-  prep.changes.add(context.zxid, {
-    ...parent,
-    childCount: parent.childCount + 1,
-    cversion: parentCVersion,
-  })
+  const childCount = parent.childCount + 1
+  prep.changes.add(context.zxid, changed(parent, { childCount, cversion: parentCVersion }))
   prep.changes.add(context.zxid, {
     path,
     exists: true,
@@ -176,11 +174,11 @@ export function create(
     acl,
   })
   prep.quotas.plan(context.zxid, path, 1, dataBytes)
-  const common = { path, data: record.data, acl, parentCVersion }
-  if (type === OpCode.createContainer) return { type, body: common }
-  if (type === OpCode.createTTL) return { type, body: { ...common, ttl } }
-  const ephemeral = mode.kind === 'ephemeral'
-  return { type: type === OpCode.create ? type : OpCode.create2, body: { ...common, ephemeral } }
+  const { data } = record
+  if (type === OpCode.createContainer) return { type, body: { path, data, acl, parentCVersion } }
+  if (type === OpCode.createTTL) return { type, body: { path, data, acl, parentCVersion, ttl } }
+  const body = { path, data, acl, ephemeral: mode.kind === 'ephemeral', parentCVersion }
+  return { type: type === OpCode.create ? type : OpCode.create2, body }
 }
 
 /** What the txn will make of it: the operation decides, the flag only between the plain kinds. */
@@ -194,9 +192,9 @@ function removeNode(prep: PrepState, context: PrepContext, node: ChangeRecord): 
   const parentName = parentOf(node.path)
   const parent = parentName === undefined ? undefined : prep.changes.get(parentName)
   if (parent !== undefined) {
-    prep.changes.add(context.zxid, { ...parent, childCount: parent.childCount - 1 })
+    prep.changes.add(context.zxid, changed(parent, { childCount: parent.childCount - 1 }))
   }
-  prep.changes.add(context.zxid, { ...node, exists: false })
+  prep.changes.add(context.zxid, changed(node, { exists: false }))
   prep.quotas.plan(context.zxid, node.path, -1, -node.dataBytes)
 }
 
@@ -258,7 +256,7 @@ export function setData(
   if (!prep.quotas.hasRoom(record.path, 0, grown)) return ErrorCode.quotaExceeded
   if (versionRefused(record.version, node.version)) return ErrorCode.badVersion
   const version = increment(node.version)
-  prep.changes.add(context.zxid, { ...node, version, dataBytes })
+  prep.changes.add(context.zxid, changed(node, { version, dataBytes }))
   prep.quotas.plan(context.zxid, record.path, 0, grown)
   return { type: OpCode.setData, body: { path: record.path, data: record.data, version } }
 }
@@ -277,7 +275,7 @@ export function setAcl(
   if (!prep.allows(node.acl, rights, context)) return ErrorCode.noAuth
   if (versionRefused(record.version, node.aversion)) return ErrorCode.badVersion
   const version = increment(node.aversion)
-  prep.changes.add(context.zxid, { ...node, aversion: version, acl })
+  prep.changes.add(context.zxid, changed(node, { aversion: version, acl }))
   return { type: OpCode.setACL, body: { path: record.path, acl, version } }
 }
 
@@ -348,7 +346,7 @@ export function reconfig(
   if (node === undefined) return ErrorCode.noNode
   if (!prep.allows(node.acl, rights, context)) return ErrorCode.noAuth
   const data = Buffer.from(list.text)
-  prep.changes.add(context.zxid, { ...node, version: -1, dataBytes: data.length })
+  prep.changes.add(context.zxid, changed(node, { version: -1, dataBytes: data.length }))
   return { type: OpCode.reconfig, body: { path: CONFIG_PATH, data, version: -1 } }
 }
 

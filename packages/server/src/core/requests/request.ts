@@ -1,5 +1,6 @@
 /** A request on its way through the stages (ZooKeeper 3.9 `Request`). */
 import { Reader, type Id, type TxnHeader, type Writer } from '@baton/jute'
+import { Fifo } from '@baton/runtime'
 import type { Txn } from '../tree/txn.ts'
 import type { Watcher } from '../tree/watch-manager.ts'
 
@@ -82,44 +83,21 @@ export class Request {
 }
 
 /** One session's requests in the order they came, the oldest first. */
-export class SessionQueue {
+export class SessionQueue extends Fifo<Request> {
   readonly sessionId: bigint
   /** Reads among them. */
   readsCount = 0
   /** The session has ended: the queue goes with the last request. */
   isOver = false
-  #requests: Request[] = []
-  #head = 0
 
   constructor(sessionId: bigint) {
+    super()
     this.sessionId = sessionId
-  }
-
-  get length(): number {
-    return this.#requests.length - this.#head
-  }
-
-  get first(): Request | undefined {
-    return this.#requests[this.#head]
-  }
-
-  push(request: Request): void {
-    this.#requests.push(request)
-  }
-
-  shift(): void {
-    this.#head++
-    if (this.#head === this.#requests.length) this.#reset()
   }
 
   clear(): void {
     this.readsCount = 0
-    this.#reset()
-  }
-
-  #reset(): void {
-    this.#requests = []
-    this.#head = 0
+    this.takeAll()
   }
 }
 

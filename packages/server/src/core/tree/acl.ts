@@ -92,11 +92,8 @@ export function fixupAcl(
   offered: ReadonlySet<string> = OWN_SCHEMES,
 ): readonly ACL[] | undefined {
   if (list === null || list.length === 0) return undefined
-  const unique = new Map(
-    list.map(acl => [JSON.stringify([acl.perms, acl.id.scheme, acl.id.id]), acl]),
-  )
   const fixed: ACL[] = []
-  for (const acl of unique.values()) {
+  for (const acl of list.length === 1 ? list : unique(list)) {
     const expanded =
       acl.id.scheme === 'auth'
         ? expandAuth(
@@ -109,6 +106,11 @@ export function fixupAcl(
     fixed.push(...expanded)
   }
   return fixed
+}
+
+function unique(list: readonly ACL[]): Iterable<ACL> {
+  const keyOf = ({ perms, id }: ACL): string => JSON.stringify([perms, id.scheme, id.id])
+  return new Map(list.map(acl => [keyOf(acl), acl])).values()
 }
 
 function validated(acl: ACL, offered: ReadonlySet<string>): readonly ACL[] {

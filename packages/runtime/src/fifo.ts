@@ -2,7 +2,7 @@ const COMPACT_AT = 1024
 
 /** First in, first out, without moving what is left on each take. */
 export class Fifo<T> {
-  #items: T[] = []
+  #items: (T | undefined)[] = []
   #head = 0
 
   get length(): number {
@@ -20,7 +20,8 @@ export class Fifo<T> {
   shift(): T | undefined {
     const item = this.#items[this.#head]
     if (item === undefined) return undefined
-    this.#head++
+    // What was taken is not kept alive from here.
+    this.#items[this.#head++] = undefined
     if (this.#head === this.#items.length) {
       this.#items = []
       this.#head = 0
@@ -29,6 +30,12 @@ export class Fifo<T> {
       this.#head = 0
     }
     return item
+  }
+
+  /** Takes the newest back, if it is the one. */
+  popIf(isIt: (item: T) => boolean): T | undefined {
+    const item = this.#items.at(-1)
+    return item !== undefined && isIt(item) ? this.#items.pop() : undefined
   }
 
   find(isIt: (item: T) => boolean): T | undefined {
@@ -48,7 +55,7 @@ export class Fifo<T> {
 
   /** Everything, oldest first; nothing is left. */
   takeAll(): readonly T[] {
-    const items = this.#items.slice(this.#head)
+    const items = this.#items.slice(this.#head) as T[]
     this.#items = []
     this.#head = 0
     return items

@@ -1,0 +1,21 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { Fifo } from './fifo.ts'
+
+test('a fifo gives back what it was given, in order, through any mix of pushes and takes', () => {
+  fc.assert(
+    fc.property(fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 300 }), steps => {
+      const fifo = new Fifo<number>()
+      const twin: number[] = []
+      steps.forEach((step, i) => {
+        if (step === 0) expect(fifo.shift()).toBe(twin.shift())
+        else for (let n = 0; n < step; n++) twin.push((fifo.push(i), i))
+        expect([fifo.length, fifo.peek()]).toEqual([twin.length, twin[0]])
+      })
+      expect(fifo.takeAll()).toEqual(twin)
+    }),
+  )
+  const long = new Fifo<number>()
+  for (let i = 0; i < 5_000; i++) long.push(i)
+  for (let i = 0; i < 5_000; i++) expect(long.shift()).toBe(i)
+})
