@@ -13,6 +13,27 @@ export type WordAnswer =
   | { readonly kind: 'closed' }
   | { readonly kind: 'text'; readonly text: string }
 
+/** What the text says with which a server answers `srvr`; a line that it lacks is undefined. */
+export interface Srvr {
+  /** `leader`, `follower`, `observer`, `standalone` or `read-only`. */
+  readonly mode: string | undefined
+  /** In hex, with `0x`. */
+  readonly zxid: string | undefined
+  /** It has no leader to serve with. */
+  readonly isNotServing: boolean
+  /** The word is not in its `4lw.commands.whitelist`. */
+  readonly isForbidden: boolean
+}
+
+export function readSrvr(text: string): Srvr {
+  return {
+    mode: /^Mode: (\S+)/m.exec(text)?.[1],
+    zxid: /^Zxid: (\S+)/m.exec(text)?.[1],
+    isNotServing: text.includes('not currently serving'),
+    isForbidden: text.includes('not in the whitelist'),
+  }
+}
+
 /** Asks a word on the client port of a server; at most a second to connect and one to answer. */
 export async function askWord(
   { network, clock }: Pick<Runtime, 'network' | 'clock'>,

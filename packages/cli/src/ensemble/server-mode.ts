@@ -1,4 +1,4 @@
-import { askWord } from '@baton/client'
+import { askWord, readSrvr } from '@baton/client'
 import type { Address, Runtime } from '@baton/runtime'
 
 /** One that looks for a leader, or has none to write through, does not serve. */
@@ -13,7 +13,7 @@ export async function serverMode(
   address: Address,
 ): Promise<string | undefined> {
   const answer = await askWord(runtime, address, 'srvr')
-  const text = answer.kind === 'text' ? answer.text : ''
-  const mode = /^Mode: (\S+)/m.exec(text)?.[1] ?? ''
+  if (answer.kind !== 'text') return undefined
+  const { mode = '' } = readSrvr(answer.text)
   return SERVING.has(mode) ? mode : undefined
 }

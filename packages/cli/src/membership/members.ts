@@ -1,5 +1,5 @@
 /** The servers of an ensemble as `/zookeeper/config` lists them, and how each of them is. */
-import { askWord, DEFAULT_PORT, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
@@ -113,10 +113,8 @@ export async function askMember(
   }
   const answer = await askWord(runtime, clients, 'srvr')
   if (answer.kind !== 'text') return { ...common, problem: SILENT }
-  const [, mode] = /^Mode: (\S+)/m.exec(answer.text) ?? []
-  const [, zxid] = /^Zxid: (0x[0-9a-f]+)/m.exec(answer.text) ?? []
+  const { mode, zxid, isForbidden } = readSrvr(answer.text)
   if (mode !== undefined) return { ...common, mode, zxid: Number(zxid), problem: undefined }
-  const isForbidden = /not in the whitelist/.test(answer.text)
   const problem = isForbidden
     ? 'srvr is not in its 4lw.commands.whitelist'
     : 'it has no leader to follow'

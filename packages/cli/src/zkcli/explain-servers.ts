@@ -2,7 +2,7 @@
  * Why no server granted a session, server by server: each is asked the word `srvr`, which every
  * ZooKeeper server answers unless told not to, whether it serves or not.
  */
-import { askWord, type WordAnswer } from '@baton/client'
+import { askWord, readSrvr, type WordAnswer } from '@baton/client'
 import { formatAddress, unreachable, type Address, type Runtime } from '@baton/runtime'
 
 const UNREACHED: Readonly<Record<string, string>> = {
@@ -17,17 +17,6 @@ const UNREACHED: Readonly<Record<string, string>> = {
 
 const NO_MAJORITY = 'a majority of its ensemble must run and reach one another'
 const LOG = 'its log says why'
-
-/** The first that fits an answer. */
-const TEXTS: readonly (readonly [RegExp, string])[] = [
-  [
-    /not currently serving requests/,
-    `runs, but has no leader to serve with: ${NO_MAJORITY}; its log names who is missing`,
-  ],
-  [/^Mode: read-only/m, `serves reads alone, to clients that ask for that (-r): ${NO_MAJORITY}`],
-  [/^Mode: /m, `serves, and yet granted no session in time: ${LOG} (maxClientCnxns? load?)`],
-  [/ is not executed because it is not in the whitelist/, `granted no session in time: ${LOG}`],
-]
 
 const SHOWN_CHARS_MAX = 60
 
@@ -44,14 +33,12 @@ export function explainServers(
   return Promise.all(
     servers.map(async server => {
       const answer = await askWord(runtime, server, 'srvr')
-      const isReading = answer.kind === 'text' && /^Mode: read-only/m.test(answer.text)
-      const text = readOnly && isReading ? READS_FOR_LOCAL_SESSIONS : explain(answer)
-      return `${formatAddress(server)}  ${text}`
+      return `${formatAddress(server)}  ${explain(answer, readOnly)}`
     }),
   )
 }
 
-function explain(answer: WordAnswer): string {
+function explain(answer: WordAnswer, readOnly: boolean): string {
   switch (answer.kind) {
     case 'unreached':
       if (answer.fault !== undefined) return `no TLS with it: ${answer.fault}`
@@ -64,13 +51,26 @@ function explain(answer: WordAnswer): string {
         ' if it is a server'
       )
     case 'text':
-      return (
-        TEXTS.find(([pattern]) => pattern.test(answer.text))?.[1] ??
-        `is no ZooKeeper server: it answers "${firstLine(answer.text)}"`
-      )
+      return explainText(answer.text, readOnly)
     default:
       return unreachable(answer)
   }
+}
+
+function explainText(text: string, readOnly: boolean): string {
+  const { mode, isNotServing, isForbidden } = readSrvr(text)
+  if (isNotServing) {
+    return `runs, but has no leader to serve with: ${NO_MAJORITY}; its log names who is missing`
+  }
+  if (mode === 'read-only') {
+    if (readOnly) return READS_FOR_LOCAL_SESSIONS
+    return `serves reads alone, to clients that ask for that (-r): ${NO_MAJORITY}`
+  }
+  if (mode !== undefined) {
+    return `serves, and yet granted no session in time: ${LOG} (maxClientCnxns? load?)`
+  }
+  if (isForbidden) return `granted no session in time: ${LOG}`
+  return `is no ZooKeeper server: it answers "${firstLine(text)}"`
 }
 
 /** What an unknown server says does not steer the terminal. */

@@ -1,4 +1,4 @@
-import { askWord } from '@baton/client'
+import { askWord, readSrvr } from '@baton/client'
 import { unreachable, type Address, type Runtime } from '@baton/runtime'
 import { REFUSED, type CoordinationServerFacts } from '../core/status/facts.ts'
 
@@ -25,18 +25,16 @@ export async function askCoordinationServer(
     case 'closed':
       return silent('it closed the connection')
     case 'text':
-      return readSrvr(answer.text)
+      return answerIn(answer.text)
     default:
       return unreachable(answer)
   }
 }
 
-function readSrvr(text: string): ServerAnswer {
-  const mode = /^Mode: (\S+)/m.exec(text)?.[1]
-  const zxid = /^Zxid: (\S+)/m.exec(text)?.[1]
+function answerIn(text: string): ServerAnswer {
+  const { mode, zxid, isNotServing, isForbidden } = readSrvr(text)
   if (mode !== undefined && zxid !== undefined) return { kind: 'told', value: { mode, zxid } }
-  if (/not currently serving/.test(text)) return { kind: 'told', value: null }
-  const isForbidden = /not in the whitelist/.test(text)
+  if (isNotServing) return { kind: 'told', value: null }
   const why = isForbidden ? 'srvr is not in its 4lw.commands.whitelist' : 'it does not answer srvr'
   return { kind: 'withheld', why }
 }
