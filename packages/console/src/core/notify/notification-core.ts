@@ -2,7 +2,7 @@
  * Decides what the operator is notified of, each once: who became active and why, that a NameNode cannot
  * be made active, and that the next failure would be an outage. A core of its own beside the controller's.
  */
-import type { Core } from '@baton/runtime'
+import { Effects, type Core } from '@baton/runtime'
 import { adviceOn, ControllerStory, describeChange } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 import type { NameserviceStatus } from '../../status/index.ts'
@@ -38,6 +38,7 @@ const LOOK_EVERY_MS = 60_000
 const SECOND_LOOK_MS = 15_000
 
 export class NotificationCore implements Core<NotificationInput, NotificationEffect> {
+  readonly #effects = new Effects<NotificationEffect>()
   readonly #story: ControllerStory
   #lookDueMs = Infinity
   #isFailing = false
@@ -54,19 +55,25 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
   }
 
   step(input: NotificationInput, now: number): readonly NotificationEffect[] {
+    const effects = this.#effects.begin()
+    this.#onInput(input, now)
+    return effects
+  }
+
+  #onInput(input: NotificationInput, now: number): void {
     switch (input.kind) {
       case 'event':
         return this.#onEvent(input.event, now)
       case 'tick':
-        if (now < this.#lookDueMs) return []
+        if (now < this.#lookDueMs) return
         this.#lookDueMs = now + LOOK_EVERY_MS
-        return [{ kind: 'look' }]
+        return this.#effects.emit({ kind: 'look' })
       case 'looked':
         return this.#onLooked(input.status, now)
     }
   }
 
-  #onEvent(event: ControllerEvent, now: number): readonly NotificationEffect[] {
+  #onEvent(event: ControllerEvent, now: number): void {
     const change = this.#story.take(event)
     const { failure, role } = this.#story.view ?? {}
     // One controller looks for all: that of the active NameNode.
@@ -74,44 +81,40 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     else if (this.#lookDueMs === Infinity) this.#lookDueMs = now + FIRST_LOOK_MS
     const wasFailing = this.#isFailing
     this.#isFailing = failure !== undefined
-    if (change !== undefined) return send('failover', event, describeChange(change))
-    if (failure === undefined || wasFailing) return []
+    if (change !== undefined) return this.#send('failover', event, describeChange(change))
+    if (failure === undefined || wasFailing) return
     const text = `${event.namenodeId} cannot take over, and its controller keeps trying: ${failure.reason}. Do this: ${adviceOn(failure.reason)}`
-    return send('failoverFailed', event, text)
+    this.#send('failoverFailed', event, text)
   }
 
-  #onLooked(status: NameserviceStatus | undefined, now: number): readonly NotificationEffect[] {
-    if (status === undefined || status.verdict.outcome === 'cannotTell') return []
+  #onLooked(status: NameserviceStatus | undefined, now: number): void {
+    if (status === undefined || status.verdict.outcome === 'cannotTell') return
     const { verdict, findings, nameservice, atMs, nameNodes } = status
     const [worst] = findings
     const found = verdict.outcome === 'ready' ? '' : `${worst?.rule} ${worst?.about}`
     const isSure = found === this.#found
     this.#found = found
     if (found === '') this.#sent = ''
-    if (found === this.#sent) return []
+    if (found === this.#sent) return
     if (!isSure) {
       this.#lookDueMs = Math.min(this.#lookDueMs, now + SECOND_LOOK_MS)
-      return []
+      return
     }
     this.#sent = found
     const namenodeId = nameNodes.find(({ state }) => state === 'active')?.id ?? ''
     const remedy = worst === undefined ? '' : `. Do this: ${worst.remedy}`
     const told = { at: atMs, nameserviceId: nameservice, namenodeId }
-    return send('protectionLost', told, verdict.text + remedy)
+    this.#send('protectionLost', told, verdict.text + remedy)
   }
-}
 
-function send(
-  kind: Notification['kind'],
-  { at, nameserviceId, namenodeId }: Pick<ControllerEvent, 'at' | 'nameserviceId' | 'namenodeId'>,
-  text: string,
-): readonly NotificationEffect[] {
-  const id = `${nameserviceId}-${namenodeId}-${kind}-${at}`
-  const whose = { nameservice: nameserviceId, namenode: namenodeId }
-  return [
-    {
-      kind: 'send',
-      notification: { id, kind, atMs: at, ...whose, text: `${nameserviceId}: ${text}` },
-    },
-  ]
+  #send(
+    kind: Notification['kind'],
+    { at, nameserviceId, namenodeId }: Pick<ControllerEvent, 'at' | 'nameserviceId' | 'namenodeId'>,
+    text: string,
+  ): void {
+    const id = `${nameserviceId}-${namenodeId}-${kind}-${at}`
+    const whose = { nameservice: nameserviceId, namenode: namenodeId }
+    const notification = { id, kind, atMs: at, ...whose, text: `${nameserviceId}: ${text}` }
+    this.#effects.emit({ kind: 'send', notification })
+  }
 }

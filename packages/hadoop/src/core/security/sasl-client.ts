@@ -3,7 +3,7 @@
  * one method that Baton has, Kerberos. Who computes the tokens, and where the bytes go, is the
  * driver's business.
  */
-import { unreachable, type Core } from '@baton/runtime'
+import { Effects, unreachable, type Core } from '@baton/runtime'
 import { isFieldSet } from '@bufbuild/protobuf'
 import { RpcSaslSchema, type RpcSasl, type RpcSaslAuth } from '../../protocol/gen/rpc_pb.ts'
 import {
@@ -42,6 +42,7 @@ const SIMPLE_SERVER =
   'Server asks us to fall back to SIMPLE auth, but this client is configured to only allow secure connections.'
 
 export class SaslClient implements Core<SaslInput, SaslEffect> {
+  readonly #effects = new Effects<SaslEffect>()
   readonly #timeoutMs: number
   readonly #adviceWithoutTicket: string
   /** Who has to say something next. */
@@ -58,6 +59,12 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   }
 
   step(input: SaslInput, now: number): readonly SaslEffect[] {
+    const effects = this.#effects.begin()
+    this.#onInput(input, now)
+    return effects
+  }
+
+  #onInput(input: SaslInput, now: number): void {
     switch (input.kind) {
       case 'begin':
         this.wakeAt = now + this.#timeoutMs
@@ -69,13 +76,14 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
       case 'failed':
         return this.#onFailed(input.error)
       case 'wake':
-        return now < this.wakeAt ? [] : this.#timeOut()
+        if (now >= this.wakeAt) this.#timeOut()
+        return
       default:
         return unreachable(input)
     }
   }
 
-  #onMessage(message: RpcSasl): readonly SaslEffect[] {
+  #onMessage(message: RpcSasl): void {
     if (this.#waitsFor !== 'server') return this.#fail('the server spoke before it was asked')
     switch (message.state) {
       case SASL_NEGOTIATE:
@@ -86,7 +94,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
           return this.#fail('Server challenge contains no token')
         }
         this.#waitsFor = 'mechanism'
-        return [{ kind: 'evaluate', challenge: message.token }]
+        return this.#effects.emit({ kind: 'evaluate', challenge: message.token })
       case SASL_SUCCESS:
         return this.#onSuccess(message)
       default: {
@@ -96,7 +104,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
     }
   }
 
-  #onNegotiate(auths: readonly RpcSaslAuth[]): readonly SaslEffect[] {
+  #onNegotiate(auths: readonly RpcSaslAuth[]): void {
     if (this.#auth !== undefined) return this.#fail('the server began the negotiation anew')
     const kerberos = auths.find(
       ({ method, mechanism }) => method === 'KERBEROS' && mechanism === 'GSSAPI',
@@ -110,54 +118,54 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
     const { method, mechanism, protocol, serverId } = kerberos
     this.#auth = { method, mechanism, protocol, serverId }
     this.#waitsFor = 'mechanism'
-    return [{ kind: 'initiate', service: `${protocol}/${serverId}` }]
+    this.#effects.emit({ kind: 'initiate', service: `${protocol}/${serverId}` })
   }
 
   /** Only who went through the whole mechanism knows that it is the right server that says so. */
-  #onSuccess(message: RpcSasl): readonly SaslEffect[] {
+  #onSuccess(message: RpcSasl): void {
     if (this.#auth === undefined) return this.#fail(SIMPLE_SERVER, CLASS_ACCESS)
     if (!this.#isComplete) return this.#fail('Client is out of sync with server')
     if (message.token.length > 0) return this.#fail('Client generated spurious response')
     this.#end()
-    return [{ kind: 'succeed' }]
+    this.#effects.emit({ kind: 'succeed' })
   }
 
-  #onEvaluated(token: Uint8Array, isComplete: boolean): readonly SaslEffect[] {
-    if (this.#waitsFor !== 'mechanism' || this.#auth === undefined) return [] // it came too late
+  #onEvaluated(token: Uint8Array, isComplete: boolean): void {
+    if (this.#waitsFor !== 'mechanism' || this.#auth === undefined) return // it came too late
     this.#isComplete = isComplete
     if (this.#isInitiated) return this.#send({ state: SASL_RESPONSE, token })
     this.#isInitiated = true
-    return this.#send({ state: SASL_INITIATE, token, auths: [this.#auth] })
+    this.#send({ state: SASL_INITIATE, token, auths: [this.#auth] })
   }
 
-  #onFailed(error: Error): readonly SaslEffect[] {
-    if (this.#waitsFor !== 'mechanism') return []
+  #onFailed(error: Error): void {
+    if (this.#waitsFor !== 'mechanism') return
     if (!(error instanceof GssError)) return this.#failWith(error)
     if (!error.lacksCredential) return this.#fail(`GSS initiate failed: ${error.message}`)
     const what = `${cannotAuthenticate(this.#offered)}: there is no valid Kerberos ticket`
-    return this.#fail(`${what} (${error.message})${this.#adviceWithoutTicket}`, CLASS_ACCESS)
+    this.#fail(`${what} (${error.message})${this.#adviceWithoutTicket}`, CLASS_ACCESS)
   }
 
-  #timeOut(): readonly SaslEffect[] {
+  #timeOut(): void {
     const isServerSilent = this.#waitsFor === 'server'
     const whom = isServerSilent ? 'server' : 'KDC (see krb5.conf)'
     const text = `no answer of the ${whom} within ${this.#timeoutMs} ms`
     this.#end()
-    return [{ kind: 'fail', error: new SaslError(CLASS_SASL, text), isServerSilent }]
+    this.#effects.emit({ kind: 'fail', error: new SaslError(CLASS_SASL, text), isServerSilent })
   }
 
-  #send(message: SaslMessage): readonly SaslEffect[] {
+  #send(message: SaslMessage): void {
     this.#waitsFor = 'server'
-    return [{ kind: 'send', message }]
+    this.#effects.emit({ kind: 'send', message })
   }
 
-  #fail(message: string, className = CLASS_SASL): readonly SaslEffect[] {
-    return this.#failWith(new SaslError(className, message))
+  #fail(message: string, className = CLASS_SASL): void {
+    this.#failWith(new SaslError(className, message))
   }
 
-  #failWith(error: Error): readonly SaslEffect[] {
+  #failWith(error: Error): void {
     this.#end()
-    return [{ kind: 'fail', error }]
+    this.#effects.emit({ kind: 'fail', error })
   }
 
   #end(): void {

@@ -9,7 +9,7 @@
  * is called only where its own text reads the variable that says it is a rehearsal, and a fence never has
  * that variable: a script that only looked would count as having fenced.
  */
-import type { Core } from '@baton/runtime'
+import { Effects, type Core } from '@baton/runtime'
 import { REHEARSAL_LIMIT_MS } from '../../fencing/fence-method.ts'
 import type { RehearsalOutcome } from '../../fencing/fence-method.ts'
 import type { MethodRehearsal } from '../../fencing/node-fencer.ts'
@@ -51,6 +51,7 @@ export interface Proof extends NodeRehearsal {
 }
 
 export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
+  readonly #effects = new Effects<RehearsalEffect>()
   readonly #intervalMs: number
   #jitter = 0
   #dueMs = Infinity
@@ -76,6 +77,12 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
   }
 
   step(input: RehearsalInput, now: number): readonly RehearsalEffect[] {
+    const effects = this.#effects.begin()
+    this.#onInput(input, now)
+    return effects
+  }
+
+  #onInput(input: RehearsalInput, now: number): void {
     switch (input.kind) {
       case 'begin':
         this.#jitter = input.jitterSeed >>> 0
@@ -90,39 +97,39 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
       case 'fenceEnded':
         this.#fenceCount -= 1
         this.#dueMs = Math.max(this.#dueMs, now + AFTER_FENCE_MS)
-        return []
+        return
       case 'rehearsed':
         return this.#onRehearsed(input.found, now)
     }
   }
 
-  #onTick(now: number): readonly RehearsalEffect[] {
-    if (now < this.wakeAt) return []
+  #onTick(now: number): void {
+    if (now < this.wakeAt) return
     if (this.#running !== undefined) return this.#callOff()
     this.#running = { limitMs: now + ROUND_LIMIT_MS, isVoid: false }
-    return [{ kind: 'rehearse' }]
+    this.#effects.emit({ kind: 'rehearse' })
   }
 
-  #callOff(): readonly RehearsalEffect[] {
-    if (this.#running === undefined || this.#running.limitMs === Infinity) return []
+  #callOff(): void {
+    if (this.#running === undefined || this.#running.limitMs === Infinity) return
     this.#running.limitMs = Infinity
-    return [{ kind: 'callOff' }]
+    this.#effects.emit({ kind: 'callOff' })
   }
 
-  #onRehearsed(found: readonly NodeRehearsal[], now: number): readonly RehearsalEffect[] {
+  #onRehearsed(found: readonly NodeRehearsal[], now: number): void {
     const isVoid = this.#running?.isVoid === true
     this.#running = undefined
     this.#dueMs = Math.max(now, this.#dueMs) + (isVoid ? AFTER_FENCE_MS : this.#pauseMs())
-    if (isVoid) return []
+    if (isVoid) return
     const before = this.#proofs
     this.#proofs = found.map(one => proofOf(one, before.find(isSame(one)), now))
-    return found.flatMap(one => {
+    for (const one of found) {
       const last = before.find(isSame(one))
       // `partly` is the usual outcome of a script, so the first one is no news.
       const { outcome } = last ?? { outcome: 'partly' }
       const isNews = outcome !== one.outcome || (isFailed(one) && last?.text !== one.text)
-      return isNews ? [{ kind: 'tell', found: one }] : []
-    })
+      if (isNews) this.#effects.emit({ kind: 'tell', found: one })
+    }
   }
 
   #pauseMs(): number {

@@ -1,4 +1,4 @@
-import { durationText, type Core } from '@baton/runtime'
+import { durationText, Effects, type Core } from '@baton/runtime'
 import type { Pause } from '../../control/pause-requests.ts'
 import { describePause } from '../../events.ts'
 import type { ControllerEvent } from '../../events.ts'
@@ -21,6 +21,7 @@ const PAUSE_REPEAT_MS = 600_000
  * its own beside the controller's, which knows nothing of it.
  */
 export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
+  readonly #effects = new Effects<NewsLine>()
   readonly #story: ControllerStory
   #failingSinceMs: number | undefined
   #failureDueMs = Infinity
@@ -35,43 +36,47 @@ export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
   }
 
   step(input: ControllerEvent | 'tick', now: number): readonly NewsLine[] {
-    if (input === 'tick') return this.#repeat(now)
-    const change = this.#story.take(input)
+    const effects = this.#effects.begin()
+    if (input === 'tick') this.#repeat(now)
+    else this.#onEvent(input, now)
+    return effects
+  }
+
+  #onEvent(event: ControllerEvent, now: number): void {
+    const change = this.#story.take(event)
     if (this.#pauses.length === 0) this.#pauseDueMs = Infinity
     else if (this.#pauseDueMs === Infinity) this.#pauseDueMs = now + PAUSE_REPEAT_MS
     if (this.#story.view?.failure === undefined) {
       this.#failingSinceMs = undefined
       this.#failureDueMs = Infinity
-      return change === undefined ? [] : [{ level: 'info', text: describeChange(change) }]
+      if (change !== undefined) this.#effects.emit({ level: 'info', text: describeChange(change) })
+    } else if (this.#failingSinceMs === undefined) {
+      this.#failingSinceMs = now
+      this.#tellNoneActive(now)
     }
-    if (this.#failingSinceMs !== undefined) return []
-    this.#failingSinceMs = now
-    return this.#tellNoneActive(now)
   }
 
-  #repeat(now: number): readonly NewsLine[] {
-    const lines: NewsLine[] = []
-    if (now >= this.#failureDueMs) lines.push(...this.#tellNoneActive(now))
+  #repeat(now: number): void {
+    if (now >= this.#failureDueMs) this.#tellNoneActive(now)
     if (now >= this.#pauseDueMs) {
       this.#pauseDueMs = now + PAUSE_REPEAT_MS
       for (const pause of this.#pauses) {
-        lines.push({ level: 'warn', text: `still: ${describePause(pause)}` })
+        this.#effects.emit({ level: 'warn', text: `still: ${describePause(pause)}` })
       }
     }
-    return lines
   }
 
   get #pauses(): readonly Pause[] {
     return this.#story.view?.pauses ?? []
   }
 
-  #tellNoneActive(now: number): readonly NewsLine[] {
+  #tellNoneActive(now: number): void {
     const failure = this.#story.view?.failure
-    if (failure === undefined) return []
+    if (failure === undefined) return
     this.#failureDueMs = now + REPEAT_MS
     const forMs = now - (this.#failingSinceMs ?? now)
     const howLong = forMs === 0 ? '' : ` for ${durationText(forMs)}`
     const text = `no NameNode is active${howLong}: ${failure.reason}. Do this: ${adviceOn(failure.reason)}`
-    return [{ level: 'error', text }]
+    this.#effects.emit({ level: 'error', text })
   }
 }
