@@ -1,4 +1,4 @@
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, messageOf } from '@baton/runtime'
 import type { Logger } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import { answerWeb, ConfigError, readZooCfg, startServer, waitForOwnName } from '@baton/server'
@@ -115,8 +115,4 @@ async function readConfig(
     )
     return undefined
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

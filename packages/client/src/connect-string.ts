@@ -1,4 +1,4 @@
-import { parseAddress } from '@baton/runtime'
+import { messageOf, parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { pathProblem } from './paths.ts'
 
@@ -36,7 +36,7 @@ function serverOf(part: string, text: string): Address {
   try {
     return parseAddress(part, DEFAULT_PORT)
   } catch (cause) {
-    const detail = cause instanceof Error ? cause.message : String(cause)
+    const detail = messageOf(cause)
     throw new RangeError(`connect string "${text}": ${detail}`, { cause })
   }
 }

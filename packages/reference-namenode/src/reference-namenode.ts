@@ -24,7 +24,15 @@ import {
   type RequestSource,
   type ServiceStatus,
 } from '@baton/hadoop'
-import { assert, formatAddress, NetworkError, parseAddress } from '@baton/runtime'
+import {
+  assert,
+  formatAddress,
+  messageOf,
+  NetworkError,
+  oneByOne,
+  parseAddress,
+  within,
+} from '@baton/runtime'
 import type { Address, Logger, StartHttp } from '@baton/runtime'
 import { EditLogTailer } from './edit-log-tailer.ts'
 import type { EditLogWriter, Logged } from './edit-log-writer.ts'
@@ -106,8 +114,8 @@ export class ReferenceNameNode {
   #takeOver: TakeOver | undefined
   #writer: EditLogWriter | undefined
   #web: Awaited<ReturnType<StartHttp>> | undefined
-  /** The last of the things done one after the other. */
-  #serial: Promise<unknown> = Promise.resolve()
+  /** Java's `synchronized`: status, health and transitions never run side by side. */
+  readonly #oneByOne = oneByOne()
 
   /**
    * Starts as standby. Rejects with `ConfigurationError`, `QuorumError` where the journal cannot be
@@ -178,10 +186,7 @@ export class ReferenceNameNode {
     }).catch((error: Error) => {
       this.#logger.warn({ why: error.message }, 'the last segment of the journal stays open')
     })
-    await new Promise<void>(resolve => {
-      const cancel = clock.after(STOP_MS_MAX, resolve)
-      void left.then(cancel).then(resolve)
-    })
+    await within(clock, STOP_MS_MAX, left)
     await this.#end({ exitCode: 0, reason: 'stopped' })
   }
 
@@ -306,8 +311,7 @@ export class ReferenceNameNode {
       else if (target === 'active') await this.#enterActive()
       else this.#state = target
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
-      await this.#end({ exitCode: 1, reason: `could not become ${target}: ${reason}` })
+      await this.#end({ exitCode: 1, reason: `could not become ${target}: ${messageOf(error)}` })
       throw error
     }
     const fields = { from, to: target, source, writerEpoch: this.writerEpoch }
@@ -343,13 +347,6 @@ export class ReferenceNameNode {
     this.#writer = undefined
     this.#tailer.resumeAfter(writer.lastTxid)
     if (!this.#ended) this.#follower.start()
-  }
-
-  /** Java's `synchronized`: status, health and transitions never run side by side. */
-  #oneByOne<T>(run: () => Promise<T>): Promise<T> {
-    const result = this.#serial.then(run)
-    this.#serial = result.catch(() => {}) // the caller of this one gets the error
-    return result
   }
 
   async #listen(): Promise<void> {

@@ -1,6 +1,6 @@
 /** `baton pause`, `baton resume` and `baton retry`: acts on the controllers of a nameservice. */
 import { requireOffered } from '@baton/hadoop'
-import type { Address } from '@baton/runtime'
+import { sleep, type Address } from '@baton/runtime'
 import { PAUSE_MS_MAX, type ControlClient, type ControllerReport } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
 import { UsageError } from '../generic-options.ts'
@@ -211,7 +211,7 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   const endMs = clock.now() + FOLLOW_MS
   let found: readonly Answered[] = begun
   while (found.some(isUnderWay(begun)) && clock.now() < endMs) {
-    await new Promise(resolve => clock.after(LOOK_EVERY_MS, () => resolve(0)))
+    await sleep(clock, LOOK_EVERY_MS)
     found = await controllers.ask(askStatus, begun)
   }
   const outcomes = answered.map(one => {

@@ -1,5 +1,5 @@
 import { IpcClient } from '@baton/hadoop'
-import type { Address, Runtime } from '@baton/runtime'
+import { messageOf, type Address, type Runtime } from '@baton/runtime'
 import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 import { INTERRUPTS, type CliIo } from '../cli-io.ts'
@@ -257,7 +257,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
     tell({ result: await takeTour(story, hands, [step]) })
   } catch (error) {
     if (!(error instanceof RunFailure) && !over.aborted) throw error
-    tell({ refused: error instanceof Error ? error.message : String(error) })
+    tell({ refused: messageOf(error) })
   } finally {
     writer.close()
     cancel()

@@ -1,4 +1,5 @@
 import { CREATOR_ALL_ACL, CreateMode, wasCreated, ZooKeeper, ZooKeeperError } from '@baton/client'
+import { sleep } from '@baton/runtime'
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import { isKerberosOn, promoteKeys } from '@baton/hadoop'
 import { minuteText } from '../moments.ts'
@@ -53,7 +54,7 @@ export class OnlyDrill {
         const seconds = Math.ceil(waitMs / 1_000)
         say(`${other}. If it was killed, its place is free within ${seconds} s: waiting`)
         while (!isOurs && clock.now() < endMs) {
-          await new Promise(resolve => clock.after(LOOK_EVERY_MS, () => resolve(0)))
+          await sleep(clock, LOOK_EVERY_MS)
           isOurs = await take()
         }
         if (!isOurs) {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { askPeer, FetchError, SegmentScanner, segmentUrl } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools } from '@baton/journal'
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, sleep } from '@baton/runtime'
 import {
   differencesOf,
   isPurged,
@@ -52,7 +52,7 @@ async function look(run: JournalRun, tools: PeerTools, peers: JournalPeers): Pro
   const first = await lookOnce(tools, peers)
   if (first.problems.every(({ segment }) => segment === undefined)) return first
   run.io.stderr('segments differ: looking again, one may have begun or ended just now\n')
-  await new Promise<void>(done => void run.runtime.clock.after(SECOND_LOOK_MS, done))
+  await sleep(run.runtime.clock, SECOND_LOOK_MS)
   return lookOnce(tools, peers, first.committedTxid)
 }
 

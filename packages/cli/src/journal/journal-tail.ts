@@ -1,5 +1,6 @@
 import { opcodeName, qjournalOptions, QuorumJournal, readOp } from '@baton/journal'
 import type { PeerJournal } from '@baton/journal'
+import { sleep } from '@baton/runtime'
 import { userName } from '../cli-io.ts'
 import { EXIT } from '../exit-codes.ts'
 import { InputError } from '../own-command.ts'
@@ -41,8 +42,7 @@ export async function tail(run: JournalRun): Promise<number> {
         io.stdout(linesOf(records, options.json === true))
       })
       next = last + 1
-      if (options.follow)
-        await new Promise<void>(done => void runtime.clock.after(INTERVAL_MS, done))
+      if (options.follow) await sleep(runtime.clock, INTERVAL_MS)
     } while (options.follow && !isOver)
     return EXIT.ok
   } finally {

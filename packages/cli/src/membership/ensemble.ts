@@ -1,6 +1,7 @@
 /** `baton ensemble`: who is in it, and changes of its list of servers while it serves. */
 import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
+import { sleep } from '@baton/runtime'
 import { changedList, readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { printJson, table } from '../print.ts'
@@ -263,7 +264,7 @@ async function untilInSync(
     }
     if (state !== said) io.stderr(`Waiting for server ${server.sid}: ${state}\n`)
     said = state
-    await new Promise<void>(resolve => clock.after(LOOK_AGAIN_MS, resolve))
+    await sleep(clock, LOOK_AGAIN_MS)
   }
 }
 

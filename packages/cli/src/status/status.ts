@@ -1,6 +1,7 @@
 /** `baton status`: who is active, whether a failover would work now, and what to do if not. */
 import type { NameserviceStatus, NameserviceWatch, Outcome } from '@baton/console/status'
 import { requireOffered } from '@baton/hadoop'
+import { sleep } from '@baton/runtime'
 import { INTERRUPTS, type CliIo } from '../cli-io.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { ownCommand } from '../own-command.ts'
@@ -87,10 +88,7 @@ async function watch(
       } else if (told !== (told = gistOf(found))) {
         io.stdout(`${footOf(found)}\n${textOf(io, found)}\n`)
       }
-      await Promise.race([
-        new Promise(resolve => clock.after(LOOK_EVERY_MS, () => resolve(0))),
-        isOver,
-      ])
+      await sleep(clock, LOOK_EVERY_MS, over.signal)
     }
   } finally {
     cancel()

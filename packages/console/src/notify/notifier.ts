@@ -1,4 +1,4 @@
-import { CoreRunner } from '@baton/runtime'
+import { CoreRunner, sleep } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
 import type { EventListener, NameNodeIds } from '@baton/zkfc'
 import type { NameserviceStatus } from '../status/index.ts'
@@ -83,7 +83,7 @@ export class Notifier {
     const { runtime, send } = this.#options
     let why: string | undefined
     for (const pauseMs of [0, ...PAUSES_MS]) {
-      if (pauseMs > 0) await new Promise<void>(done => void runtime.clock.after(pauseMs, done))
+      if (pauseMs > 0) await sleep(runtime.clock, pauseMs)
       if (this.#isClosed) return
       why = await send(notification)
       if (why === undefined) return

@@ -1,4 +1,4 @@
-import { assert } from '@baton/runtime'
+import { assert, sleep } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 import type { ControllerEvent, EventListener } from '@baton/zkfc'
 import { EventQueue, type Dropped } from './event-queue.ts'
@@ -63,8 +63,8 @@ export class RedisEventSink {
   #state: 'open' | 'closing' | 'closed' = 'open'
   /** What is still under way when `close` runs out of time ends with this. */
   readonly #giveUp = new AbortController()
-  /** Ends the wait that is under way, if there is one. */
-  #endWait: (() => void) | undefined
+  /** Ends the wait after a failure early. */
+  #waiting = new AbortController()
 
   constructor(runtime: SinkRuntime, store: StreamStore, options: SinkOptions) {
     this.#runtime = runtime
@@ -90,13 +90,13 @@ export class RedisEventSink {
   async close(): Promise<void> {
     if (this.#state !== 'open') return
     this.#state = 'closing'
-    this.#endWait?.()
+    this.#waiting.abort()
     const written = this.#writing ?? Promise.resolve()
     // Running out of time is no error here: what is left is counted below.
     await this.#within(this.#options.closeTimeoutMs, written).catch(() => undefined)
     this.#state = 'closed'
     this.#giveUp.abort()
-    this.#endWait?.()
+    this.#waiting.abort()
     // At once: all that the loop could wait for has just ended.
     await written
     this.#disconnect()
@@ -205,15 +205,8 @@ export class RedisEventSink {
     assert(this.#failureCount > 0, 'only a failure is waited after')
     const ceiling = Math.min(BACK_OFF_MS_MAX, BACK_OFF_MS_MIN * 2 ** (this.#failureCount - 1))
     const waitMs = ceiling / 2 + this.#runtime.random.int(Math.ceil(ceiling / 2))
-    return new Promise(resolve => {
-      const end = (): void => {
-        cancel()
-        this.#endWait = undefined
-        resolve()
-      }
-      const cancel = this.#runtime.clock.after(waitMs, end)
-      this.#endWait = end
-    })
+    this.#waiting = new AbortController()
+    return sleep(this.#runtime.clock, waitMs, this.#waiting.signal)
   }
 
   /** Rejects after `limitMs`, and at once when the sink gives up. */

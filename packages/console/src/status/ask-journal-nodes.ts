@@ -4,7 +4,7 @@
  */
 import { QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import { wholeManifest, type JournalPeers } from '@baton/journal'
-import { formatAddress, type Address, type Clock } from '@baton/runtime'
+import { formatAddress, sleep, type Address, type Clock } from '@baton/runtime'
 import { answerOf, CALL_LIMITS, NotWorking } from './answer-of.ts'
 import type { JournalFacts, JournalNodeFacts } from '../core/status/facts.ts'
 import { told } from '../core/status/answers.ts'
@@ -29,7 +29,7 @@ export async function askJournalNodes(
     (told(answer)?.lastTxid ?? newest) < newest
   if (!first.some(isLess)) return first
   // They were not all asked at the same moment: those with less are asked again.
-  await new Promise<void>(resolve => tools.clock.after(CATCH_UP_MS, resolve))
+  await sleep(tools.clock, CATCH_UP_MS)
   return Promise.all(
     first.map(async (one, at): Promise<JournalNodeFacts> => {
       const address = peers.all[at]
