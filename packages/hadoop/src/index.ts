@@ -1,4 +1,5 @@
 export * from './conf/index.ts'
+export { confirm } from './confirm.ts'
 export * from './ipc/index.ts'
 export * from './protocol/index.ts'
 export * from './security/index.ts'

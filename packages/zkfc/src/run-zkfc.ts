@@ -1,4 +1,4 @@
-import { localIdentity, promoteKeys } from '@baton/hadoop'
+import { confirm, localIdentity, promoteKeys } from '@baton/hadoop'
 import type { Identity } from '@baton/hadoop'
 import type { Cancel } from '@baton/runtime'
 import { readZkfcConfig } from './config.ts'
@@ -95,7 +95,7 @@ async function runFormat(
       force: args.includes('-force'),
       interactive: !args.includes('-nonInteractive'),
       confirm: path => confirmFormat(path, options),
-      ask: question => askYesOrNo(question, options),
+      ask: question => confirm(options, question),
       nodes: [local, ...others].map(({ ref }) => ref),
       tell: text => options.stderr(`${text}\n`),
     })
@@ -112,7 +112,6 @@ function badArgument(args: readonly string[]): string | undefined {
 }
 
 const RULE = '==============================================='
-const ANSWERS: Readonly<Record<string, boolean>> = { y: true, yes: true, n: false, no: false }
 
 function confirmFormat(path: string, options: RunZkfcOptions): Promise<boolean> {
   options.stderr(
@@ -121,22 +120,7 @@ function confirmFormat(path: string, options: RunZkfcOptions): Promise<boolean> 
       'WARNING: Before proceeding, ensure that all HDFS services and\n' +
       `failover controllers are stopped!\n${RULE}\n`,
   )
-  return askYesOrNo(`Proceed formatting ${path}?`, options)
-}
-
-/** A closed input is a no: nobody is there to agree, and asking again would never end. */
-async function askYesOrNo(question: string, options: RunZkfcOptions): Promise<boolean> {
-  for (;;) {
-    options.stderr(`${question} (Y or N) `)
-    const line = await options.readLine()
-    if (line === undefined) {
-      options.stderr('\nStandard input is closed, taken as N.\n')
-      return false
-    }
-    const answer = ANSWERS[line.trim().toLowerCase()]
-    if (answer !== undefined) return answer
-    options.stderr(`Invalid input: ${line.trim()}\n`)
-  }
+  return confirm(options, `Proceed formatting ${path}?`)
 }
 
 async function runController(identity: Identity, options: RunZkfcOptions): Promise<number> {

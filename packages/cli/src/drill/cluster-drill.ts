@@ -4,6 +4,7 @@
  * ends.
  */
 import {
+  confirm,
   CONTROLLER_KEYS,
   getNameNodeIds,
   isLoopbackOrAny,
@@ -14,7 +15,6 @@ import {
 import type { Setting } from '@baton/runtime/settings'
 import { FENCING_METHODS_KEY, parseFencingMethods } from '@baton/zkfc'
 import { unlessInterrupted, userName } from '../cli-io.ts'
-import { confirm } from '../confirm.ts'
 import type { ClusterDrillKind } from '../demo/demo-drills.ts'
 import { stamped, tellResult, type TourResult } from '../demo/demo-report.ts'
 import { RunFailure } from '../until.ts'

@@ -7,13 +7,13 @@
  */
 import {
   ConfigurationError,
+  confirm,
   GssError,
   openKerberosLogIn,
   RemoteException,
   requireOffered,
 } from '@baton/hadoop'
 import { userName, type CliIo } from '../cli-io.ts'
-import { confirm } from '../confirm.ts'
 import { UsageError, type GenericOptions } from '../generic-options.ts'
 import { hintWhereNoneWasRead, loadConfiguration } from '../load-configuration.ts'
 import { HaCalls } from './ha-calls.ts'

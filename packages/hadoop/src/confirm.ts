@@ -1,4 +1,8 @@
-import type { CliIo } from './cli-io.ts'
+interface Terminal {
+  readonly stderr: (text: string) => void
+  /** The next line of standard input; undefined once it is closed. */
+  readonly readLine: () => Promise<string | undefined>
+}
 
 const ANSWERS: Readonly<Record<string, boolean>> = { y: true, yes: true, n: false, no: false }
 
@@ -7,10 +11,7 @@ const ANSWERS: Readonly<Record<string, boolean>> = { y: true, yes: true, n: fals
  * `ToolRunner.confirmPrompt`. A closed standard input is a no: nobody is there to agree, and asking
  * again would never end.
  */
-export async function confirm(
-  io: Pick<CliIo, 'stderr' | 'readLine'>,
-  question: string,
-): Promise<boolean> {
+export async function confirm(io: Terminal, question: string): Promise<boolean> {
   for (;;) {
     io.stderr(`${question} (Y or N) `)
     const line = await io.readLine()

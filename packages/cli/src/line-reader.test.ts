@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest'
+import { lineReader } from './line-reader.ts'
+
+test('lines are cut out of whatever pieces come', async () => {
+  const bytes = new TextEncoder().encode('eins\r\nzwöi\n\ndrei')
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    for (const byte of bytes) yield Uint8Array.of(byte)
+  }
+  const read = lineReader(pieces)
+  const lines: (string | undefined)[] = []
+  for (let count = 0; count < 6; count += 1) lines.push(await read())
+  expect(lines).toEqual(['eins', 'zwöi', '', 'drei', undefined, undefined])
+})
+
+test('a line without end is not read for ever', async () => {
+  async function* endless(): AsyncGenerator<string> {
+    for (;;) yield 'x'.repeat(100_000)
+  }
+  const read = lineReader(endless)
+  expect((await read())?.length).toBeLessThan(2_000_000)
+  expect(await read()).toBeUndefined()
+})
