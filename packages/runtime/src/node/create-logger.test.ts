@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 async function capture(options: LoggerOptions): Promise<[Logger, string[]]> {
   const lines: string[] = []
   const write = (text: string): void => void lines.push(text)
-  return [await createLogger({ ...options, destination: { kind: 'stream', write } }), lines]
+  return [await createLogger({ ...options, destination: { write } }), lines]
 }
 
 test('a line is one JSON object with level, time, bound fields, own fields and words', async () => {
