@@ -33,8 +33,6 @@ import { LEASE_METHOD } from './method-names.ts'
 
 export interface FenceOptions {
   readonly signal: AbortSignal
-  /** Default `zkfc`. */
-  readonly role?: FenceRole
   /** Fences by the promise of the old controller, where no method has done so yet. */
   readonly lease?: Pick<LeaseFence, 'tryFence'> | undefined
   /** Told of each attempt as soon as it has ended; `number` counts from 1. */
@@ -112,7 +110,7 @@ export class NodeFencer {
 
   /** Never rejects for what a method does; `ok` only if one method said *fenced*. */
   fence(target: FenceTarget, options: FenceOptions): Promise<FenceResult> {
-    return this.#run([{ target, role: options.role ?? 'zkfc' }], options)
+    return this.#run([{ target, role: 'zkfc' }], options)
   }
 
   /**
@@ -122,7 +120,7 @@ export class NodeFencer {
    */
   fenceBoth(
     nodes: { readonly becomingActive: FenceTarget; readonly becomingStandby: FenceTarget },
-    options: Omit<FenceOptions, 'role'>,
+    options: FenceOptions,
   ): Promise<FenceResult> {
     const tasks: readonly Task[] = [
       { target: nodes.becomingActive, role: 'becomingActive' },

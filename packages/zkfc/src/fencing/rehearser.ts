@@ -6,17 +6,17 @@ import type { EventSender } from '../drivers/event-sender.ts'
 import type { FenceTarget } from './fence-method.ts'
 import type { ReloadedFencers } from './reloaded-fencers.ts'
 import { Rehearsals } from '../core/fencing/rehearsals.ts'
-import type { NodeRehearsal, RehearsalEffect, RehearsalInput } from '../core/fencing/rehearsals.ts'
+import type {
+  NodeRehearsal,
+  Proof,
+  RehearsalEffect,
+  RehearsalInput,
+} from '../core/fencing/rehearsals.ts'
 
 /** Whether a method would fence a NameNode, by the last try without harm. Times are wall times. */
-export interface FencingProof extends NodeRehearsal {
-  readonly atMs: number
-  /** Since when the outcome is this one. */
-  readonly sinceMs: number
+export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
   /** When it did not fail last; null: never since the controller started. */
   readonly workedAtMs: number | null
-  /** No newer one came when it was due: it says nothing about now. */
-  readonly isOld: boolean
 }
 
 export interface RehearserOptions {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { NodeExec } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { NodeFencer } from './index.ts'
-import type { FenceRole, FenceResult } from './index.ts'
+import type { FenceResult } from './index.ts'
 import { abbreviate } from './shell-command-fencer.ts'
 import {
   configuration,
@@ -21,13 +21,12 @@ const fencer = (
   exec: ConstructorParameters<typeof FakeExec>[0] | NodeExec,
   entries: Record<string, string> = {},
   lines: LogLine[] = [],
-): { fence: (role?: FenceRole) => Promise<FenceResult>; exec: FakeExec } => {
+): { fence: () => Promise<FenceResult>; exec: FakeExec } => {
   const fake = exec instanceof NodeExec ? exec : new FakeExec(exec)
   const conf = configuration({ 'dfs.ha.fencing.methods': `shell(${command})`, ...entries })
   const surroundings = { environment: process.env }
   const made = NodeFencer.create(conf, fencingRuntime(fake, lines), surroundings)
-  const fence = (role: FenceRole = 'zkfc'): Promise<FenceResult> =>
-    made.fence(NN1, { signal: never(), role })
+  const fence = (): Promise<FenceResult> => made.fence(NN1, { signal: never() })
   return { fence, exec: fake as FakeExec }
 }
 

@@ -47,6 +47,7 @@ export interface Proof extends NodeRehearsal {
   readonly sinceMs: number
   /** When it did not fail last. */
   readonly workedAtMs: number | undefined
+  /** No newer one came when it was due: it says nothing about now. */
   readonly isOld: boolean
 }
 
