@@ -31,7 +31,7 @@ export interface ErrorContext {
   readonly path?: string | undefined
   readonly server?: string | undefined
   /** Replaces the table's text. */
-  readonly detail?: string
+  readonly detail?: string | undefined
   /** The request was sent, and no reply has come. */
   readonly isUnanswered?: boolean
   readonly cause?: unknown

@@ -124,15 +124,19 @@ export class Conversation {
   submit(operation: Operation, reply: Reply<unknown>, link: Link, live: boolean): void {
     const refused = this.#refusal(operation)
     if (refused !== undefined) return answer(reply, refused, link)
+    const packet = this.#packetOf(operation, reply)
+    const full = this.#sizeRefusal(operation, packet.bytes.length)
+    if (full !== undefined) return answer(reply, full, link)
+    if (live) this.#send(packet, link)
+    else this.#queue.wait(packet)
+  }
+
+  #packetOf(operation: Operation, reply: Reply<unknown> | undefined): Packet {
     const xid = this.#queue.nextXid()
     const bytes = requestFrame(xid, opCodeOf(operation), writer => {
       writeOperation(writer, operation, this.#options.chroot)
     })
-    const full = this.#sizeRefusal(operation, bytes.length)
-    if (full !== undefined) return answer(reply, full, link)
-    const packet: Packet = { xid, operation, reply, bytes, sentAt: 0 }
-    if (live) this.#send(packet, link)
-    else this.#queue.wait(packet)
+    return { xid, operation, reply, bytes, sentAt: 0 }
   }
 
   #refusal(operation: Operation): ZooKeeperError | undefined {
@@ -188,12 +192,7 @@ export class Conversation {
       }
       // Without a link there is nothing to take back: the next one is not told of it.
       if (!live || this.#queue.findSent(isWanted) !== undefined) continue
-      const operation: Operation = { kind: 'removeWatches', path, type: mode }
-      const xid = this.#queue.nextXid()
-      const bytes = requestFrame(xid, opCodeOf(operation), writer => {
-        writeOperation(writer, operation, this.#options.chroot)
-      })
-      this.#send({ xid, operation, reply: undefined, bytes, sentAt: 0 }, link)
+      this.#send(this.#packetOf({ kind: 'removeWatches', path, type: mode }, undefined), link)
     }
   }
 
@@ -509,7 +508,7 @@ function errorOf(
   isUnanswered = false,
 ): ZooKeeperError {
   const context = { operation: operation.kind, path: pathOf(operation), server, isUnanswered }
-  return new ZooKeeperError(code, detail === undefined ? context : { ...context, detail })
+  return new ZooKeeperError(code, { ...context, detail })
 }
 
 function failPacket(
@@ -531,12 +530,7 @@ function failPing(
   detail?: string,
 ): void {
   if (reply === undefined) return
-  const context = { operation: 'ping', server: link.server }
-  answer(
-    reply,
-    new ZooKeeperError(code, detail === undefined ? context : { ...context, detail }),
-    link,
-  )
+  answer(reply, new ZooKeeperError(code, { operation: 'ping', server: link.server, detail }), link)
 }
 
 function failAuth(entry: AuthEntry, code: number, link: Link, isUnanswered: boolean): void {

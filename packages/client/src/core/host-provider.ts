@@ -4,7 +4,7 @@
  * for it; only when a whole round has failed comes a jittered pause that doubles from round to
  * round, so that a thousand clients do not come back in the same millisecond.
  */
-import { assert } from '@baton/runtime'
+import { assert, sameAddress } from '@baton/runtime'
 import type { Address, Random } from '@baton/runtime'
 
 export const PAUSE_MS_MIN = 100
@@ -35,7 +35,7 @@ export class HostProvider {
 
   /** The next one will be this. */
   prefer(server: Address): void {
-    const at = this.#servers.findIndex(other => isSame(other, server))
+    const at = this.#servers.findIndex(other => sameAddress(other, server))
     if (at >= 0) this.#next = at
   }
 
@@ -46,13 +46,13 @@ export class HostProvider {
   update(servers: readonly Address[], present: Address | undefined): boolean {
     assert(servers.length > 0, 'a list names at least one server')
     const before = this.#servers
-    const isNew = (server: Address): boolean => !before.some(other => isSame(other, server))
+    const isNew = (server: Address): boolean => !before.some(other => sameAddress(other, server))
     const order = shuffled(servers, this.#random)
     this.#servers = [...order.filter(isNew), ...order.filter(server => !isNew(server))]
     this.#next = 0
     this.#failures = 0
     if (present === undefined) return false
-    if (!servers.some(server => isSame(server, present))) return true
+    if (!servers.some(server => sameAddress(server, present))) return true
     return this.#random.int(servers.length) < servers.length - before.length
   }
 
@@ -69,10 +69,6 @@ export class HostProvider {
     const pause = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** Math.min(rounds - 1, 10))
     return pause / 2 + this.#random.int(pause / 2 + 1)
   }
-}
-
-function isSame(one: Address, other: Address): boolean {
-  return one.host === other.host && one.port === other.port
 }
 
 function shuffled(servers: readonly Address[], random: Random): readonly Address[] {
