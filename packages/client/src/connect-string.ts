@@ -1,4 +1,4 @@
-import { messageOf, parseAddress } from '@baton/runtime'
+import { commaList, messageOf, parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { pathProblem } from './paths.ts'
 
@@ -24,10 +24,7 @@ export function parseConnectString(text: string): ConnectString {
   if (problem !== undefined) {
     throw new RangeError(`connect string "${text}": chroot "${chroot}" ${problem}`)
   }
-  const parts = hosts
-    .split(',')
-    .map(part => part.trim())
-    .filter(part => part !== '')
+  const parts = commaList(hosts)
   if (parts.length === 0) throw new RangeError(`connect string "${text}" names no server`)
   return { servers: parts.map(part => serverOf(part, text)), chroot }
 }

@@ -12,7 +12,7 @@ import {
   zkfcBindAddress,
 } from '@baton/hadoop'
 import type { Configuration, IpcClientOptions, TlsRuntime } from '@baton/hadoop'
-import { formatAddress, parseAddress } from '@baton/runtime'
+import { commaList, formatAddress, parseAddress } from '@baton/runtime'
 import type { Address, TlsSource } from '@baton/runtime'
 import type { ValuesOf } from '@baton/runtime/settings'
 import { HTTP_ADDRESS, STATE_DIRECTORY, ZKFC_KEYS } from './zkfc-settings.ts'
@@ -208,11 +208,4 @@ function parseAuth(text: string): ZkfcConfig['auth'] {
     const auth = new TextEncoder().encode(entry.slice(colon + 1))
     return { scheme: entry.slice(0, colon), auth }
   })
-}
-
-function commaList(text: string): readonly string[] {
-  return text
-    .split(',')
-    .map(entry => entry.trim())
-    .filter(entry => entry !== '')
 }

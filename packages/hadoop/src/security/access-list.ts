@@ -1,4 +1,4 @@
-import type { Exec } from '@baton/runtime'
+import { commaList, type Exec } from '@baton/runtime'
 
 const GROUPS_TIMEOUT_MS = 5000
 
@@ -50,10 +50,5 @@ export class AccessList {
 }
 
 function names(text: string): ReadonlySet<string> {
-  return new Set(
-    text
-      .split(',')
-      .map(name => name.trim())
-      .filter(name => name !== ''),
-  )
+  return new Set(commaList(text))
 }

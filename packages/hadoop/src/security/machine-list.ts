@@ -1,4 +1,4 @@
-import type { Network } from '@baton/runtime'
+import { commaList, type Network } from '@baton/runtime'
 import { canonicalHostName, isIpLiteral } from '../conf/index.ts'
 
 /** Hosts by address, `10.0.0.0/8` or name, comma separated, or `*` (Java `MachineList`). */
@@ -9,10 +9,7 @@ export class MachineList {
 
   /** Throws `RangeError` for a range that is none. */
   constructor(text: string) {
-    const entries = text
-      .split(',')
-      .map(entry => entry.trim())
-      .filter(entry => entry !== '')
+    const entries = commaList(text)
     this.#entries = entries
     this.#ranges = entries.filter(entry => entry.includes('/')).map(rangeOf)
     this.#hostNames = new Set(entries.filter(entry => !entry.includes('/') && !isIpLiteral(entry)))
