@@ -125,13 +125,8 @@ function requiredQuorum(conf: Configuration): string {
   const key = 'ha.zookeeper.quorum'
   const value = conf.getTrimmed(key) ?? ''
   if (value !== '') {
-    try {
-      parseConnectString(value)
-      return value
-    } catch (error) {
-      if (error instanceof RangeError) throw conf.problem(key, error.message)
-      throw error
-    }
+    conf.attempt(key, () => parseConnectString(value))
+    return value
   }
   const text = "Missing required configuration 'ha.zookeeper.quorum' for ZooKeeper quorum"
   throw new ConfigurationError([text])

@@ -70,7 +70,7 @@ export class Configuration {
   get(key: string): string | undefined {
     const entry = this.#entries.get(currentName(key))
     if (entry === undefined) return undefined
-    return this.#attempt(key, () => substitute(entry.value, this.#substitutionSource()))
+    return this.attempt(key, () => substitute(entry.value, this.#substitutionSource()))
   }
 
   /** As written. */
@@ -155,7 +155,8 @@ export class Configuration {
     return this.#surroundings.env[name]
   }
 
-  #attempt<T>(key: string, run: () => T): T {
+  /** A `RangeError` of `run` becomes a problem of `key`. */
+  attempt<T>(key: string, run: () => T): T {
     try {
       return run()
     } catch (error) {

@@ -25,8 +25,8 @@ export class AccessList {
     const groups = divide < 0 ? '' : text.slice(divide)
     // Beside other names `*` is one more name, and lets nobody in.
     this.#isForAll = [users, groups].some(part => part.trim() === '*')
-    this.#users = names(users)
-    this.#groups = names(groups)
+    this.#users = new Set(commaList(users))
+    this.#groups = new Set(commaList(groups))
     this.#source = source
   }
 
@@ -47,8 +47,4 @@ export class AccessList {
       .split(/\s+/)
       .some(group => this.#groups.has(group))
   }
-}
-
-function names(text: string): ReadonlySet<string> {
-  return new Set(commaList(text))
 }

@@ -89,12 +89,7 @@ function ruleOf({ acl, client }: Policy, { conf, exec, env }: Options): Rule {
   const machines = (suffix: string, fallback: string): MachineList => {
     const key = `${acl.replace(/\.acl$/, '.hosts')}${suffix}`
     const found = conf.has(key) ? key : `${DEFAULT}.hosts${suffix}`
-    try {
-      return new MachineList(conf.get(found) ?? fallback)
-    } catch (error) {
-      if (!(error instanceof RangeError)) throw error
-      throw conf.problem(found, error.message)
-    }
+    return conf.attempt(found, () => new MachineList(conf.get(found) ?? fallback))
   }
   const principal = client && isKerberosOn(conf) ? (conf.getTrimmed(client) ?? '') : ''
   return {

@@ -387,25 +387,16 @@ export function listsOf(conf: Configuration): readonly NamedList[] {
     const keyOf = (base: string): string => effectiveKey(conf, base, nameserviceId, namenodeId)
     if (quorum !== '') {
       const key = keyOf(QUORUM)
-      const all = read(own, QUORUM, () => parseConnectString(quorum).servers)
+      const all = own.attempt(QUORUM, () => parseConnectString(quorum).servers)
       found.set(key, { key, what: 'coordination servers', all })
     }
     if (edits.startsWith('qjournal://')) {
       const key = keyOf(SHARED_EDITS)
-      const { all } = read(own, SHARED_EDITS, () => parseQuorumUri(edits))
+      const { all } = own.attempt(SHARED_EDITS, () => parseQuorumUri(edits))
       found.set(key, { key, what: 'JournalNodes', all })
     }
   }
   return [...found.values()]
-}
-
-function read<T>(conf: Configuration, key: string, parse: () => T): T {
-  try {
-    return parse()
-  } catch (error) {
-    if (error instanceof RangeError) throw conf.problem(key, error.message)
-    throw error
-  }
 }
 
 /** What makes a list of servers bear less than it could; undefined: nothing. */
