@@ -4,7 +4,7 @@ import type { LineMemory } from './line-memory.ts'
 
 /**
  * Lines of a person at a terminal, with history and completion. Lines that were typed or pasted
- * while a command ran wait for their turn: what is read at once bounds them, since nothing more is
+ * while a command ran wait until it has ended: what is read at once bounds them, since nothing more is
  * read meanwhile.
  */
 export function terminalShell(

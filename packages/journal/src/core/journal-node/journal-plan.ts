@@ -2,7 +2,7 @@
  * How a call is written: as the list of what it does, and the steps that several calls share.
  *
  * A storage operation in the list is begun when all before it has succeeded. A function looks at the
- * state when its turn comes, and returns what is to be done in its place, if anything; it refuses
+ * state when it is next, and returns what is to be done in its place, if anything; it refuses
  * the call by throwing a `JournalError`. What an operation changes in the state stands in
  * `journal-outcomes.ts`. At the end of the list the call is answered.
  */

@@ -23,7 +23,7 @@ export interface Edits {
   readonly records: Uint8Array
 }
 
-/** A call that waits its turn. `request` is called when it is sent, and numbers it. */
+/** A call in the queue. `request` is called when it is sent, and numbers it. */
 export interface Work {
   readonly method: NodeMethod
   readonly request: () => object
