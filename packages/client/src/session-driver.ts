@@ -3,7 +3,7 @@
  *
  * Effects on the link are carried out at once. Calls of the user's functions wait in one queue, so
  * that they come in wire order also when such a function asks for something new; they run within
- * the network's or the timer's turn, and never inside a call that the user makes.
+ * a turn that bytes or a timer began, and never inside a call that the user makes.
  */
 import { CoreRunner, Fifo, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, CloseCause, Connection, NetworkError, Runtime } from '@baton/runtime'

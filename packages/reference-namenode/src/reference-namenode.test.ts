@@ -32,9 +32,9 @@ describe('the reference NameNode', () => {
     await world.start('nn2')
     await world.settle(world.transition('nn1', 'Active'))
     await world.settle(world.mkdir('nn1', '/d'))
-    for (let turn = 0; turn < 3; turn += 1) {
-      const [from, to] = turn % 2 === 0 ? (['nn1', 'nn2'] as const) : (['nn2', 'nn1'] as const)
-      await world.settle(world.append(from, '/d/f', `${turn}`))
+    for (let round = 0; round < 3; round += 1) {
+      const [from, to] = round % 2 === 0 ? (['nn1', 'nn2'] as const) : (['nn2', 'nn1'] as const)
+      await world.settle(world.append(from, '/d/f', `${round}`))
       await world.settle(world.transition(from, 'Standby'))
       await world.settle(world.transition(to, 'Active'))
     }

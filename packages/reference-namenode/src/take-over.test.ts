@@ -43,7 +43,7 @@ describe('a NameNode that ended while it took the journal over', () => {
     await expectNothingLeft(world)
   })
 
-  test('takes no transition that waited its turn', async () => {
+  test('takes no transition that waited in the queue', async () => {
     const world = await waiting(32)
     for (const target of ['Standby', 'Active'] as const) {
       world.transition('nn2', target).catch(() => {}) // the NameNode ends meanwhile

@@ -1,6 +1,6 @@
 /**
  * What others wrote, as it can be shown: on a terminal, on a page, in a log. Characters that steer a
- * terminal, that turn the words beside them round or that Unicode keeps for programs appear as
+ * terminal, that reverse the words beside them or that Unicode keeps for programs appear as
  * `\x1b` or `\u202e`. Line ends and tabs stay. Text in JSON stays the same value.
  */
 const STEERING =

@@ -56,7 +56,7 @@ export class GssapiAcceptor {
   #protection: Protection | undefined
 
   /**
-   * `refusesOtherNames`: whoever wants to act for another one is turned away. Else he is let in as
+   * `refusesOtherNames`: whoever wants to act for another one is refused. Else he is let in as
    * himself, whatever he says.
    */
   constructor(

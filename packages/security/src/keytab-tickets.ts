@@ -94,7 +94,7 @@ export class KeytabTickets {
     const lives = [lifeMs]
     const refused = new Map<string, string>()
     try {
-      // Whoever is added meanwhile has a turn, too.
+      // Whoever is added meanwhile is seen to as well.
       for (const service of this.#wanted) {
         try {
           lives.push(await this.#fetch(service, credential))

@@ -54,7 +54,7 @@ export class Calls {
   }
 
   /**
-   * On another thread. What waited while a KDC was found silent ends as that call did: in turn they
+   * On another thread. What waited while a KDC was found silent ends as that call did: one by one they
    * would all find out for themselves, at 20 s each.
    */
   runAside(call: NativeFunction, ...values: unknown[]): Promise<number> {

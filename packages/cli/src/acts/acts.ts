@@ -231,11 +231,11 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
     const lines = statuses.flatMap(status => ['', ...renderJudgement(status, pageOf(io))])
     io.stdout(linesText(lines))
   }
-  return isWell && !answered.some(isTurnedAway) ? EXIT.ok : EXIT.problem
+  return isWell && !answered.some(isDenied) ? EXIT.ok : EXIT.problem
 }
 
 /** As who may not ask for it. That nothing had failed is no refusal. */
-function isTurnedAway({ answer }: Answered): boolean {
+function isDenied({ answer }: Answered): boolean {
   return answer.kind === 'refused' && answer.error.className !== SERVICE_FAILED
 }
 

@@ -80,7 +80,7 @@ const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'
 
 /**
  * Why that controller obeys nobody who asks as we do; undefined: it would, or does not tell. It is
- * asked to end the pause of a NameNode that there is not: who may not act is turned away before that
+ * asked to end the pause of a NameNode that there is not: who may not act is denied before that
  * is looked at, and for who may nothing changes.
  */
 export async function refusalOf(
@@ -89,8 +89,8 @@ export async function refusalOf(
 ): Promise<string | undefined> {
   const address = zkfcAddress(conf, nameservice, namenodeId)
   const answer = await new ControlClient(client, CONTROL_LIMITS).resume(address, { namenodeId: '' })
-  const isTurnedAway = answer.kind === 'refused' && answer.error.className !== ILLEGAL_ARGUMENT
-  return isTurnedAway ? answer.why : undefined
+  const isDenied = answer.kind === 'refused' && answer.error.className !== ILLEGAL_ARGUMENT
+  return isDenied ? answer.why : undefined
 }
 
 export function isActive({ nameNodes }: NameserviceStatus, id: string): boolean {

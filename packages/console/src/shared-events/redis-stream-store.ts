@@ -3,7 +3,7 @@ import type { StreamConnection, StreamStore } from './redis-event-sink.ts'
 import type { StreamEntry } from './stream-entry.ts'
 
 /*
- * Redis Streams through ioredis, with everything clever turned off: no reconnecting, no queue of
+ * Redis Streams through ioredis, with everything clever switched off: no reconnecting, no queue of
  * its own, no retry of a command. The sink does these, so that there is one place that decides and
  * one bound on memory.
  */

@@ -108,9 +108,10 @@ export function historyOf(
     counts.set(nameserviceId, count)
     return count <= FAILOVERS_MAX
   })
-  const turns = activePeriodsOf(changes)
+  const periods = activePeriodsOf(changes)
   const others = events.filter(({ nameserviceId }) => !Object.hasOwn(nodes, nameserviceId))
-  return { problems, failovers: newest.map(failoverOf), turns, heard: heardOf(others, turns) }
+  const failovers = newest.map(failoverOf)
+  return { problems, failovers, turns: periods, heard: heardOf(others, periods) }
 }
 
 function heardOf(

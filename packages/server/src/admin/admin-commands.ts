@@ -33,7 +33,7 @@ export interface AdminSource extends ServerView {
 }
 
 export type Fields = Readonly<Record<string, Json>>
-/** Yields where others may have their turn. */
+/** Yields where it may go on in a later turn. */
 type Gathering = Generator<undefined, Fields>
 export type AdminAnswer = Fields | Gathering | Promise<Fields>
 

@@ -129,7 +129,7 @@ export class AdminServer {
     return { zxid: newest.zxid, writtenMs }
   }
 
-  /** What takes long lets others have their turn. */
+  /** What takes long is spread over several turns. */
   async #gathered(found: AdminAnswer): Promise<Fields> {
     if (!isGathering(found)) return found
     for (;;) {

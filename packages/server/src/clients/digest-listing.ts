@@ -13,7 +13,7 @@ export interface DigestAt {
   readonly digest: bigint
 }
 
-/** undefined: none is kept. Yields where others may have their turn. */
+/** undefined: none is kept. Yields where it may go on in a later turn. */
 export function* digestOf(tree: DataTree): Generator<undefined, DigestAt | undefined> {
   if (!tree.digestEnabled) return undefined
   tree.followDigest(true)

@@ -8,7 +8,7 @@ const FOUR_LETTER_WORDS = [
 /** Every word of ZooKeeper, answered here or not. */
 export type FourLetterWord = (typeof FOUR_LETTER_WORDS)[number]
 
-/** What is long comes in pieces: others have their turn in between. */
+/** What is long comes in pieces: others are served in between. */
 export type WordAnswer = string | Iterator<string>
 
 /** What telnet sends on an interrupt; answered with a plain close. */

@@ -18,7 +18,7 @@ interface Options {
   readonly logger: Logger
   readonly warnings: RepeatedWarnings
   readonly onFailed: () => void
-  /** Something was answered outside of a turn of the network. */
+  /** Something was answered in a turn that no bytes of a client began. */
   readonly onAnswered: () => void
 }
 

@@ -41,7 +41,7 @@ export interface CnxnHost {
   onRequest(cnxn: ServerCnxn, payload: Buffer): void
   /** The text to answer a four-letter word with; `argument` is what `stmk` brings. */
   onFourLetterWord(word: FourLetterWord, argument: Buffer): WordAnswer
-  /** Others have their turn first. */
+  /** Others are served first. */
   afterTurn(run: () => void): void
   /** The connection is closed because of what its client did, or may not do. */
   onRejected(cnxn: ServerCnxn, reason: string, fields?: object): void

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { DataTree } from '../core/tree/data-tree.ts'
 import { listingText, pathsBySession, sessionsByPath } from './watch-listing.ts'
 
-/** Between two pieces others have their turn. */
+/** Between two pieces others are served. */
 test.each([
   ['wchp', tree => listingText(sessionsByPath(tree), String, String)],
   ['wchc', tree => listingText(pathsBySession(tree), String, String)],

@@ -6,10 +6,10 @@
 import type { DataTree } from '../core/tree/data-tree.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 
-/** Looked at between two turns. */
+/** Looked at in one turn. */
 const PIECE_COUNT = 1000
 
-/** Of data watches, as ZooKeeper lists them. Yields where others may have their turn. */
+/** Of data watches, as ZooKeeper lists them. Yields where it may go on in a later turn. */
 export function* pathsBySession(tree: DataTree): Generator<undefined, Map<bigint, string[]>> {
   return yield* gather(tree, (path, session) => [session, path])
 }

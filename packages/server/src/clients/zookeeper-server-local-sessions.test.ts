@@ -29,7 +29,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('may have no ephemeral, nor by a multi, and is told so in its turn', () =>
+  test('may have no ephemeral, nor by a multi, and is told so in order', () =>
     withServing(
       async world => {
         const role = world.follow()

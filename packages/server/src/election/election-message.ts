@@ -12,8 +12,8 @@
  *   · version i32                                              40 bytes, 3.4.6 and later 3.4
  *   · length i32 · configuration, UTF-8                        44 bytes and more, since 3.5
  * As in Java, the version of a message of 40 bytes counts as 0.
- * In the place of a notification, between servers of ours, from one that turns a second server with
- * one id away:
+ * In the place of a notification, between servers of ours, from one that refuses a second server with
+ * one id:
  *   length i32 (4..27) · mark i32 · UTF-8 `host:port` of the first, none where it does not fit.
  * A Java server logs a payload of less than 28 bytes as too short and passes over it.
  */

@@ -209,7 +209,7 @@ export class FileTxnSnapLog {
 
   /**
    * Gives the txns of a range in order, as PROPOSAL carries them, each after the promise for the
-   * one before; the views stay as they are. Others have their turn every 256 KiB. Appends go on
+   * one before; the views stay as they are. Others are served every 256 KiB. Appends go on
    * meanwhile. Rejects with `PersistenceError` where the log does not have them all.
    */
   async readTxns(

@@ -180,7 +180,7 @@ describe('writing', () => {
     expect(timers).toBeGreaterThan(0)
   })
 
-  test('gives everybody a turn between pieces, also where there is always room', async () => {
+  test('lets a turn pass between pieces, also where there is always room', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 40; i++) maker.create(`/n${i}`, Buffer.alloc(100_000, i))
     let [pieces, turnCount] = [0, 0]

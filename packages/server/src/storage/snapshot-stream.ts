@@ -3,7 +3,7 @@
  * of a snapshot without header and seals, then the string "BenWasHere".
  *
  * Neither side ever holds it in one piece. The sender serializes 256 KiB at most, hands it on, and
- * goes on when the receiver has room and everybody else had a turn; it is fuzzy as
+ * goes on when the receiver has room and everybody else was served; it is fuzzy as
  * `snapshot-body.ts` says, so the txns after the zxid of its start must be sent behind it.
  */
 import { encode, JuteError, ustring, Writer } from '@baton/jute'
@@ -23,7 +23,7 @@ const SIGNATURE_BYTES = encode(ustring, SIGNATURE)
 const PIECE_SLACK_BYTES = 16 * 1024
 
 export interface SnapshotStreamRules {
-  /** Between the pieces others have their turn. */
+  /** Between the pieces others are served. */
   readonly clock: Pick<Clock, 'afterTurn'>
   /** Resolves once there is room for more. The bytes are the receiver's own. */
   readonly send: (bytes: Buffer) => Promise<void> | void

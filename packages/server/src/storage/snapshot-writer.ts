@@ -55,7 +55,7 @@ export class SnapshotWriter {
     FileHeader.write(this.#writer, header)
   }
 
-  /** The whole body, in pieces between which others have their turn; gives the count of nodes. */
+  /** The whole body, in pieces between which others are served; gives the count of nodes. */
   async writeTree(tree: DataTree, sessions: ReadonlyMap<bigint, number>): Promise<number> {
     this.#hasDigest = this.#rules.withDigest ?? tree.digestEnabled
     tree.followDigest(true)

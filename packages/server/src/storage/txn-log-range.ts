@@ -11,7 +11,7 @@ import type { LogIndex, LogStretch } from './log-index.ts'
 import { PersistenceError } from './persistence-error.ts'
 import { zxidOfTxn } from './txn-bytes.ts'
 
-/** So much is read at once, and handed out before others have their turn. */
+/** So much is read at once, and handed out before others are served. */
 const READ_BYTES = 256 * 1024
 
 /** Where a zxid stands in the history of this server. */

@@ -71,7 +71,7 @@ test('who never voted under the old list votes for others, though it has more in
   expect(world.leader()).toBe(2)
 })
 
-test('at the end of its turn it asks whether it may lead now, and elects nobody before', () => {
+test('when its time to look again has come it asks whether it may lead now, and elects nobody before', () => {
   const core = newCore(1, OLD)
   core.step({ kind: 'look', ...LED, blank: false, mayLead: true, lookAgainAt: 100 }, 0)
   const message = { leader: 1, ...LED, state: 'looking', electionEpoch: 1, version: 2, config: '' }

@@ -6,7 +6,7 @@ import { isTtlFlag, type Outcome, type PrepContext, type PrepState } from './pre
 
 /**
  * All or nothing: each part sees what the parts before it will have done; the first refusal takes
- * all of it back and turns every part into an error: 0 before it, its code, -2 after it.
+ * all of it back and makes every part an error: 0 before it, its code, -2 after it.
  */
 export function prepareMulti(
   prep: PrepState,

@@ -54,7 +54,7 @@ export class ZnodeTable {
    */
   *[Symbol.iterator](): Generator<Znode, void> {
     const { rows } = this.#store
-    // Rows are used again, so a parent may have a later one than its child: it is told before its turn.
+    // Rows are used again, so a parent may have a later one than its child: it is told ahead of its row.
     const told = new Set<number>()
     // Rows that come later are all of new znodes, and under load they are a hundred thousand.
     const { end } = rows

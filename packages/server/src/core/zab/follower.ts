@@ -169,7 +169,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #onLeaderInfo({ zxid, data }: QuorumPacket): void {
     const { state } = this
-    if (state.phase !== 'waitingForEpoch') return this.#end('LEADERINFO out of turn')
+    if (state.phase !== 'waitingForEpoch') return this.#end('LEADERINFO out of order')
     const info = decodeIfValid(LeaderInfo, data)
     if (info === undefined) {
       return this.#end('the leader speaks a protocol before ZooKeeper 3.4')
@@ -218,7 +218,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #onSyncPacket({ type, zxid, data }: QuorumPacket): void {
     const { state } = this
     const { historyLists, leaderList } = this.#options
-    if (state.phase !== 'agreed') return this.#end(`${packetTypeName(type)} out of turn`)
+    if (state.phase !== 'agreed') return this.#end(`${packetTypeName(type)} out of order`)
     if (type === PacketType.diff && state.hasAskedForTree) {
       return this.#end('DIFF, though its tree was asked for')
     }
@@ -280,7 +280,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #onNewLeader({ zxid }: QuorumPacket): void {
     const { state } = this
-    if (state.phase !== 'synchronizing') return this.#end('NEWLEADER out of turn')
+    if (state.phase !== 'synchronizing') return this.#end('NEWLEADER out of order')
     if (zxid !== zxidOf(state.newEpoch, 0)) {
       return this.#end(`NEWLEADER ${formatZxid(zxid)} is not of epoch ${state.newEpoch}`)
     }
@@ -301,7 +301,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #onUpToDate(): void {
     const { state } = this
-    if (state.phase !== 'ready') return this.#end('UPTODATE out of turn')
+    if (state.phase !== 'ready') return this.#end('UPTODATE out of order')
     this.#enter('serving')
     this.#send(PacketType.ack, zxidOf(state.newEpoch, 0), null)
     // DIFF may name what the leader has committed beyond what it had to send.
@@ -359,7 +359,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #append(zxid: number, data: Uint8Array | null): boolean {
     const { state } = this
     if (FOLLOWER_PHASES[state.phase].takes !== 'all' || data === null) {
-      this.#end(`a proposal (${formatZxid(zxid)}) out of turn`)
+      this.#end(`a proposal (${formatZxid(zxid)}) out of order`)
       return false
     }
     const last = state.lastLoggedZxid

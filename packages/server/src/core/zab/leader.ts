@@ -218,7 +218,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   }
 
   #onAckEpoch(id: number, learner: LearnerState, packet: QuorumPacket): void {
-    if (learner.phase !== 'acceptingEpoch') return this.#close(id, 'ACKEPOCH out of turn')
+    if (learner.phase !== 'acceptingEpoch') return this.#close(id, 'ACKEPOCH out of order')
     const { zxid } = packet
     const said = decodeIfValid(AckEpoch, packet.data)
     if (said === undefined || zxid < 0) return this.#close(id, 'ACKEPOCH without an epoch')
@@ -284,7 +284,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   #onAckNewLeader(id: number, learner: LearnerState, zxid: number): void {
     if (learner.phase === 'upToDate') return
     if (learner.phase !== 'synchronizing' || epochOf(zxid) !== this.state.newEpoch) {
-      return this.#close(id, `ACK of ${formatZxid(zxid)} out of turn`)
+      return this.#close(id, `ACK of ${formatZxid(zxid)} out of order`)
     }
     enterPhase(LEARNER_PHASES, learner, 'ready')
     learner.ackedZxid = Math.max(learner.ackedZxid, zxid)
