@@ -5,7 +5,7 @@ import { openAuditLog } from './node/audit-log.ts'
 import { nodeProcessFacts } from './node/node-process-facts.ts'
 import { QuorumServer } from './quorum-server.ts'
 import type { RunningServer, ServerOptions } from './server.ts'
-import { StandaloneServer } from './standalone-server.ts'
+import { startStandalone } from './standalone-server.ts'
 
 export { ConfigError, isKnownKey, parseZooCfg } from './config/config.ts'
 export type { ServerConfig } from './config/config.ts'
@@ -68,7 +68,7 @@ async function start(given: ServerOptions): Promise<RunningServer> {
   const networks = await openNetworks(runtime, config)
   const saslAcceptor = await openSaslAcceptor({ ...runtime, ...config })
   const options = { ...given, networks, saslAcceptor }
-  if (config.quorum === undefined) return StandaloneServer.start(options)
+  if (config.quorum === undefined) return startStandalone(options)
   const quorumAuth = await openQuorumAuth({ ...runtime, config })
   try {
     return await QuorumServer.start({ ...options, quorumAuth }, config.quorum)

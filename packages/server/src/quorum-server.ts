@@ -7,51 +7,39 @@
  */
 import { OpCode } from '@baton/jute'
 import { formatAddress, NetworkError } from '@baton/runtime'
-import type { Address } from '@baton/runtime'
-import type { ServerConfig } from './config/config.ts'
 import { DynamicConfig } from './config/dynamic-config.ts'
-import { makeLogSync } from './storage/log-sync.ts'
-import type { SaslAcceptor } from './clients/sasl-acceptor.ts'
-import type { ServerStatus } from './clients/server-status.ts'
 import { PeerWarnings } from './election/peer-warnings.ts'
 import { EpochFiles } from './storage/epoch-file.ts'
 import { FoundingFile } from './storage/founding-file.ts'
 import { ChangedListFile } from './membership/changed-list-file.ts'
 import type { FullDisk } from './storage/full-disk.ts'
 import { ServedListsFile } from './membership/served-lists-file.ts'
-import type { FileTxnSnapLog, Recovered } from './storage/file-txn-snap-log.ts'
+import type { Recovered } from './storage/file-txn-snap-log.ts'
 import type { QuorumConfig } from './config/quorum-config.ts'
 import { READ_ONLY_ROLE } from './core/requests/serving-role.ts'
-import type { RunningServer, ServerEnd, ServerOptions, ServerRuntime } from './server.ts'
+import { ServerDriver } from './server-driver.ts'
+import type { RunningServer, ServerOptions } from './server.ts'
 import { withRemedy } from './storage/remedy.ts'
 import { openServerStore, type ServerStore } from './storage/server-store.ts'
-import { SnapshotKeeper } from './storage/snapshot-keeper.ts'
-import type { ServerView } from './admin/admin-commands.ts'
-import type { SnapshotInfo } from './storage/file-snap.ts'
 import { typeOfTxn } from './storage/txn-bytes.ts'
 import { decodeTxn } from './core/tree/txn.ts'
-import { formatZxid } from './core/tree/zxid.ts'
 import { CommittedLog } from './core/zab/committed-log.ts'
-import { ZooKeeperServer } from './clients/zookeeper-server.ts'
+import type { ZooKeeperServer } from './clients/zookeeper-server.ts'
 import { AuthenticatedNetwork } from './quorum-auth/authenticated-network.ts'
-import type { QuorumAuth } from './quorum-auth/quorum-auth.ts'
 import { isElsewhere } from './movable-listener.ts'
-import { plainNetworks, type ServerNetworks } from './networks.ts'
+import { plainNetworks } from './networks.ts'
 import { PeerNetwork } from './peer-network.ts'
 import { peerView, type PeerStanding, type PeerView } from './admin/peer-view.ts'
 import { Leading } from './zab/leading.ts'
 import { initConfig, type PeerRole } from './zab/peer-context.ts'
 import { QuorumPeer } from './zab/quorum-peer.ts'
 import { QuorumWatch } from './zab/quorum-watch.ts'
-import { ReplicatedLog } from './storage/replicated-log.ts'
 import { clientPlace, samePlace } from './core/membership/client-place.ts'
 import type { ClientPlace } from './core/membership/client-place.ts'
 import { ServerLists } from './membership/server-lists.ts'
 import { TreeComparison } from './zab/tree-comparison.ts'
 
-interface Parts {
-  readonly runtime: ServerRuntime
-  readonly config: ServerConfig
+interface Parts extends ServerOptions {
   readonly quorum: QuorumConfig
   readonly closeStore: ServerStore['close']
   readonly fullDisk: FullDisk
@@ -62,35 +50,27 @@ interface Parts {
   readonly served: ServedListsFile
   readonly changed: ChangedListFile
   readonly founding: FoundingFile
-  readonly saslAcceptor: SaslAcceptor | undefined
-  readonly quorumAuth: QuorumAuth | undefined
-  readonly networks: ServerNetworks
 }
 
-export class QuorumServer implements RunningServer {
-  readonly whenEnded: Promise<ServerEnd>
+export class QuorumServer {
   readonly #parts: Parts
   /**
    * What was recovered, while its tree lacks the last txns of the log. Nobody else here keeps it: a
    * tree that a leader's snapshot replaces is to go.
    */
   #behind: Recovered | undefined
+  readonly #driver: ServerDriver
   readonly #serving: ZooKeeperServer
-  readonly #log: ReplicatedLog
   readonly #peer: QuorumPeer
-  readonly #keeper: SnapshotKeeper
   readonly #lists: ServerLists
-  #ending: Promise<void> | undefined
-  #ended: (end: ServerEnd) => void = () => {}
   #wasServing = false
   #watch: QuorumWatch | undefined
   #turnEnds = false
   #clientPlace: ClientPlace
 
   /** Recovers the data directory, then listens. Rejects in plain words; nothing is left open. */
-  static async start(options: ServerOptions, quorum: QuorumConfig): Promise<QuorumServer> {
-    const { runtime, config, saslAcceptor, quorumAuth } = options
-    const { networks = plainNetworks(runtime.network) } = options
+  static async start(options: ServerOptions, quorum: QuorumConfig): Promise<RunningServer> {
+    const { runtime, config } = options
     const recent = new CommittedLog(quorum.commitLogCount)
     const reconfigs: (Uint8Array | null)[] = []
     const begunMs = runtime.clock.now()
@@ -130,12 +110,11 @@ export class QuorumServer implements RunningServer {
         changed,
         founding,
       }
-      const ways = { saslAcceptor, quorumAuth, networks }
-      const server = new QuorumServer({ runtime, config, quorum, ...ways, ...files }, recovered)
+      const server = new QuorumServer({ ...options, quorum, ...files }, recovered)
       const { metrics } = server.#serving
       metrics.onStarted(runtime.clock.now() - begunMs, recovered.replayedCount)
       await server.#listen(recovered)
-      return server
+      return server.#driver
     } catch (error) {
       await opened.close()
       throw withRemedy(error, config)
@@ -145,40 +124,42 @@ export class QuorumServer implements RunningServer {
   private constructor(parts: Parts, recovered: Recovered) {
     this.#parts = parts
     const { runtime, config, quorum, epochs, served } = parts
-    const { store, tree, sessions } = recovered
+    const { store } = recovered
     if (recovered.replay.isBehind) this.#behind = recovered
-    this.whenEnded = new Promise(resolve => (this.#ended = resolve))
-    this.#serving = new ZooKeeperServer({
-      runtime,
-      config,
-      saslAcceptor: parts.saslAcceptor,
-      networks: parts.networks,
-      tree,
-      sessions,
-      unsyncedBytes: () => store.unsyncedBytes,
+    this.#driver = new ServerDriver(parts, recovered, {
+      recent: parts.recent,
       quorum: () => this.#quorum,
       learners: () => {
         const { role } = this.#peer
         return role instanceof Leading ? role.status() : undefined
       },
+      peerView: () => this.#peerView(),
       onTurnEnd: () => this.#endTurn(),
+      onSynced: zxid => {
+        this.#peer.onLogSynced(zxid)
+        this.#serving.endTurn()
+      },
+      tellFailure: error => {
+        const fields = { error: error.message, dataDir: config.dataDir }
+        runtime.logger.error(fields, 'the disk cannot be written: this server stops')
+      },
+      shutDown: () => this.#shutDown(),
     })
+    this.#serving = this.#driver.serving
     const lists = new ServerLists({
       runtime,
       quorum,
       served,
       changed: parts.changed,
-      fail: error => this.#fail(error),
+      fail: error => this.#driver.fail(error),
     })
     this.#lists = lists
     this.#clientPlace = clientPlace(config, lists.own, quorum.myId)
     for (const data of parts.reconfigs) lists.onLogged(data)
     initConfig({ runtime, lists, epochs }, recovered)
-    this.#log = this.#makeLog(store)
-    this.#keeper = new SnapshotKeeper({ runtime, config, store, serving: this.#serving })
-    const { quorumAuth: auth } = parts
+    const { quorumAuth: auth, networks = plainNetworks(runtime.network) } = parts
     const warnings = new PeerWarnings(runtime, 'quorum port')
-    const network = new PeerNetwork({ ...runtime, network: parts.networks.peers, quorum, lists })
+    const network = new PeerNetwork({ ...runtime, network: networks.peers, quorum, lists })
     const peerRuntime = { ...runtime, network }
     const login = { ...peerRuntime, timeoutMs: quorum.cnxTimeoutMs, warnings }
     const dynamicConfig = new DynamicConfig(runtime, config)
@@ -191,7 +172,7 @@ export class QuorumServer implements RunningServer {
       warnings,
       config,
       quorum,
-      log: this.#log,
+      log: this.#driver.log,
       fullDisk: parts.fullDisk,
       epochs,
       served,
@@ -218,7 +199,7 @@ export class QuorumServer implements RunningServer {
         snap: { count: 0, max: quorum.snapSyncsMax },
         diff: { count: 0, max: quorum.diffSyncsMax },
       },
-      fail: (error: Error) => this.#fail(error),
+      fail: (error: Error) => this.#driver.fail(error),
       endTurn: () => this.#serving.endTurn(),
     }
     this.#peer = new QuorumPeer({
@@ -234,22 +215,6 @@ export class QuorumServer implements RunningServer {
     })
   }
 
-  get clientAddress(): Address {
-    return this.#serving.clientAddress
-  }
-
-  status(): ServerStatus {
-    return this.#serving.status()
-  }
-
-  view(): ServerView {
-    return { ...this.#serving.words(), peer: this.#peerView() }
-  }
-
-  takeSnapshot(): Promise<SnapshotInfo> {
-    return this.#keeper.take()
-  }
-
   /** With the list that is in force. */
   get #quorum(): QuorumConfig {
     const { own, isObserver } = this.#lists
@@ -261,7 +226,7 @@ export class QuorumServer implements RunningServer {
     return peerView(this.#quorum, {
       leader,
       phase: phaseOf(role),
-      clientAddress: this.clientAddress,
+      clientAddress: this.#serving.clientAddress,
       observers: role instanceof Leading ? role.observers() : [],
     })
   }
@@ -276,22 +241,7 @@ export class QuorumServer implements RunningServer {
     this.#serving.setSessions(recovered.sessions)
   }
 
-  #makeLog(store: FileTxnSnapLog): ReplicatedLog {
-    const { runtime, config, recent } = this.#parts
-    return new ReplicatedLog({
-      store,
-      recent,
-      sync: makeLogSync(runtime, config, store, this.#serving.metrics),
-      onSynced: zxid => {
-        this.#serving.metrics.onLogSynced(zxid)
-        this.#peer.onLogSynced(zxid)
-        this.#serving.endTurn()
-      },
-      onFailed: error => this.#fail(error),
-    })
-  }
-
-  async #listen({ lastZxid, replayedCount }: Recovered): Promise<void> {
+  async #listen(recovered: Recovered): Promise<void> {
     await this.#listenForClients()
     try {
       await this.#peer.start()
@@ -299,18 +249,10 @@ export class QuorumServer implements RunningServer {
       await this.#serving.stop('the server could not start')
       throw error
     }
-    this.#keeper.start()
+    this.#driver.keeper.start()
     const { config, quorum, runtime } = this.#parts
-    runtime.logger.info(
-      {
-        server: quorum.myId,
-        address: formatAddress(this.clientAddress),
-        dataDir: config.dataDir,
-        lastZxid: formatZxid(lastZxid),
-        replayedCount,
-      },
-      'started; looks for the other servers of the ensemble',
-    )
+    const fields = { server: quorum.myId, ...this.#driver.startFields(config.dataDir, recovered) }
+    runtime.logger.info(fields, 'started; looks for the other servers of the ensemble')
     this.#watch = new QuorumWatch({
       clock: runtime.clock,
       logger: runtime.logger,
@@ -349,7 +291,7 @@ export class QuorumServer implements RunningServer {
     const place = clientPlace(config, own, quorum.myId)
     if (!own.servers.has(quorum.myId) || samePlace(place, this.#clientPlace)) return
     this.#clientPlace = place
-    const before = formatAddress(this.clientAddress)
+    const before = formatAddress(this.#serving.clientAddress)
     const address = formatAddress(place.clientAddress)
     try {
       await this.#serving.moveClients(place)
@@ -371,7 +313,7 @@ export class QuorumServer implements RunningServer {
   }
 
   #afterTurn(): void {
-    if (this.#ending !== undefined) return
+    if (this.#driver.isEnding) return
     const isServing = this.#peer.role?.isServing ?? false
     if (isServing !== this.#wasServing) {
       this.#wasServing = isServing
@@ -379,8 +321,8 @@ export class QuorumServer implements RunningServer {
       else this.#watch?.onNotServing()
     }
     this.#peer.flush()
-    this.#log.kick()
-    if (this.#behind === undefined) this.#keeper.onTurnEnd()
+    this.#driver.log.kick()
+    if (this.#behind === undefined) this.#driver.keeper.onTurnEnd()
   }
 
   #onServing(): void {
@@ -391,33 +333,16 @@ export class QuorumServer implements RunningServer {
     this.#watch?.onServing({ role: role.name, epoch: role.epoch, leader }, advice)
   }
 
-  #fail(error: Error): void {
-    const { runtime, config } = this.#parts
-    const fields = { error: error.message, dataDir: config.dataDir }
-    runtime.logger.error(fields, 'the disk cannot be written: this server stops')
-    this.#serving.metrics.unrecoverableErrorCount++
-    void this.#end(error)
-  }
-
-  stop(): Promise<void> {
-    return this.#end(undefined)
-  }
-
-  #end(error: Error | undefined): Promise<void> {
-    return (this.#ending ??= this.#shutDown(error))
-  }
-
-  async #shutDown(error: Error | undefined): Promise<void> {
+  async #shutDown(): Promise<void> {
     this.#watch?.stop()
     this.#parts.fullDisk.giveUp()
     this.#serving.suspend('the server stops')
     await this.#peer.stop()
     this.#parts.quorumAuth?.close()
     await this.#serving.stop('the server stops')
-    await this.#keeper.stop()
+    await this.#driver.keeper.stop()
     await this.#parts.epochs.settle()
     await this.#parts.closeStore()
-    this.#ended({ error })
   }
 }
 

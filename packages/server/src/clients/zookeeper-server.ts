@@ -3,8 +3,8 @@
  * connections, sessions, the pipeline, and the tree they read. Nothing is decided here.
  *
  * It serves from `serve` to `suspend`, with the role that orders its clients' writes; what was
- * ordered comes through `deliver`, with a role or without. A driver owns it: `StandaloneServer` or
- * the quorum's. All its calls are synchronous; what they wrote to clients leaves at `endTurn`.
+ * ordered comes through `deliver`, with a role or without. `ServerDriver` owns it.
+ * All its calls are synchronous; what they wrote to clients leaves at `endTurn`.
  *
  * What a server says to its clients, and only after what:
  *
@@ -80,7 +80,7 @@ export interface ZooKeeperServerOptions {
   readonly config: ServerConfig
   readonly saslAcceptor: SaslAcceptor | undefined
   /** Of a member of an ensemble: how it is configured at present. */
-  readonly quorum?: () => QuorumConfig
+  readonly quorum?: (() => QuorumConfig) | undefined
   /** Absent: all without TLS. */
   readonly networks?: ServerNetworks | undefined
   readonly tree: DataTree
@@ -89,7 +89,7 @@ export interface ZooKeeperServerOptions {
   /** What waits for the disk: clients are read no further above a bound. */
   readonly unsyncedBytes: () => number
   /** What a leader knows of its learners. */
-  readonly learners?: () => LeaderStatus | undefined
+  readonly learners?: (() => LeaderStatus | undefined) | undefined
   /** A turn has ended in which requests may have been submitted; its replies are flushed. */
   readonly onTurnEnd: () => void
 }
