@@ -4,6 +4,7 @@
  * are in ms.
  */
 import { ErrorCode, EventType } from '@baton/jute'
+import { operationOf } from '../core/requests/operations.ts'
 import { counterOf, epochOf } from '../core/tree/zxid.ts'
 import { Distribution, DistributionSet, Summary } from './statistics.ts'
 
@@ -126,8 +127,12 @@ export class ServerMetrics {
     this.forgetProposals()
   }
 
-  onLatency(latencyMs: number): void {
+  /** A request of this type was answered. */
+  onAnswered(type: number, latencyMs: number): void {
     this.latencies.add(latencyMs)
+    const kind = operationOf(type)?.kind
+    const latency = kind === 'write' || kind === 'session' ? this.updateLatency : this.readLatency
+    latency.add(latencyMs)
   }
 
   onResponse(bytes: number): void {

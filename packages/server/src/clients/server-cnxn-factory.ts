@@ -20,7 +20,6 @@ import type { ClientPlace } from '../core/membership/client-place.ts'
 import { MovableListener } from '../movable-listener.ts'
 import type { ServerNetworks } from '../networks.ts'
 import { addIds, certificateIds } from './authentication.ts'
-import type { ServerMetrics } from './metrics.ts'
 import type { Session } from '../core/tree/session-tracker.ts'
 import { ServerCnxn, type CnxnHost } from './server-cnxn.ts'
 import { UnreadOutput } from './unread-output.ts'
@@ -31,14 +30,8 @@ export interface FactoryOptions {
   readonly networks: ServerNetworks
   readonly logger: Logger
   readonly warnings: RepeatedWarnings
-  readonly metrics: ServerMetrics
   /** The host's calls but those that the factory takes itself. */
-  readonly host: Omit<
-    CnxnHost,
-    'onRejected' | 'onOutput' | 'onSent' | 'onWaiting' | 'onDropped' | 'onClosed' | 'onTurnEnd'
-  >
-  readonly onClosed: (cnxn: ServerCnxn) => void
-  readonly onTurnEnd: () => void
+  readonly host: Omit<CnxnHost, 'onRejected' | 'onOutput' | 'onSent' | 'onWaiting'>
 }
 
 const REFUSED = 'a connection was refused'
@@ -77,9 +70,7 @@ export class ServerCnxnFactory {
       onOutput: cnxn => void this.#dirty.push(cnxn),
       onSent: cnxn => this.#unread.onSent(cnxn),
       onWaiting: cnxn => void this.#waiting.add(cnxn),
-      onDropped: () => void options.metrics.connectionDropCount++,
       onClosed: cnxn => this.#onClosed(cnxn),
-      onTurnEnd: options.onTurnEnd,
     }
   }
 
@@ -165,7 +156,7 @@ export class ServerCnxnFactory {
     const { host } = link.remote
     const refusal = this.#refusal(host)
     if (refusal !== undefined) {
-      this.#options.metrics.connectionRejectedCount++
+      this.#host.metrics.connectionRejectedCount++
       this.#options.warnings.warn(link.remote, `${REFUSED}: ${refusal}`)
       link.onData = () => {}
       link.onClose = () => {}
@@ -201,7 +192,7 @@ export class ServerCnxnFactory {
 
   #onSessionless(cnxn: ServerCnxn): void {
     if (cnxn.session !== undefined) return
-    this.#options.metrics.sessionlessExpiredCount++
+    this.#host.metrics.sessionlessExpiredCount++
     cnxn.reject('no connect request came in time')
   }
 
@@ -215,7 +206,7 @@ export class ServerCnxnFactory {
     const left = (this.#countByHost.get(entry.host) ?? 1) - 1
     if (left === 0) this.#countByHost.delete(entry.host)
     else this.#countByHost.set(entry.host, left)
-    this.#options.onClosed(cnxn)
+    this.#options.host.onClosed(cnxn)
   }
 
   /** Sends what was written since the last call. */

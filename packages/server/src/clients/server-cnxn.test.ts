@@ -3,6 +3,7 @@ import { frame, Reader } from '@baton/jute'
 import type { CloseCause, Connection } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
 import { OWN_SCHEMES } from '../core/tree/acl.ts'
+import { ServerMetrics } from './metrics.ts'
 import { ServerCnxn, type CnxnHost } from './server-cnxn.ts'
 
 const MARK_BYTES = 1000
@@ -75,14 +76,9 @@ function world(afterTurn = run => run()): World {
     onTurnEnd: () => {
       for (const cnxn of state.dirty.splice(0)) cnxn.flush()
     },
-    onReply: () => {},
-    afterTurn,
-    onError: () => {},
-    onEvent: () => {},
-    onAnswered: () => {},
-    onDropped: () => {},
+    clock: { now: () => 0, afterTurn },
+    metrics: new ServerMetrics(),
     onSent: () => {},
-    now: () => 0,
     lastZxid: () => 0,
     onHeld: () => {},
     onClosed: () => void state.closedCount++,

@@ -19,13 +19,14 @@
  */
 import { FrameDecoder, JuteError, Perms, Writer, Xid } from '@baton/jute'
 import type { ACL, Id } from '@baton/jute'
-import type { CloseCause, Connection } from '@baton/runtime'
+import type { Clock, Connection } from '@baton/runtime'
 import { ipId, permits, type AclRules } from '../core/tree/acl.ts'
 import type { Session } from '../core/tree/session-tracker.ts'
 import type { WatchEvent } from '../core/tree/watch-manager.ts'
 import type { ClientCnxn, SessionQueue } from '../core/requests/request.ts'
 import { foreignProtocolOf, fourLetterWordOf } from './first-bytes.ts'
 import type { FourLetterWord, WordAnswer } from './first-bytes.ts'
+import type { ServerMetrics } from './metrics.ts'
 import { CnxnStatistics } from './statistics.ts'
 
 /** What a connection asks of its server. */
@@ -33,6 +34,8 @@ export interface CnxnHost {
   readonly frameBytesMax: number
   readonly outputQueueBytesMax: number
   readonly aclRules: AclRules
+  readonly clock: Pick<Clock, 'now' | 'afterTurn'>
+  readonly metrics: ServerMetrics
   /** The first frame. */
   onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void
   /** The createSession this connection asked for was applied. */
@@ -41,8 +44,6 @@ export interface CnxnHost {
   onRequest(cnxn: ServerCnxn, payload: Buffer): void
   /** The text to answer a four-letter word with; `argument` is what `stmk` brings. */
   onFourLetterWord(word: FourLetterWord, argument: Buffer): WordAnswer
-  /** Others are served first. */
-  afterTurn(run: () => void): void
   /** The connection is closed because of what its client did, or may not do. */
   onRejected(cnxn: ServerCnxn, reason: string, fields?: object): void
   /** True while this connection's next frame must wait for requests in progress. */
@@ -55,18 +56,8 @@ export interface CnxnHost {
   onHeld(cnxn: ServerCnxn): void
   /** A turn that a connection's bytes began has ended. */
   onTurnEnd(): void
-  onReply(bytes: number): void
-  /** A request was answered with an error. */
-  onError(code: number): void
-  onEvent(event: WatchEvent, bytes: number): void
-  /** A request was answered. */
-  onAnswered(type: number, latencyMs: number): void
-  /** The client ended the connection. */
-  onDropped(): void
   /** Output was handed to its link. */
   onSent(cnxn: ServerCnxn): void
-  /** Monotonic. */
-  now(): number
   /** Of the tree. */
   lastZxid(): number
   onClosed(cnxn: ServerCnxn): void
@@ -134,7 +125,7 @@ export class ServerCnxn implements ClientCnxn {
     this.ids = [ipId(connection.remote.host)]
     this.#decoder = new FrameDecoder(host.frameBytesMax)
     connection.onDrain = () => this.#onDrain()
-    connection.onClose = cause => this.#onClose(cause)
+    connection.onClose = () => this.#onClose()
     connection.onData = bytes => this.#onData(bytes)
   }
 
@@ -203,7 +194,7 @@ export class ServerCnxn implements ClientCnxn {
     const { value, done } = pieces.next()
     if (done === true) return this.close('a four-letter word was answered')
     const isTaken = value === '' || this.#connection.send(Buffer.from(value, 'utf8'))
-    if (isTaken) this.#host.afterTurn(() => this.#answerInPieces(pieces))
+    if (isTaken) this.#host.clock.afterTurn(() => this.#answerInPieces(pieces))
     else this.#pieces = pieces
   }
 
@@ -276,7 +267,7 @@ export class ServerCnxn implements ClientCnxn {
 
   #giveWay(): void {
     this.#givesWay = true
-    this.#host.afterTurn(() => {
+    this.#host.clock.afterTurn(() => {
       this.#givesWay = false
       this.resume()
       this.#host.onTurnEnd()
@@ -347,10 +338,10 @@ export class ServerCnxn implements ClientCnxn {
     if (xid >= 0) statistics.lastCxid = xid
     statistics.lastType = type
     statistics.lastZxid = this.#host.lastZxid()
-    statistics.lastAnsweredMs = this.#host.now()
+    statistics.lastAnsweredMs = this.#host.clock.now()
     statistics.lastLatencyMs = latencyMs
     statistics.latencies.add(latencyMs)
-    this.#host.onAnswered(type, latencyMs)
+    this.#host.metrics.onAnswered(type, latencyMs)
   }
 
   /** Answers the connect request with a refusal and closes. */
@@ -388,12 +379,12 @@ export class ServerCnxn implements ClientCnxn {
     if (error !== 0) {
       if (!hasBody) writer.offset = at + REPLY_HEADER_BYTES
       writer.buffer.writeInt32BE(error, at + ERR_OFFSET)
-      this.#host.onError(error)
+      this.#host.metrics.onError(error)
     }
     const bytes = writer.offset - at - 4
     writer.buffer.writeInt32BE(bytes, at)
     this.statistics.sentCount++
-    this.#host.onReply(bytes)
+    this.#host.metrics.onResponse(bytes)
     if (writer.offset > OUTPUT_GATHER_BYTES_MAX) this.flush()
   }
 
@@ -406,7 +397,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#writer().raw(event.encoded)
     this.statistics.sentCount++
     this.#eventBytes += event.encoded.byteLength
-    this.#host.onEvent(event, event.encoded.byteLength - 4)
+    this.#host.metrics.onEvent(event, event.encoded.byteLength - 4)
   }
 
   #maySee(acl: readonly ACL[]): boolean {
@@ -474,8 +465,8 @@ export class ServerCnxn implements ClientCnxn {
     this.#end()
   }
 
-  #onClose(_cause: CloseCause): void {
-    if (this.#phase !== 'closed') this.#host.onDropped()
+  #onClose(): void {
+    if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++
     this.#end()
     this.#host.onTurnEnd()
   }

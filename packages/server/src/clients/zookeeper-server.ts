@@ -44,7 +44,6 @@ import { Proposer, type ProposerOptions } from '../core/requests/proposer.ts'
 import { LearnerProposer, type LearnerProposerOptions } from '../core/requests/learner-proposer.ts'
 import { PrepRequestProcessor } from '../core/requests/prep-request-processor.ts'
 import { RequestPipeline, type TurnTime } from '../core/requests/request-pipeline.ts'
-import { operationOf } from '../core/requests/operations.ts'
 import type { Request } from '../core/requests/request.ts'
 import { isOrdering, type Deliveries, type ServingRole } from '../core/requests/serving-role.ts'
 import type { SaslAcceptor } from './sasl-acceptor.ts'
@@ -388,7 +387,6 @@ export class ZooKeeperServer implements Deliveries {
   #makePipeline(tree: DataTree): RequestPipeline {
     return new RequestPipeline({
       tree,
-      metrics: this.metrics,
       aclRules: this.#aclRules,
       audit: this.#options.runtime.audit,
       outstandingMax: this.#config.globalOutstandingMax,
@@ -431,8 +429,9 @@ export class ZooKeeperServer implements Deliveries {
       networks: networks ?? plainNetworks(network),
       logger,
       warnings: this.#warnings,
-      metrics: this.metrics,
       host: {
+        clock,
+        metrics: this.metrics,
         frameBytesMax: config.frameBytesMax,
         outputQueueBytesMax: config.outputQueueBytesMax,
         aclRules: this.#aclRules,
@@ -441,24 +440,12 @@ export class ZooKeeperServer implements Deliveries {
         onRequest: (cnxn, payload) => this.#onRequest(cnxn, payload),
         onFourLetterWord: (word, argument) =>
           answerFourLetterWord(word, config.fourLetterWords, () => this.words(), argument),
-        afterTurn: run => clock.afterTurn(run),
-        now: () => clock.now(),
         lastZxid: () => this.tree.lastProcessedZxid,
         mustWait: cnxn => this.#mustWait(cnxn),
-        onReply: bytes => this.metrics.onResponse(bytes),
-        onError: code => void this.metrics.onError(code),
-        onEvent: (event, bytes) => this.metrics.onEvent(event, bytes),
-        onAnswered: (type, latencyMs) => {
-          const { readLatency, updateLatency } = this.metrics
-          const kind = operationOf(type)?.kind
-          const isUpdate = kind === 'write' || kind === 'session'
-          const latency = isUpdate ? updateLatency : readLatency
-          latency.add(latencyMs)
-        },
         onHeld: cnxn => this.#held?.onActivity(cnxn),
+        onClosed: cnxn => this.#onClosed(cnxn),
+        onTurnEnd: () => this.#flush(),
       },
-      onClosed: cnxn => this.#onClosed(cnxn),
-      onTurnEnd: () => this.#flush(),
     })
   }
 

@@ -2,7 +2,6 @@
 import { encode, OpCode, OPEN_ACL_UNSAFE, Writer } from '@baton/jute'
 import type { ACL, AnyType, Id, TxnHeader } from '@baton/jute'
 import * as jute from '@baton/jute'
-import { ServerMetrics } from '../../src/clients/metrics.ts'
 import type { Auditor } from '../../src/core/requests/audit.ts'
 import type { QuotaExcess } from '../../src/core/requests/quota-check.ts'
 import type { RequestThrottleValues } from '../../src/config/server-settings.ts'
@@ -117,7 +116,6 @@ export class PipelineWorld {
     const aclRules = { ...OWN_RULES, skipAcl: options.skipAcl ?? false }
     this.pipeline = new RequestPipeline({
       tree,
-      metrics: new ServerMetrics(),
       aclRules,
       audit: options.audit,
       now: () => this.nowMs,

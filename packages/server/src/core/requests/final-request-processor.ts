@@ -23,14 +23,8 @@ export interface Applied {
   onSessionClosed(sessionId: bigint): void
 }
 
-/** What is counted here. */
-export interface RequestMetrics {
-  onLatency(latencyMs: number): void
-}
-
 export interface FinalOptions {
   readonly tree: DataTree
-  readonly metrics: RequestMetrics
   readonly applied: Applied
   readonly aclRules: AclRules
   /** undefined: nobody keeps an audit log. */
@@ -42,7 +36,6 @@ export interface FinalOptions {
 export class FinalRequestProcessor {
   tree: DataTree
   readonly aclRules: AclRules
-  readonly #metrics: RequestMetrics
   readonly #applied: Applied
   readonly #audit: Auditor | undefined
   readonly #now: () => number
@@ -50,7 +43,6 @@ export class FinalRequestProcessor {
   constructor(options: FinalOptions) {
     this.tree = options.tree
     this.aclRules = options.aclRules
-    this.#metrics = options.metrics
     this.#applied = options.applied
     this.#audit = options.audit
     this.#now = options.now
@@ -121,9 +113,7 @@ export class FinalRequestProcessor {
   }
 
   #onAnswered(cnxn: ClientCnxn, request: Request): void {
-    const latencyMs = this.#now() - request.receivedMs
-    this.#metrics.onLatency(latencyMs)
-    cnxn.onAnswered(request.xid, request.type, latencyMs)
+    cnxn.onAnswered(request.xid, request.type, this.#now() - request.receivedMs)
   }
 
   #reply(cnxn: ClientCnxn, request: Request, result: TxnResult): void {

@@ -16,7 +16,7 @@ import type { RequestThrottleValues } from '../../config/server-settings.ts'
 import type { DataTree } from '../tree/data-tree.ts'
 import { CommitProcessor } from './commit-processor.ts'
 import { FinalRequestProcessor } from './final-request-processor.ts'
-import type { FinalOptions, RequestMetrics } from './final-request-processor.ts'
+import type { FinalOptions } from './final-request-processor.ts'
 import { operationOf, type Operation } from './operations.ts'
 import { RequestThrottler } from './request-throttler.ts'
 import { makesEphemeral } from './prep-operations.ts'
@@ -70,7 +70,6 @@ export class RequestPipeline {
   readonly #final: FinalRequestProcessor
   /** The sessions' queues. */
   readonly commit: CommitProcessor
-  readonly #metrics: RequestMetrics
   readonly #upgradeSession: PipelineOptions['upgradeSession']
   readonly #outstandingMax: number
   /** undefined: nothing is held back. */
@@ -79,7 +78,6 @@ export class RequestPipeline {
   constructor(options: PipelineOptions) {
     this.#upgradeSession = options.upgradeSession
     this.#outstandingMax = options.outstandingMax
-    this.#metrics = options.metrics
     this.#final = new FinalRequestProcessor(options)
     const { requestThrottle } = options
     const { requestsMax, largeBytesMin } = requestThrottle
@@ -116,7 +114,6 @@ export class RequestPipeline {
         if (queue === undefined) return
         if (queue.length > 0) return this.#enqueue(cnxn, { xid, type, payload, queue, time })
         this.#final.answer(cnxn, xid, operation, payload)
-        this.#metrics.onLatency(0)
         return cnxn.onAnswered(xid, type, 0)
       case 'write':
       case 'sync':
