@@ -2,7 +2,7 @@
  * A port of this server that a changed list of servers may move while it serves: it is open at the new place
  * before it is closed at the old one, and connections that were accepted live on.
  */
-import { NetworkError } from '@baton/runtime'
+import { NetworkError, oneByOne } from '@baton/runtime'
 import type { Listener } from '@baton/runtime'
 
 /** This machine does not have that address, now or later: it is of the list that somebody typed. */
@@ -19,7 +19,7 @@ export class MovableListener<Place> {
   /** Opens all of a place, or nothing. */
   readonly #openAt: (place: Place) => Promise<readonly Listener[]>
   #open: Open<Place> | undefined
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #inOrder = oneByOne()
   #stopped = false
 
   constructor(openAt: (place: Place) => Promise<readonly Listener[]>) {
@@ -28,12 +28,7 @@ export class MovableListener<Place> {
 
   /** One after the other. Rejects with a `NetworkError` where the place cannot be had: it stays at the old one. */
   move(place: Place): Promise<void> {
-    const moved = this.#last.then(() => this.#move(place))
-    this.#last = moved.then(
-      () => {},
-      () => {}, // Told to who asked.
-    )
-    return moved
+    return this.#inOrder(() => this.#move(place))
   }
 
   async #move(place: Place): Promise<void> {
@@ -62,8 +57,7 @@ export class MovableListener<Place> {
 
   async stop(): Promise<void> {
     this.#stopped = true
-    await this.#last
-    await closeAll(this.#open)
+    await this.#inOrder(() => closeAll(this.#open))
   }
 }
 

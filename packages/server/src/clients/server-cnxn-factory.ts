@@ -3,7 +3,7 @@
  * closes those that never say which session they want, and at the end of each turn sends what the
  * turn wrote, one write a connection.
  */
-import { formatAddress, NetworkError, preferredIp } from '@baton/runtime'
+import { formatAddress, messageOf, preferredIp } from '@baton/runtime'
 import type {
   Address,
   Cancel,
@@ -17,7 +17,7 @@ import type {
 import type { ServerConfig } from '../config/config.ts'
 import { secureClientAddress } from '../config/tls-config.ts'
 import type { ClientPlace } from '../core/membership/client-place.ts'
-import { MovableListener } from '../movable-listener.ts'
+import { isElsewhere, MovableListener } from '../movable-listener.ts'
 import type { ServerNetworks } from '../networks.ts'
 import { addIds, certificateIds } from './authentication.ts'
 import type { Session } from '../core/tree/session-tracker.ts'
@@ -46,8 +46,13 @@ const REST_OF_LOOPBACK: ReadonlyMap<string, string | undefined> = new Map([
 ])
 
 export class ServerCnxnFactory {
+  /** Where clients connect, with the port that was really bound. */
+  address: Address
+  /** The ports that were really bound; -1: there is none. */
+  readonly ports = { plain: -1, secure: -1 }
   readonly #options: FactoryOptions
-  readonly #cnxns = new Map<ServerCnxn, { readonly host: string; cancel: Cancel }>()
+  /** Each with the timer by which it must have a session. */
+  readonly #cnxns = new Map<ServerCnxn, Cancel>()
   readonly #countByHost = new Map<string, number>()
   readonly #host: CnxnHost
   readonly #waiting = new Set<ServerCnxn>()
@@ -58,11 +63,10 @@ export class ServerCnxnFactory {
   readonly #listener = new MovableListener<ClientPlace>(place => this.#listenForAll(place))
   /** Of the one for TLS beside it. */
   #secureListeners: readonly Listener[] = []
-  #ports = { plain: -1, secure: -1 }
-  #address: Address | undefined
 
   constructor(options: FactoryOptions) {
     this.#options = options
+    this.address = options.config.clientAddress
     this.#unread = new UnreadOutput(options.config.outputQueueBytesMax, () => this.#cnxns.keys())
     this.#host = {
       ...options.host,
@@ -74,13 +78,12 @@ export class ServerCnxnFactory {
     }
   }
 
-  /** Gives the address for clients, with the port that was really bound. */
-  async listen(place: ClientPlace): Promise<Address> {
+  async listen(place: ClientPlace): Promise<void> {
     const { networks, config } = this.#options
     const { clientsOnLoopback, tls } = config
     const { secureClients } = networks
-    const address = await this.move(place)
-    if (secureClients === undefined || tls.isSecureOnly) return address
+    await this.move(place)
+    if (secureClients === undefined || tls.isSecureOnly) return
     const listeners = await this.#listenAt(
       {
         clientAddress: secureClientAddress(config),
@@ -91,15 +94,13 @@ export class ServerCnxnFactory {
     )
     this.#secureListeners = listeners
     const [{ address: secure }] = listeners
-    this.#ports = { ...this.#ports, secure: secure.port }
+    this.ports.secure = secure.port
     this.#options.logger.info({ address: formatAddress(secure) }, 'serving clients by TLS')
-    return address
   }
 
   /** Listens at another place from now on. Connections stay. */
-  async move(place: ClientPlace): Promise<Address> {
+  async move(place: ClientPlace): Promise<void> {
     await this.#listener.move(place)
-    return this.#address ?? place.clientAddress
   }
 
   async #listenForAll(place: ClientPlace): Promise<readonly Listener[]> {
@@ -108,8 +109,8 @@ export class ServerCnxnFactory {
     const network = isSecureOnly ? (networks.secureClients ?? networks.clients) : networks.clients
     const listeners = await this.#listenAt(place, network, isSecureOnly)
     const [{ address }] = listeners
-    this.#address = address
-    this.#ports = { ...this.#ports, [isSecureOnly ? 'secure' : 'plain']: address.port }
+    this.address = address
+    this.ports[isSecureOnly ? 'secure' : 'plain'] = address.port
     return listeners
   }
 
@@ -138,18 +139,11 @@ export class ServerCnxnFactory {
       return [await network.listen({ host: rest, port }, onConnection)]
     } catch (error) {
       // A machine without IPv6 has no ::1.
-      const isAbsent = error instanceof NetworkError && error.code !== 'EADDRINUSE'
-      if (rest !== '::1' || !isAbsent) {
-        const fields = { error: (error as Error).message }
-        logger.warn(fields, 'clients on this host are not served on loopback')
+      if (rest !== '::1' || !isElsewhere(error)) {
+        logger.warn({ error: messageOf(error) }, 'clients on this host are not served on loopback')
       }
       return []
     }
-  }
-
-  /** The ports that were really bound; -1: there is none. */
-  get ports(): { readonly plain: number; readonly secure: number } {
-    return this.#ports
   }
 
   #onConnection(link: Connection, isSecure: boolean): void {
@@ -171,7 +165,7 @@ export class ServerCnxnFactory {
     const { peerCertificate: shown } = link
     if (shown !== undefined) addIds(cnxn, certificateIds(shown, config.tls.x509SuperUser))
     const cancel = clock.after(config.sessionlessTimeoutMs, () => this.#onSessionless(cnxn))
-    this.#cnxns.set(cnxn, { host, cancel })
+    this.#cnxns.set(cnxn, cancel)
   }
 
   #onRejected({ remote, phase }: ServerCnxn, reason: string, fields?: object): void {
@@ -197,15 +191,16 @@ export class ServerCnxnFactory {
   }
 
   #onClosed(cnxn: ServerCnxn): void {
-    const entry = this.#cnxns.get(cnxn)
-    if (entry === undefined) return
-    entry.cancel()
+    const cancel = this.#cnxns.get(cnxn)
+    if (cancel === undefined) return
+    cancel()
     this.#cnxns.delete(cnxn)
     this.#waiting.delete(cnxn)
     this.#unread.onClosed(cnxn)
-    const left = (this.#countByHost.get(entry.host) ?? 1) - 1
-    if (left === 0) this.#countByHost.delete(entry.host)
-    else this.#countByHost.set(entry.host, left)
+    const { host } = cnxn.remote
+    const left = (this.#countByHost.get(host) ?? 1) - 1
+    if (left === 0) this.#countByHost.delete(host)
+    else this.#countByHost.set(host, left)
     this.#options.host.onClosed(cnxn)
   }
 

@@ -119,7 +119,6 @@ export class ZooKeeperServer implements Deliveries {
   readonly #held: HeldConnections | undefined
   /** What ZooKeeper begins with. */
   readonly #trace = { mask: 306n }
-  #clientAddress: Address | undefined
   #stopped = false
   #turn: TurnTime | undefined
   #servingSinceMs = 0
@@ -162,7 +161,7 @@ export class ZooKeeperServer implements Deliveries {
 
   /** Where clients connect, with the port that was really bound. */
   get clientAddress(): Address {
-    return this.#clientAddress ?? this.#config.clientAddress
+    return this.#factory.address
   }
 
   get tree(): DataTree {
@@ -181,12 +180,12 @@ export class ZooKeeperServer implements Deliveries {
 
   /** Lets clients connect; they are answered from `serve` on. */
   async listen(place: ClientPlace = this.#config): Promise<void> {
-    this.#clientAddress = await this.#factory.listen(place)
+    await this.#factory.listen(place)
   }
 
   /** Lets them connect there from now on. Rejects with a `NetworkError`: then nothing has changed. */
   async moveClients(place: ClientPlace): Promise<void> {
-    this.#clientAddress = await this.#factory.move(place)
+    await this.#factory.move(place)
   }
 
   /** Takes no request any more; what was submitted may still be delivered and answered. */
