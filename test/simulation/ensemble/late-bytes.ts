@@ -48,8 +48,8 @@ function serversOf(world, client) {
   return world.sids.filter(sid =>
     world.running
       .get(sid)
-      ?.status()
-      .connections.some(({ host }) => host === ip),
+      ?.view()
+      .cnxns.some(({ remote }) => remote.host === ip),
   )
 }
 

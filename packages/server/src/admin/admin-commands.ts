@@ -253,13 +253,13 @@ function serverStats(status: ServerStatus): Fields {
       provider_null: false,
       data_dir_size: directories.dataBytes,
       log_dir_size: directories.logBytes,
-      last_processed_zxid: status.lastProcessedZxid,
+      last_processed_zxid: status.tree.lastProcessedZxid,
       outstanding_requests: status.outstandingCount,
       server_state: status.serverState,
       avg_latency: rounded(metrics.latencies.avg),
       max_latency: Math.floor(metrics.latencies.max),
       min_latency: Math.floor(metrics.latencies.min),
-      num_alive_client_connections: status.connections.length,
+      num_alive_client_connections: status.connectionCount,
       uptime: Math.floor(status.servingMs),
       auth_failed_count: metrics.authFailedCount,
       non_mtlsremote_conn_count: 0,
@@ -267,12 +267,12 @@ function serverStats(status: ServerStatus): Fields {
     },
     client_response: responses,
     ...(status.quorum?.leader === undefined ? {} : { proposal_stats: proposals }),
-    node_count: status.nodeCount,
+    node_count: status.tree.nodeCount,
   }
 }
 
 function zabState(peer: PeerView, status: ServerStatus): Fields {
-  const zxid = status.lastProcessedZxid
+  const zxid = status.tree.lastProcessedZxid
   return {
     myid: peer.sid,
     is_leader: status.serverState === 'leader',

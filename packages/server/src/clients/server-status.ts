@@ -1,5 +1,5 @@
 /** What the four-letter words tell of the server, gathered when one is asked. */
-import { BUILD, type Address, type Metric } from '@baton/runtime'
+import { BUILD, type Metric } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { ServerMetrics } from './metrics.ts'
 import type { QuorumConfig } from '../config/quorum-config.ts'
@@ -12,37 +12,36 @@ const { version, commitDate = '1970-01-01 00:00 UTC' } = BUILD
 /** The protocol and file formats are those of release 3.9.5. */
 export const SERVER_VERSION = `3.9.5-baton-${version}, built on ${commitDate}`
 
-/** What the words tell of. */
-export interface ServerStatus {
-  readonly version: string
+/** What the client side knows of itself. */
+interface ServerFigures {
   /** `standalone`, `leader`, `follower`, `observer`, `read-only`; `looking`: it serves nobody. */
   readonly serverState: string
   /** False while it has no role, and for a leader that leaves clients to the others. */
   readonly isServing: boolean
-  readonly lastProcessedZxid: number
-  readonly nodeCount: number
-  readonly ephemeralsCount: number
-  readonly approximateDataSizeBytes: number
-  readonly watchCount: number
+  readonly tree: DataTree
   /** Of the whole ensemble, as far as this server knows. */
   readonly sessionCount: number
   readonly localSessionCount: number
   readonly outstandingCount: number
+  readonly connectionCount: number
   /** Of a new connection to be refused by chance. */
   readonly connectionDropChance: number
   readonly uptimeMs: number
   /** Since the present role began to serve. */
   readonly servingMs: number
   readonly metrics: ServerMetrics
+}
+
+/** What the words tell of. */
+export interface ServerStatus extends ServerFigures {
+  readonly version: string
   readonly quotas: QuotaFigures
   /** Of any process, for Prometheus. */
   readonly processMetrics: readonly Metric[]
-  /** Where clients connect from. */
-  readonly connections: readonly Address[]
   readonly openFiles: ReturnType<ProcessFacts['openFiles']>
   readonly directories: { readonly dataBytes: number; readonly logBytes: number }
   /** Lines of `conf`, in order. */
-  readonly configuration: readonly (readonly [string, string | number])[]
+  readonly configuration: Rows
   /** Of a member of an ensemble. */
   readonly quorum: QuorumStatus | undefined
 }
@@ -67,52 +66,25 @@ export interface LeaderStatus {
   readonly pendingSyncsCount: number
 }
 
-export interface StatusSource {
+interface StatusSource {
   readonly config: ServerConfig
-  readonly serverState: string
-  readonly isServing: boolean
   readonly ports: { readonly plain: number; readonly secure: number }
   readonly facts: ProcessFacts
-  readonly tree: DataTree
-  readonly metrics: ServerMetrics
-  readonly sessionCount: number
-  readonly localSessionCount: number
   /** Of the one that leads. */
   readonly learners: LeaderStatus | undefined
-  /** Since the present role began to serve. */
-  readonly servingMs: number
-  readonly outstandingCount: number
-  readonly connectionDropChance: number
-  readonly uptimeMs: number
-  /** Where clients connect from. */
-  readonly connections: readonly Address[]
 }
 
-export function serverStatus(source: StatusSource): ServerStatus {
-  const { config, tree } = source
+export function serverStatus(figures: ServerFigures, source: StatusSource): ServerStatus {
+  const { config } = source
   return {
+    ...figures,
     version: SERVER_VERSION,
-    serverState: source.serverState,
-    isServing: source.isServing,
-    lastProcessedZxid: tree.lastProcessedZxid,
-    nodeCount: tree.nodeCount,
-    ephemeralsCount: tree.ephemeralsCount,
-    approximateDataSizeBytes: tree.approximateDataSizeBytes,
-    watchCount: tree.watchCount,
-    sessionCount: source.sessionCount,
-    localSessionCount: source.localSessionCount,
-    outstandingCount: source.outstandingCount,
-    connectionDropChance: source.connectionDropChance,
-    uptimeMs: source.uptimeMs,
-    servingMs: source.servingMs,
-    metrics: source.metrics,
-    connections: source.connections,
     // Getters, since these ask the system, and most words do not want them.
     get openFiles() {
       return source.facts.openFiles()
     },
     get quotas() {
-      return quotaFigures(tree)
+      return quotaFigures(figures.tree)
     },
     get processMetrics() {
       return config.metricsOfProcess ? source.facts.metrics() : []
@@ -127,7 +99,7 @@ export function serverStatus(source: StatusSource): ServerStatus {
     quorum: config.quorum && {
       votersCount: config.quorum.verifier.voters.size,
       membership: config.quorum.verifier.text,
-      leader: source.learners && { ...source.learners, uptimeMs: source.servingMs },
+      leader: source.learners && { ...source.learners, uptimeMs: figures.servingMs },
     },
   }
 }

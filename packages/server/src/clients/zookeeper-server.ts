@@ -51,7 +51,7 @@ import { SaslLogins } from './sasl-logins.ts'
 import { topNameOf } from './quota-figures.ts'
 import { QuotaWarnings } from './quota-warnings.ts'
 import { ConnectionThrottle, type SessionKind } from '../core/clients/connection-throttle.ts'
-import { serverStatus, type LeaderStatus } from './server-status.ts'
+import { serverStatus, type LeaderStatus, type ServerStatus } from './server-status.ts'
 import { SessionGate } from './session-gate.ts'
 import type { AclRules } from '../core/tree/acl.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
@@ -338,24 +338,27 @@ export class ZooKeeperServer implements Deliveries {
     return new LearnerProposer({ ...link, deliveries: this })
   }
 
-  status(): ReturnType<typeof serverStatus> {
+  status(): ServerStatus {
     const quorum = this.#options.quorum?.()
-    return serverStatus({
-      config: quorum === undefined ? this.#config : { ...this.#config, quorum },
+    const nowMs = this.#options.runtime.clock.now()
+    const figures = {
       serverState: this.role?.name ?? 'looking',
       isServing: this.#takesClients,
-      ports: this.#factory.ports,
-      facts: this.#facts,
       tree: this.tree,
       metrics: this.metrics,
       sessionCount: this.sessions.size,
       localSessionCount: this.#gate.localCount,
-      learners: this.role?.name === 'leader' ? this.#options.learners?.() : undefined,
-      servingMs: this.#options.runtime.clock.now() - this.#servingSinceMs,
-      connectionDropChance: this.#connectionThrottle.dropChance,
       outstandingCount: this.#pipeline.commit.outstandingCount,
-      uptimeMs: this.#options.runtime.clock.now() - this.#startedMs,
-      connections: [...this.#factory.connections].map(({ remote }) => remote),
+      connectionCount: [...this.#factory.connections].length,
+      connectionDropChance: this.#connectionThrottle.dropChance,
+      uptimeMs: nowMs - this.#startedMs,
+      servingMs: nowMs - this.#servingSinceMs,
+    }
+    return serverStatus(figures, {
+      config: quorum === undefined ? this.#config : { ...this.#config, quorum },
+      ports: this.#factory.ports,
+      facts: this.#facts,
+      learners: this.role?.name === 'leader' ? this.#options.learners?.() : undefined,
     })
   }
 
