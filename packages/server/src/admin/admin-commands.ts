@@ -10,7 +10,7 @@ import type { WordSource } from '../clients/four-letter-words.ts'
 import { monitorValues } from '../clients/monitor-values.ts'
 import type { ServerCnxn } from '../clients/server-cnxn.ts'
 import type { ServerStatus } from '../clients/server-status.ts'
-import { CnxnStatistics } from '../clients/statistics.ts'
+import { CnxnStatistics, type Sizes } from '../clients/statistics.ts'
 import { pathsBySession, sessionsByPath } from '../clients/watch-listing.ts'
 import { shortNameOf } from '../core/requests/operations.ts'
 import { counterOf, epochOf, formatZxid } from '../core/tree/zxid.ts'
@@ -229,19 +229,14 @@ function setTraceMask({ trace }: AdminSource, query: URLSearchParams): Fields {
   return { tracemask: trace.mask }
 }
 
+function bufferStats({ lastBytes, minBytes, maxBytes }: Sizes): Fields {
+  return { last_buffer_size: lastBytes, min_buffer_size: minBytes, max_buffer_size: maxBytes }
+}
+
 function serverStats(status: ServerStatus): Fields {
   const { metrics, directories } = status
-  const responses = {
-    last_buffer_size: metrics.lastResponseBytes,
-    min_buffer_size: metrics.minResponseBytes,
-    max_buffer_size: metrics.maxResponseBytes,
-  }
-  const { lastBytes, minBytes, maxBytes } = metrics.proposals
-  const proposals = {
-    last_buffer_size: lastBytes,
-    min_buffer_size: minBytes,
-    max_buffer_size: maxBytes,
-  }
+  const responses = bufferStats(metrics.responses)
+  const proposals = bufferStats(metrics.proposals)
   return {
     version: status.version,
     read_only: isReadOnly(status),

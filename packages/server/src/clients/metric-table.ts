@@ -3,7 +3,7 @@
  * the AdminServer's `monitor` and Prometheus show these rows, each in its own form. Times are in ms.
  */
 import type { ServerStatus } from './server-status.ts'
-import { Distribution, type DistributionSet } from './statistics.ts'
+import { Distribution, type DistributionSet, type Sizes } from './statistics.ts'
 
 /** What a row of each kind looks at. */
 interface Sources {
@@ -93,9 +93,17 @@ const STATE: readonly MetricRow[] = [
   gauge('znode_count', 'Znodes', s => s.tree.nodeCount),
   gauge('global_sessions', 'Sessions of the ensemble', s => s.sessionCount),
   gauge('local_sessions', 'Sessions known to this server alone', s => s.localSessionCount),
-  gauge('last_client_response_size', 'Bytes of the last reply', s => s.metrics.lastResponseBytes),
-  gauge('min_client_response_size', 'Bytes of the smallest reply', s => s.metrics.minResponseBytes),
-  gauge('max_client_response_size', 'Bytes of the largest reply', s => s.metrics.maxResponseBytes),
+  gauge('last_client_response_size', 'Bytes of the last reply', s => s.metrics.responses.lastBytes),
+  gauge(
+    'min_client_response_size',
+    'Bytes of the smallest reply',
+    s => s.metrics.responses.minBytes,
+  ),
+  gauge(
+    'max_client_response_size',
+    'Bytes of the largest reply',
+    s => s.metrics.responses.maxBytes,
+  ),
   gauge('packets_sent', 'Replies and events sent', s => s.metrics.packetsSentCount),
   gauge('packets_received', 'Requests received', s => s.metrics.packetsReceivedCount),
   gauge('watch_count', 'Watches', s => s.tree.watchCount),
@@ -355,88 +363,64 @@ const NOTHING = new Distribution()
 /** Of what ZooKeeper has and this server has not: told all the same, since dashboards ask for it. */
 function without(
   why: string,
-  kind: 'counter' | 'gauge' | 'summary' | 'quantiles',
-  names: string,
+  names: Partial<Record<'counter' | 'gauge' | 'summary' | 'quantiles', string>>,
 ): MetricRow[] {
-  const help = `Nothing: ${why}`
-  return names.split(/\s+/).map((name): MetricRow => {
-    if (kind === 'summary' || kind === 'quantiles') return { kind, name, help, of: () => NOTHING }
-    return { kind, name, help, of: () => 0 }
+  return Object.entries(names).flatMap(([kind, list]) => {
+    const row = rowsOf(kind as keyof typeof names)
+    const value = kind === 'summary' || kind === 'quantiles' ? NOTHING : 0
+    return list.split(/\s+/).map(name => row(name, `Nothing: ${why}`, () => value))
   })
 }
 
 const ABSENT: readonly MetricRow[] = [
-  ...without('startup_snap_load_time has it', 'summary', 'startup_txns_load_time'),
-  ...without(
-    'replies are not cached',
-    'counter',
-    `response_packet_cache_hits response_packet_cache_misses
-    response_packet_get_children_cache_hits response_packet_get_children_cache_misses`,
-  ),
-  ...without(
-    'watches go with their connection at once',
-    'counter',
-    'dead_watchers_queued dead_watchers_cleared add_dead_watcher_stall_time',
-  ),
-  ...without(
-    'watches go with their connection at once',
-    'quantiles',
-    'dead_watchers_cleaner_latency',
-  ),
-  ...without(
-    'clients name no ensemble',
-    'counter',
-    'ensemble_auth_success ensemble_auth_fail ensemble_auth_skip',
-  ),
-  ...without(
-    'handshakes have no limit of their own',
-    'gauge',
-    'outstanding_tls_handshake non_mtls_remote_conn_count non_mtls_local_conn_count',
-  ),
-  ...without(
-    'handshakes have no limit of their own',
-    'counter',
-    'tls_handshake_exceeded insecure_admin_count',
-  ),
-  ...without(
-    'observers learn from the leader alone',
-    'quantiles',
-    'om_proposal_process_time_ms om_commit_process_time_ms',
-  ),
+  ...without('startup_snap_load_time has it', {
+    summary: 'startup_txns_load_time',
+  }),
+  ...without('replies are not cached', {
+    counter: `response_packet_cache_hits response_packet_cache_misses
+      response_packet_get_children_cache_hits response_packet_get_children_cache_misses`,
+  }),
+  ...without('watches go with their connection at once', {
+    counter: 'dead_watchers_queued dead_watchers_cleared add_dead_watcher_stall_time',
+    quantiles: 'dead_watchers_cleaner_latency',
+  }),
+  ...without('clients name no ensemble', {
+    counter: 'ensemble_auth_success ensemble_auth_fail ensemble_auth_skip',
+  }),
+  ...without('handshakes have no limit of their own', {
+    gauge: 'outstanding_tls_handshake non_mtls_remote_conn_count non_mtls_local_conn_count',
+    counter: 'tls_handshake_exceeded insecure_admin_count',
+  }),
+  ...without('observers learn from the leader alone', {
+    quantiles: 'om_proposal_process_time_ms om_commit_process_time_ms',
+  }),
   ...without(
     'a request has no queues between its stages; readlatency and updatelatency have its whole time',
-    'quantiles',
-    `prep_processor_queue_time_ms close_session_prep_time read_commitproc_time_ms
-    write_commitproc_time_ms local_write_committed_time_ms server_write_committed_time_ms
-    read_final_proc_time_ms write_final_proc_time_ms sync_processor_queue_time_ms
-    sync_processor_queue_and_flush_time_ms proposal_ack_creation_latency`,
+    {
+      quantiles: `prep_processor_queue_time_ms close_session_prep_time read_commitproc_time_ms
+      write_commitproc_time_ms local_write_committed_time_ms server_write_committed_time_ms
+      read_final_proc_time_ms write_final_proc_time_ms sync_processor_queue_time_ms
+      sync_processor_queue_and_flush_time_ms proposal_ack_creation_latency`,
+      summary: `prep_processor_queue_size prep_process_time proposal_process_time sync_processor_queue_size
+      sync_process_time commit_process_time read_commit_proc_req_queued write_commit_proc_req_queued
+      commit_commit_proc_req_queued read_commit_proc_issued write_commit_proc_issued
+      requests_in_session_queue pending_session_queue_size reads_after_write_in_session_queue
+      reads_issued_from_session_queue session_queues_drained
+      concurrent_request_processing_in_commit_processor
+      time_waiting_empty_pool_in_commit_processor_read_ms write_batch_time_in_commit_processor
+      learner_request_processor_queue_size socket_closing_time
+      netty_queued_buffer_capacity`,
+    },
   ),
-  ...without(
-    'a request has no queues between its stages; readlatency and updatelatency have its whole time',
-    'summary',
-    `prep_processor_queue_size prep_process_time proposal_process_time sync_processor_queue_size
-    sync_process_time commit_process_time read_commit_proc_req_queued write_commit_proc_req_queued
-    commit_commit_proc_req_queued read_commit_proc_issued write_commit_proc_issued
-    requests_in_session_queue pending_session_queue_size reads_after_write_in_session_queue
-    reads_issued_from_session_queue session_queues_drained
-    concurrent_request_processing_in_commit_processor
-    time_waiting_empty_pool_in_commit_processor_read_ms write_batch_time_in_commit_processor
-    learner_request_processor_queue_size socket_closing_time
-    netty_queued_buffer_capacity`,
-  ),
-  ...without(
-    'a request waits with its connection, and goes with it',
-    'counter',
-    `large_requests_rejected stale_requests stale_requests_dropped
-    stale_replies`,
-  ),
-  ...without(
-    'a request has no queues between its stages',
-    'counter',
-    `prep_processor_request_queued outstanding_changes_queued outstanding_changes_removed
-    request_commit_queued skip_learner_request_to_next_processor_count
-    requests_not_forwarded_to_commit_processor cnxn_closed_without_zk_server_running`,
-  ),
+  ...without('a request waits with its connection, and goes with it', {
+    counter: `large_requests_rejected stale_requests stale_requests_dropped
+      stale_replies`,
+  }),
+  ...without('a request has no queues between its stages', {
+    counter: `prep_processor_request_queued outstanding_changes_queued outstanding_changes_removed
+      request_commit_queued skip_learner_request_to_next_processor_count
+      requests_not_forwarded_to_commit_processor cnxn_closed_without_zk_server_running`,
+  }),
 ]
 
 export const METRICS: readonly MetricRow[] = [...STATE, ...COUNTED, ...MEASURED, ...ABSENT]
@@ -445,6 +429,6 @@ function wholeOr(value: number | undefined): number | undefined {
   return value === undefined ? undefined : Math.floor(value)
 }
 
-function proposalsOf({ quorum, metrics }: ServerStatus): typeof metrics.proposals | undefined {
+function proposalsOf({ quorum, metrics }: ServerStatus): Sizes | undefined {
   return quorum?.leader === undefined ? undefined : metrics.proposals
 }

@@ -6,7 +6,7 @@
 import { ErrorCode, EventType } from '@baton/jute'
 import { operationOf } from '../core/requests/operations.ts'
 import { counterOf, epochOf } from '../core/tree/zxid.ts'
-import { Distribution, DistributionSet, Summary } from './statistics.ts'
+import { Distribution, DistributionSet, Sizes, Summary } from './statistics.ts'
 
 /** Clients choose the names; more are not told apart. */
 const NAMESPACES_MAX = 100
@@ -28,10 +28,8 @@ export class ServerMetrics {
   authFailedCount = 0
   responseBytes = 0
   watchBytes = 0
-  /** -1 before the first reply, as ZooKeeper shows. */
-  lastResponseBytes = -1
-  minResponseBytes = -1
-  maxResponseBytes = -1
+  /** Replies and events. */
+  responses = new Sizes()
 
   // Requests
   throttledCount = 0
@@ -64,8 +62,8 @@ export class ServerMetrics {
   commitsReceivedCount = 0
   readonly proposalLatency = new Distribution()
   readonly commitPropagationLatency = new Distribution()
-  /** Of this leadership; -1 before the first. */
-  readonly proposals = { lastBytes: -1, minBytes: -1, maxBytes: -1 }
+  /** Of this leadership. */
+  proposals = new Sizes()
 
   // The ensemble
   lookingCount = 0
@@ -119,12 +117,12 @@ export class ServerMetrics {
   reset(): void {
     const fresh: Readonly<Record<string, unknown>> = { ...new ServerMetrics() }
     for (const [name, value] of Object.entries(this)) {
-      if (typeof value === 'number') Object.assign(this, { [name]: fresh[name] })
+      const isPlain = typeof value === 'number' || value instanceof Sizes
+      if (isPlain) Object.assign(this, { [name]: fresh[name] })
       else if (value instanceof Summary || value instanceof DistributionSet) value.reset()
     }
     for (const told of Object.values(this.watchersTold)) told.reset()
     this.quotaExceeded.clear()
-    this.forgetProposals()
   }
 
   /** A request of this type was answered. */
@@ -142,9 +140,7 @@ export class ServerMetrics {
 
   #onPacket(bytes: number): void {
     this.packetsSentCount++
-    this.lastResponseBytes = bytes
-    if (bytes > this.maxResponseBytes) this.maxResponseBytes = bytes
-    if (this.minResponseBytes === -1 || bytes < this.minResponseBytes) this.minResponseBytes = bytes
+    this.responses.add(bytes)
   }
 
   onError(code: number): void {
@@ -183,16 +179,8 @@ export class ServerMetrics {
 
   /** A leader proposed a txn of so many bytes. */
   onProposal(bytes: number): void {
-    const { proposals } = this
     this.proposalCount++
-    proposals.lastBytes = bytes
-    if (bytes > proposals.maxBytes) proposals.maxBytes = bytes
-    if (proposals.minBytes === -1 || bytes < proposals.minBytes) proposals.minBytes = bytes
-  }
-
-  /** Another leadership begins. */
-  forgetProposals(): void {
-    Object.assign(this.proposals, { lastBytes: -1, minBytes: -1, maxBytes: -1 })
+    this.proposals.add(bytes)
   }
 
   /** The data was read, and so many txns of the log with it. */

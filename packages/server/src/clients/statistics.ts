@@ -36,6 +36,19 @@ export class Summary {
   }
 }
 
+/** Of packets; -1 before the first, as ZooKeeper shows (`BufferStats`). */
+export class Sizes {
+  lastBytes = -1
+  minBytes = -1
+  maxBytes = -1
+
+  add(bytes: number): void {
+    this.lastBytes = bytes
+    if (bytes > this.maxBytes) this.maxBytes = bytes
+    if (this.minBytes === -1 || bytes < this.minBytes) this.minBytes = bytes
+  }
+}
+
 /** Values are told apart down to 1/1024, and to 6 % of their size above 1/64. */
 const UNIT = 1024
 const STEP_BITS = 4

@@ -52,6 +52,7 @@ import { topNameOf } from './quota-figures.ts'
 import { QuotaWarnings } from './quota-warnings.ts'
 import { ConnectionThrottle, type SessionKind } from '../core/clients/connection-throttle.ts'
 import { serverStatus, type LeaderStatus, type ServerStatus } from './server-status.ts'
+import { Sizes } from './statistics.ts'
 import { SessionGate } from './session-gate.ts'
 import type { AclRules } from '../core/tree/acl.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
@@ -319,7 +320,7 @@ export class ZooKeeperServer implements Deliveries {
   /** The role of a server that orders by itself, from the zxid after `lastZxid` on. */
   makeProposer(lastZxid: number, { ensemble, ...role }: ProposerRole): Proposer {
     const { clock } = this.#options.runtime
-    this.metrics.forgetProposals()
+    this.metrics.proposals = new Sizes()
     return new Proposer({
       ...role,
       prep: this.prepareFor(lastZxid, ensemble),
