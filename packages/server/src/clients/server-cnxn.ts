@@ -17,8 +17,8 @@
  * of the reads that waited for a write come all at once, however well the peer reads. What waits
  * for all peers together is bounded by `UnreadOutput`.
  */
-import { FrameDecoder, JuteError, Perms, Writer, Xid } from '@baton/jute'
-import type { ACL, Id } from '@baton/jute'
+import { frame, FrameDecoder, JuteError, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
+import { WatcherEvent, type ACL, type Id } from '@baton/jute'
 import type { Clock, Connection } from '@baton/runtime'
 import { ipId, permits, type AclRules } from '../core/tree/acl.ts'
 import type { Session } from '../core/tree/session-tracker.ts'
@@ -481,16 +481,9 @@ export class ServerCnxn implements ClientCnxn {
 }
 
 /** A notification's frame; the same for every connection, so made once an event. */
-function encodeEvent(event: WatchEvent): Uint8Array {
-  const writer = new Writer(REPLY_HEADER_BYTES + 12 + event.path.length)
-  writer.int(0)
-  writer.int(Xid.notification)
-  writer.long(event.zxid)
-  writer.int(0)
-  writer.int(event.type)
-  writer.int(EVENT_STATE_CONNECTED)
-  writer.string(event.path)
-  const bytes = writer.finish()
-  bytes.writeInt32BE(bytes.length - 4, 0)
-  return bytes
+function encodeEvent({ zxid, type, path }: WatchEvent): Uint8Array {
+  const writer = new Writer(REPLY_HEADER_BYTES + 12 + path.length)
+  ReplyHeader.write(writer, { xid: Xid.notification, zxid, err: 0 })
+  WatcherEvent.write(writer, { type, state: EVENT_STATE_CONNECTED, path })
+  return frame(writer.finish())
 }

@@ -9,8 +9,9 @@
  * pings that wait in its sockets. Its own pause is seen as a timer that fires late. For the same
  * reason a session is not over while its connection is not read, since requests wait for the disk.
  */
-import { ConnectRequest, ErrorCode, JuteError, Reader, Writer } from '@baton/jute'
-import type { Cancel, Clock, Logger } from '@baton/runtime'
+import { ConnectRequest, ConnectResponse, ErrorCode, frame } from '@baton/jute'
+import { JuteError, Reader, Writer } from '@baton/jute'
+import { sameBytes, type Cancel, type Clock, type Logger } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 import type { RequestPipeline, TurnTime } from '../core/requests/request-pipeline.ts'
@@ -199,9 +200,10 @@ export class SessionGate {
    * anyone who knows a session's id can disturb it.
    */
   #reattach(cnxn: ServerCnxn, request: ConnectRequest, timeoutMs: number): void {
-    const { sessionId } = request
+    const { sessionId, passwd } = request
     this.#options.onReattach()
-    if (!samePassword(request.passwd, sessionPassword(sessionId))) return this.#refuse(cnxn)
+    const isRight = passwd !== null && sameBytes(passwd, sessionPassword(sessionId))
+    if (!isRight) return this.#refuse(cnxn)
     this.#revalidating.get(sessionId)?.cnxn.close('the client came back on another connection')
     if (this.#local.get(sessionId) !== undefined) {
       return this.#confirm(cnxn, this.#local.track(sessionId, timeoutMs, this.now()))
@@ -242,8 +244,16 @@ export class SessionGate {
 
   /** undefined: the session is expired, or never was. */
   #response(session: Session | undefined, { readOnlyByte }: ServerCnxn): Uint8Array {
-    const last = { readOnly: this.#readsOnly }
-    return connectResponse(session, readOnlyByte ? last : undefined)
+    const writer = new Writer()
+    ConnectResponse.write(writer, {
+      protocolVersion: 0,
+      timeOut: session?.timeoutMs ?? 0,
+      sessionId: session?.id ?? 0n,
+      passwd: session === undefined ? new Uint8Array(PASSWORD_BYTES) : sessionPassword(session.id),
+    })
+    // The byte that 3.4 brought, for those who sent it.
+    if (readOnlyByte) writer.boolean(this.#readsOnly)
+    return frame(writer.finish())
   }
 
   /** A session is in the history. */
@@ -350,25 +360,4 @@ export class SessionGate {
   #refuse(cnxn: ServerCnxn): void {
     cnxn.refuse(this.#response(undefined, cnxn), 'its session has ended, or its password is wrong')
   }
-}
-
-/** `last`: the byte that 3.4 brought, for those who sent it. */
-function connectResponse(
-  session: Session | undefined,
-  last: { readonly readOnly: boolean } | undefined,
-): Uint8Array {
-  const writer = new Writer()
-  writer.int(0)
-  writer.int(0)
-  writer.int(session?.timeoutMs ?? 0)
-  writer.long64(session?.id ?? 0n)
-  writer.bytes(session === undefined ? new Uint8Array(PASSWORD_BYTES) : sessionPassword(session.id))
-  if (last !== undefined) writer.boolean(last.readOnly)
-  const bytes = writer.finish()
-  bytes.writeInt32BE(bytes.length - 4, 0)
-  return bytes
-}
-
-function samePassword(given: Uint8Array | null, right: Uint8Array): boolean {
-  return given !== null && Buffer.compare(given, right) === 0
 }

@@ -3,8 +3,8 @@
  * reply's body; it returns an error code, and what it wrote then is dropped. Paths of reads are not
  * validated: a malformed one names no znode.
  */
-import { ErrorCode, JuteError, MultiRequest, OpCode, Perms, SetWatches } from '@baton/jute'
-import { SetWatches2 } from '@baton/jute'
+import { ACL, ErrorCode, GetEphemeralsResponse, MultiRequest, OpCode, Perms } from '@baton/jute'
+import { SetWatches, SetWatches2, ustring, vector, WhoAmIResponse } from '@baton/jute'
 import type { Reader, Writer } from '@baton/jute'
 import { maskAcl, whoAmI, type AclRules } from '../tree/acl.ts'
 import type { DataTree } from '../tree/data-tree.ts'
@@ -28,12 +28,6 @@ export type Answer = (
 
 /** Queues watch events, which must come before its reply; the reply has no body. */
 export type CatchUp = (context: ReadContext, cnxn: ClientCnxn, reader: Reader) => number
-
-function pathOf(reader: Reader): string {
-  const path = reader.string()
-  if (path === null) throw new JuteError('path: null')
-  return path
-}
 
 function allows(context: ReadContext, node: Znode, rights: number, cnxn: ClientCnxn): boolean {
   return context.tree.allows(node, rights, cnxn.ids, context.aclRules)
@@ -61,7 +55,7 @@ export const sync: Answer = (_context, _cnxn, reader, writer) => {
 
 /** On a missing znode the watch is left all the same: it waits for the creation. */
 export const exists: Answer = (context, cnxn, reader, writer, rights) => {
-  const path = pathOf(reader)
+  const path = ustring.read(reader)
   const watch = reader.boolean()
   if (path.includes('\0')) return ErrorCode.badArguments
   const node = context.tree.get(path)
@@ -73,7 +67,7 @@ export const exists: Answer = (context, cnxn, reader, writer, rights) => {
 }
 
 export const getData: Answer = (context, cnxn, reader, writer, rights) => {
-  const path = pathOf(reader)
+  const path = ustring.read(reader)
   const watch = reader.boolean()
   const node = readable(context, path, cnxn, rights)
   if (typeof node === 'number') return node
@@ -85,7 +79,7 @@ export const getData: Answer = (context, cnxn, reader, writer, rights) => {
 
 function childrenAnswer(withStat: boolean): Answer {
   return (context, cnxn, reader, writer, rights) => {
-    const path = pathOf(reader)
+    const path = ustring.read(reader)
     const watch = reader.boolean()
     const node = readable(context, path, cnxn, rights)
     if (typeof node === 'number') return node
@@ -99,24 +93,21 @@ function childrenAnswer(withStat: boolean): Answer {
 export const getChildren = childrenAnswer(false)
 export const getChildren2 = childrenAnswer(true)
 
+const ACL_LIST = vector(ACL)
+
 /** Without ADMIN the hashes of digest ids are masked (CVE-2019-0201). */
 export const getAcl: Answer = (context, cnxn, reader, writer, rights) => {
-  const node = readable(context, pathOf(reader), cnxn, rights)
+  const node = readable(context, ustring.read(reader), cnxn, rights)
   if (typeof node === 'number') return node
   const isAdmin = allows(context, node, Perms.admin, cnxn)
   const acl = isAdmin ? node.acl.list : maskAcl(node.acl.list)
-  writer.int(acl.length)
-  for (const { perms, id } of acl) {
-    writer.int(perms)
-    writer.string(id.scheme)
-    writer.string(id.id)
-  }
+  ACL_LIST.write(writer, acl)
   node.writeStat(writer)
   return ErrorCode.ok
 }
 
 export const getAllChildrenNumber: Answer = (context, cnxn, reader, writer, rights) => {
-  const path = pathOf(reader)
+  const path = ustring.read(reader)
   const node = readable(context, path, cnxn, rights)
   if (typeof node === 'number') return node
   writer.int(context.tree.allChildrenNumber(path))
@@ -127,31 +118,26 @@ export const getAllChildrenNumber: Answer = (context, cnxn, reader, writer, righ
 export const getEphemerals: Answer = (context, cnxn, reader, writer) => {
   const prefix = reader.string() ?? ''
   const all = context.tree.ephemerals(cnxn.sessionId)
-  const paths = prefix === '/' ? all : all.filter(path => path.startsWith(prefix))
-  writeStrings(writer, paths)
+  const ephemerals = prefix === '/' ? all : all.filter(path => path.startsWith(prefix))
+  GetEphemeralsResponse.write(writer, { ephemerals })
   return ErrorCode.ok
-}
-
-function writeStrings(writer: Writer, values: readonly string[]): void {
-  writer.int(values.length)
-  for (const value of values) writer.string(value)
 }
 
 /** The reply's body is an `ErrorResponse` with code 0, which clients insist on. */
 export const addWatch: Answer = (context, cnxn, reader, writer) => {
-  const path = pathOf(reader)
+  const path = ustring.read(reader)
   if (!context.tree.addWatch(path, reader.int(), cnxn)) return ErrorCode.marshallingError
   writer.int(ErrorCode.ok)
   return ErrorCode.ok
 }
 
 export const checkWatches: Answer = (context, cnxn, reader) => {
-  const path = pathOf(reader)
+  const path = ustring.read(reader)
   return context.tree.checkWatches(path, reader.int(), cnxn)
 }
 
 export const removeWatches: Answer = (context, cnxn, reader) => {
-  const path = pathOf(reader)
+  const path = ustring.read(reader)
   return context.tree.removeWatches(path, reader.int(), cnxn)
 }
 
@@ -166,12 +152,7 @@ export const setWatches = rearm(SetWatches)
 export const setWatches2 = rearm(SetWatches2)
 
 export const whoIsIt: Answer = (_context, cnxn, _reader, writer) => {
-  const infos = whoAmI(cnxn.ids)
-  writer.int(infos.length)
-  for (const info of infos) {
-    writer.string(info.authScheme)
-    writer.string(info.user)
-  }
+  WhoAmIResponse.write(writer, { clientInfo: whoAmI(cnxn.ids) })
   return ErrorCode.ok
 }
 
