@@ -20,25 +20,21 @@
  * to another server waits for one commit.
  */
 import { decodeIfValid, OpCode } from '@baton/jute'
-import type { Id } from '@baton/jute'
+import type { CreateSessionTxn } from '@baton/jute'
 import { HERE } from '../tree/session-tracker.ts'
 import type { Session, SessionTracker } from '../tree/session-tracker.ts'
 import { COUNTER_MAX, epochOf, zxidOf } from '../tree/zxid.ts'
+import type { ForwardedRequest } from './learner-proposer.ts'
 import { operationOf } from './operations.ts'
 import type { PrepRequestProcessor } from './prep-request-processor.ts'
 import { Request } from './request.ts'
 import type { Deliveries, KeptClaims, ServingRole } from './serving-role.ts'
 import type { LogEntry } from '../../storage/replicated-log.ts'
 
-/** What a learner asks in a client's name: the fields of a REQUEST packet. */
-export interface RemoteRequest {
+/** What a learner asks in a client's name. */
+export interface RemoteRequest extends ForwardedRequest {
   /** Stands for the learner as the owner of its sessions; the same object while it is connected. */
   readonly learner: object
-  readonly sessionId: bigint
-  readonly cxid: number
-  readonly type: number
-  readonly body: Uint8Array
-  readonly ids: readonly Id[]
 }
 
 export interface ProposerOptions {
@@ -83,7 +79,7 @@ export class Proposer implements ServingRole {
 
   /** A txn that changes nothing: who has it knows that this epoch was led. */
   proposeNoOp(): void {
-    this.#prepareOwn(0n, OpCode.error, undefined)
+    this.#prepareNew(0n, OpCode.error, undefined)
   }
 
   submit(request: Request): void {
@@ -101,37 +97,22 @@ export class Proposer implements ServingRole {
     const body = operationOf(type)?.body
     const record: unknown = body === undefined ? undefined : decodeIfValid(body, remote.body)
     if (type === OpCode.createSession && record !== undefined) {
-      this.#trackSession(sessionId, record as { timeOut: number }, learner)
+      const { sessions, now } = this.#options
+      // A session is its learner's from the request on that makes it.
+      sessions.track(sessionId, (record as CreateSessionTxn).timeOut, now()).owner = learner
     }
+    this.#prepareNew(sessionId, type, record, remote)
+  }
+
+  /** What no client of this server asks: a learner does, or else this server by itself. */
+  #prepareNew(sessionId: bigint, type: number, record: unknown, remote?: RemoteRequest): void {
     this.#prepare(
       new Request({
         cnxn: undefined,
-        owner: learner,
-        ids: remote.ids,
+        owner: remote?.learner,
+        ids: remote?.ids,
         sessionId,
-        xid: remote.cxid,
-        type,
-        record,
-        receivedMs: this.#options.now(),
-        wallTimeMs: this.#options.wallTime(),
-      }),
-    )
-  }
-
-  /** A session is its learner's from the request on that makes it. */
-  #trackSession(sessionId: bigint, record: { readonly timeOut: number }, learner: object): void {
-    const { sessions, now } = this.#options
-    const session = sessions.track(sessionId, record.timeOut, now())
-    session.owner = learner
-  }
-
-  /** A request that this server makes by itself. */
-  #prepareOwn(sessionId: bigint, type: number, record: unknown): void {
-    this.#prepare(
-      new Request({
-        cnxn: undefined,
-        sessionId,
-        xid: 0,
+        xid: remote?.cxid ?? 0,
         type,
         record,
         receivedMs: this.#options.now(),
@@ -218,7 +199,7 @@ export class Proposer implements ServingRole {
     this.touch(session.id, timeoutMs)
     if (session.owner !== claimant) {
       session.owner = claimant
-      this.#prepareOwn(session.id, OpCode.createSession, { timeOut: timeoutMs })
+      this.#prepareNew(session.id, OpCode.createSession, { timeOut: timeoutMs })
     }
     this.whenApplied(confirm)
   }
