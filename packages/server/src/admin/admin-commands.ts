@@ -2,7 +2,7 @@
  * What the AdminServer is asked (ZooKeeper 3.9 `Commands`), one row a command: its names, the first
  * of which it is listed by, and its answer, with ZooKeeper's fields.
  */
-import { formatAddress } from '@baton/runtime'
+import { formatAddress, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import { interestOf } from '../clients/connection-texts.ts'
 import { digestOf } from '../clients/digest-listing.ts'
@@ -11,9 +11,10 @@ import { monitorValues } from '../clients/monitor-values.ts'
 import type { ServerCnxn } from '../clients/server-cnxn.ts'
 import type { ServerStatus } from '../clients/server-status.ts'
 import { CnxnStatistics, type Sizes } from '../clients/statistics.ts'
-import { pathsBySession, sessionsByPath } from '../clients/watch-listing.ts'
+import { pathsBySession, sessionsByPath, type Gathering } from '../clients/watch-listing.ts'
 import { shortNameOf } from '../core/requests/operations.ts'
 import { counterOf, epochOf, formatZxid } from '../core/tree/zxid.ts'
+import { dataDirectories, listDataFiles } from '../storage/data-files.ts'
 import type { Json } from './json-text.ts'
 import type { PeerView } from './peer-view.ts'
 
@@ -27,15 +28,11 @@ export interface AdminSource extends ServerView {
   readonly config: ServerConfig
   /** What zoo.cfg said at the start, without secrets. */
   readonly initialConfiguration: string
-  readonly lastSnapshot: () => Promise<
-    { readonly zxid: number; readonly writtenMs: number } | undefined
-  >
+  readonly disk: Disk
 }
 
 export type Fields = Readonly<Record<string, Json>>
-/** Yields where it may go on in a later turn. */
-type Gathering = Generator<undefined, Fields>
-export type AdminAnswer = Fields | Gathering | Promise<Fields>
+export type AdminAnswer = Fields | Gathering<Fields> | Promise<Fields>
 
 export interface AdminCommand {
   readonly names: readonly string[]
@@ -74,11 +71,7 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
     initial_configuration: initialConfiguration,
   })),
   serving('is_read_only isro', ({ status }) => ({ read_only: isReadOnly(status) })),
-  serving('last_snapshot lsnp', async ({ lastSnapshot }) => {
-    const last = await lastSnapshot()
-    if (last === undefined) return { zxid: 'ffffffffffffffff', timestamp: -1 }
-    return { zxid: last.zxid.toString(16), timestamp: Math.floor(last.writtenMs / 1000) }
-  }),
+  serving('last_snapshot lsnp', lastSnapshot),
   serving('leader lead', ({ peer, status }) =>
     peer === undefined
       ? { error: 'server is not initialized' }
@@ -214,10 +207,18 @@ function dump({ sessions, tree }: AdminSource): Fields {
   }
 }
 
-function* hash({ tree }: AdminSource): Gathering {
+function* hash({ tree }: AdminSource): Gathering<Fields> {
   const found = yield* digestOf(tree)
   const digests = found === undefined ? [] : [{ ...found, digest_version: 2 }]
   return { digests }
+}
+
+async function lastSnapshot({ config, disk, facts }: AdminSource): Promise<Fields> {
+  const last = (await listDataFiles(disk, dataDirectories(config).snapshots)).snapshots.at(-1)
+  const writtenMs = last === undefined ? undefined : facts.modifiedMs(last.path)
+  if (last === undefined || writtenMs === undefined)
+    return { zxid: 'ffffffffffffffff', timestamp: -1 }
+  return { zxid: last.zxid.toString(16), timestamp: Math.floor(writtenMs / 1000) }
 }
 
 function setTraceMask({ trace }: AdminSource, query: URLSearchParams): Fields {

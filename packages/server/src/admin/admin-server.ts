@@ -4,20 +4,14 @@
  */
 import { messageOf, oneByOne, textAnswer } from '@baton/runtime'
 import type { Clock, Disk, HttpAnswer, HttpRequest, Logger } from '@baton/runtime'
+import type { Gathering } from '../clients/watch-listing.ts'
 import type { ServerConfig } from '../config/config.ts'
-import { dataDirectories, listDataFiles } from '../storage/data-files.ts'
 import type { SnapshotInfo } from '../storage/file-snap.ts'
 import { openWholeSnapshot, type WholeSnapshot } from '../storage/whole-snapshot.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { RateLimit, refusalOf } from './admin-access.ts'
 import { ADMIN_COMMANDS } from './admin-commands.ts'
-import type {
-  AdminAnswer,
-  AdminCommand,
-  AdminSource,
-  Fields,
-  ServerView,
-} from './admin-commands.ts'
+import type { AdminAnswer, AdminCommand, Fields, ServerView } from './admin-commands.ts'
 import { jsonPieces } from './json-text.ts'
 
 export interface AdminOptions {
@@ -86,7 +80,8 @@ export class AdminServer {
     if (request.method === 'POST') return this.#json(name, { error: 'ask by GET' }, 405)
     const command = commands.get(name)
     if (command === undefined) return this.#json(name, { error: `Unknown command: ${name}` })
-    const source = this.#source()
+    const { config, initialConfiguration, runtime, server } = this.#options
+    const source = { ...server().view(), config, initialConfiguration, disk: runtime.disk }
     const primary = command.names[0] ?? name
     if (command.needsServing && !source.status.isServing) {
       return this.#json(name, { error: NOT_SERVING })
@@ -111,22 +106,6 @@ export class AdminServer {
     const body = Buffer.concat(pieces)
     const headers = { 'Content-Type': JSON_TYPE, 'Content-Length': String(body.length) }
     return { status, headers, body }
-  }
-
-  #source(): AdminSource {
-    const { config, initialConfiguration, server } = this.#options
-    const view = server().view()
-    const lastSnapshot = (): ReturnType<AdminSource['lastSnapshot']> => this.#lastSnapshot(view)
-    return { ...view, config, initialConfiguration, lastSnapshot }
-  }
-
-  async #lastSnapshot({ facts }: ServerView): ReturnType<AdminSource['lastSnapshot']> {
-    const { config, runtime } = this.#options
-    const { snapshots: directory } = dataDirectories(config)
-    const newest = (await listDataFiles(runtime.disk, directory)).snapshots.at(-1)
-    const writtenMs = newest === undefined ? undefined : facts.modifiedMs(newest.path)
-    if (newest === undefined || writtenMs === undefined) return undefined
-    return { zxid: newest.zxid, writtenMs }
   }
 
   /** What takes long is spread over several turns. */
@@ -229,6 +208,6 @@ export class AdminServer {
   }
 }
 
-function isGathering(found: AdminAnswer): found is Generator<undefined, Fields> {
+function isGathering(found: AdminAnswer): found is Gathering<Fields> {
   return typeof (found as { readonly next?: unknown }).next === 'function'
 }

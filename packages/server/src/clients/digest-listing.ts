@@ -4,6 +4,7 @@
  * made when asked for, piece by piece.
  */
 import type { DataTree } from '../core/tree/data-tree.ts'
+import type { Gathering } from './watch-listing.ts'
 
 const PIECE_COUNT = 1000
 
@@ -13,14 +14,14 @@ export interface DigestAt {
   readonly digest: bigint
 }
 
-/** undefined: none is kept. Yields where it may go on in a later turn. */
-export function* digestOf(tree: DataTree): Generator<undefined, DigestAt | undefined> {
+/** undefined: none is kept. */
+export function* digestOf(tree: DataTree): Gathering<DigestAt | undefined> {
   if (!tree.digestEnabled) return undefined
   tree.followDigest(true)
   let count = 0
   for (const node of tree.nodes()) {
     tree.settleDigest(node)
-    if (++count % PIECE_COUNT === 0) yield
+    if (++count % PIECE_COUNT === 0) yield ''
   }
   return { zxid: tree.lastProcessedZxid, digest: BigInt.asIntN(64, tree.digest.toBigInt()) }
 }

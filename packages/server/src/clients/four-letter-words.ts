@@ -14,7 +14,7 @@ import type { ProcessFacts } from './process-facts.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 import type { ServerStatus } from './server-status.ts'
 import { CnxnStatistics } from './statistics.ts'
-import { listingText, pathsBySession, sessionsByPath, silently } from './watch-listing.ts'
+import { listingText, pathsBySession, sessionsByPath } from './watch-listing.ts'
 
 function summary(status: ServerStatus): string {
   const { metrics } = status
@@ -57,7 +57,7 @@ function conf({ configuration, quorum }: ServerStatus): string {
 }
 
 function* hashText(tree: DataTree): Generator<string> {
-  const found = yield* silently(digestOf(tree))
+  const found = yield* digestOf(tree)
   if (found !== undefined) yield `${found.zxid.toString(16)}: ${found.digest}\n`
 }
 

@@ -6,22 +6,25 @@
 import type { DataTree } from '../core/tree/data-tree.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 
+/** Yields an empty piece of text where it may go on in a later turn, and returns what it found. */
+export type Gathering<T> = Generator<'', T>
+
 /** Looked at in one turn. */
 const PIECE_COUNT = 1000
 
-/** Of data watches, as ZooKeeper lists them. Yields where it may go on in a later turn. */
-export function* pathsBySession(tree: DataTree): Generator<undefined, Map<bigint, string[]>> {
-  return yield* gather(tree, (path, session) => [session, path])
+/** Of data watches, as ZooKeeper lists them. */
+export function pathsBySession(tree: DataTree): Gathering<Map<bigint, string[]>> {
+  return gather(tree, (path, session) => [session, path])
 }
 
-export function* sessionsByPath(tree: DataTree): Generator<undefined, Map<string, bigint[]>> {
-  return yield* gather(tree, (path, session) => [path, session])
+export function sessionsByPath(tree: DataTree): Gathering<Map<string, bigint[]>> {
+  return gather(tree, (path, session) => [path, session])
 }
 
 function* gather<K, V>(
   tree: DataTree,
   pairOf: (path: string, session: bigint) => readonly [K, V],
-): Generator<undefined, Map<K, V[]>> {
+): Gathering<Map<K, V[]>> {
   const found = new Map<K, V[]>()
   let count = 0
   for (const [path, watcher] of tree.dataWatches.entries()) {
@@ -29,18 +32,18 @@ function* gather<K, V>(
     const values = found.get(key)
     if (values === undefined) found.set(key, [value])
     else values.push(value)
-    if (++count % PIECE_COUNT === 0) yield
+    if (++count % PIECE_COUNT === 0) yield ''
   }
   return found
 }
 
 /** Each key on a line, and what belongs to it below. */
 export function* listingText<K, V>(
-  gathering: Generator<undefined, Map<K, V[]>>,
+  gathering: Gathering<Map<K, V[]>>,
   keyText: (key: K) => string,
   valueText: (value: V) => string,
 ): Generator<string> {
-  const found = yield* silently(gathering)
+  const found = yield* gathering
   let lines: string[] = []
   for (const [key, values] of found) {
     lines.push(keyText(key))
@@ -52,13 +55,4 @@ export function* listingText<K, V>(
     }
   }
   yield lines.map(line => `${line}\n`).join('') + '\n'
-}
-
-/** Work that only yields, as a part of an answer that comes in pieces. */
-export function* silently<T>(work: Generator<undefined, T>): Generator<string, T> {
-  for (;;) {
-    const step = work.next()
-    if (step.done === true) return step.value
-    yield ''
-  }
 }

@@ -60,9 +60,6 @@ import { HERE, SessionTracker } from '../core/tree/session-tracker.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import { looksLikeTtl } from '../core/tree/znode.ts'
 
-export type { ServingRole } from '../core/requests/serving-role.ts'
-export type { ServerRuntime } from '../server.ts'
-
 /** What a server that orders by itself does with what it ordered. */
 export interface ProposerRole extends Pick<
   ProposerOptions,

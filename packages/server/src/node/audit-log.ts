@@ -1,5 +1,5 @@
 /** Where the audit log goes: into the server's own log, or into a file with nothing else in it. */
-import type { Logger } from '@baton/runtime'
+import { messageOf, type Logger } from '@baton/runtime'
 import { LogFile } from '@baton/runtime/node'
 import type { ServerConfig } from '../config/config.ts'
 import type { ProcessFacts } from '../clients/process-facts.ts'
@@ -36,10 +36,8 @@ function openFile(path: string): LogFile {
   try {
     return new LogFile(path, BACKLOG_BYTES_MAX)
   } catch (error) {
-    const { message } = error as Error
-    throw new Error(`baton.server.auditLogFile=${path} cannot be written: ${message}`, {
-      cause: error,
-    })
+    const text = `baton.server.auditLogFile=${path} cannot be written: ${messageOf(error)}`
+    throw new Error(text, { cause: error })
   }
 }
 

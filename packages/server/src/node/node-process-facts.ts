@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, type Dirent } from 'node:fs'
 import { arch, hostname, release, tmpdir, type, userInfo } from 'node:os'
 import { join, resolve } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
@@ -42,16 +42,14 @@ function bytesIn(directory: string): number {
   return bytes
 }
 
-function entriesOf(directory: string): ReturnType<typeof readDirectory> {
+function entriesOf(directory: string): Dirent[] {
   try {
-    return readDirectory(directory)
+    return readdirSync(directory, { withFileTypes: true })
   } catch {
     // As Java: what is not there, or may not be read, takes nothing.
     return []
   }
 }
-
-const readDirectory = (path: string) => readdirSync(path, { withFileTypes: true })
 
 const JAVA_ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'aarch64' }
 /** What Java says of a property that it does not have. */
