@@ -1,4 +1,5 @@
 import { openSaslAcceptor } from './clients/sasl-acceptor.ts'
+import type { Auditor } from './core/requests/audit.ts'
 import { openQuorumAuth } from './quorum-auth/quorum-auth.ts'
 import { openNetworks } from './networks.ts'
 import { openAuditLog } from './node/audit-log.ts'
@@ -23,7 +24,6 @@ export type { SnapshotCompression } from './storage/snapshot-compression.ts'
 export { formatZxid } from './core/tree/zxid.ts'
 export { directoryUser, DirectoryInUseError } from './storage/directory-lock.ts'
 export type { LockHolder, ServerProcess } from './storage/directory-lock.ts'
-export { ServerMetrics } from './clients/metrics.ts'
 export type { RunningServer, ServerEnd, ServerOptions, ServerRuntime } from './server.ts'
 export { waitForOwnName } from './config/own-name.ts'
 export { SERVER_SETTINGS } from './config/server-settings.ts'
@@ -48,30 +48,27 @@ export { SERVER_VERSION } from './clients/server-status.ts'
  * is left open then.
  */
 export async function startServer(given: ServerOptions): Promise<RunningServer> {
-  const { config } = given
-  const facts = nodeProcessFacts
-  const audit = openAuditLog(config, given.runtime.logger, facts)
-  const runtime = { facts, audit, ...given.runtime }
+  const audit = openAuditLog(given.config, given.runtime.logger, nodeProcessFacts)
   try {
-    const server = await start({ ...given, runtime })
-    runtime.audit?.onServer('serverStart', 'success')
-    void server.whenEnded.then(() => runtime.audit?.onServer('serverStop', 'invoked'))
+    const server = await start(given, audit)
+    audit?.onServer('serverStart', 'success')
+    void server.whenEnded.then(() => audit?.onServer('serverStop', 'invoked'))
     return server
   } catch (error) {
-    runtime.audit?.onServer('serverStart', 'failure')
+    audit?.onServer('serverStart', 'failure')
     throw error
   }
 }
 
-async function start(given: ServerOptions): Promise<RunningServer> {
+async function start(given: ServerOptions, audit: Auditor | undefined): Promise<RunningServer> {
   const { config, runtime } = given
   const networks = await openNetworks(runtime, config)
   const saslAcceptor = await openSaslAcceptor({ ...runtime, ...config })
-  const options = { ...given, networks, saslAcceptor }
+  const options = { ...given, facts: nodeProcessFacts, audit, networks, saslAcceptor }
   if (config.quorum === undefined) return startStandalone(options)
   const quorumAuth = await openQuorumAuth({ ...runtime, config })
   try {
-    return await QuorumServer.start({ ...options, quorumAuth }, config.quorum)
+    return await QuorumServer.start({ ...options, quorumAuth, quorum: config.quorum })
   } catch (error) {
     quorumAuth?.close()
     throw error

@@ -14,10 +14,6 @@ export interface ServerNetworks {
 
 const STORE_BYTES_MAX = 16 * 1024 * 1024
 
-export function plainNetworks(network: Network): ServerNetworks {
-  return { clients: network, secureClients: undefined, peers: network }
-}
-
 /** Rejects where a key store cannot be used, in words that name its key and file. */
 export async function openNetworks(
   { network, disk, clock, logger }: Pick<Runtime, 'network' | 'disk' | 'clock' | 'logger'>,

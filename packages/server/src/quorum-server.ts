@@ -18,7 +18,7 @@ import type { Recovered } from './storage/file-txn-snap-log.ts'
 import type { QuorumConfig } from './config/quorum-config.ts'
 import { READ_ONLY_ROLE } from './core/requests/serving-role.ts'
 import { ServerDriver } from './server-driver.ts'
-import type { RunningServer, ServerOptions } from './server.ts'
+import type { OpenedOptions, RunningServer } from './server.ts'
 import { withRemedy } from './storage/remedy.ts'
 import { openServerStore, type ServerStore } from './storage/server-store.ts'
 import { typeOfTxn } from './storage/txn-bytes.ts'
@@ -26,8 +26,8 @@ import { decodeTxn } from './core/tree/txn.ts'
 import { CommittedLog } from './core/zab/committed-log.ts'
 import type { ZooKeeperServer } from './clients/zookeeper-server.ts'
 import { AuthenticatedNetwork } from './quorum-auth/authenticated-network.ts'
+import type { QuorumAuth } from './quorum-auth/quorum-auth.ts'
 import { isElsewhere } from './movable-listener.ts'
-import { plainNetworks } from './networks.ts'
 import { PeerNetwork } from './peer-network.ts'
 import { peerView, type PeerStanding, type PeerView } from './admin/peer-view.ts'
 import { Leading } from './zab/leading.ts'
@@ -39,8 +39,12 @@ import type { ClientPlace } from './core/membership/client-place.ts'
 import { ServerLists } from './membership/server-lists.ts'
 import { TreeComparison } from './zab/tree-comparison.ts'
 
-interface Parts extends ServerOptions {
+interface QuorumOptions extends OpenedOptions {
   readonly quorum: QuorumConfig
+  readonly quorumAuth: QuorumAuth | undefined
+}
+
+interface Parts extends QuorumOptions {
   readonly closeStore: ServerStore['close']
   readonly fullDisk: FullDisk
   readonly recent: CommittedLog
@@ -69,8 +73,8 @@ export class QuorumServer {
   #clientPlace: ClientPlace
 
   /** Recovers the data directory, then listens. Rejects in plain words; nothing is left open. */
-  static async start(options: ServerOptions, quorum: QuorumConfig): Promise<RunningServer> {
-    const { runtime, config } = options
+  static async start(options: QuorumOptions): Promise<RunningServer> {
+    const { runtime, config, quorum } = options
     const recent = new CommittedLog(quorum.commitLogCount)
     const reconfigs: (Uint8Array | null)[] = []
     const begunMs = runtime.clock.now()
@@ -110,7 +114,7 @@ export class QuorumServer {
         changed,
         founding,
       }
-      const server = new QuorumServer({ ...options, quorum, ...files }, recovered)
+      const server = new QuorumServer({ ...options, ...files }, recovered)
       const { metrics } = server.#serving
       metrics.onStarted(runtime.clock.now() - begunMs, recovered.replayedCount)
       await server.#listen(recovered)
@@ -157,7 +161,7 @@ export class QuorumServer {
     this.#clientPlace = clientPlace(config, lists.own, quorum.myId)
     for (const data of parts.reconfigs) lists.onLogged(data)
     initConfig({ runtime, lists, epochs }, recovered)
-    const { quorumAuth: auth, networks = plainNetworks(runtime.network) } = parts
+    const { quorumAuth: auth, networks } = parts
     const warnings = new PeerWarnings(runtime, 'quorum port')
     const network = new PeerNetwork({ ...runtime, network: networks.peers, quorum, lists })
     const peerRuntime = { ...runtime, network }

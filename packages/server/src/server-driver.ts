@@ -9,7 +9,7 @@ import type { ServerStatus } from './clients/server-status.ts'
 import { ZooKeeperServer, type ZooKeeperServerOptions } from './clients/zookeeper-server.ts'
 import { formatZxid } from './core/tree/zxid.ts'
 import type { CommittedLog } from './core/zab/committed-log.ts'
-import type { RunningServer, ServerEnd, ServerOptions } from './server.ts'
+import type { OpenedOptions, RunningServer, ServerEnd } from './server.ts'
 import type { SnapshotInfo } from './storage/file-snap.ts'
 import type { Recovered } from './storage/file-txn-snap-log.ts'
 import { makeLogSync } from './storage/log-sync.ts'
@@ -37,15 +37,12 @@ export class ServerDriver implements RunningServer {
   #ending: Promise<void> | undefined
   #ended: (end: ServerEnd) => void = () => {}
 
-  constructor(options: ServerOptions, { store, tree, sessions }: Recovered, kind: ServerKind) {
-    const { runtime, config, saslAcceptor, networks } = options
+  constructor(options: OpenedOptions, { store, tree, sessions }: Recovered, kind: ServerKind) {
+    const { runtime, config } = options
     this.#kind = kind
     this.whenEnded = new Promise(resolve => (this.#ended = resolve))
     this.serving = new ZooKeeperServer({
-      runtime,
-      config,
-      saslAcceptor,
-      networks,
+      ...options,
       tree,
       sessions,
       unsyncedBytes: () => store.unsyncedBytes,

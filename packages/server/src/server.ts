@@ -3,7 +3,6 @@ import type { Address, Runtime } from '@baton/runtime'
 import type { ServerConfig } from './config/config.ts'
 import type { ServerProcess } from './storage/directory-lock.ts'
 import type { SaslAcceptor } from './clients/sasl-acceptor.ts'
-import type { QuorumAuth } from './quorum-auth/quorum-auth.ts'
 import type { ServerNetworks } from './networks.ts'
 import type { ProcessFacts } from './clients/process-facts.ts'
 import type { Auditor } from './core/requests/audit.ts'
@@ -11,25 +10,22 @@ import type { ServerView } from './admin/admin-commands.ts'
 import type { SnapshotInfo } from './storage/file-snap.ts'
 import type { ServerStatus } from './clients/server-status.ts'
 
-export interface ServerRuntime extends Pick<
-  Runtime,
-  'clock' | 'random' | 'network' | 'disk' | 'logger'
-> {
-  /** Absent: those of this process, from `startServer` on. */
-  readonly facts?: ProcessFacts
-  /** Absent: what the configuration says, from `startServer` on. */
-  readonly audit?: Auditor | undefined
-}
+export type ServerRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'disk' | 'logger'>
 
 export interface ServerOptions {
   readonly runtime: ServerRuntime
   readonly config: ServerConfig
-  /** Opened by `startServer`. */
-  readonly saslAcceptor?: SaslAcceptor | undefined
-  readonly quorumAuth?: QuorumAuth | undefined
-  readonly networks?: ServerNetworks | undefined
   /** Told to a second server on the same directory; undefined: nobody is told. */
   readonly owner?: ServerProcess
+}
+
+/** With what `startServer` has opened. */
+export interface OpenedOptions extends ServerOptions {
+  readonly facts: ProcessFacts
+  /** undefined: nobody keeps an audit log. */
+  readonly audit: Auditor | undefined
+  readonly saslAcceptor: SaslAcceptor | undefined
+  readonly networks: ServerNetworks
 }
 
 /** How a server ended: by `stop`, or with the error that kept it from going on. */

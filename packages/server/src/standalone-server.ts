@@ -8,13 +8,13 @@
 import { CommittedLog } from './core/zab/committed-log.ts'
 import { ServedListsFile } from './membership/served-lists-file.ts'
 import { ServerDriver } from './server-driver.ts'
-import type { RunningServer, ServerOptions } from './server.ts'
+import type { OpenedOptions, RunningServer } from './server.ts'
 import { openServerStore, type ServerStore } from './storage/server-store.ts'
 
 const LOG_FAILED = 'the txn log cannot be written: this server stops, nothing unsynced was answered'
 
 /** Recovers the data directory, then listens. Rejects in plain words; nothing is left open. */
-export async function startStandalone(options: ServerOptions): Promise<RunningServer> {
+export async function startStandalone(options: OpenedOptions): Promise<RunningServer> {
   const { clock, disk } = options.runtime
   const begunMs = clock.now()
   const opened = await openServerStore(options)
@@ -28,7 +28,7 @@ export async function startStandalone(options: ServerOptions): Promise<RunningSe
 }
 
 async function serve(
-  options: ServerOptions,
+  options: OpenedOptions,
   opened: ServerStore,
   openingMs: number,
 ): Promise<RunningServer> {

@@ -16,12 +16,3 @@ export interface ProcessFacts {
   /** A directory's absolute path, and the bytes of all files in it and below. */
   directory(path: string): { readonly path: string; readonly bytes: number }
 }
-
-/** Of a simulated process. */
-export const NO_FACTS: ProcessFacts = {
-  environment: () => [],
-  openFiles: () => undefined,
-  metrics: () => [],
-  modifiedMs: () => undefined,
-  directory: path => ({ path, bytes: 0 }),
-}

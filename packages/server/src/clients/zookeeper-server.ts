@@ -25,7 +25,7 @@
 import { OpCode } from '@baton/jute'
 import type { TxnHeader } from '@baton/jute'
 import { RepeatedWarnings, type Address } from '@baton/runtime'
-import type { ServerRuntime } from '../server.ts'
+import type { OpenedOptions } from '../server.ts'
 import { answerAuth, mayRequest } from './authentication.ts'
 import type { ServerConfig } from '../config/config.ts'
 import type { ClientPlace } from '../core/membership/client-place.ts'
@@ -36,17 +36,14 @@ import { HeldConnections } from './held-connections.ts'
 import { ServerMetrics } from './metrics.ts'
 import { NamespaceTraffic } from './namespace-traffic.ts'
 import { answerFourLetterWord, type WordSource } from './four-letter-words.ts'
-import { NO_FACTS, type ProcessFacts } from './process-facts.ts'
 import { ServerCnxnFactory } from './server-cnxn-factory.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
-import { plainNetworks, type ServerNetworks } from '../networks.ts'
 import { Proposer, type ProposerOptions } from '../core/requests/proposer.ts'
 import { LearnerProposer, type LearnerProposerOptions } from '../core/requests/learner-proposer.ts'
 import { PrepRequestProcessor } from '../core/requests/prep-request-processor.ts'
 import { RequestPipeline, type TurnTime } from '../core/requests/request-pipeline.ts'
 import type { Request } from '../core/requests/request.ts'
 import { isOrdering, type Deliveries, type ServingRole } from '../core/requests/serving-role.ts'
-import type { SaslAcceptor } from './sasl-acceptor.ts'
 import { SaslLogins } from './sasl-logins.ts'
 import { topNameOf } from './quota-figures.ts'
 import { QuotaWarnings } from './quota-warnings.ts'
@@ -69,17 +66,9 @@ export interface ProposerRole extends Pick<
   readonly ensemble?: Ensemble
 }
 
-export interface ZooKeeperServerOptions {
-  readonly runtime: Pick<
-    ServerRuntime,
-    'clock' | 'random' | 'network' | 'logger' | 'facts' | 'audit'
-  >
-  readonly config: ServerConfig
-  readonly saslAcceptor: SaslAcceptor | undefined
+export interface ZooKeeperServerOptions extends OpenedOptions {
   /** Of a member of an ensemble: how it is configured at present. */
   readonly quorum?: (() => QuorumConfig) | undefined
-  /** Absent: all without TLS. */
-  readonly networks?: ServerNetworks | undefined
   readonly tree: DataTree
   /** Of the history the tree stands for: id -> time-out in ms. */
   readonly sessions: ReadonlyMap<bigint, number>
@@ -355,7 +344,7 @@ export class ZooKeeperServer implements Deliveries {
     return serverStatus(figures, {
       config: quorum === undefined ? this.#config : { ...this.#config, quorum },
       ports: this.#factory.ports,
-      facts: this.#facts,
+      facts: this.#options.facts,
       learners: this.role?.name === 'leader' ? this.#options.learners?.() : undefined,
     })
   }
@@ -366,7 +355,7 @@ export class ZooKeeperServer implements Deliveries {
     const [nowMs, wallTimeMs] = [this.#gate.now(), clock.wallTime()]
     return {
       status: this.status(),
-      facts: this.#facts,
+      facts: this.#options.facts,
       tree: this.tree,
       cnxns: [...this.#factory.connections],
       trace: this.#trace,
@@ -380,15 +369,11 @@ export class ZooKeeperServer implements Deliveries {
     }
   }
 
-  get #facts(): ProcessFacts {
-    return this.#options.runtime.facts ?? NO_FACTS
-  }
-
   #makePipeline(tree: DataTree): RequestPipeline {
     return new RequestPipeline({
       tree,
       aclRules: this.#aclRules,
-      audit: this.#options.runtime.audit,
+      audit: this.#options.audit,
       outstandingMax: this.#config.globalOutstandingMax,
       requestThrottle: this.#config.requestThrottle,
       now: () => this.#options.runtime.clock.now(),
@@ -422,11 +407,11 @@ export class ZooKeeperServer implements Deliveries {
   #makeFactory(): ServerCnxnFactory {
     const config = this.#config
     const { runtime, networks } = this.#options
-    const { clock, network, logger } = runtime
+    const { clock, logger } = runtime
     return new ServerCnxnFactory({
       config,
       clock,
-      networks: networks ?? plainNetworks(network),
+      networks,
       logger,
       warnings: this.#warnings,
       host: {

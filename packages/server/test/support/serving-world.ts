@@ -13,6 +13,7 @@ import { Request } from '../../src/core/requests/request.ts'
 import type { KeptClaims, ServingRole } from '../../src/core/requests/serving-role.ts'
 import { DataTree } from '../../src/core/tree/data-tree.ts'
 import type { Txn } from '../../src/core/tree/txn.ts'
+import type { ProcessFacts } from '../../src/clients/process-facts.ts'
 import { ZooKeeperServer } from '../../src/clients/zookeeper-server.ts'
 import { asClient, ClientSide } from './client-side.ts'
 
@@ -28,6 +29,15 @@ server.1=server:2888:3888;server:2181
 server.2=b:2888:3888;b:2181
 server.3=c:2888:3888;c:2181
 `
+
+/** Of a simulated process. */
+const NO_FACTS: ProcessFacts = {
+  environment: () => [],
+  openFiles: () => undefined,
+  metrics: () => [],
+  modifiedMs: () => undefined,
+  directory: path => ({ path, bytes: 0 }),
+}
 
 type Verdict = (sessionId: bigint) => boolean | undefined
 
@@ -169,6 +179,9 @@ export async function withServing(
     const parsed = parseZooCfg(CONFIG + (options.config ?? ''), 'zoo.cfg')
     const server = new ZooKeeperServer({
       saslAcceptor: undefined,
+      audit: undefined,
+      facts: NO_FACTS,
+      networks: { clients: runtime.network, secureClients: undefined, peers: runtime.network },
       runtime,
       config: withMyId(parsed, MY_ID),
       tree: new DataTree(),
