@@ -23,8 +23,8 @@ export interface ForwardedRequest {
 export interface LearnerProposerOptions {
   readonly name: 'follower' | 'observer'
   readonly deliveries: Deliveries
-  /** The end of this server's log: what is asked from here on comes after it. Default 0. */
-  readonly lastLoggedZxid?: () => number
+  /** The end of this server's log: what is asked from here on comes after it. */
+  readonly lastLoggedZxid: () => number
   readonly sendRequest: (request: ForwardedRequest) => void
   readonly sendRevalidate: (sessionId: bigint, timeoutMs: number, keeps: boolean) => void
   /** See `ServingRole.claims`. */
@@ -46,7 +46,7 @@ export class LearnerProposer implements ServingRole {
   submit(request: Request): void {
     const { sessionId, xid, type, ids } = request
     if (type === OpCode.sync) this.#syncs.push(request)
-    request.afterZxid = this.#options.lastLoggedZxid?.() ?? 0
+    request.afterZxid = this.#options.lastLoggedZxid()
     this.#options.sendRequest({ sessionId, cxid: xid, type, body: forwarded(request), ids })
   }
 

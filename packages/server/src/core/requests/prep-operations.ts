@@ -23,7 +23,7 @@ import type { Ensemble } from '../membership/reconfiguration.ts'
 import { fixupAcl } from '../tree/acl.ts'
 import { CONFIG_PATH } from '../tree/data-tree.ts'
 import { isSystemPath, pathProblem, sequentialPath } from '../tree/path.ts'
-import type { AclRoom } from '../tree/acl.ts'
+import type { AclRoom, AclRules } from '../tree/acl.ts'
 import type { Txn } from '../tree/txn.ts'
 import { changed } from './outstanding-changes.ts'
 import type { ChangeRecord, OutstandingChanges } from './outstanding-changes.ts'
@@ -39,16 +39,21 @@ export interface PrepContext {
   readonly fromClient: boolean
 }
 
+export interface PrepRules {
+  readonly extendedTypes: boolean
+  readonly aclRules: AclRules
+  readonly reconfigEnabled: boolean
+  /** Of a leader, whose list can be changed. */
+  readonly ensemble?: Ensemble | undefined
+  /** `jute.maxbuffer`: no server takes a txn of more than twice as much. */
+  readonly frameBytesMax: number
+}
+
 /** What a write is judged against: the tree as it will be, and the rules of this server. */
 export interface PrepState {
   readonly changes: OutstandingChanges
   readonly quotas: QuotaCheck
-  readonly extendedTypes: boolean
-  readonly reconfigEnabled: boolean
-  /** Of a leader, whose list can be changed. */
-  readonly ensemble: Ensemble | undefined
-  readonly frameBytesMax: number
-  readonly aclSchemes: ReadonlySet<string>
+  readonly rules: PrepRules
   /** False for a session that only its own server knows: it may have no ephemeral. */
   isGlobal(sessionId: bigint): boolean
   /** From here on the session's own later requests are dropped. */
@@ -125,7 +130,7 @@ function versionRefused(expected: number, current: number): boolean {
 /** A TTL is for TTL modes only; ZooKeeper lets a negative one pass, then fails to apply it. */
 function modeProblem(prep: PrepState, mode: Mode, type: number, ttl: number): number {
   if (mode.kind !== 'ttl') return type === OpCode.createTTL ? ErrorCode.badArguments : ErrorCode.ok
-  if (!prep.extendedTypes) return ErrorCode.unimplemented
+  if (!prep.rules.extendedTypes) return ErrorCode.unimplemented
   if (type !== OpCode.createTTL || ttl <= 0 || ttl > TTL_MS_MAX) return ErrorCode.badArguments
   return ErrorCode.ok
 }
@@ -145,7 +150,7 @@ export function create(
   if (mode.kind === 'ephemeral' && !prep.isGlobal(sessionId)) return ErrorCode.sessionExpired
   const parentName = parentOf(record.path)
   if (parentName === undefined) return ErrorCode.badArguments
-  const acl = fixupAcl(record.acl, context.ids, context.aclRoom, prep.aclSchemes)
+  const acl = fixupAcl(record.acl, context.ids, context.aclRoom, prep.rules.aclRules.aclSchemes)
   if (acl === undefined) return ErrorCode.invalidACL
   const parent = prep.changes.get(parentName)
   if (parent === undefined) return ErrorCode.noNode
@@ -268,7 +273,7 @@ export function setAcl(
   { rights }: Row,
 ): Outcome {
   if (pathProblem(record.path) !== undefined) return ErrorCode.badArguments
-  const acl = fixupAcl(record.acl, context.ids, context.aclRoom, prep.aclSchemes)
+  const acl = fixupAcl(record.acl, context.ids, context.aclRoom, prep.rules.aclRules.aclSchemes)
   if (acl === undefined) return ErrorCode.invalidACL
   const node = prep.changes.get(record.path)
   if (node === undefined) return ErrorCode.noNode
@@ -306,7 +311,7 @@ export function closeSession(prep: PrepState, _record: undefined, context: PrepC
     const node = prep.changes.get(path)
     if (node !== undefined) removeNode(prep, context, node)
   }
-  const named = whatFits(paths2Delete, prep.frameBytesMax)
+  const named = whatFits(paths2Delete, prep.rules.frameBytesMax)
   return { type: OpCode.closeSession, body: { paths2Delete: named } }
 }
 
@@ -325,8 +330,8 @@ export function reconfig(
   context: PrepContext,
   { rights }: Row,
 ): Outcome {
-  const { ensemble } = prep
-  if (!prep.reconfigEnabled) return ErrorCode.reconfigDisabled
+  const { ensemble, reconfigEnabled } = prep.rules
+  if (!reconfigEnabled) return ErrorCode.reconfigDisabled
   // A server that stands alone has no list to change.
   if (ensemble === undefined) return ErrorCode.unimplemented
   if (ensemble.isChanging()) return ErrorCode.reconfigInProgress

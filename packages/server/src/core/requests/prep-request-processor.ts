@@ -11,49 +11,34 @@
 import { ErrorCode, OpCode } from '@baton/jute'
 import type { ACL } from '@baton/jute'
 import { assert } from '@baton/runtime'
-import type { Ensemble } from '../membership/reconfiguration.ts'
-import { permits, type AclRules } from '../tree/acl.ts'
+import { permits } from '../tree/acl.ts'
 import type { DataTree } from '../tree/data-tree.ts'
 import type { SessionTracker } from '../tree/session-tracker.ts'
 import type { Txn } from '../tree/txn.ts'
 import { OutstandingChanges } from './outstanding-changes.ts'
 import { operationOf } from './operations.ts'
-import type { Outcome, PrepContext, PrepState } from './prep-operations.ts'
+import type { Outcome, PrepContext, PrepRules, PrepState } from './prep-operations.ts'
 import { QuotaCheck, type QuotaRules } from './quota-check.ts'
 import type { Request } from './request.ts'
 
-export interface PrepOptions {
+export interface PrepOptions extends PrepRules {
   readonly tree: DataTree
   readonly sessions: Pick<SessionTracker, 'check' | 'get'>
   /** The last zxid in the log; the next txn takes the one after it. */
   readonly lastZxid: number
-  readonly extendedTypes: boolean
-  readonly aclRules: AclRules
-  readonly reconfigEnabled: boolean
-  readonly ensemble?: Ensemble | undefined
-  /** `jute.maxbuffer`: no server takes a txn of more than twice as much. */
-  readonly frameBytesMax: number
   readonly quotaRules: QuotaRules
 }
 
 export class PrepRequestProcessor implements PrepState {
   readonly changes: OutstandingChanges
   readonly quotas: QuotaCheck
-  readonly extendedTypes: boolean
-  readonly reconfigEnabled: boolean
-  readonly ensemble: Ensemble | undefined
-  readonly frameBytesMax: number
-  readonly #aclRules: AclRules
+  readonly rules: PrepRules
   readonly #sessions: PrepOptions['sessions']
   #lastZxid: number
 
   constructor(options: PrepOptions) {
     this.changes = new OutstandingChanges(options.tree)
-    this.extendedTypes = options.extendedTypes
-    this.reconfigEnabled = options.reconfigEnabled
-    this.ensemble = options.ensemble
-    this.frameBytesMax = options.frameBytesMax
-    this.#aclRules = options.aclRules
+    this.rules = options
     this.quotas = new QuotaCheck(options.tree, options.quotaRules)
     this.#sessions = options.sessions
     this.#lastZxid = options.lastZxid
@@ -106,7 +91,7 @@ export class PrepRequestProcessor implements PrepState {
       zxid,
       sessionId: request.sessionId,
       ids: request.ids,
-      aclRoom: { bytes: this.frameBytesMax / 2 },
+      aclRoom: { bytes: this.rules.frameBytesMax / 2 },
       fromClient: owner !== undefined,
     }
     return operation.prepare(this, record, context, operation)
@@ -128,13 +113,8 @@ export class PrepRequestProcessor implements PrepState {
   }
 
   allows(acl: readonly ACL[], rights: number, context: PrepContext): boolean {
-    const { skipAcl, aclSchemes } = this.#aclRules
+    const { skipAcl, aclSchemes } = this.rules.aclRules
     return skipAcl || !context.fromClient || permits(acl, rights, context.ids, aclSchemes)
-  }
-
-  /** The schemes that an ACL may name. */
-  get aclSchemes(): ReadonlySet<string> {
-    return this.#aclRules.aclSchemes
   }
 }
 

@@ -267,6 +267,7 @@ test('a learner forwards in order, and gives answers to those who asked first', 
   const learner = new LearnerProposer({
     name: 'observer',
     deliveries: world.pipelineDeliveries,
+    lastLoggedZxid: () => 0,
     sendRequest: request => void sent.push(request),
     sendRevalidate: sessionId => void asked.push(sessionId),
   })
@@ -293,6 +294,7 @@ test('a learner forwards a new session with its time-out', () => {
   world.pipeline.role = new LearnerProposer({
     name: 'follower',
     deliveries: world.pipelineDeliveries,
+    lastLoggedZxid: () => 0,
     sendRequest: request => void sent.push(request),
     sendRevalidate: () => {},
   })
