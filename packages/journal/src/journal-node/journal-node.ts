@@ -110,8 +110,12 @@ export class JournalNode {
   }
 
   /** The journal that a NameNode asks for, or a reader, who names no nameservice. */
-  async journal(id: string, nameServiceId: string | undefined): Promise<JournalDriver> {
-    const journal = await this.#journals.journal(id, nameServiceId)
+  async journal(
+    id: string,
+    nameServiceId: string | undefined,
+    isRollback = false,
+  ): Promise<JournalDriver> {
+    const journal = await this.#journals.journal(id, nameServiceId, isRollback)
     if (nameServiceId !== undefined) this.#syncers.onNamed(journal, nameServiceId)
     return journal
   }

@@ -21,7 +21,11 @@ import { CacheMissError } from '../core/journal-node/journaled-edits-cache.ts'
 
 /** What the calls need of the JournalNode. */
 interface CalledNode {
-  journal(id: string, nameServiceId: string | undefined): Promise<JournalDriver>
+  journal(
+    id: string,
+    nameServiceId: string | undefined,
+    isRollback?: boolean,
+  ): Promise<JournalDriver>
   /** undefined: `journal` has to open it. */
   knownJournal(id: string, nameServiceId: string | undefined): JournalDriver | undefined
   readonly httpAddress: Address
@@ -91,8 +95,10 @@ async function journalInUse(
   node: CalledNode,
   id: string,
   nameServiceId: string | undefined,
+  isRollback = false,
 ): Promise<JournalDriver> {
-  return inUse(node.knownJournal(id, nameServiceId) ?? (await node.journal(id, nameServiceId)))
+  const known = node.knownJournal(id, nameServiceId)
+  return inUse(known ?? (await node.journal(id, nameServiceId, isRollback)))
 }
 
 function inUse(journal: JournalDriver): JournalDriver {
@@ -119,7 +125,8 @@ function pass<Request extends OfJournal, Response>(
 ): Handler {
   return implement(method, async (request, context) => {
     const { jid, nameserviceId, nameServiceId = nameserviceId } = request
-    const journal = await journalInUse(node, jid.identifier, nameServiceId)
+    const isRollback = name === 'canRollBack' || name === 'doRollback'
+    const journal = await journalInUse(node, jid.identifier, nameServiceId, isRollback)
     return call<Response>(journal, name, request, context)
   })
 }

@@ -1,7 +1,7 @@
 /** The journals of a JournalNode, each opened at its first use, by the directory it is in. */
 import { INVALID_TXID } from '@baton/hadoop'
 import { DiskError, parentDirectory } from '@baton/runtime'
-import type { Disk, Logger, Runtime } from '@baton/runtime'
+import type { Disk, Runtime } from '@baton/runtime'
 import type { JournalNodeConfig } from './journal-config.ts'
 import { JournalDriver } from './journal-driver.ts'
 import type { OpenedJournal } from './journal-driver.ts'
@@ -14,7 +14,7 @@ import { JournalDirectory } from './storage/journal-directory.ts'
 
 export interface JournalsOptions extends Pick<
   JNStorageOptions,
-  'fetch' | 'lockText' | 'isRollback' | 'growthBytes'
+  'fetch' | 'lockText' | 'growthBytes'
 > {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
   readonly config: Pick<JournalNodeConfig, 'editsDirectories' | 'cacheBytesMax'>
@@ -107,8 +107,13 @@ export class Journals {
    *
    * One that is blank in the directory of one nameservice may be there in another's, so each
    * directory counts for itself: who asks first, and how, decides nothing for a NameNode.
+   * `isRollback`: it is asked for to roll an upgrade back, so its VERSION need not be readable.
    */
-  async journal(id: string, nameServiceId: string | undefined): Promise<JournalDriver> {
+  async journal(
+    id: string,
+    nameServiceId: string | undefined,
+    isRollback = false,
+  ): Promise<JournalDriver> {
     if (!isJournalId(id)) throw new JournalError('illegalArgument', `bad journal id: ${id}`)
     const opened = this.known(id, nameServiceId)
     if (opened !== undefined) return opened
@@ -118,7 +123,7 @@ export class Journals {
     const directory = `${parent}/${id}`
     const known = this.#journals.get(directory)
     if (known !== undefined) return known
-    const opening = this.#open(id, parent, this.#blankCount >= BLANK_MAX)
+    const opening = this.#open(id, parent, this.#blankCount >= BLANK_MAX, isRollback)
     this.#journals.set(directory, opening)
     opening.catch(() => this.#journals.delete(directory))
     return opening
@@ -142,7 +147,12 @@ export class Journals {
   }
 
   /** `isFull`: only one that has a directory is opened still. */
-  async #open(id: string, parent: string, isFull: boolean): Promise<JournalDriver> {
+  async #open(
+    id: string,
+    parent: string,
+    isFull: boolean,
+    isRollback: boolean,
+  ): Promise<JournalDriver> {
     const { runtime, config } = this.#options
     const { clock, disk } = runtime
     const directory = `${parent}/${id}`
@@ -155,9 +165,8 @@ export class Journals {
     if (parent !== config.editsDirectories.common) await makeDurableDirectory(disk, parent)
     const { cacheBytesMax } = config
     const logger = runtime.logger.child({ journal: id })
-    const open = (): Promise<OpenedJournal> => this.#read(id, directory, logger)
-    const driver = new JournalDriver(await open(), {
-      open,
+    const driver = new JournalDriver(await this.#read(id, { directory, logger, isRollback }), {
+      open: () => this.#read(id, { directory, logger }),
       clock,
       logger,
       metrics: new JournalMetrics(clock),
@@ -167,9 +176,13 @@ export class Journals {
     return driver
   }
 
-  async #read(id: string, directory: string, logger: Logger): Promise<OpenedJournal> {
+  async #read(
+    id: string,
+    given: Pick<JNStorageOptions, 'directory' | 'logger' | 'isRollback'>,
+  ): Promise<OpenedJournal> {
+    const { directory, logger } = given
     const { runtime, ...options } = this.#options
-    const storage = await JNStorage.open({ ...options, ...runtime, logger, directory })
+    const storage = await JNStorage.open({ ...options, ...runtime, ...given })
     try {
       const stored = await storage.load()
       const { promisedEpoch, writerEpoch, committedTxid } = stored

@@ -43,6 +43,17 @@ test('an upgrade can be rolled back on all, or is not', async () => {
   expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(0)
 })
 
+test('an upgrade is rolled back where the VERSION that it wrote cannot be read', async () => {
+  const { cluster } = await written(2)
+  await upgraded(cluster)
+  cluster.kill('jn1')
+  cluster.sim.host('jn1').disk.put('/edits/j/current/VERSION', Buffer.from('layoutVersion=?'))
+  await cluster.restart('jn1')
+  await expect(cluster.upgrade(all => all.getJournalCTime())).rejects.toThrow('VERSION')
+  await cluster.upgrade(all => all.doRollback())
+  expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(0)
+})
+
 /** Longer than a JournalNode takes to look whether its directory is still there. */
 const SAVING_THE_NAMESPACE_MS = 1_500
 
