@@ -4,8 +4,6 @@ interface Terminal {
   readonly readLine: () => Promise<string | undefined>
 }
 
-const ANSWERS: Readonly<Record<string, boolean>> = { y: true, yes: true, n: false, no: false }
-
 /**
  * Asks `question (Y or N) ` on standard error until the answer is one; twin of Hadoop's
  * `ToolRunner.confirmPrompt`. A closed standard input is a no: nobody is there to agree, and asking
@@ -20,8 +18,8 @@ export async function confirm(io: Terminal, question: string): Promise<boolean> 
       return false
     }
     const text = line.trim()
-    const answer = ANSWERS[text.toLowerCase()]
-    if (answer !== undefined) return answer
+    if (/^y(es)?$/i.test(text)) return true
+    if (/^no?$/i.test(text)) return false
     io.stderr(`Invalid input: ${text}\n`)
   }
 }
