@@ -6,7 +6,7 @@
  * The lock is the operating system's and ends with the process. What the file says of its holder is
  * for people alone, who want to know which process to stop: nothing is decided by it.
  */
-import { DiskError, formatAddress, readFile } from '@baton/runtime'
+import { DiskError, formatAddress, readFile, withFile } from '@baton/runtime'
 import type { Disk, DiskLock } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 
@@ -92,13 +92,10 @@ async function writeHolder(disk: Disk, path: string, { config, owner }: Locking)
   if (owner === undefined) return
   const clientAddress = formatAddress(config.clientAddress)
   const lines = [`pid=${owner.id}`, `host=${owner.host}`, `clientAddress=${clientAddress}`]
-  const file = await disk.open(path, 'write')
-  try {
+  await withFile(disk, path, 'write', async file => {
     await file.truncate(0)
     await file.write(0, new TextEncoder().encode(`${lines.join('\n')}\n`))
-  } finally {
-    await file.close()
-  }
+  })
 }
 
 async function readHolder(disk: Disk, path: string): Promise<LockHolder | undefined> {

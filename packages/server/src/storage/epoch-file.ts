@@ -30,11 +30,11 @@
  * it must not speak for it. It is blank no more once it took over an epoch, or was founded: then
  * `currentEpoch` is there, perhaps with 0.
  */
-import { assert, readFile, replaceFile, silentLogger } from '@baton/runtime'
+import { assert, messageOf, readFile, replaceFile, silentLogger, withFile } from '@baton/runtime'
 import type { Disk, Logger } from '@baton/runtime'
 import { EPOCH_MAX, epochOf, formatZxid } from '../core/tree/zxid.ts'
 import { ASIDE_PREFIX, VERSION_DIRECTORY } from './data-files.ts'
-import { DamageError, reasonOf } from './persistence-error.ts'
+import { DamageError } from './persistence-error.ts'
 
 const ACCEPTED = 'acceptedEpoch'
 const CURRENT = 'currentEpoch'
@@ -220,7 +220,7 @@ export class EpochFiles {
       const bytes = await readFile(this.#disk, path, TEXT_BYTES_MAX)
       return bytes === undefined ? undefined : epochOfText(Buffer.from(bytes).toString())
     } catch (error) {
-      throw new DamageError(path, `not an epoch: ${reasonOf(error)}`, { cause: error })
+      throw new DamageError(path, `not an epoch: ${messageOf(error)}`, { cause: error })
     }
   }
 
@@ -246,14 +246,11 @@ export class EpochFiles {
   }
 
   async #writeAside(name: string, epoch: number): Promise<void> {
-    const file = await this.#disk.open(this.#asidePath(name), 'write')
-    try {
+    await withFile(this.#disk, this.#asidePath(name), 'write', async file => {
       await file.truncate(0)
       await file.write(0, textOf(epoch))
       await file.sync()
-    } finally {
-      await file.close()
-    }
+    })
   }
 
   #asidePath(name: string): string {

@@ -13,7 +13,7 @@
  *
  * It is written aside, synced, renamed, and the directory synced: it exists whole or not at all.
  */
-import { DiskError } from '@baton/runtime'
+import { DiskError, withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import { ASIDE_PREFIX, snapshotName } from './data-files.ts'
@@ -128,15 +128,12 @@ async function writeAside<T>(
   fill: (file: DiskFile) => Promise<T>,
 ): Promise<T> {
   try {
-    const file = await disk.open(asidePath(directory, zxid), 'write')
-    try {
+    return await withFile(disk, asidePath(directory, zxid), 'write', async file => {
       await file.truncate(0)
       const filled = await fill(file)
       await file.sync()
       return filled
-    } finally {
-      await file.close()
-    }
+    })
   } catch (error) {
     await discardAside(disk, directory, zxid)
     throw error

@@ -19,14 +19,14 @@
  */
 import { encode, FileHeader, TXN_LOG_MAGIC, Writer } from '@baton/jute'
 import type { TxnHeader } from '@baton/jute'
-import { assert } from '@baton/runtime'
+import { assert, messageOf } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import { writeTxn } from '../core/tree/txn.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import { ADLER32_START, adler32 } from './adler32.ts'
 import { logName } from './data-files.ts'
 import type { FullDisk } from './full-disk.ts'
-import { PersistenceError, reasonOf } from './persistence-error.ts'
+import { PersistenceError } from './persistence-error.ts'
 
 export const LOG_VERSION = 2
 export const LOG_HEADER_BYTES = 16
@@ -225,7 +225,7 @@ export class FileTxnLog {
   fail(error: unknown): PersistenceError {
     this.#failure ??= new PersistenceError(
       this.#file?.path ?? this.#directory,
-      `the txn log cannot be written (${reasonOf(error)}); nothing more is acknowledged. ` +
+      `the txn log cannot be written (${messageOf(error)}); nothing more is acknowledged. ` +
         'Look at the disk, then start the server again',
       { cause: error },
     )

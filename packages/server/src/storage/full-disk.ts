@@ -3,7 +3,7 @@
  * acknowledged, and what was is on the disk, so reads go on as ever. Once there is room the same bytes
  * are written again.
  */
-import { DiskError } from '@baton/runtime'
+import { DiskError, sleep } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
 
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
@@ -28,8 +28,7 @@ export class FullDisk {
   readonly #logger: Logger
   /** The two may be on different disks. */
   readonly #shortages = new Map<Written, { readonly sinceMs: number; toldMs: number }>()
-  readonly #waiting = new Set<() => void>()
-  #isOver = false
+  readonly #stopping = new AbortController()
 
   constructor({ clock, logger }: { clock: Pick<Clock, 'now' | 'after'>; logger: Logger }) {
     this.#clock = clock
@@ -56,7 +55,7 @@ export class FullDisk {
         await write()
         return this.#onRoom(what)
       } catch (error) {
-        if (this.#isOver || !isOutOfRoom(error)) throw error
+        if (this.#stopping.signal.aborted || !isOutOfRoom(error)) throw error
         onFull?.()
         await this.pause(what, error)
       }
@@ -65,23 +64,14 @@ export class FullDisk {
 
   /** Says that there was no room, and resolves when it is time to try again. */
   pause(what: Written, error: DiskError): Promise<void> {
-    if (this.#isOver) return Promise.resolve()
+    if (this.#stopping.signal.aborted) return Promise.resolve()
     this.#tell(what, error)
-    return new Promise(resolve => {
-      const wake = (): void => {
-        this.#waiting.delete(wake)
-        cancel()
-        resolve()
-      }
-      const cancel = this.#clock.after(TRIED_AGAIN_MS, wake)
-      this.#waiting.add(wake)
-    })
+    return sleep(this.#clock, TRIED_AGAIN_MS, this.#stopping.signal)
   }
 
   /** The server stops: the next write that finds no room fails. */
   giveUp(): void {
-    this.#isOver = true
-    for (const wake of this.#waiting) wake()
+    this.#stopping.abort()
   }
 
   #tell(what: Written, { path, code }: DiskError): void {

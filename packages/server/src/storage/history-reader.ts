@@ -7,13 +7,13 @@
  * A snapshot is written while txns go on, and parts of it know later ones. So for a point between
  * its beginning and its end an older one has to do.
  */
-import { silentLogger } from '@baton/runtime'
+import { messageOf, silentLogger } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import { logsAfter } from './data-files.ts'
 import type { DataDirectories, DataFile } from './data-files.ts'
-import { PersistenceError, reasonOf } from './persistence-error.ts'
+import { PersistenceError } from './persistence-error.ts'
 import { findDataFiles } from './recovery.ts'
 import { Replay } from './replay.ts'
 import { readSnapshot } from './snapshot-reader.ts'
@@ -105,7 +105,7 @@ async function newestBefore(
       const { endZxid, tree } = snapshot
       if ((endZxid ?? newestZxidIn(tree)) <= zxid) return { snapshot, file }
     } catch (error) {
-      problems.push(reasonOf(error))
+      problems.push(messageOf(error))
     }
   }
   const oldest = snapshots[0]

@@ -7,7 +7,7 @@
  * Whoever moves these `version-2` back has the server as it was. They are the same files under more
  * names, so that this takes neither time nor room.
  */
-import { DiskError } from '@baton/runtime'
+import { DiskError, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { ASIDE_PREFIX, makeDurableDirectory, VERSION_DIRECTORY } from './data-files.ts'
 
@@ -69,10 +69,8 @@ async function isLinked(disk: Disk, from: string, to: string): Promise<boolean> 
 }
 
 async function copy(disk: Disk, from: string, to: string): Promise<void> {
-  const source = await disk.open(from, 'read')
-  try {
-    const target = await disk.open(to, 'create')
-    try {
+  await withFile(disk, from, 'read', async source => {
+    await withFile(disk, to, 'create', async target => {
       for (let at = 0; ;) {
         const piece = await source.read(at, PIECE_BYTES)
         if (piece.length === 0) break
@@ -80,10 +78,6 @@ async function copy(disk: Disk, from: string, to: string): Promise<void> {
         at += piece.length
       }
       await target.sync()
-    } finally {
-      await target.close()
-    }
-  } finally {
-    await source.close()
-  }
+    })
+  })
 }

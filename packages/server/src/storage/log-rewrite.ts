@@ -13,7 +13,7 @@
  * With the leader's snapshot all older files go, logs and snapshots: what they hold is another
  * history, and a later start that fell back to it would replay new txns over it.
  */
-import { readFile, removeIfThere, replaceFile } from '@baton/runtime'
+import { readFile, removeIfThere, replaceFile, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { isEpochStart } from '../core/tree/zxid.ts'
 import { listDataFiles, snapshotName } from './data-files.ts'
@@ -132,26 +132,22 @@ async function cutBack(
 async function cutFile(disk: Disk, log: DataFile, zxid: number): Promise<LogCut | undefined> {
   const { offset, lastZxid } = await findCut(disk, log, zxid)
   if (offset === undefined) return undefined
-  const file = await disk.open(log.path, 'write')
-  try {
+  await withFile(disk, log.path, 'write', async file => {
     await file.truncate(offset)
     await file.sync()
-  } finally {
-    await file.close()
-  }
+  })
   return lastZxid === undefined ? undefined : { offset, lastZxid }
 }
 
 /**
  * Where the first whole record after `zxid` begins, if there is one, and what the last before is.
  */
-async function findCut(
+function findCut(
   disk: Disk,
   log: DataFile,
   zxid: number,
 ): Promise<{ readonly offset: number | undefined; readonly lastZxid: number | undefined }> {
-  const file = await disk.open(log.path, 'read')
-  try {
+  return withFile(disk, log.path, 'read', async file => {
     const reader = new LogFile(file, await file.size())
     let lastZxid: number | undefined
     for (let at = LOG_HEADER_BYTES; ;) {
@@ -162,9 +158,7 @@ async function findCut(
       lastZxid = found
       at += RECORD_HEAD_BYTES + length + 1
     }
-  } finally {
-    await file.close()
-  }
+  })
 }
 
 async function putInPlace(disk: Disk, directories: DataDirectories, zxid: number): Promise<void> {

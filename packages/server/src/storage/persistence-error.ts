@@ -25,8 +25,3 @@ export class DamageError extends PersistenceError {}
 
 /** The history cannot be cut back there; the files are as they were. */
 export class TruncationError extends PersistenceError {}
-
-/** The text of whatever was thrown. */
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}

@@ -2,7 +2,7 @@
  * From what lies on disk to the tree as it was (ZooKeeper 3.9 `FileTxnSnapLog.restore`). The rules
  * stand at the head of `file-txn-snap-log.ts`.
  */
-import { parentDirectory } from '@baton/runtime'
+import { messageOf, parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { DataTree } from '../core/tree/data-tree.ts'
 import { dataDirectories, listDataFiles, logsAfter, makeDurableDirectory } from './data-files.ts'
@@ -13,7 +13,7 @@ import type { FileTxnSnapLogOptions, PersistenceRuntime } from './storage-option
 import { LogIndex } from './log-index.ts'
 import { finishRewrite } from './log-rewrite.ts'
 import { checkLogsApart } from './logs-apart.ts'
-import { DamageError, PersistenceError, reasonOf } from './persistence-error.ts'
+import { DamageError, PersistenceError } from './persistence-error.ts'
 import { readSnapshot } from './snapshot-reader.ts'
 import type { LoadedSnapshot } from './snapshot-reader.ts'
 import { Replay } from './replay.ts'
@@ -194,8 +194,8 @@ async function loadNewest(
     try {
       return { snapshot: await readSnapshot(disk, file, options), path: file.path }
     } catch (error) {
-      failures.push(reasonOf(error))
-      logger.warn({ path: file.path, reason: reasonOf(error) }, 'snapshot left aside')
+      failures.push(messageOf(error))
+      logger.warn({ path: file.path, reason: messageOf(error) }, 'snapshot left aside')
     }
   }
   if (failures.length > 0) {

@@ -12,6 +12,7 @@
  */
 import { OpCode } from '@baton/jute'
 import type { TxnDigest } from '@baton/jute'
+import { withFile } from '@baton/runtime'
 import type { Disk, DiskFile, Logger } from '@baton/runtime'
 import { DIGEST_VERSION } from '../core/tree/digest.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
@@ -211,14 +212,11 @@ export class Replay {
       const { validEnd, fileBytes } = end
       this.#logger.warn({ path: log.path, validEnd, fileBytes }, 'torn tail of the txn log cut off')
     }
-    const file = await disk.open(log.path, 'write')
-    try {
+    await withFile(disk, log.path, 'write', async file => {
       if (end.fileBytes > end.validEnd) await file.truncate(end.validEnd)
       await writeAgain(file, end)
       await file.sync()
-    } finally {
-      await file.close()
-    }
+    })
   }
 
   #checkDigest(zxid: number, logged: TxnDigest | undefined): void {

@@ -5,12 +5,13 @@
  * `PersistenceError`, and the next older snapshot is tried.
  */
 import { FileHeader, JuteError, Reader, SNAPSHOT_MAGIC, TxnDigest } from '@baton/jute'
+import { messageOf, withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import type { DataTreeOptions } from '../core/tree/data-tree.ts'
 import { ADLER32_START, adler32 } from './adler32.ts'
 import type { DataFile } from './data-files.ts'
-import { PersistenceError, reasonOf } from './persistence-error.ts'
+import { PersistenceError } from './persistence-error.ts'
 import { SnapshotBodyReader, type SnapshotState } from './snapshot-body-reader.ts'
 import { decompressed } from './snapshot-compression.ts'
 import { SEAL_MARK, SNAPSHOT_VERSION } from './snapshot-writer.ts'
@@ -42,17 +43,14 @@ export async function readSnapshot(
 ): Promise<LoadedSnapshot> {
   try {
     const decoder = new SnapshotDecoder(options)
-    const file = await disk.open(snapshot.path, 'read')
-    try {
+    await withFile(disk, snapshot.path, 'read', async file => {
       for await (const piece of decompressed(readPieces(file))) decoder.push(piece)
-    } finally {
-      await file.close()
-    }
+    })
     const loaded = decoder.end()
     loaded.tree.lastProcessedZxid = snapshot.zxid
     return loaded
   } catch (error) {
-    throw new PersistenceError(snapshot.path, `not a whole snapshot: ${reasonOf(error)}`, {
+    throw new PersistenceError(snapshot.path, `not a whole snapshot: ${messageOf(error)}`, {
       cause: error,
     })
   }
@@ -61,14 +59,11 @@ export async function readSnapshot(
 /** Whether the file ends as a snapshot does; a compressed one is believed. */
 export async function looksComplete(disk: Disk, snapshot: DataFile): Promise<boolean> {
   if (/\.(gz|snappy)$/.test(snapshot.name)) return true
-  const file = await disk.open(snapshot.path, 'read')
-  try {
+  return withFile(disk, snapshot.path, 'read', async file => {
     const size = await file.size()
     if (size < LAST_BYTES.length) return false
     return LAST_BYTES.equals(await file.read(size - LAST_BYTES.length, LAST_BYTES.length))
-  } finally {
-    await file.close()
-  }
+  })
 }
 
 async function* readPieces(file: DiskFile): AsyncGenerator<Uint8Array> {

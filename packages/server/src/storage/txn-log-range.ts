@@ -2,6 +2,7 @@
  * Reading a part of the txn log while the server goes on appending to it: for learners that come
  * back, and for finding out whether the log knows a zxid.
  */
+import { withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { formatZxid, isEpochStart } from '../core/tree/zxid.ts'
 import { mayFollow } from './data-files.ts'
@@ -97,13 +98,12 @@ async function readStretches(
   }
 }
 
-async function readStretch(
+function readStretch(
   disk: Disk,
   { path, offset, end }: LogStretch,
   onRecord: OnRecord,
 ): Promise<boolean> {
-  const file = await disk.open(path, 'read')
-  try {
+  return withFile(disk, path, 'read', async file => {
     const reader = new LogFile(file, end, READ_BYTES)
     for (let at = offset; at < end;) {
       const length = reader.loadedRecordAt(at) ?? (await reader.recordAt(at))
@@ -118,7 +118,5 @@ async function readStretch(
       at += RECORD_HEAD_BYTES + length + 1
     }
     return true
-  } finally {
-    await file.close()
-  }
+  })
 }

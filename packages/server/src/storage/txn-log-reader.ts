@@ -3,13 +3,14 @@
  * (`torn-tail.ts`).
  */
 import { encode, FileHeader, JuteError, TXN_LOG_MAGIC } from '@baton/jute'
+import { messageOf, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { decodeTxn } from '../core/tree/txn.ts'
 import { LOG_HEADER_BYTES, LOG_VERSION, RECORD_HEAD_BYTES } from './file-txn-log.ts'
 import { LogFile } from './log-file.ts'
 import { MARK_BYTES } from './log-index.ts'
 import type { LogMark } from './log-index.ts'
-import { DamageError, PersistenceError, reasonOf } from './persistence-error.ts'
+import { DamageError, PersistenceError } from './persistence-error.ts'
 import { judgeEnd } from './torn-tail.ts'
 import { zxidOfTxn } from './txn-bytes.ts'
 
@@ -41,14 +42,13 @@ const HEADER_WRITTEN_BYTES = 8
  * error txn of a malformed write with the zxid of the txn before: it changes nothing, and is passed
  * over. Throws `PersistenceError` on damage.
  */
-export async function readTxnLog(
+export function readTxnLog(
   disk: Disk,
   path: string,
   afterZxid: number,
   onTxn: OnLoggedTxn,
 ): Promise<LogEnd> {
-  const file = await disk.open(path, 'read')
-  try {
+  return withFile(disk, path, 'read', async file => {
     const fileBytes = await file.size()
     const reader = new LogFile(file, fileBytes)
     if (!(await readHeader(reader, path))) {
@@ -79,9 +79,7 @@ export async function readTxnLog(
     }
     const torn = await judgeEnd(reader, path, { at, lastZxid })
     return { validEnd: at, lastRecordAt, fileBytes, torn, lastZxid, marks }
-  } finally {
-    await file.close()
-  }
+  })
 }
 
 /**
@@ -133,7 +131,7 @@ export function decodeRecord(bytes: Uint8Array, path: string, offset: number): L
     throw new PersistenceError(
       path,
       `the checksum of this record is right, but it is no txn this server knows ` +
-        `(${reasonOf(error)}). Was it written by a newer version?`,
+        `(${messageOf(error)}). Was it written by a newer version?`,
       { offset, cause: error },
     )
   }

@@ -3,6 +3,7 @@
  * only together with its log: what was created meanwhile is missing, and what was changed may be there.
  * So where there were such txns, both are read, and what comes of them is written once more.
  */
+import { withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import { ASIDE_PREFIX, dataDirectories } from './data-files.ts'
@@ -28,15 +29,12 @@ export async function openWholeSnapshot(
   // Left behind by a crash, it goes at the next start.
   const whole = `${directories.snapshots}/${ASIDE_PREFIX}whole.${endZxid.toString(16)}`
   try {
-    const file = await disk.open(whole, 'write')
-    try {
+    await withFile(disk, whole, 'write', async file => {
       await file.truncate(0)
       const writer = new SnapshotWriter(file, { withDigest: config.treeDigestEnabled })
       await writer.writeTree(tree, sessions)
       await writer.end(tree)
-    } finally {
-      await file.close()
-    }
+    })
     return { file: await disk.open(whole, 'read'), zxid: endZxid }
   } finally {
     // Whoever has it open reads on.
