@@ -11,11 +11,11 @@
  * Data without the file is opened as ever: no other list than that of zoo.cfg counts. So removing
  * it is what an operator does where the majority of an old list is lost for good.
  */
-import { parentDirectory, readFile, replaceFile } from '@baton/runtime'
+import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { NO_LISTS, readLists, textOfLists } from '../core/membership/served-lists.ts'
 import type { ServedLists } from '../core/membership/served-lists.ts'
-import { VERSION_DIRECTORY } from '../storage/data-files.ts'
+import { removeDurably, VERSION_DIRECTORY } from '../storage/data-files.ts'
 import { DamageError } from '../storage/persistence-error.ts'
 
 const NAME = 'lastServers'
@@ -47,9 +47,7 @@ export class ServedListsFile {
   /** A server that stands alone writes what no list of others counted. */
   static async forget(disk: Disk, dataDir: string): Promise<void> {
     const path = servedListsPath(dataDir)
-    if ((await disk.stat(path)) === undefined) return
-    await disk.remove(path)
-    await disk.syncDirectory(parentDirectory(path))
+    if ((await disk.stat(path)) !== undefined) await removeDurably(disk, path)
   }
 
   get lists(): ServedLists {

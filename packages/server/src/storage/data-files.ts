@@ -79,6 +79,15 @@ export async function listDataFiles(disk: Disk, directory: string): Promise<Data
   return { logs: ofKind('log'), snapshots: ofKind('snapshot'), asides }
 }
 
+/** Of each kind, those in its own directory. */
+export type FoundFiles = Pick<DataFiles, 'snapshots' | 'logs'>
+
+export async function findDataFiles(disk: Disk, directories: DataDirectories): Promise<FoundFiles> {
+  const { snapshots } = await listDataFiles(disk, directories.snapshots)
+  const { logs } = await listDataFiles(disk, directories.logs)
+  return { snapshots, logs }
+}
+
 /**
  * The logs that hold what came after `zxid`: the last one that begins at or before the next zxid,
  * and all later ones (ZooKeeper 3.9 `FileTxnLog.getLogFiles`).
@@ -113,11 +122,12 @@ async function syncOwnDirectory(disk: Disk, path: string): Promise<void> {
 
 const FOREIGN: ReadonlySet<string> = new Set(['EACCES', 'EPERM'])
 
+export async function removeDurably(disk: Disk, path: string): Promise<void> {
+  await disk.remove(path)
+  await disk.syncDirectory(parentDirectory(path))
+}
+
 /** 0 where there is none. */
-export async function newestSnapshotBytes(
-  disk: Disk,
-  { snapshots: directory }: DataDirectories,
-): Promise<number> {
-  const newest = (await listDataFiles(disk, directory)).snapshots.at(-1)
-  return newest === undefined ? 0 : ((await disk.stat(newest.path))?.size ?? 0)
+export async function sizeOf(disk: Disk, path: string | undefined): Promise<number> {
+  return path === undefined ? 0 : ((await disk.stat(path))?.size ?? 0)
 }

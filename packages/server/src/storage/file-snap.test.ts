@@ -1,11 +1,17 @@
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { decodeSnapshot } from './snapshot-reader.ts'
 import { PersistenceError } from './persistence-error.ts'
 import { bytes, dump, encodeTxn, TxnMaker } from '../../test/tree/txn-maker.ts'
 import { MemoryDisk } from '../../test/storage/memory-disk.ts'
-import { DIRECTORY, fill, log, open, RecordingLogger } from '../../test/storage/store.ts'
+import {
+  decodeSnapshot,
+  DIRECTORY,
+  fill,
+  log,
+  open,
+  RecordingLogger,
+} from '../../test/storage/store.ts'
 
 const acls = ['one', 'two', 'three'].map(id => [
   { perms: 31, id: { scheme: 'digest', id: `${id}:hash` } },
@@ -167,7 +173,7 @@ describe('damaged snapshots', () => {
     fill(maker, 20)
     await log(store, maker.made)
     const whole = disk.get((await store.takeSnapshot(tree, new Map([[1n, 5]]))).path)
-    expect(dump(decodeSnapshot(whole, {}).tree)).toBe(dump(tree))
+    expect(dump(decodeSnapshot(whole).tree)).toBe(dump(tree))
     expect(sessions.size).toBe(0)
     // Behind the first seal the older formats end, which had fewer trailers.
     const olderEnds = [whole.length - 54, whole.length - 21]
@@ -175,11 +181,11 @@ describe('damaged snapshots', () => {
       fc.property(fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 8 }), (at, junk) => {
         const damaged = Buffer.from(whole)
         damaged.set(junk, at % (damaged.length - junk.length))
-        if (!damaged.equals(whole)) expect(() => decodeSnapshot(damaged, {})).toThrow(Error)
+        if (!damaged.equals(whole)) expect(() => decodeSnapshot(damaged)).toThrow(Error)
         const cut = at % whole.length
         if (olderEnds.includes(cut)) return
-        expect(() => decodeSnapshot(whole.subarray(0, cut), {})).toThrowError()
-        expect(() => decodeSnapshot(Buffer.from(junk), {})).toThrowError()
+        expect(() => decodeSnapshot(whole.subarray(0, cut))).toThrowError()
+        expect(() => decodeSnapshot(Buffer.from(junk))).toThrowError()
       }),
     )
   })

@@ -29,6 +29,8 @@ import type { FullDisk } from './full-disk.ts'
 import { PersistenceError } from './persistence-error.ts'
 
 export const LOG_VERSION = 2
+const HEADER_FIELDS = { magic: TXN_LOG_MAGIC, version: LOG_VERSION, dbid: 0n }
+export const LOG_HEADER = encode(FileHeader, HEADER_FIELDS)
 export const LOG_HEADER_BYTES = 16
 /** Checksum and length. */
 export const RECORD_HEAD_BYTES = 12
@@ -322,9 +324,8 @@ export class FileTxnLog {
     await this.#finishFile()
     const path = `${this.#directory}/${logName(firstZxid)}`
     const file = await this.#disk.open(path, 'create')
-    const header = { magic: TXN_LOG_MAGIC, version: LOG_VERSION, dbid: 0n }
     try {
-      await file.write(0, encode(FileHeader, header))
+      await file.write(0, LOG_HEADER)
     } catch (error) {
       await file.close()
       await this.#disk.remove(path)

@@ -15,8 +15,9 @@ import { assert } from '@baton/runtime'
 import { DataTree } from '../core/tree/data-tree.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
+import type { LogPlace } from '../core/zab/learner-sync.ts'
 import { isRestoredOver } from './backup.ts'
-import { dataDirectories, newestSnapshotBytes } from './data-files.ts'
+import { dataDirectories, findDataFiles, listDataFiles, sizeOf } from './data-files.ts'
 import type { DataDirectories } from './data-files.ts'
 import { receiveAside, writeSnapshot } from './file-snap.ts'
 import type { ReceiveSnapshot, SnapshotInfo } from './file-snap.ts'
@@ -28,33 +29,16 @@ import { obstacleToTruncation, rewrite } from './log-rewrite.ts'
 import type { Intent } from './log-rewrite.ts'
 import { TruncationError } from './persistence-error.ts'
 import { removeSurplus } from './purge.ts'
-import { findDataFiles, load, recover } from './recovery.ts'
-import type { RecoveredState } from './recovery.ts'
-import type { Replay } from './replay.ts'
+import { load, recover } from './recovery.ts'
+import type { Loaded, RecoveredState } from './recovery.ts'
 import type { SnapshotState } from './snapshot-body-reader.ts'
 import type { FileTxnSnapLogOptions, PersistenceRuntime } from './storage-options.ts'
 import { locateInLog, readTxnRange } from './txn-log-range.ts'
-import type { LogPlace, TxnRange } from './txn-log-range.ts'
+import type { TxnRange } from './txn-log-range.ts'
 
-export interface Recovered {
+export interface Recovered extends Omit<RecoveredState, 'index' | 'snapshotBytes'> {
   readonly store: FileTxnSnapLog
-  readonly tree: DataTree
-  /** id -> time-out in ms */
-  readonly sessions: Map<bigint, number>
-  /** With `mayStayBehind` it may have to catch up, before anybody needs tree or sessions. */
-  readonly replay: Pick<Replay, 'isBehind' | 'catchUp'>
-  readonly lastZxid: number
-  readonly replayedCount: number
-  /** The snapshot it began from; undefined while the store is blank. */
-  readonly snapshotPath: string | undefined
-  /** Neither snapshot nor log was there. */
-  readonly blank: boolean
-  /** A file `initialize` was there, and is gone now: an empty directory may count. */
-  readonly initialize: boolean
 }
-
-/** What `reload` finds. */
-export type Reloaded = Pick<Recovered, 'tree' | 'sessions' | 'lastZxid'>
 
 const SNAP_COUNT = 100_000
 const SNAP_SIZE_LIMIT_BYTES = 4 * 1024 ** 3
@@ -112,11 +96,7 @@ export class FileTxnSnapLog {
     options: FileTxnSnapLogOptions,
   ): Promise<Recovered> {
     const state = await recover(runtime, options)
-    const store = new FileTxnSnapLog(runtime, options, state)
-    const { tree, sessions, replay, lastZxid, replayedCount, snapshotPath } = state
-    const { blank, initialize } = state
-    const found = { tree, sessions, replay, lastZxid, replayedCount, snapshotPath }
-    return { store, ...found, blank, initialize }
+    return { ...state, store: new FileTxnSnapLog(runtime, options, state) }
   }
 
   get appendedZxid(): number {
@@ -293,7 +273,8 @@ export class FileTxnSnapLog {
         )
       }
       this.#index.cut(zxid, await this.#replaceHistory({ kind: 'truncate', zxid }))
-      this.#newestSnapshotBytes = await newestSnapshotBytes(disk, this.#directories)
+      const { snapshots } = await listDataFiles(disk, this.#directories.snapshots)
+      this.#newestSnapshotBytes = await sizeOf(disk, snapshots.at(-1)?.path)
     })
   }
 
@@ -327,15 +308,15 @@ export class FileTxnSnapLog {
   }
 
   /** The tree as the files have it, for after `truncate`. Nothing may be appended meanwhile. */
-  reload(): Promise<Reloaded> {
+  reload(): Promise<Loaded> {
     return this.#rewrite(async () => {
       await this.#log.letGo()
       const found = await findDataFiles(this.#runtime.disk, this.#directories)
       const rules = { ...this.#options, mayStayBehind: false, onReplayed: () => {} }
       const loaded = await load(this.#runtime, this.#directories, found, rules)
-      assert(loaded.path !== undefined, 'a snapshot is there')
+      assert(loaded.snapshotPath !== undefined, 'a snapshot is there')
       this.#index = loaded.index
-      return { tree: loaded.tree, sessions: loaded.sessions, lastZxid: loaded.lastZxid }
+      return loaded
     })
   }
 

@@ -3,9 +3,9 @@
  * decimal text of milliseconds since 1970. Written before anything of that ensemble's history is taken
  * over, so no data is without it but that of ZooKeeper and of earlier releases.
  */
-import { parentDirectory, readFile, replaceFile } from '@baton/runtime'
+import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
-import { VERSION_DIRECTORY } from './data-files.ts'
+import { removeDurably, VERSION_DIRECTORY } from './data-files.ts'
 import { DamageError } from './persistence-error.ts'
 
 const NAME = 'foundedAt'
@@ -43,10 +43,8 @@ export class FoundingFile {
   /** Durable once it resolves. */
   async save(atMs: number | undefined): Promise<void> {
     if (atMs === this.#atMs) return
-    if (atMs === undefined) {
-      await this.#disk.remove(this.#path)
-      await this.#disk.syncDirectory(parentDirectory(this.#path))
-    } else await replaceFile(this.#disk, this.#path, Buffer.from(`${atMs}\n`))
+    if (atMs === undefined) await removeDurably(this.#disk, this.#path)
+    else await replaceFile(this.#disk, this.#path, Buffer.from(`${atMs}\n`))
     this.#atMs = atMs
   }
 }

@@ -16,7 +16,7 @@
 import { readFile, removeIfThere, replaceFile, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { isEpochStart } from '../core/tree/zxid.ts'
-import { listDataFiles, snapshotName } from './data-files.ts'
+import { findDataFiles, snapshotName } from './data-files.ts'
 import type { DataDirectories, DataFile } from './data-files.ts'
 import { asidePath } from './file-snap.ts'
 import { RECORD_HEAD_BYTES, LOG_HEADER_BYTES } from './file-txn-log.ts'
@@ -78,8 +78,7 @@ export async function obstacleToTruncation(
   directories: DataDirectories,
   zxid: number,
 ): Promise<string | undefined> {
-  const { snapshots } = await listDataFiles(disk, directories.snapshots)
-  const { logs } = await listDataFiles(disk, directories.logs)
+  const { snapshots, logs } = await findDataFiles(disk, directories)
   let base: number | undefined
   for (const snapshot of snapshots) {
     if (snapshot.zxid <= zxid && (await looksComplete(disk, snapshot))) base = snapshot.zxid
@@ -113,18 +112,10 @@ async function cutBack(
   directories: DataDirectories,
   zxid: number,
 ): Promise<LogCut | undefined> {
-  const { snapshots } = await listDataFiles(disk, directories.snapshots)
-  const { logs } = await listDataFiles(disk, directories.logs)
-  await removeLatestFirst(
-    disk,
-    directories.snapshots,
-    snapshots.filter(file => file.zxid > zxid),
-  )
-  await removeLatestFirst(
-    disk,
-    directories.logs,
-    logs.filter(file => file.zxid > zxid),
-  )
+  const { snapshots, logs } = await findDataFiles(disk, directories)
+  const isLater = (file: DataFile): boolean => file.zxid > zxid
+  await removeLatestFirst(disk, directories.snapshots, snapshots.filter(isLater))
+  await removeLatestFirst(disk, directories.logs, logs.filter(isLater))
   const log = logs.findLast(file => file.zxid <= zxid)
   return log === undefined ? undefined : cutFile(disk, log, zxid)
 }
@@ -169,16 +160,13 @@ async function putInPlace(disk: Disk, directories: DataDirectories, zxid: number
     await disk.rename(aside, path)
     await disk.syncDirectory(directories.snapshots)
   }
-  const { snapshots } = await listDataFiles(disk, directories.snapshots)
-  const { logs } = await listDataFiles(disk, directories.logs)
-  await removeLatestFirst(
-    disk,
-    directories.snapshots,
-    snapshots.filter(file => file.name !== name),
-  )
+  const { snapshots, logs } = await findDataFiles(disk, directories)
+  const others = snapshots.filter(file => file.name !== name)
+  await removeLatestFirst(disk, directories.snapshots, others)
   await removeLatestFirst(disk, directories.logs, logs)
 }
 
+/** A purge may run beside this. */
 async function removeLatestFirst(
   disk: Disk,
   directory: string,
@@ -187,5 +175,3 @@ async function removeLatestFirst(
   for (const { path } of files.toReversed()) await removeIfThere(disk, path)
   await disk.syncDirectory(directory)
 }
-
-/** A purge may run beside this. */

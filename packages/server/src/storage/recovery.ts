@@ -2,13 +2,15 @@
  * From what lies on disk to the tree as it was (ZooKeeper 3.9 `FileTxnSnapLog.restore`). The rules
  * stand at the head of `file-txn-snap-log.ts`.
  */
-import { messageOf, parentDirectory } from '@baton/runtime'
+import { messageOf } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { DataTree } from '../core/tree/data-tree.ts'
 import { dataDirectories, listDataFiles, logsAfter, makeDurableDirectory } from './data-files.ts'
+import { removeDurably, sizeOf } from './data-files.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
-import type { DataDirectories, DataFile, DataFiles } from './data-files.ts'
+import type { DataDirectories, DataFile, DataFiles, FoundFiles } from './data-files.ts'
 import { writeSnapshot } from './file-snap.ts'
+import type { SnapshotState } from './snapshot-body-reader.ts'
 import type { FileTxnSnapLogOptions, PersistenceRuntime } from './storage-options.ts'
 import { LogIndex } from './log-index.ts'
 import { finishRewrite } from './log-rewrite.ts'
@@ -18,32 +20,29 @@ import { readSnapshot } from './snapshot-reader.ts'
 import type { LoadedSnapshot } from './snapshot-reader.ts'
 import { Replay } from './replay.ts'
 
-export interface RecoveredState {
-  readonly tree: DataTree
-  readonly sessions: Map<bigint, number>
-  /** What brings both to `lastZxid`, where they are behind. */
-  readonly replay: Replay
+/** What snapshot and log come to. */
+export interface Loaded extends SnapshotState {
+  /** With `mayStayBehind` it may have to catch up, before anybody needs tree or sessions. */
+  readonly replay: Pick<Replay, 'isBehind' | 'catchUp'>
   readonly lastZxid: number
   readonly replayedCount: number
-  /** undefined where there is none yet. */
+  /** The snapshot it began from; undefined while the store is blank. */
   readonly snapshotPath: string | undefined
+  readonly index: LogIndex
+}
+
+export interface RecoveredState extends Loaded {
   readonly snapshotBytes: number
   /** Neither snapshot nor log was there. */
   readonly blank: boolean
-  /** A file `initialize` was there. */
+  /** A file `initialize` was there, and is gone now: an empty directory may count. */
   readonly initialize: boolean
-  readonly index: LogIndex
 }
 
 /** Beside `version-2`, in either data directory: whoever put it there says that it may be empty. */
 const INITIALIZE_NAME = 'initialize'
 /** As many snapshots are tried as ZooKeeper tries. */
 const SNAPSHOTS_TRIED_MAX = 100
-
-interface Found {
-  readonly snapshots: readonly DataFile[]
-  readonly logs: readonly DataFile[]
-}
 
 export async function recover(
   runtime: PersistenceRuntime,
@@ -58,12 +57,13 @@ export async function recover(
   const staysBlank = blank && options.mayStayBlank === true && !initialize
   const loaded = await load(runtime, directories, found, options)
   const written =
-    loaded.path === undefined && !staysBlank
+    loaded.snapshotPath === undefined && !staysBlank
       ? await writeSnapshot(disk, directories.snapshots, loaded.tree, loaded.sessions, {
           compression: options.snapshotCompression,
         })
       : undefined
-  const snapshotPath = loaded.path ?? written?.path
+  const snapshotPath = loaded.snapshotPath ?? written?.path
+  // It speaks for this start only: a disk that is wiped later must not profit from it.
   for (const path of trusted) await removeDurably(disk, path)
   // A process killed before it synced a directory left names that only its kernel knows.
   for (const directory of new Set([directories.snapshots, directories.logs])) {
@@ -74,7 +74,7 @@ export async function recover(
     { lastZxid: formatZxid(lastZxid), replayedCount, snapshotPath, blank },
     'data recovered',
   )
-  const snapshotBytes = snapshotPath === undefined ? 0 : await sizeOf(disk, snapshotPath)
+  const snapshotBytes = await sizeOf(disk, snapshotPath)
   return { ...loaded, snapshotPath, snapshotBytes, blank, initialize }
 }
 
@@ -82,17 +82,9 @@ export async function recover(
 export async function load(
   runtime: PersistenceRuntime,
   directories: DataDirectories,
-  found: Found,
+  found: FoundFiles,
   options: FileTxnSnapLogOptions,
-): Promise<{
-  readonly tree: DataTree
-  readonly sessions: Map<bigint, number>
-  readonly lastZxid: number
-  readonly replayedCount: number
-  readonly path: string | undefined
-  readonly index: LogIndex
-  readonly replay: Replay
-}> {
+): Promise<Loaded> {
   const { snapshot, path } = await loadNewest(
     runtime,
     directories.snapshots,
@@ -112,19 +104,13 @@ export async function load(
   const { tree, sessions } = snapshot
   const { lastZxid, replayedCount } = replay
   const index = new LogIndex(baseZxid, extents)
-  return { tree, sessions, lastZxid, replayedCount, path, index, replay }
-}
-
-export async function findDataFiles(disk: Disk, directories: DataDirectories): Promise<Found> {
-  const { snapshots } = await listDataFiles(disk, directories.snapshots)
-  const { logs } = await listDataFiles(disk, directories.logs)
-  return { snapshots, logs }
+  return { tree, sessions, lastZxid, replayedCount, snapshotPath: path, index, replay }
 }
 
 async function lookAround(
   { disk, logger }: PersistenceRuntime,
   directories: DataDirectories,
-): Promise<Found> {
+): Promise<FoundFiles> {
   const { snapshots: snapshotDirectory, logs: logDirectory } = directories
   await makeDurableDirectory(disk, snapshotDirectory)
   await makeDurableDirectory(disk, logDirectory)
@@ -151,16 +137,6 @@ async function findInitialize(
     if ((await disk.stat(path)) !== undefined) found.push(path)
   }
   return found
-}
-
-/** It speaks for this start only: a disk that is wiped later must not profit from it. */
-async function removeDurably(disk: Disk, path: string): Promise<void> {
-  await disk.remove(path)
-  await disk.syncDirectory(parentDirectory(path))
-}
-
-async function sizeOf(disk: Disk, path: string): Promise<number> {
-  return (await disk.stat(path))?.size ?? 0
 }
 
 /** A dataLogDir that was set or changed later leaves logs where nobody looks for them. */

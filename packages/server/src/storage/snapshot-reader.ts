@@ -7,7 +7,6 @@
 import { FileHeader, JuteError, Reader, SNAPSHOT_MAGIC, TxnDigest } from '@baton/jute'
 import { messageOf, withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
-import type { DataTree } from '../core/tree/data-tree.ts'
 import type { DataTreeOptions } from '../core/tree/data-tree.ts'
 import { ADLER32_START, adler32 } from './adler32.ts'
 import type { DataFile } from './data-files.ts'
@@ -16,10 +15,7 @@ import { SnapshotBodyReader, type SnapshotState } from './snapshot-body-reader.t
 import { decompressed } from './snapshot-compression.ts'
 import { SEAL_MARK, SNAPSHOT_VERSION } from './snapshot-writer.ts'
 
-export interface LoadedSnapshot {
-  readonly tree: DataTree
-  /** id -> time-out in ms */
-  readonly sessions: Map<bigint, number>
+export interface LoadedSnapshot extends SnapshotState {
   /** The digest of the tree once the log was replayed up to that zxid. */
   readonly digest: { readonly zxid: number; readonly treeDigest: bigint } | undefined
   /** Parts of it may know txns up to this one; undefined: it does not say. */
@@ -75,15 +71,8 @@ async function* readPieces(file: DiskFile): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** Of a whole file in memory. Throws on anything that is not a snapshot to its last byte. */
-export function decodeSnapshot(bytes: Buffer, options: DataTreeOptions): LoadedSnapshot {
-  const decoder = new SnapshotDecoder(options)
-  decoder.push(bytes)
-  return decoder.end()
-}
-
 /** Takes the bytes of a file in pieces; throws on anything that is not a snapshot. */
-class SnapshotDecoder {
+export class SnapshotDecoder {
   readonly #body: SnapshotBodyReader
   readonly #seals = new Seals()
   #state: SnapshotState | undefined

@@ -3,13 +3,20 @@ import { JuteError } from '@baton/jute'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { writeSnapshot } from './file-snap.ts'
-import { decodeSnapshot } from './snapshot-reader.ts'
 import { SnapshotStreamReader, writeSnapshotStream } from './snapshot-stream.ts'
 import type { SnapshotState } from './snapshot-body-reader.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import { bytes, dump, TxnMaker } from '../../test/tree/txn-maker.ts'
 import { MemoryDisk } from '../../test/storage/memory-disk.ts'
-import { DIRECTORY, fill, install, log, open, turns } from '../../test/storage/store.ts'
+import {
+  decodeSnapshot,
+  DIRECTORY,
+  fill,
+  install,
+  log,
+  open,
+  turns,
+} from '../../test/storage/store.ts'
 
 const JAVA = '../../test/fixtures/zookeeper-3.9.5/'
 const fixture = (name: string): Buffer => readFileSync(new URL(JAVA + name, import.meta.url))
@@ -271,7 +278,7 @@ describe('what a stream brings', () => {
     // Behind the first seal come digest, zxid and a seal for each.
     const bodies = [disk.files.get(path), received].map(file => (file ?? NONE).subarray(0, -54))
     expect(Buffer.compare(bodies[0] ?? NONE, bodies[1] ?? NONE)).toBe(0)
-    expect(decodeSnapshot(received ?? NONE, {}).digest).toBeUndefined()
+    expect(decodeSnapshot(received ?? NONE).digest).toBeUndefined()
     expect(store.newestSnapshotBytes).toBe(received?.length)
   })
 

@@ -1,10 +1,11 @@
 import type { Runtime } from '@baton/runtime'
+import type { DataTreeOptions } from '../core/tree/data-tree.ts'
 import type { FullDisk } from './full-disk.ts'
 import type { SnapshotCompression } from './snapshot-compression.ts'
 
 export type PersistenceRuntime = Pick<Runtime, 'disk' | 'random' | 'logger'>
 
-export interface FileTxnSnapLogOptions {
+export interface FileTxnSnapLogOptions extends DataTreeOptions {
   /** Without `version-2`. */
   readonly dataDir: string
   readonly dataLogDir: string
@@ -19,10 +20,8 @@ export interface FileTxnSnapLogOptions {
   readonly preAllocBytes?: number
   /** `zookeeper.snapshot.trust.empty`: take a log that has no snapshot. */
   readonly trustEmptySnapshot?: boolean
-  readonly digestEnabled?: boolean
   /** Of the snapshots that are written; what is read says by itself how it is. Default `none`. */
   readonly snapshotCompression?: SnapshotCompression
-  readonly extendedTypes?: boolean
   /**
    * Default false: an empty directory gets its first snapshot at once. True, for a server of an
    * ensemble: it stays empty until `initialize`, so that a later start still knows that nothing was

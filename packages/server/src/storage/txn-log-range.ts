@@ -5,6 +5,7 @@
 import { withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { formatZxid, isEpochStart } from '../core/tree/zxid.ts'
+import type { LogPlace } from '../core/zab/learner-sync.ts'
 import { mayFollow } from './data-files.ts'
 import { RECORD_HEAD_BYTES } from './file-txn-log.ts'
 import { LogFile } from './log-file.ts'
@@ -14,16 +15,6 @@ import { zxidOfTxn } from './txn-bytes.ts'
 
 /** So much is read at once, and handed out before others are served. */
 const READ_BYTES = 256 * 1024
-
-/** Where a zxid stands in the history of this server. */
-export interface LogPlace {
-  /** The history has exactly this zxid. */
-  readonly known: boolean
-  /** The largest zxid of the history that is not larger. */
-  readonly floorZxid: number
-  /** The smallest that is larger, where there is one. */
-  readonly nextZxid: number | undefined
-}
 
 /** `bytes` as PROPOSAL carries them: a view that stays as it is. False ends the reading. */
 type OnRecord = (zxid: number, bytes: Buffer) => boolean | Promise<boolean>

@@ -2,11 +2,11 @@
  * Reading a txn log: whole records in order, then a verdict over what follows the last of them
  * (`torn-tail.ts`).
  */
-import { encode, FileHeader, JuteError, TXN_LOG_MAGIC } from '@baton/jute'
+import { JuteError } from '@baton/jute'
 import { messageOf, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { decodeTxn } from '../core/tree/txn.ts'
-import { LOG_HEADER_BYTES, LOG_VERSION, RECORD_HEAD_BYTES } from './file-txn-log.ts'
+import { LOG_HEADER, LOG_HEADER_BYTES, LOG_VERSION, RECORD_HEAD_BYTES } from './file-txn-log.ts'
 import { LogFile } from './log-file.ts'
 import { MARK_BYTES } from './log-index.ts'
 import type { LogMark } from './log-index.ts'
@@ -33,7 +33,6 @@ export interface LogEnd {
   readonly marks: LogMark[]
 }
 
-const HEADER = encode(FileHeader, { magic: TXN_LOG_MAGIC, version: LOG_VERSION, dbid: 0n })
 /** The rest of the header is zeros. */
 const HEADER_WRITTEN_BYTES = 8
 
@@ -114,8 +113,9 @@ export async function readHeader(reader: LogFile, path: string): Promise<boolean
   if (!(await reader.load(0, length))) return false
   const bytes = reader.bytesAt(0, length)
   const written = bytes.subarray(0, bytes.findLastIndex(byte => byte !== 0) + 1)
-  if (written.equals(HEADER.subarray(0, HEADER_WRITTEN_BYTES))) return length === LOG_HEADER_BYTES
-  if (written.equals(HEADER.subarray(0, written.length))) return false
+  if (written.equals(LOG_HEADER.subarray(0, HEADER_WRITTEN_BYTES)))
+    return length === LOG_HEADER_BYTES
+  if (written.equals(LOG_HEADER.subarray(0, written.length))) return false
   throw new DamageError(
     path,
     `not a ZooKeeper txn log of version ${LOG_VERSION}, since it begins with ${bytes.toString('hex')}`,

@@ -3,6 +3,7 @@ import { silentLogger } from '@baton/runtime'
 import type { Logger } from '@baton/runtime'
 import { FileTxnSnapLog } from '../../src/storage/file-txn-snap-log.ts'
 import type { Recovered } from '../../src/storage/file-txn-snap-log.ts'
+import { SnapshotDecoder, type LoadedSnapshot } from '../../src/storage/snapshot-reader.ts'
 import type { FileTxnSnapLogOptions } from '../../src/storage/storage-options.ts'
 import { SnapshotStreamReader, writeSnapshotStream } from '../../src/storage/snapshot-stream.ts'
 import type { SnapshotState } from '../../src/storage/snapshot-body-reader.ts'
@@ -89,4 +90,11 @@ export function fill(maker: TxnMaker, count: number): void {
     } else if (i % 3 === 2) maker.delete(name)
     else maker.setData(name, i % 4 === 1 ? null : bytes(`data ${i}`))
   }
+}
+
+/** Of a whole file in memory. Throws on anything that is not a snapshot to its last byte. */
+export function decodeSnapshot(bytes: Buffer): LoadedSnapshot {
+  const decoder = new SnapshotDecoder({})
+  decoder.push(bytes)
+  return decoder.end()
 }

@@ -44,10 +44,13 @@ export interface RecentTxns {
   nextOf(zxid: number): number | undefined
 }
 
-/** What the log on disk says of P (`FileTxnSnapLog.locate`). */
-export interface LoggedPlace {
+/** Where a zxid stands in the log on disk (`FileTxnSnapLog.locate`). */
+export interface LogPlace {
+  /** The history has exactly this zxid. */
   readonly known: boolean
+  /** The largest zxid of the history that is not larger. */
   readonly floorZxid: number
+  /** The smallest that is larger, where there is one. */
   readonly nextZxid: number | undefined
 }
 
@@ -59,7 +62,7 @@ export interface SyncView {
   /** May hold more than is committed; what is beyond U is not looked at. */
   readonly recent: RecentTxns
   /** Only where `needsLog`; undefined where the log does not reach back, or must not be used. */
-  readonly log: LoggedPlace | undefined
+  readonly log: LogPlace | undefined
   /** Size of the log after P. */
   readonly logBytes: number | undefined
   /** Of the newest snapshot. */
