@@ -52,7 +52,7 @@ test('a snapshot and the log after it are the tree, its sessions and its digest'
   const again = await open(disk, {}, logger)
   expect([again.replayedCount, again.lastZxid, again.snapshotPath]).toEqual([40, 93, info.path])
   expect(dump(again.tree)).toBe(dump(tree))
-  expect(again.tree.digest.equals(tree.digest)).toBe(true)
+  expect(again.tree.digest.toBigInt()).toBe(tree.digest.toBigInt())
   expect(again.tree.approximateDataSizeBytes).toBe(tree.approximateDataSizeBytes)
   expect(again.sessions.get(9n)).toBe(10_000)
   expect(again.tree.ephemeralsCount).toBe(tree.ephemeralsCount)
@@ -97,8 +97,8 @@ describe('a fuzzy snapshot', () => {
         const again = await open(disk, {}, logger)
         expect(logger.lines).toEqual([])
         expect(dump(again.tree)).toBe(dump(tree))
-        expect(again.tree.digest.equals(tree.digest)).toBe(true)
-        expect(again.tree.aclCache.size).toBe(tree.aclCache.size)
+        expect(again.tree.digest.toBigInt()).toBe(tree.digest.toBigInt())
+        expect(again.tree.aclCache.rows().length).toBe(tree.aclCache.rows().length)
         seen.runs++
       }),
       { numRuns: 10 },

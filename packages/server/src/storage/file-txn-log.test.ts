@@ -151,7 +151,7 @@ describe('a crash at any byte', () => {
         const { store, tree, lastZxid } = await open(disk)
         if (lastZxid !== whole) expect.fail(`zxid ${lastZxid} and not ${whole} after ${cut} bytes`)
         const digest = maker.made[whole - 1]?.digest
-        if (digest !== undefined && !tree.digest.equals(digest)) {
+        if (digest !== undefined && tree.digest.toBigInt() !== digest) {
           expect.fail(`the tree after ${cut} bytes is not the one of zxid ${whole}`)
         }
         // Written on and read again between records, and once inside each.

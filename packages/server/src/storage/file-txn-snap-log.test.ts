@@ -3,7 +3,6 @@ import { OpCode } from '@baton/jute'
 import { describe, expect, test } from 'vitest'
 import { adler32, ADLER32_START } from './adler32.ts'
 import { readTxnLog } from './txn-log-reader.ts'
-import { DigestSum } from '../core/tree/digest.ts'
 import { decodeTxn } from '../core/tree/txn.ts'
 import { dump, encodeTxn, TxnMaker } from '../../test/tree/txn-maker.ts'
 import { MemoryDisk } from '../../test/storage/memory-disk.ts'
@@ -56,10 +55,7 @@ describe('data of Apache ZooKeeper and ours', () => {
       let count = 0
       const end = await readTxnLog(disk, path, 0, (_, bytes, offset) => {
         const { header, txn, digest } = decodeTxn(bytes)
-        const sum = new DigestSum()
-        sum.high = Number((digest?.treeDigest ?? 0n) >> 32n)
-        sum.low = Number(BigInt.asUintN(32, digest?.treeDigest ?? 0n))
-        const again = encodeTxn({ header, txn, digest: digest === undefined ? undefined : sum })
+        const again = encodeTxn({ header, txn, digest: digest?.treeDigest })
         const length = file.readInt32BE(offset + 8)
         expect(again.equals(file.subarray(offset + 12, offset + 12 + length))).toBe(true)
         expect(adler32(ADLER32_START, again)).toBe(file.readUInt32BE(offset + 4))
@@ -87,13 +83,13 @@ describe('data of Apache ZooKeeper and ours', () => {
     const header = { clientId: 1n, cxid: 1, zxid: 26, time: 1, type: OpCode.createSession }
     expect(tree.lastProcessedZxid).toBe(25 - 1)
     const txn = { type: OpCode.createSession, body: { timeOut: 1 } }
-    await log(store, [{ header, txn, digest: new DigestSum() }])
+    await log(store, [{ header, txn, digest: 0n }])
     await expect(open(disk, {}, logger)).rejects.toThrow(/txns in between are missing/)
     expect(logger.lines).toEqual([])
     header.zxid = 25
     disk.files.delete(`${DIRECTORY}/log.1a`)
     const second = await open(disk)
-    await log(second.store, [{ header, txn, digest: new DigestSum() }])
+    await log(second.store, [{ header, txn, digest: 0n }])
     await open(disk, {}, logger)
     expect(logger.lines).toHaveLength(1)
   })

@@ -14,7 +14,8 @@ async function logged(more: (maker: TxnMaker) => void = () => {}, wrong = 0) {
   fill(maker, 40)
   more(maker)
   maker.closeSession(8n)
-  maker.made.at(-1)?.digest.add(wrong)
+  const last = maker.made.pop()
+  maker.made.push({ ...last, digest: last.digest + BigInt(wrong) })
   await log(store, maker.made)
   await store.close()
   return { disk, maker }

@@ -81,7 +81,7 @@ describe('the stream of Apache ZooKeeper 3.9.5', () => {
     const again = read(ours, [])
     expect(dump(again.tree)).toBe(dump(tree))
     expect(again.sessions).toEqual(sessions)
-    expect(again.tree.digest.equals(tree.digest)).toBe(true)
+    expect(again.tree.digest.toBigInt()).toBe(tree.digest.toBigInt())
   })
 })
 
@@ -100,7 +100,7 @@ describe('reading', () => {
       expect(dump(found.tree)).toBe(expected)
       expect(found.sessions).toEqual(sessions)
       expect(found.rest.toString()).toBe('the next packet')
-      expect(found.tree.aclCache.size).toBe(tree.aclCache.size)
+      expect(found.tree.aclCache.rows().length).toBe(tree.aclCache.rows().length)
     }
     check(Array.from(stream, (_, at) => at))
     fc.assert(fc.property(fc.array(fc.nat(stream.length)), check))
@@ -227,7 +227,7 @@ test('a fuzzy stream and the txns after its start are the same tree', async () =
       expect(later.length).toBeGreaterThanOrEqual(20)
       for (const { header, txn } of later) tree.processTxn(header, txn)
       expect(dump(tree)).toBe(dump(maker.tree))
-      expect(tree.digest.equals(maker.tree.digest)).toBe(true)
+      expect(tree.digest.toBigInt()).toBe(maker.tree.digest.toBigInt())
     }),
     { numRuns: 10 },
   )

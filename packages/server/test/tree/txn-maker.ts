@@ -1,19 +1,19 @@
 /** Makes txns as prep would, applies them to its own tree, and keeps them for replays. */
 import { OpCode, OPEN_ACL_UNSAFE, Writer } from '@baton/jute'
-import type { ACL, TxnHeader } from '@baton/jute'
+import type { ACL, Stat, StatPersisted, TxnHeader } from '@baton/jute'
 import { DataTree } from '../../src/core/tree/data-tree.ts'
 import type { DataTreeOptions, TxnResult } from '../../src/core/tree/data-tree.ts'
 import { DIGEST_VERSION } from '../../src/core/tree/digest.ts'
-import type { DigestSum } from '../../src/core/tree/digest.ts'
 import { parentPath } from '../../src/core/tree/path.ts'
 import { writeTxn } from '../../src/core/tree/txn.ts'
 import type { Txn } from '../../src/core/tree/txn.ts'
+import type { Znode } from '../../src/core/tree/znode.ts'
 
 export interface MadeTxn {
   readonly header: TxnHeader
   readonly txn: Txn
   /** Of the tree after it. */
-  readonly digest: DigestSum
+  readonly digest: bigint
 }
 
 /** As ZooKeeper logs it, where there is a digest. */
@@ -22,8 +22,7 @@ export function encodeTxn({ header, txn, digest }): Buffer {
   writeTxn(writer, header, txn)
   if (digest !== undefined) {
     writer.int(DIGEST_VERSION)
-    writer.int(digest.high)
-    writer.int(digest.low)
+    writer.long64(digest)
   }
   return writer.finish()
 }
@@ -47,7 +46,7 @@ export class TxnMaker {
     const { zxid, time } = this
     const header = { clientId: session, cxid: zxid, zxid, time, type: txn.type }
     const result = this.tree.processTxn(header, txn)
-    this.made.push({ header, txn, digest: this.tree.digest.copy() })
+    this.made.push({ header, txn, digest: this.tree.digest.toBigInt() })
     return result
   }
 
@@ -100,7 +99,7 @@ export function dump(tree: DataTree): string {
   const visit = (path: string): void => {
     const node = tree.get(path)
     if (node === undefined) throw new Error(`${path} is a child, but not there`)
-    const { czxid, mzxid, ctime, mtime, version, cversion, aversion, ...rest } = node.stat()
+    const { czxid, mzxid, ctime, mtime, version, cversion, aversion, ...rest } = statOf(node)
     const data = node.data === null ? 'null' : `=${Buffer.from(node.data).toString()}`
     const acl = node.acl.list.map(({ perms, id }) => `${perms}:${id.scheme}:${id.id};`).join('')
     const { ephemeralOwner, dataLength, numChildren, pzxid } = rest
@@ -113,4 +112,20 @@ export function dump(tree: DataTree): string {
   }
   visit('/')
   return `${lines.join('\n')}\n`
+}
+
+export function persistedStatOf(node: Znode): StatPersisted {
+  const { czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, pzxid } = node
+  return { czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, pzxid }
+}
+
+/** As clients see it: the plain twin of `Znode.writeStat`. */
+export function statOf(node: Znode): Stat {
+  return {
+    ...persistedStatOf(node),
+    cversion: (node.cversion * 2 - node.childCount) | 0,
+    ephemeralOwner: node.kind === 'ephemeral' ? node.ephemeralOwner : 0n,
+    dataLength: node.dataLength,
+    numChildren: node.childCount,
+  }
 }

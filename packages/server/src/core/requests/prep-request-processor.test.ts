@@ -13,6 +13,7 @@ import {
   type FakeCnxn,
   type Sent,
 } from '../../../test/support/pipeline-world.ts'
+import { statOf } from '../../../test/tree/txn-maker.ts'
 
 const open = jute.OPEN_ACL_UNSAFE
 const readOnly = jute.READ_ACL_UNSAFE
@@ -234,7 +235,7 @@ function play(steps: readonly Step[], syncAlways: boolean): { sent: Sent[][]; tr
   if (leaver !== undefined) world.request(leaver, 1000, OpCode.closeSession)
   world.sync()
   const paths = ['/', '/a', '/b', '/a/x', '/a/y', '/a/x/z']
-  const tree = paths.map(name => world.tree.get(name)?.stat())
+  const tree = paths.map(name => world.tree.get(name)).map(node => node && statOf(node))
   return { sent: cnxns.map(cnxn => cnxn.take().map(timeless)), tree }
 }
 

@@ -46,10 +46,6 @@ export class AclCache {
   #lastList: readonly ACL[] | undefined = undefined
   #lastEntry: AclEntry | undefined = undefined
 
-  get size(): number {
-    return this.#byKey.size
-  }
-
   /** By the number that a node has. */
   get(id: number): AclEntry {
     const found = id === OPEN_ACL_ID ? this.open : this.#byId.get(id)
@@ -82,12 +78,7 @@ export class AclCache {
   acquireById(id: number): AclEntry {
     let found = id === OPEN_ACL_ID ? this.open : this.#byId.get(id)
     if (found === undefined) {
-      found = {
-        id,
-        list: [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }],
-        worldPerms: 0,
-        uses: 0,
-      }
+      found = entry(id, [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }])
       this.#byId.set(id, found)
       this.#lastId = Math.max(this.#lastId, id)
     }

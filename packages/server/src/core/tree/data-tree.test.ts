@@ -9,15 +9,15 @@ import { DataTree } from './data-tree.ts'
 import { DigestSum } from './digest.ts'
 import { baseName, parentPath } from './path.ts'
 import { CONTAINER_OWNER, type Znode } from './znode.ts'
-import { bytes, dump, TxnMaker } from '../../../test/tree/txn-maker.ts'
+import { bytes, dump, persistedStatOf, statOf, TxnMaker } from '../../../test/tree/txn-maker.ts'
 
 /** The digest from the definition: every node anew. */
-function digestFromScratch(tree: DataTree): DigestSum {
+function digestFromScratch(tree: DataTree): bigint {
   const sum = new DigestSum()
   const visit = (path: string): void => {
     const node = tree.get(path)
     if (node === undefined) throw new Error(`${path} is missing`)
-    const stat = encode(StatPersisted, node.persistedStat())
+    const stat = encode(StatPersisted, persistedStatOf(node))
     // czxid and mzxid, pzxid, the rest.
     const fields = [stat.subarray(0, 16), stat.subarray(52), stat.subarray(16, 52)]
     const text = Buffer.concat([Buffer.from(node.path), node.data ?? Buffer.alloc(0), ...fields])
@@ -25,7 +25,7 @@ function digestFromScratch(tree: DataTree): DigestSum {
     for (const name of node.childNames()) visit(`${path === '/' ? '' : path}/${name}`)
   }
   visit('/')
-  return sum
+  return sum.toBigInt()
 }
 
 describe('a fresh tree', () => {
@@ -43,7 +43,7 @@ describe('a fresh tree', () => {
   })
 
   test('shows the cversion of /zookeeper as -2, as ZooKeeper does', () => {
-    expect(tree.get('/zookeeper')?.stat().cversion).toBe(-2)
+    expect(statOf(tree.get('/zookeeper')).cversion).toBe(-2)
   })
 })
 
@@ -55,7 +55,7 @@ test('cversion counts creates and deletes for clients, only creates for sequenti
   maker.delete('/p/a')
   maker.setData('/p/b', bytes('x'))
   const node = maker.tree.get('/p')
-  expect(node?.stat()).toMatchObject({ cversion: 3, numChildren: 1, pzxid: 4, mzxid: 1 })
+  expect(statOf(node)).toMatchObject({ cversion: 3, numChildren: 1, pzxid: 4, mzxid: 1 })
   expect(node?.cversion).toBe(2)
 })
 
@@ -128,7 +128,7 @@ test('container and TTL nodes belong to nobody as clients see it', () => {
   const answered = new Writer()
   created.node?.writeStat(answered)
   expect(decode(Stat, answered.finish()).ephemeralOwner).toBe(0n)
-  expect(tree.get('/ttl')?.stat().ephemeralOwner).toBe(0n)
+  expect(statOf(tree.get('/ttl')).ephemeralOwner).toBe(0n)
   maker.delete('/box')
   expect([...tree.containers()]).toEqual([])
   const plain = new TxnMaker(undefined, { extendedTypes: false })
@@ -195,7 +195,7 @@ test('moving all nodes together changes nothing that can be seen', () => {
   const { tree } = maker
   // Each write of another size leaves its old room idle, several megabytes in all.
   for (let i = 0; i < 4000; i++) maker.setData(`/n${i % 50}`, Buffer.alloc(2000 + (i % 7), i % 50))
-  expect(tree.digest.equals(digestFromScratch(tree))).toBe(true)
+  expect(tree.digest.toBigInt()).toBe(digestFromScratch(tree))
   for (let i = 0; i < 50; i++) {
     expect(Buffer.from(tree.get(`/n${i}`)?.data ?? []).every(byte => byte === i)).toBe(true)
   }
@@ -319,10 +319,10 @@ function compare(tree: DataTree, model: Model): void {
     const [cversion, ephemeralOwner] = [expected.changes, expected.owner]
     const counts = { numChildren: names.length, dataLength: Buffer.byteLength(expected.data ?? '') }
     const stat = { czxid, mzxid, pzxid, version, aversion, cversion, ephemeralOwner, ...counts }
-    expect(node.stat(), path).toMatchObject(stat)
+    expect(statOf(node), path).toMatchObject(stat)
     const writer = new Writer()
     node.writeStat(writer)
-    expect(decode(Stat, writer.finish()), path).toEqual(node.stat())
+    expect(decode(Stat, writer.finish()), path).toEqual(statOf(node))
   }
 }
 
@@ -341,7 +341,7 @@ test('the tree is a plain map with counters, whatever happens to it', () => {
         if (i % 3 === 0 && node !== undefined) maker.tree.settleDigest(node)
       }
       compare(maker.tree, model)
-      expect(maker.tree.digest.equals(digestFromScratch(maker.tree))).toBe(true)
+      expect(maker.tree.digest.toBigInt()).toBe(digestFromScratch(maker.tree))
     }),
   )
   for (const kind of ['create', 'ephemeral', 'delete', 'set', 'acl', 'close with ephemerals']) {
@@ -360,7 +360,7 @@ test('applying again from anywhere in the past ends in the same tree', () => {
         const model = new Model()
         for (const command of commands) run(maker, model, command)
         const before = dump(maker.tree)
-        const digest = maker.tree.digest.copy()
+        const digest = maker.tree.digest.toBigInt()
         const nodes = maker.tree.nodeCount
         const { lastProcessedZxid } = maker.tree
         for (const { header, txn } of maker.made.slice(cut % (maker.made.length + 1))) {
@@ -368,7 +368,7 @@ test('applying again from anywhere in the past ends in the same tree', () => {
           replayed++
         }
         expect(dump(maker.tree)).toBe(before)
-        expect(maker.tree.digest.equals(digest)).toBe(true)
+        expect(maker.tree.digest.toBigInt()).toBe(digest)
         expect([maker.tree.nodeCount, maker.tree.lastProcessedZxid]).toEqual([
           nodes,
           lastProcessedZxid,

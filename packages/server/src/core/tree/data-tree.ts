@@ -18,13 +18,14 @@
  */
 import { ErrorCode, EventType, OpCode, READ_ACL_UNSAFE } from '@baton/jute'
 import type { ACL, CreateTxn, Id, Reader, SetWatches, SetWatches2, TxnHeader } from '@baton/jute'
+import type { SetACLTxn, SetDataTxn } from '@baton/jute'
 import { assert, unreachable } from '@baton/runtime'
 import { AclCache } from './acl-cache.ts'
 import { permits, type AclRules } from './acl.ts'
 import type { DigestSum } from './digest.ts'
 import { OwnedNodes } from './owned-nodes.ts'
 import { parentPath } from './path.ts'
-import { isStatsPath, Quotas } from './quotas.ts'
+import { isStatsPath, Quotas, walk } from './quotas.ts'
 import { TreeDigest } from './tree-digest.ts'
 import { TreeWatches } from './tree-watches.ts'
 import { outcome, withStat } from './txn-result.ts'
@@ -167,11 +168,7 @@ export class DataTree {
     // As ZooKeeper, which counts names that begin with path + '/': '' then counts '/' itself.
     if (path === '/' || path === '') return this.#nodes.size - (path === '' ? 0 : 1)
     let count = 0
-    const pending = [...(this.#find(path)?.children() ?? [])]
-    for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
-      count++
-      for (const child of node.children()) pending.push(child)
-    }
+    walk(this.#find(path), ({ childCount }) => (count += childCount))
     return count
   }
 
@@ -313,11 +310,7 @@ export class DataTree {
     }
   }
 
-  #setData(
-    header: TxnHeader,
-    type: number,
-    txn: { readonly path: string; readonly data: Uint8Array | null; readonly version: number },
-  ): TxnResult {
+  #setData(header: TxnHeader, type: number, txn: SetDataTxn): TxnResult {
     const node = this.#nodeAt(txn.path, header.zxid)
     if (node === undefined) return outcome(type, ErrorCode.noNode, txn.path)
     const bytes = this.#replaceData(txn.path, node, txn, header)
@@ -330,7 +323,7 @@ export class DataTree {
   #replaceData(
     path: string,
     node: Znode,
-    { data, version }: { readonly data: Uint8Array | null; readonly version: number },
+    { data, version }: Omit<SetDataTxn, 'path'>,
     stat: { readonly zxid: number; readonly time: number },
   ): number {
     const before = node.dataLength
@@ -341,14 +334,7 @@ export class DataTree {
     return grown
   }
 
-  #setAcl(
-    zxid: number,
-    txn: {
-      readonly path: string
-      readonly acl: readonly ACL[] | null
-      readonly version: number
-    },
-  ): TxnResult {
+  #setAcl(zxid: number, txn: SetACLTxn): TxnResult {
     const node = this.#nodeAt(txn.path, zxid)
     if (node === undefined) return outcome(OpCode.setACL, ErrorCode.noNode, txn.path)
     this.#replaceAcl(node, txn.acl)

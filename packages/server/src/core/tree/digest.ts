@@ -45,17 +45,6 @@ export class DigestSum {
     return this
   }
 
-  copy(): DigestSum {
-    const copy = new DigestSum()
-    copy.high = this.high
-    copy.low = this.low
-    return copy
-  }
-
-  equals(other: DigestSum): boolean {
-    return this.high === other.high && this.low === other.low
-  }
-
   /** Signed, as `TxnDigest.treeDigest` is. */
   toBigInt(): bigint {
     return (BigInt(this.high) << 32n) | BigInt(this.low)

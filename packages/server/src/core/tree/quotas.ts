@@ -138,7 +138,8 @@ function limitsOf(node: Znode): Pick<Quota, 'countLimit' | 'bytesLimit'> {
   }
 }
 
-function walk(top: Znode | undefined, visit: (node: Znode) => void): void {
+/** The znode and all below it. */
+export function walk(top: Znode | undefined, visit: (node: Znode) => void): void {
   const pending = top === undefined ? [] : [top]
   for (let node = pending.pop(); node !== undefined; node = pending.pop()) {
     visit(node)

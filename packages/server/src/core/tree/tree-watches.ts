@@ -8,18 +8,16 @@
 import { AddWatchMode, ErrorCode, EventType, WatcherType } from '@baton/jute'
 import type { SetWatches, SetWatches2 } from '@baton/jute'
 import type { AclEntry } from './acl-cache.ts'
-import { WatchManager, WatchMode } from './watch-manager.ts'
+import { ALL_MODES, WatchManager, WatchMode } from './watch-manager.ts'
 import type { Watcher, WatchEvent } from './watch-manager.ts'
 import type { Znode } from './znode.ts'
 import { NO_ZXID } from './zxid.ts'
-
-const ANY_MODE = WatchMode.standard | WatchMode.persistent | WatchMode.recursive
 
 /** Which modes of which table a `WatcherType` means; `check` of persistent looks at data alone. */
 const typeRows: Readonly<Record<number, { readonly data: number; readonly child: number }>> = {
   [WatcherType.children]: { data: 0, child: WatchMode.standard },
   [WatcherType.data]: { data: WatchMode.standard, child: 0 },
-  [WatcherType.any]: { data: ANY_MODE, child: ANY_MODE },
+  [WatcherType.any]: { data: ALL_MODES, child: ALL_MODES },
   [WatcherType.persistent]: { data: WatchMode.persistent, child: WatchMode.persistent },
   [WatcherType.persistentRecursive]: { data: WatchMode.recursive, child: 0 },
 }

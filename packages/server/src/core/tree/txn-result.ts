@@ -1,6 +1,6 @@
 /** What applying a txn came to, for the reply to whoever asked (`DataTree.ProcessTxnResult`). */
 import { Writer } from '@baton/jute'
-import type { Znode } from './znode.ts'
+import { STAT_WIRE_BYTES, type Znode } from './znode.ts'
 
 export interface TxnResult {
   readonly type: number
@@ -17,8 +17,6 @@ export interface TxnResult {
   /** Of a multi. */
   readonly parts: readonly TxnResult[] | undefined
 }
-
-const STAT_WIRE_BYTES = 68
 
 /** `node`: whose stat belongs in the reply. */
 export function outcome(

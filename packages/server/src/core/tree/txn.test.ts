@@ -34,7 +34,7 @@ const everyKind: readonly Txn[] = [
 
 function encoded(txn: Txn, digest?: DigestSum): Buffer {
   const header = { clientId: -3n, cxid: 2, zxid: 0x1_0000_0001, time: 1_700_000_000_000 }
-  return encodeTxn({ header: { ...header, type: txn.type }, txn, digest })
+  return encodeTxn({ header: { ...header, type: txn.type }, txn, digest: digest?.toBigInt() })
 }
 
 test.each(everyKind)('a txn of type $type reads as it was written, with its digest', txn => {
@@ -96,7 +96,6 @@ test('a digest sum wraps at 64 bits, both ways', () => {
         expected = BigInt.asIntN(64, isAdd ? expected + value : expected - value)
       }
       expect(sum.toBigInt()).toBe(expected)
-      expect(sum.copy().equals(sum)).toBe(true)
     }),
   )
 })

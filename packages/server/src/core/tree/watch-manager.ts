@@ -28,7 +28,7 @@ export interface WatchEvent {
 }
 
 export const WatchMode = { standard: 1, persistent: 2, recursive: 4 } as const
-const ALL_MODES = 7
+export const ALL_MODES = WatchMode.standard | WatchMode.persistent | WatchMode.recursive
 const NO_WATCHERS: ReadonlyMap<Watcher, number> = new Map()
 
 export class WatchManager {

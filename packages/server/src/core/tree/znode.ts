@@ -5,18 +5,12 @@
  * `cversion` in here counts creates of children and nothing else (it names sequential children);
  * what clients see is 2 * cversion - numChildren, the number of creates and deletes.
  */
-import type { Stat, StatPersisted, Writer } from '@baton/jute'
+import type { Writer } from '@baton/jute'
 import type { AclEntry } from './acl-cache.ts'
 import { digestOf } from './digest.ts'
-import {
-  ACL_BYTES,
-  dataAt,
-  getLong,
-  LENGTH_BYTES,
-  LOOPED_BYTES_MAX,
-  setLong,
-} from './znode-record.ts'
-import { STAT_PERSISTED_BYTES, statAt, StatOffset, writeData } from './znode-record.ts'
+import { baseName } from './path.ts'
+import { ACL_BYTES, dataAt, getLong, LENGTH_BYTES, LOOPED_BYTES_MAX } from './znode-record.ts'
+import { setLong, STAT_PERSISTED_BYTES, statAt, StatOffset, writeData } from './znode-record.ts'
 import type { Bytes } from './znode-record.ts'
 import { Column } from './znode-rows.ts'
 import type { ZnodeStore } from './znode-store.ts'
@@ -37,7 +31,7 @@ export function looksLikeTtl(owner: bigint): boolean {
   return (high === 0xff0000n || high === 0x800000n) && owner !== CONTAINER_OWNER
 }
 
-const STAT_WIRE_BYTES = 68
+export const STAT_WIRE_BYTES = 68
 /** Offsets in the wire's `Stat` where it differs: pzxid comes after two counts. */
 const WIRE_DATA_LENGTH = 52
 const WIRE_CHILD_COUNT = 56
@@ -162,7 +156,7 @@ export class Znode {
     return children
   }
   childNames(): readonly string[] {
-    return this.children().map(({ path }) => path.slice(path.lastIndexOf('/') + 1))
+    return this.children().map(({ path }) => baseName(path))
   }
 
   /** The stat of a node just made. */
@@ -249,22 +243,6 @@ export class Znode {
   /** What a snapshot keeps: path, data, ACL number, stat. */
   writeRecord(writer: Writer): void {
     this.#write(writer, this.#at, this.#stat + STAT_PERSISTED_BYTES)
-  }
-
-  persistedStat(): StatPersisted {
-    const { czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, pzxid } = this
-    return { czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, pzxid }
-  }
-
-  /** As clients see it. */
-  stat(): Stat {
-    return {
-      ...this.persistedStat(),
-      cversion: this.#wireCversion(),
-      ephemeralOwner: this.kind === 'ephemeral' ? this.ephemeralOwner : 0n,
-      dataLength: this.dataLength,
-      numChildren: this.childCount,
-    }
   }
 
   /** Where the number of its ACL list stands. */

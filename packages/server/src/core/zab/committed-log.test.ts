@@ -4,6 +4,11 @@ import { describe, expect, test } from 'vitest'
 import { CommittedLog } from './committed-log.ts'
 import type { CommittedTxn } from './committed-log.ts'
 
+const allOf = (log: CommittedLog) => log.range(-1, Number.MAX_SAFE_INTEGER)
+const countOf = (log: CommittedLog): number => allOf(log).length
+const bytesOf = (log: CommittedLog): number =>
+  allOf(log).reduce((sum, { bytes }) => sum + bytes.length, 0)
+
 const EVERYTHING = Number.MAX_SAFE_INTEGER
 
 /** The same, with one array. */
@@ -54,7 +59,7 @@ test('the ring is an array that forgets its beginning', () => {
           }
           const zxids = twin.entries.map(({ zxid }) => zxid)
           expect(log.range(-1, EVERYTHING).map(({ zxid }) => zxid)).toEqual(zxids)
-          expect([log.count, log.bytes]).toEqual([zxids.length, twin.bytes])
+          expect([countOf(log), bytesOf(log)]).toEqual([zxids.length, twin.bytes])
           expect([log.minZxid, log.maxZxid]).toEqual([zxids[0], zxids.at(-1)])
           for (let zxid = last - 8; zxid <= last + 1; zxid++) {
             assert.equal(
@@ -88,14 +93,14 @@ describe('the committed log', () => {
     log.append(1, bytes, 2, 5)
     bytes[2] = 0x54
     expect(log.range(0, 1)[0]?.bytes.toString()).toBe('Txn')
-    expect(log.bytes).toBe(3)
+    expect(bytesOf(log)).toBe(3)
   })
 
   test('keeps the newest, however large', () => {
     const log = new CommittedLog(10, 100)
     log.append(1, Buffer.alloc(10))
     log.append(2, Buffer.alloc(1000))
-    expect([log.minZxid, log.count]).toEqual([2, 1])
+    expect([log.minZxid, countOf(log)]).toEqual([2, 1])
   })
 
   test('takes zxids in order only', () => {
@@ -103,7 +108,7 @@ describe('the committed log', () => {
     log.append(5, Buffer.alloc(1))
     expect(() => log.append(5, Buffer.alloc(1))).toThrow('zxids grow')
     log.clear()
-    expect([log.count, log.bytes, log.minZxid]).toEqual([0, 0, undefined])
+    expect([countOf(log), bytesOf(log), log.minZxid]).toEqual([0, 0, undefined])
     log.append(1, Buffer.alloc(1))
   })
 })

@@ -36,12 +36,6 @@ export class CommittedLog implements RecentTxns {
     this.#bytesMax = bytesMax
   }
 
-  get count(): number {
-    return this.#count
-  }
-  get bytes(): number {
-    return this.#bytes
-  }
   get minZxid(): number | undefined {
     return this.#count === 0 ? undefined : this.#zxidAt(0)
   }
