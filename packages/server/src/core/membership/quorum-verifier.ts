@@ -14,6 +14,7 @@
  * in the order of a HashMap, which is that of the ids while they are below 16.
  */
 import { assert, type Address } from '@baton/runtime'
+import { ipv6Groups } from '../ip-literal.ts'
 import type { PeerAddresses } from './server-line.ts'
 
 /** Any that is a number here; Java's are longs. */
@@ -227,26 +228,4 @@ function hostText(host: string): string {
   if (mapped) return [a >> 8, a & 0xff, b >> 8, b & 0xff].join('.')
   const text = groups.map(group => group.toString(16)).join(':')
   return `[${text}${scope === undefined ? '' : `%${scope}`}]`
-}
-
-/** undefined where the text is no IPv6 literal. */
-function ipv6Groups(literal: string): readonly number[] | undefined {
-  const [left = '', right, more] = literal.split('::')
-  const head = groupsOf(left)
-  const tail = groupsOf(right ?? '')
-  const missing = 8 - head.length - tail.length
-  if (more !== undefined || (right === undefined ? missing !== 0 : missing < 1)) return undefined
-  const all = [...head, ...Array<number>(missing).fill(0), ...tail]
-  return all.every(group => group >= 0 && group <= 0xffff) ? all : undefined
-}
-
-function groupsOf(part: string): readonly number[] {
-  if (part === '') return []
-  return part.split(':').flatMap(group => {
-    const dotted = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(group)
-    if (dotted === null) return /^[0-9a-f]{1,4}$/i.test(group) ? Number.parseInt(group, 16) : -1
-    const [a = 0, b = 0, c = 0, d = 0] = dotted.slice(1).map(Number)
-    if (Math.max(a, b, c, d) > 255) return -1
-    return [a * 256 + b, c * 256 + d]
-  })
 }

@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto'
 import type { ACL, ClientInfo, Id } from '@baton/jute'
 import { isX500Name } from '@baton/security'
+import { ipv4Bytes, ipv6Groups } from '../ip-literal.ts'
 
 export const SUPER_ID: Id = { scheme: 'super', id: '' }
 
@@ -177,7 +178,7 @@ export function whoAmI(ids: readonly Id[]): readonly ClientInfo[] {
 }
 
 interface Range {
-  readonly bytes: Uint8Array
+  readonly bytes: readonly number[]
   readonly bits: number
 }
 
@@ -203,28 +204,8 @@ function matchesIp(own: string, named: string): boolean {
   })
 }
 
-function parseIp(text: string): Uint8Array | undefined {
-  return text.includes(':') ? parseV6(text) : parseV4(text)
-}
-
-function parseV4(text: string): Uint8Array | undefined {
-  const parts = text.split('.')
-  if (parts.length !== 4) return undefined
-  if (!parts.every(part => /^\d{1,3}$/.test(part) && Number(part) <= 255)) return undefined
-  return Uint8Array.from(parts, Number)
-}
-
-function parseV6(text: string): Uint8Array | undefined {
-  const halves = text.split('::').map(half => (half === '' ? [] : half.split(':')))
-  const [head = [], tail = []] = halves
-  const given = head.length + tail.length
-  if (halves.length > 2 || (halves.length === 1 ? given !== 8 : given >= 8)) return undefined
-  const groups = [...head, ...Array<string>(8 - given).fill('0'), ...tail]
-  if (!groups.every(group => /^[0-9a-f]{1,4}$/i.test(group))) return undefined
-  return Uint8Array.from(
-    groups.flatMap(group => {
-      const value = Number.parseInt(group, 16)
-      return [value >> 8, value & 0xff]
-    }),
-  )
+/** An IPv4 address within an IPv6 one is none here. */
+function parseIp(text: string): readonly number[] | undefined {
+  if (text.includes('.')) return ipv4Bytes(text)
+  return ipv6Groups(text)?.flatMap(group => [group >> 8, group & 0xff])
 }

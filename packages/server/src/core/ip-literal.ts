@@ -1,0 +1,29 @@
+/** IP addresses as they are written. undefined: the text is none. */
+
+export function ipv4Bytes(text: string): readonly number[] | undefined {
+  if (!/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) return undefined
+  const bytes = text.split('.').map(Number)
+  return bytes.every(byte => byte <= 255) ? bytes : undefined
+}
+
+/** Eight groups of 16 bits; two of them may be written as an IPv4 address. */
+export function ipv6Groups(text: string): readonly number[] | undefined {
+  const [left = '', right, more] = text.split('::')
+  const head = groupsOf(left)
+  const tail = groupsOf(right ?? '')
+  const missing = 8 - head.length - tail.length
+  if (more !== undefined || (right === undefined ? missing !== 0 : missing < 1)) return undefined
+  const all = [...head, ...Array<number>(missing).fill(0), ...tail]
+  return all.includes(NO_GROUP) ? undefined : all
+}
+
+const NO_GROUP = -1
+
+function groupsOf(part: string): readonly number[] {
+  if (part === '') return []
+  return part.split(':').flatMap(group => {
+    if (/^[0-9a-f]{1,4}$/i.test(group)) return Number.parseInt(group, 16)
+    const [a, b = 0, c = 0, d = 0] = ipv4Bytes(group) ?? []
+    return a === undefined ? NO_GROUP : [a * 256 + b, c * 256 + d]
+  })
+}
