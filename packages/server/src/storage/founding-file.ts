@@ -1,5 +1,5 @@
 /**
- * When the ensemble of this data was founded (`zab/founding.ts`), beside the epoch files, as the
+ * When the ensemble of this data was founded (`core/zab/founding.ts`), beside the epoch files, as the
  * decimal text of milliseconds since 1970. Written before anything of that ensemble's history is taken
  * over, so no data is without it but that of ZooKeeper and of earlier releases.
  */

@@ -34,7 +34,7 @@ import {
   OWN_WRITES_STAY,
 } from './follower-state.ts'
 import type { FollowerOptions, FollowerPhase, FollowerState } from './follower-state.ts'
-import { foundingToKeep, hasForeignFounding } from '../../zab/founding.ts'
+import { foundingToKeep, hasForeignFounding } from './founding.ts'
 import type { FollowerEffect, FollowerInput, History } from './inputs-and-effects.ts'
 import { enterPhase } from './phases.ts'
 import { jointLists, readLists } from '../membership/served-lists.ts'

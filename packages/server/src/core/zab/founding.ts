@@ -18,10 +18,10 @@
  * What is left: a DIFF of a leader that says nothing, where the new ensemble has come as far as the old
  * one by its zxids. Nothing is replaced then, and the two histories go on as one. Scenario: `last-copy`.
  */
-import type { DataTree } from '../core/tree/data-tree.ts'
-import type { Znode } from '../core/tree/znode.ts'
-import { epochOf } from '../core/tree/zxid.ts'
-import type { FollowerOptions, FollowerState } from '../core/zab/follower-state.ts'
+import type { DataTree } from '../tree/data-tree.ts'
+import type { Znode } from '../tree/znode.ts'
+import { epochOf } from '../tree/zxid.ts'
+import type { FollowerOptions, FollowerState } from './follower-state.ts'
 
 /** Txns of epoch 0 are a standalone server's: see `losesOwnWrites`. */
 export function hasForeignFounding(
