@@ -5,6 +5,7 @@
  */
 import type { Property } from '@baton/runtime'
 import { AuthToLocal, type ClientIdentity, type ServerIdentity } from '@baton/security'
+import type { Report } from '../core/membership/server-lines.ts'
 import { OWN_SCHEMES } from '../core/tree/acl.ts'
 import type { AuthValues } from './server-settings.ts'
 
@@ -42,8 +43,7 @@ interface AuthDraft {
   readonly listed: readonly Property[]
   /** Clients may show a certificate, which says who they are. */
   readonly hasCertificates: boolean
-  /** `line` 0: of none. */
-  readonly report: (line: number, text: string) => void
+  readonly report: Report
 }
 
 export function authOf({ values, listed, hasCertificates, report }: AuthDraft): AuthConfig {
@@ -73,21 +73,11 @@ export function authOf({ values, listed, hasCertificates, report }: AuthDraft): 
   if (values.enforceAuth && enforcedSchemes.size === 0) {
     report(0, 'enforce.auth.enabled=true: enforce.auth.schemes must name the schemes, as sasl')
   }
-  for (const [needs, isNeeded, key, isOn] of [
-    [
-      'quorum.auth.enableSasl',
-      values.quorumSasl,
-      'quorum.auth.learnerRequireSasl',
-      values.learnerRequireSasl,
-    ],
-    [
-      'quorum.auth.learnerRequireSasl',
-      values.learnerRequireSasl,
-      'quorum.auth.serverRequireSasl',
-      values.serverRequireSasl,
-    ],
-  ] as const) {
-    if (isOn && !isNeeded) report(0, `${key}=true needs ${needs}=true`)
+  if (values.learnerRequireSasl && !values.quorumSasl) {
+    report(0, 'quorum.auth.learnerRequireSasl=true needs quorum.auth.enableSasl=true')
+  }
+  if (values.serverRequireSasl && !values.learnerRequireSasl) {
+    report(0, 'quorum.auth.serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true')
   }
   const superUsers = listed.filter(({ key }) => key.startsWith('superUser'))
   return {

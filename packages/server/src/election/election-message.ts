@@ -17,7 +17,7 @@
  *   length i32 (4..27) · mark i32 · UTF-8 `host:port` of the first, none where it does not fit.
  * A Java server logs a payload of less than 28 bytes as too short and passes over it.
  */
-import { JuteError, Reader, Writer } from '@baton/jute'
+import { frame, JuteError, Reader, Writer } from '@baton/jute'
 import { formatAddress, parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { epochOf } from '../core/tree/zxid.ts'
@@ -68,9 +68,7 @@ export function decodeElectionHeader(bytes: Uint8Array): ElectionHeader | undefi
     throw new JuteError(`address of ${length} bytes; 1 to ${ADDRESS_BYTES_MAX} are allowed`)
   }
   if (reader.remaining < length) return undefined
-  const at = reader.take(length, 'address')
-  const text = reader.buffer.toString('utf8', at, at + length)
-  const addresses = text.split('|').map(parseElectionAddress)
+  const addresses = readText(reader, length, 'address').split('|').map(parseElectionAddress)
   return { sid, addresses, bytes: HEADER_FIXED_BYTES + length }
 }
 
@@ -100,7 +98,6 @@ const FIRST_VERSION_WITH_CONFIG = 2
 export function encodeNotification(message: Notification): Uint8Array {
   const { state, leader, zxid, electionEpoch, peerEpoch, version, config } = message
   const writer = new Writer(64 + (config?.length ?? 0))
-  writer.int(0)
   writer.int(STATES.indexOf(state))
   writer.long(leader)
   writer.long(zxid)
@@ -108,9 +105,7 @@ export function encodeNotification(message: Notification): Uint8Array {
   writer.long(peerEpoch)
   writer.int(version)
   writer.string(config ?? '')
-  const bytes = writer.finish()
-  bytes.writeInt32BE(bytes.length - 4, 0)
-  return bytes
+  return frame(writer.finish())
 }
 
 /** The payload of a frame. Throws `JuteError`: the bytes are no notification. */
@@ -130,7 +125,8 @@ export function decodeNotification(payload: Uint8Array): Notification {
   const peerEpoch = hasPeerEpoch ? readLong(reader) : zxid < 0 ? zxid : epochOf(zxid)
   const hasVersion = length !== BYTES_WITHOUT_CONFIG && length > BYTES_WITHOUT_VERSION
   const version = hasVersion ? reader.int() : 0
-  const config = version >= FIRST_VERSION_WITH_CONFIG ? readConfig(reader) : undefined
+  const hasConfig = version >= FIRST_VERSION_WITH_CONFIG
+  const config = hasConfig ? readText(reader, reader.int(), 'configuration') : undefined
   return { state, leader, zxid, electionEpoch, peerEpoch, version, config }
 }
 
@@ -142,12 +138,10 @@ export const RIVAL_FRAME_BYTES_MAX = 4 + RIVAL_ADDRESS_BYTES_MAX
 /** A frame that tells who else has the reader's id, length included. */
 export function encodeRival(address: Address): Uint8Array {
   const text = new TextEncoder().encode(formatAddress(address))
-  const writer = new Writer(4 + RIVAL_FRAME_BYTES_MAX)
-  const fits = text.length <= RIVAL_ADDRESS_BYTES_MAX
-  writer.int(4 + (fits ? text.length : 0))
+  const writer = new Writer(RIVAL_FRAME_BYTES_MAX)
   writer.int(RIVAL_MARK)
-  if (fits) writer.raw(text)
-  return writer.finish()
+  if (text.length <= RIVAL_ADDRESS_BYTES_MAX) writer.raw(text)
+  return frame(writer.finish())
 }
 
 /** Where the other is connected from, '' where that is not told; undefined: another payload. */
@@ -156,9 +150,7 @@ export function decodeRival(payload: Uint8Array): string | undefined {
   if (byteLength < 4 || byteLength > RIVAL_FRAME_BYTES_MAX) return undefined
   const reader = new Reader(payload)
   if (reader.int() !== RIVAL_MARK) return undefined
-  const at = reader.take(reader.remaining, 'address')
-  const text = reader.buffer.toString('utf8', at, at + byteLength - 4)
-  return text.replaceAll(/[^ -~]/g, '?')
+  return readText(reader, reader.remaining, 'address').replaceAll(/[^ -~]/g, '?')
 }
 
 /** A double holds all that servers really send: up to 2^53, and Long.MIN_VALUE. */
@@ -169,8 +161,7 @@ function readLong(reader: Reader): number {
   throw new JuteError(`${value} is no id, zxid, round or epoch of a server`)
 }
 
-function readConfig(reader: Reader): string {
-  const length = reader.int()
-  const at = reader.take(length, 'configuration')
+function readText(reader: Reader, length: number, what: string): string {
+  const at = reader.take(length, what)
   return reader.buffer.toString('utf8', at, at + length)
 }

@@ -58,6 +58,13 @@ export interface QuorumCnxnManagerOptions {
   readonly onDown: (sid: number, refused: boolean) => void
 }
 
+export interface AbsentPeer {
+  readonly sid: number
+  readonly address: Address
+  /** The system's code of the last failed connect; undefined: it is silent. */
+  readonly fault: string | undefined
+}
+
 interface Unidentified {
   readonly cancel: Cancel
   bytes: Uint8Array
@@ -180,11 +187,7 @@ export class QuorumCnxnManager {
   }
 
   /** Peers there is no link to, with what the last dial ended with. */
-  absent(): {
-    readonly sid: number
-    readonly address: Address
-    readonly fault: string | undefined
-  }[] {
+  absent(): readonly AbsentPeer[] {
     return [...this.#peers.values()]
       .filter(({ isConnected, sid }) => !isConnected && !this.#unlisted.has(sid))
       .map(({ sid, address, fault }) => ({ sid, address, fault }))

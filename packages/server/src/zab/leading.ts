@@ -22,6 +22,7 @@ import { LearnerCnxn } from './learner-cnxn.ts'
 import type { Proposer } from '../core/requests/proposer.ts'
 import type { Request } from '../core/requests/request.ts'
 import type { History, LeaderEffect, LeaderInput } from '../core/zab/inputs-and-effects.ts'
+import type { LearnerState } from '../core/zab/leader-state.ts'
 import { Leader } from '../core/zab/leader.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { Ensemble } from '../core/membership/reconfiguration.ts'
@@ -107,14 +108,17 @@ export class Leading implements PeerRole {
 
   /** Servers whose learners are in sync, whatever they count for. */
   get syncedSids(): ReadonlySet<number> {
-    const learners = [...this.#core.state.learners.values()]
-    return new Set(learners.filter(({ phase }) => phase === 'upToDate').map(({ sid }) => sid))
+    return new Set(this.#synced.map(({ sid }) => sid))
+  }
+
+  get #synced(): readonly LearnerState[] {
+    return [...this.#core.state.learners.values()].filter(({ phase }) => phase === 'upToDate')
   }
 
   /** For the four-letter words. */
   status(): LeaderStatus {
     const { learners } = this.#core.state
-    const synced = [...learners.values()].filter(({ phase }) => phase === 'upToDate')
+    const synced = this.#synced
     const observersCount = synced.filter(({ observer }) => observer).length
     const { voters } = this.#context.lists.own
     const nonVoters = synced.filter(({ observer, sid }) => !observer && !voters.has(sid))
@@ -339,9 +343,7 @@ export class Leading implements PeerRole {
   }
 
   get #syncedFollowers(): readonly number[] {
-    return [...this.#core.state.learners.values()]
-      .filter(({ phase, observer }) => phase === 'upToDate' && !observer)
-      .map(({ sid }) => sid)
+    return this.#synced.filter(({ observer }) => !observer).map(({ sid }) => sid)
   }
 
   #onCommitted(zxid: number): void {

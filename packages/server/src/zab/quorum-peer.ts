@@ -33,7 +33,8 @@
  */
 import { CoreRunner, formatAddress } from '@baton/runtime'
 import type { Address, Cancel, Connection, Listener } from '@baton/runtime'
-import { QuorumCnxnManager } from '../election/quorum-cnxn-manager.ts'
+import { discard } from '../election/election-peer.ts'
+import { QuorumCnxnManager, type AbsentPeer } from '../election/quorum-cnxn-manager.ts'
 import { quorumBindAddresses } from '../config/quorum-config.ts'
 import { FastLeaderElection } from '../core/election/fast-leader-election.ts'
 import { addressesOf } from '../core/membership/quorum-verifier.ts'
@@ -185,7 +186,7 @@ export class QuorumPeer {
   }
 
   /** Servers there is no link to on the election port. */
-  absent(): ReturnType<QuorumCnxnManager['absent']> {
+  absent(): readonly AbsentPeer[] {
     return this.#manager.absent()
   }
 
@@ -429,7 +430,7 @@ export class QuorumPeer {
     ) {
       return this.#keepEarlyLearner(link)
     }
-    refuse(link, 'this server does not lead')
+    discard(link, 'this server does not lead')
   }
 
   /** The first bytes of a learner wait in the system until the election says whether we lead. */
@@ -439,7 +440,7 @@ export class QuorumPeer {
     link.onClose = () => void this.#earlyLearners.delete(link)
     const waitMs = this.#context.config.tickTimeMs
     this.#context.runtime.clock.after(waitMs, () => {
-      if (this.#earlyLearners.delete(link)) refuse(link, 'no leader was elected here')
+      if (this.#earlyLearners.delete(link)) discard(link, 'no leader was elected here')
     })
     this.#context.logger.debug({ peer: formatAddress(link.remote) }, 'a learner came early')
   }
@@ -447,14 +448,8 @@ export class QuorumPeer {
   #refuseEarlyLearners(reason: string): void {
     const links = [...this.#earlyLearners]
     this.#earlyLearners.clear()
-    for (const link of links) refuse(link, reason)
+    for (const link of links) discard(link, reason)
   }
-}
-
-function refuse(link: Connection, reason: string): void {
-  link.onData = () => {}
-  link.onClose = () => {}
-  link.close(reason)
 }
 
 /** A server that was taken out of the list is still where zoo.cfg has it. */

@@ -3,15 +3,9 @@
  * no quorum for a while, with what is known of each server that is not heard.
  */
 import { formatAddress } from '@baton/runtime'
-import type { Address, Cancel, Clock, Logger } from '@baton/runtime'
+import type { Cancel, Clock, Logger } from '@baton/runtime'
 import type { Advice } from '../core/membership/list-advice.ts'
-
-export interface AbsentPeer {
-  readonly sid: number
-  readonly address: Address
-  /** The system's code of the last failed connect; undefined: it is silent. */
-  readonly fault: string | undefined
-}
+import type { AbsentPeer } from '../election/quorum-cnxn-manager.ts'
 
 export interface QuorumWatchOptions {
   readonly clock: Clock
