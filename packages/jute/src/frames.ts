@@ -1,4 +1,5 @@
 import { JuteError } from './reader.ts'
+import { StreamDecoder } from './stream-decoder.ts'
 
 /** Largest frame a stock server or client takes: `jute.maxbuffer`. */
 export const FRAME_BYTES_MAX = 0xfffff
@@ -6,51 +7,20 @@ export const FRAME_BYTES_MAX = 0xfffff
 const LENGTH_BYTES = 4
 
 /**
- * Cuts a byte stream into frames of a four-byte big-endian length and a payload. Holds at most one
- * frame's bytes more than what was last pushed.
+ * Gives the payloads of frames, which have a four-byte big-endian length in front. Refuses one that is
+ * negative or above the limit.
  */
-export class FrameDecoder {
-  /** What has come of the next frame, in the pieces it came in: they are joined once. */
-  #pending: Buffer[] = []
-  #pendingBytes = 0
-  /** How many bytes the next frame takes as far as is known; nothing can be cut before. */
-  #neededBytes = LENGTH_BYTES
+export class FrameDecoder extends StreamDecoder<Buffer> {
   readonly frameBytesMax: number
 
   constructor(frameBytesMax: number = FRAME_BYTES_MAX) {
+    super()
     this.frameBytesMax = frameBytesMax
-  }
-
-  /** Bytes that wait for the rest of their frame. */
-  get pendingBytes(): number {
-    return this.#pendingBytes
-  }
-
-  /**
-   * Calls `onFrame` with each whole payload, a view that stays valid. Throws `JuteError` on a
-   * length that is negative or above the limit; the stream is then beyond repair.
-   * `onFrame` returns false to stop; what is left is kept for the next push.
-   */
-  push(bytes: Uint8Array, onFrame: (payload: Buffer) => boolean | void): void {
-    this.#pending.push(asBuffer(bytes))
-    this.#pendingBytes += bytes.byteLength
-    if (this.#pendingBytes < this.#neededBytes) return
-    const first = this.#pending[0] as Buffer
-    const all = this.#pending.length === 1 ? first : Buffer.concat(this.#pending)
-    const at = this.#cut(all, onFrame)
-    this.#pending = at === all.length ? [] : [all.subarray(at)]
-    this.#pendingBytes = all.length - at
-  }
-
-  /** Keeps bytes without cutting them: the next push begins with them. */
-  keep(bytes: Uint8Array): void {
-    this.#pending.push(asBuffer(bytes))
-    this.#pendingBytes += bytes.byteLength
   }
 
   /** Whole frames among the bytes that wait; counting ends at a length that is not allowed. */
   countPending(): number {
-    const all = Buffer.concat(this.#pending)
+    const all = Buffer.concat(this.pending)
     let count = 0
     for (let at = 0; all.length - at >= LENGTH_BYTES; count++) {
       const length = all.readInt32BE(at)
@@ -60,10 +30,8 @@ export class FrameDecoder {
     return count
   }
 
-  /** Returns where the first frame begins that was not handed over. */
-  #cut(all: Buffer, onFrame: (payload: Buffer) => boolean | void): number {
+  protected cut(all: Buffer, onFrame: (payload: Buffer) => boolean | void): number {
     let at = 0
-    this.#neededBytes = LENGTH_BYTES
     while (all.length - at >= LENGTH_BYTES) {
       const length = all.readInt32BE(at)
       if (length < 0 || length > this.frameBytesMax) {
@@ -71,7 +39,7 @@ export class FrameDecoder {
       }
       const begin = at + LENGTH_BYTES
       if (all.length - begin < length) {
-        this.#neededBytes = LENGTH_BYTES + length
+        this.neededBytes = LENGTH_BYTES + length
         return at
       }
       at = begin + length
@@ -79,11 +47,6 @@ export class FrameDecoder {
     }
     return at
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  if (Buffer.isBuffer(bytes)) return bytes
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /** A payload with its length in front. */

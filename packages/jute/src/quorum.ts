@@ -8,6 +8,7 @@
  */
 import { JuteError, Reader } from './reader.ts'
 import { Id } from './records.ts'
+import { StreamDecoder } from './stream-decoder.ts'
 import {
   boolean,
   int,
@@ -157,54 +158,16 @@ export function writeQuorumPacket(
   else AuthInfo.write(writer, authinfo)
 }
 
-/**
- * Cuts a stream into packets. `onPacket` returns false to stop; what is left waits for the next
- * push, or is taken over by `takeRest`, as for a snapshot. Throws `JuteError` on what cannot be a
- * packet; the stream is then beyond repair.
- */
-export class QuorumPacketDecoder {
+/** Cuts a stream into packets; a snapshot between them is taken over by `takeRest`. */
+export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
   readonly #dataBytesMax: number
-  #pending: Buffer[] = []
-  #pendingBytes = 0
-  #neededBytes = HEAD_BYTES
 
   constructor(dataBytesMax: number) {
+    super()
     this.#dataBytesMax = dataBytesMax
   }
 
-  /** Bytes that wait for the rest of their packet, or for a reader that stopped. */
-  get pendingBytes(): number {
-    return this.#pendingBytes
-  }
-
-  push(bytes: Uint8Array, onPacket: (packet: QuorumPacket) => boolean | void): void {
-    if (bytes.byteLength > 0) {
-      this.#pending.push(
-        Buffer.isBuffer(bytes)
-          ? bytes
-          : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength),
-      )
-      this.#pendingBytes += bytes.byteLength
-    }
-    if (this.#pendingBytes < this.#neededBytes) return
-    const first = this.#pending[0] as Buffer
-    const all = this.#pending.length === 1 ? first : Buffer.concat(this.#pending)
-    const at = this.#cut(all, onPacket)
-    this.#pending = at === all.length ? [] : [all.subarray(at)]
-    this.#pendingBytes = all.length - at
-  }
-
-  /** What has come and is no packet's yet; the decoder forgets it. */
-  takeRest(): Buffer {
-    const rest = Buffer.concat(this.#pending)
-    this.#pending = []
-    this.#pendingBytes = 0
-    this.#neededBytes = HEAD_BYTES
-    return rest
-  }
-
-  /** Returns where the first packet begins that was not handed over. */
-  #cut(all: Buffer, onPacket: (packet: QuorumPacket) => boolean | void): number {
+  protected cut(all: Buffer, onPacket: (packet: QuorumPacket) => boolean | void): number {
     let at = 0
     for (;;) {
       const end = this.#packetEnd(all, at)
@@ -219,7 +182,6 @@ export class QuorumPacketDecoder {
         authinfo: end - dataEnd === INT_BYTES ? null : AuthInfo.read(new Reader(all, dataEnd, end)),
       }
       at = end
-      this.#neededBytes = HEAD_BYTES
       if (onPacket(packet) === false) return at
     }
   }
@@ -257,7 +219,7 @@ export class QuorumPacketDecoder {
   }
 
   #need(bytes: number): undefined {
-    this.#neededBytes = bytes
+    this.neededBytes = bytes
     return undefined
   }
 }

@@ -16,9 +16,7 @@ export class Reader {
   #view: DataView | undefined
 
   constructor(bytes: Uint8Array, offset = 0, end = bytes.byteLength) {
-    this.buffer = Buffer.isBuffer(bytes)
-      ? bytes
-      : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+    this.buffer = asBuffer(bytes)
     this.offset = offset
     this.end = end
   }
@@ -80,6 +78,12 @@ export class Reader {
     const at = this.take(length, 'string')
     return this.buffer.toString('utf8', at, at + length)
   }
+}
+
+/** The same memory. */
+export function asBuffer(bytes: Uint8Array): Buffer {
+  if (Buffer.isBuffer(bytes)) return bytes
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /** `readInt32BE` checks again what `take` has checked. */
