@@ -3,7 +3,6 @@ import { int, long, long64, record } from './types.ts'
 import type { TypeOf } from './types.ts'
 
 export const FileHeader = record('FileHeader', { magic: int, version: int, dbid: long64 })
-export type FileHeader = TypeOf<typeof FileHeader>
 
 /** "ZKLG" */
 export const TXN_LOG_MAGIC = 0x5a4b4c47

@@ -20,7 +20,6 @@ import {
   toTheEnd,
   trailing,
 } from './types.ts'
-import type { TypeOf } from './types.ts'
 import type { Writer } from './writer.ts'
 
 /** Packet types (ZooKeeper 3.9 `Leader`). */
@@ -80,7 +79,6 @@ export const LearnerInfo = record('LearnerInfo', {
   /** Its history is its own, also where that is empty. */
   isFounded: trailing(boolean),
 })
-export type LearnerInfo = TypeOf<typeof LearnerInfo>
 
 /** Of LEADERINFO. The packet's zxid has the new epoch. */
 export const LeaderInfo = record('LeaderInfo', {

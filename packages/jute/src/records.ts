@@ -55,16 +55,13 @@ export const ConnectResponse = record('ConnectResponse', {
   sessionId: long64,
   passwd: buffer,
 })
-export type ConnectResponse = TypeOf<typeof ConnectResponse>
 
 export const RequestHeader = record('RequestHeader', { xid: int, type: int })
-export type RequestHeader = TypeOf<typeof RequestHeader>
 
 export const ReplyHeader = record('ReplyHeader', { xid: int, zxid: long, err: int })
 export type ReplyHeader = TypeOf<typeof ReplyHeader>
 
 export const WatcherEvent = record('WatcherEvent', { type: int, state: int, path: ustring })
-export type WatcherEvent = TypeOf<typeof WatcherEvent>
 
 export const AuthPacket = record('AuthPacket', { type: int, scheme: ustring, auth: buffer })
 export type AuthPacket = TypeOf<typeof AuthPacket>
@@ -119,7 +116,6 @@ export const SetDataRequest = coded(
 export type SetDataRequest = TypeOf<typeof SetDataRequest>
 
 export const GetACLResponse = record('GetACLResponse', { acl: nullableVector(ACL), stat: Stat })
-export type GetACLResponse = TypeOf<typeof GetACLResponse>
 
 export const SetACLRequest = record('SetACLRequest', {
   path: ustring,
@@ -135,10 +131,8 @@ export const GetChildren2Response = record('GetChildren2Response', {
   children: vector(ustring),
   stat: Stat,
 })
-export type GetChildren2Response = TypeOf<typeof GetChildren2Response>
 
 export const SyncResponse = record('SyncResponse', { path: ustring })
-export type SyncResponse = TypeOf<typeof SyncResponse>
 
 export const SetWatches = record('SetWatches', {
   relativeZxid: long,
@@ -171,18 +165,15 @@ export type ErrorResponse = TypeOf<typeof ErrorResponse>
 export const GetEphemeralsResponse = record('GetEphemeralsResponse', {
   ephemerals: vector(ustring),
 })
-export type GetEphemeralsResponse = TypeOf<typeof GetEphemeralsResponse>
 
 export const GetAllChildrenNumberResponse = record('GetAllChildrenNumberResponse', {
   totalNumber: int,
 })
-export type GetAllChildrenNumberResponse = TypeOf<typeof GetAllChildrenNumberResponse>
 
 export const ClientInfo = record('ClientInfo', { authScheme: ustring, user: ustring })
 export type ClientInfo = TypeOf<typeof ClientInfo>
 
 export const WhoAmIResponse = record('WhoAmIResponse', { clientInfo: vector(ClientInfo) })
-export type WhoAmIResponse = TypeOf<typeof WhoAmIResponse>
 
 export const SaslToken = record('SaslToken', { token: buffer })
 export type SaslToken = TypeOf<typeof SaslToken>
@@ -196,7 +187,6 @@ export const ReconfigRequest = record('ReconfigRequest', {
 export type ReconfigRequest = TypeOf<typeof ReconfigRequest>
 
 export const MultiHeader = record('MultiHeader', { type: int, done: boolean, err: int })
-export type MultiHeader = TypeOf<typeof MultiHeader>
 
 /** `world:anyone` with every permission. */
 export const OPEN_ACL_UNSAFE: readonly ACL[] = [

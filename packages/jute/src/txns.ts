@@ -86,4 +86,3 @@ export const SubTxn = record('Txn', { type: int, data: buffer })
 export type SubTxn = TypeOf<typeof SubTxn>
 
 export const MultiTxn = record('MultiTxn', { txns: vector(SubTxn) })
-export type MultiTxn = TypeOf<typeof MultiTxn>
