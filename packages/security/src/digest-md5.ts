@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { SaslAcceptance } from './sasl-acceptance.ts'
-import { CLASS_SASL, noLoginThere, SaslError } from './sasl-error.ts'
+import { noLoginThere, saslFailure } from './sasl-error.ts'
 import type { SaslLogin } from './sasl-login.ts'
 
 export interface DigestIdentity {
@@ -22,7 +22,6 @@ export interface DigestOptions {
 const NONCE_BYTES = 30
 /** A peer speaks once in a conversation. */
 const COUNT = '00000001'
-const LETTERS = { latin1: 'latin1', utf8: 'utf8' } as const
 
 type Directives = ReadonlyMap<string, string>
 
@@ -43,7 +42,7 @@ export class DigestMd5Login implements SaslLogin {
     const given = readDirectives(challenge)
     if (this.#expected === undefined) return this.#answer(given)
     if (given.get('rspauth') !== this.#expected) {
-      throw broken("DIGEST-MD5: Server's rspauth value does not match what client expects")
+      throw saslFailure("DIGEST-MD5: Server's rspauth value does not match what client expects")
     }
     return undefined
   }
@@ -51,10 +50,10 @@ export class DigestMd5Login implements SaslLogin {
   #answer(given: Directives): Uint8Array {
     const nonce = given.get('nonce')
     if (nonce === undefined || given.get('algorithm') !== 'md5-sess') {
-      throw broken('DIGEST-MD5: the server sent no challenge')
+      throw saslFailure('DIGEST-MD5: the server sent no challenge')
     }
     if (!(given.get('qop') ?? 'auth').split(/[\s,]+/).includes('auth')) {
-      throw broken('DIGEST-MD5: No common protection layer between client and server')
+      throw saslFailure('DIGEST-MD5: No common protection layer between client and server')
     }
     const { service, server, randomBytes } = this.#options
     const { username, password } = this.#identity
@@ -81,7 +80,7 @@ export class DigestMd5Login implements SaslLogin {
       'qop=auth',
       `authzid=${quoted(username)}`,
     ]
-    return Buffer.from(text.join(','), LETTERS.utf8)
+    return Buffer.from(text.join(','), 'utf8')
   }
 
   release(): void {}
@@ -103,9 +102,9 @@ export class DigestMd5Acceptance implements SaslAcceptance {
   }
 
   async evaluate(token: Uint8Array): Promise<Uint8Array | undefined> {
-    if (this.#user !== undefined) throw broken('DIGEST-MD5 authentication already completed')
+    if (this.#user !== undefined) throw saslFailure('DIGEST-MD5 authentication already completed')
     if (this.#nonce !== undefined) return this.#judge(readDirectives(token), this.#nonce)
-    if (token.length > 0) throw broken('DIGEST-MD5 must not have an initial response')
+    if (token.length > 0) throw saslFailure('DIGEST-MD5 must not have an initial response')
     const { server, randomBytes } = this.#options
     this.#nonce = nonceOf(randomBytes)
     const asked = `realm=${quoted(server)},nonce=${quoted(this.#nonce)}`
@@ -134,7 +133,7 @@ export class DigestMd5Acceptance implements SaslAcceptance {
     // As much work for a name that nobody has.
     const isProven = of('response') === digestOf(said, password ?? '', 'AUTHENTICATE')
     if (!isForUs || password === undefined || !isProven) {
-      throw broken('DIGEST-MD5: digest response format violation. Mismatched response.')
+      throw saslFailure('DIGEST-MD5: digest response format violation. Mismatched response.')
     }
     this.#user = username
     return Buffer.from(`rspauth=${digestOf(said, password, '')}`)
@@ -171,8 +170,8 @@ function md5(...parts: readonly (string | Uint8Array)[]): ReturnType<typeof crea
 
 /** In ISO 8859-1 where that has all its letters, else in UTF-8. */
 function shortest(text: string): Buffer {
-  const latin = Buffer.from(text, LETTERS.latin1)
-  return latin.toString(LETTERS.latin1) === text ? latin : Buffer.from(text, LETTERS.utf8)
+  const latin = Buffer.from(text, 'latin1')
+  return latin.toString('latin1') === text ? latin : Buffer.from(text, 'utf8')
 }
 
 function nonceOf(randomBytes: DigestOptions['randomBytes']): string {
@@ -187,19 +186,15 @@ const DIRECTIVE = /\s*([a-z-]+)\s*=\s*(?:"((?:[^"\\]|\\[^])*)"|([^\s,"]+))\s*(?:
 
 /** `a=b,c="d"`; the first of a name counts. */
 function readDirectives(bytes: Uint8Array): Directives {
-  const latin = Buffer.from(bytes).toString(LETTERS.latin1)
+  const latin = Buffer.from(bytes).toString('latin1')
   const isUtf8 = /charset="?utf-8/i.test(latin)
-  const text = isUtf8 ? Buffer.from(bytes).toString(LETTERS.utf8) : latin
+  const text = isUtf8 ? Buffer.from(bytes).toString('utf8') : latin
   const found = new Map<string, string>()
   const reader = new RegExp(DIRECTIVE)
   while (reader.lastIndex < text.length) {
     const [, name, inQuotes, plain] = reader.exec(text) ?? []
-    if (name === undefined) throw broken('DIGEST-MD5: what came is no list of directives')
+    if (name === undefined) throw saslFailure('DIGEST-MD5: what came is no list of directives')
     if (!found.has(name)) found.set(name, inQuotes?.replace(/\\([^])/g, '$1') ?? plain ?? '')
   }
   return found
-}
-
-function broken(message: string): SaslError {
-  return new SaslError(CLASS_SASL, message)
 }

@@ -1,6 +1,6 @@
 /** The SASL mechanism GSSAPI (RFC 4752), both sides. */
 import type { SecurityContext } from './gssapi.ts'
-import { CLASS_SASL, SaslError } from './sasl-error.ts'
+import { saslFailure } from './sasl-error.ts'
 
 /** How what follows the login is protected, in the words of `hadoop.rpc.protection`. */
 export type Protection = 'authentication' | 'integrity' | 'privacy'
@@ -36,11 +36,11 @@ export class GssapiMechanism {
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array> {
     if (!this.#context.isEstablished) return this.#context.step(challenge)
     const offer = this.#context.unwrap(challenge ?? new Uint8Array(0)).bytes
-    if (offer.length !== OFFER_BYTES) throw broken('the server offers no protection layer')
+    if (offer.length !== OFFER_BYTES) throw saslFailure('the server offers no protection layer')
     const mask = offer[0] ?? 0
     const chosen = this.#accepted.find(protection => (mask & LAYER[protection]) !== 0)
     if (chosen === undefined) {
-      throw broken('No common protection layer between client and server')
+      throw saslFailure('No common protection layer between client and server')
     }
     this.#protection = chosen
     const longest = chosen === 'authentication' ? [0, 0, 0] : LONGEST
@@ -93,13 +93,9 @@ export class GssapiAcceptor {
     const isItself = actsFor === '' || actsFor === this.#context.initiator
     const isRefused = !isItself && this.#refusesOtherNames
     if (chosen === undefined || choice.length < OFFER_BYTES || isRefused) {
-      throw broken('Problem with callback handler')
+      throw saslFailure('Problem with callback handler')
     }
     this.#protection = chosen
     return new Uint8Array(0)
   }
-}
-
-function broken(message: string): SaslError {
-  return new SaslError(CLASS_SASL, message)
 }

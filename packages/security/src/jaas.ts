@@ -62,8 +62,8 @@ export class JaasFile {
   /** Behind a wall: options hold passwords. */
   readonly #sections = new Map<string, readonly Module[]>()
 
-  /** `properties`: what `${name}` in a value stands for. Throws `JaasError`. */
-  constructor(text: string, name: string, properties: ReadonlyMap<string, string> = new Map()) {
+  /** Throws `JaasError`. */
+  constructor(text: string, name: string) {
     this.#name = name
     const tokens = tokensOf(readable(text, name), name)
     const next = (what: string, sign?: string): string => {
@@ -89,7 +89,8 @@ export class JaasFile {
         while (!isNext(';')) {
           const option = next('an option, or the ; behind the last one,')
           next('=', '=')
-          options.set(option, expand(next(`the value of ${option}`), properties))
+          // Of Java's `${name}` only the separator of paths is known here.
+          options.set(option, next(`the value of ${option}`).replaceAll('${/}', '/'))
         }
         next(';', ';')
         modules.push({ className, options })
@@ -201,11 +202,5 @@ function unescape(text: string): string {
     octal === undefined
       ? (ESCAPED[letter as string] ?? (letter as string))
       : String.fromCharCode(Number.parseInt(octal, 8)),
-  )
-}
-
-function expand(text: string, properties: ReadonlyMap<string, string>): string {
-  return text.replace(/\$\{([^}]*)\}/g, (all, name: string) =>
-    name === '/' ? '/' : (properties.get(name) ?? all),
   )
 }

@@ -58,7 +58,9 @@ export class KeytabTickets {
     const { name: ccache = '', services = new Set<string>() } = this.#cache ?? {}
     // With a keytab that has no key the library never fetches by itself.
     const store = { ccache, client_keytab: 'MEMORY:none' }
-    const found = await this.#named(name => acquireCredential(calls, name, USAGE_INITIATE, store))
+    const found = await this.#calls.withName(this.#from.principal, name =>
+      acquireCredential(calls, name, USAGE_INITIATE, store),
+    )
     return { credential: found.credential, services }
   }
 
@@ -88,7 +90,7 @@ export class KeytabTickets {
 
   async #fill(cache: Cache): Promise<RenewedTickets> {
     const store = { client_keytab: this.#from.keytab, ccache: cache.name }
-    const { credential, lifeMs } = await this.#named(name =>
+    const { credential, lifeMs } = await this.#calls.withName(this.#from.principal, name =>
       acquireCredential(this.#calls, name, USAGE_INITIATE, store),
     )
     const lives = [lifeMs]
@@ -122,15 +124,6 @@ export class KeytabTickets {
     } finally {
       if (context[0] !== null) calls.run(calls.native.delete_sec_context, context, null)
       calls.releaseName(target)
-    }
-  }
-
-  async #named<T>(use: (name: Pointer) => Promise<T>): Promise<T> {
-    const name = this.#calls.importName(this.#from.principal)
-    try {
-      return await use(name)
-    } finally {
-      this.#calls.releaseName(name)
     }
   }
 }

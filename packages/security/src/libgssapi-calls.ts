@@ -88,6 +88,16 @@ export class Calls {
     return imported[0]
   }
 
+  /** The name is released when `use` has ended. undefined: null, which stands for anybody. */
+  async withName<T>(name: string | undefined, use: (name: Pointer) => Promise<T>): Promise<T> {
+    const imported = name === undefined ? null : this.importName(name)
+    try {
+      return await use(imported)
+    } finally {
+      this.releaseName(imported)
+    }
+  }
+
   nameText(name: Pointer): string {
     const shown: GssBuffer = {}
     this.run(this.native.display_name, name, shown, null)
@@ -190,10 +200,7 @@ export async function initiatorStep(
 }
 
 export function isKerberos(mechanism: Uint8Array): boolean {
-  const { elements } = KRB5_MECHANISM
-  return (
-    mechanism.length === elements.length && elements.every((byte, at) => mechanism[at] === byte)
-  )
+  return Buffer.compare(mechanism, KRB5_MECHANISM.elements) === 0
 }
 
 export function bufferOf(bytes: Uint8Array): GssBuffer {

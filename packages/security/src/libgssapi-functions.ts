@@ -28,22 +28,7 @@ export interface NativeFunction {
   readonly async: (...values: unknown[]) => void
 }
 
-type FunctionName =
-  | 'import_name'
-  | 'canonicalize_name'
-  | 'display_name'
-  | 'release_name'
-  | 'release_buffer'
-  | 'display_status'
-  | 'acquire_cred_from'
-  | 'release_cred'
-  | 'set_neg_mechs'
-  | 'init_sec_context'
-  | 'accept_sec_context'
-  | 'inquire_context'
-  | 'wrap'
-  | 'unwrap'
-  | 'delete_sec_context'
+type FunctionName = keyof ReturnType<typeof signaturesOf>
 type Signature = Parameters<LibraryHandle['func']>[3]
 
 export type Functions = Readonly<Record<FunctionName, NativeFunction>> & {
@@ -107,7 +92,7 @@ function openLibrary(ffi: typeof koffi): LibraryHandle {
 }
 
 /** Without the minor status, which comes first in each. */
-function signaturesOf(ffi: typeof koffi): Record<FunctionName, Signature> {
+function signaturesOf(ffi: typeof koffi) {
   const anything = 'void *'
   const number = 'uint32_t'
   const handleOut = ffi.out(ffi.pointer(anything))
@@ -121,7 +106,7 @@ function signaturesOf(ffi: typeof koffi): Record<FunctionName, Signature> {
   const oids = ffi.pointer(ffi.struct({ count: 'size_t', elements: ffi.pointer(oneOid) }))
   const element = ffi.struct({ key: 'const char *', value: 'const char *' })
   const store = ffi.pointer(ffi.struct({ count: number, elements: ffi.pointer(element) }))
-  return {
+  const signatures = {
     import_name: [bytesIn, oid, handleOut],
     canonicalize_name: [anything, oid, handleOut],
     display_name: [anything, bytesOut, anything],
@@ -150,4 +135,5 @@ function signaturesOf(ffi: typeof koffi): Record<FunctionName, Signature> {
     unwrap: [anything, bytesIn, bytesOut, numberOut, numberOut],
     delete_sec_context: [handle, anything],
   }
+  return signatures as Record<keyof typeof signatures, Signature>
 }

@@ -301,11 +301,9 @@ async function acceptorCredential(
   calls: Calls,
   { keytab, principal, form }: Acceptor,
 ): Promise<Pointer> {
-  const name = principal === undefined ? null : calls.importName(principal)
-  try {
-    const store = keytab === undefined ? {} : { keytab }
-    return (await acquireCredential(calls, name, USAGE_ACCEPT, store, form)).credential
-  } finally {
-    calls.releaseName(name)
-  }
+  const store = keytab === undefined ? {} : { keytab }
+  const { credential } = await calls.withName(principal, name =>
+    acquireCredential(calls, name, USAGE_ACCEPT, store, form),
+  )
+  return credential
 }

@@ -1,6 +1,6 @@
 import type { SecurityContext } from './gssapi.ts'
 import { GssapiAcceptor } from './gssapi-mechanism.ts'
-import { CLASS_SASL, SaslError } from './sasl-error.ts'
+import { saslFailure } from './sasl-error.ts'
 
 /** What a server answers to one who logs in by SASL, whatever the mechanism, whatever carries it. */
 export interface SaslAcceptance {
@@ -34,7 +34,7 @@ export class KerberosAcceptance implements SaslAcceptance {
   }
 
   async evaluate(token: Uint8Array): Promise<Uint8Array | undefined> {
-    if (this.#user !== undefined) throw new SaslError(CLASS_SASL, 'the login is over')
+    if (this.#user !== undefined) throw saslFailure('the login is over')
     const challenge = await this.#mechanism.evaluate(token)
     if (this.#mechanism.protection === undefined) return challenge
     this.#user = this.#context.initiator

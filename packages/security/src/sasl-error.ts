@@ -12,10 +12,12 @@ export class SaslError extends Error {
   }
 }
 
+/** Java's `SaslException`. */
+export function saslFailure(message: string): SaslError {
+  return new SaslError(CLASS_SASL, message)
+}
+
 /** ZooKeeper's servers answer so where their JAAS file has no section for it, or there is none. */
 export function noLoginThere(): SaslError {
-  return new SaslError(
-    CLASS_SASL,
-    'the server lets nobody log in by SASL: it has no JAAS file for it',
-  )
+  return saslFailure('the server lets nobody log in by SASL: it has no JAAS file for it')
 }

@@ -5,7 +5,6 @@
 export type JavaValue = JavaObject | Buffer | string | number | null
 
 export interface JavaObject {
-  readonly className: string
   readonly fields: Readonly<Record<string, JavaValue>>
 }
 
@@ -112,7 +111,7 @@ class ObjectReader {
   #object(): JavaObject {
     const description = this.value() as ClassDescription
     const fields: Record<string, JavaValue> = {}
-    this.#known.push({ className: description.name, fields })
+    this.#known.push({ fields })
     const classes: ClassDescription[] = []
     for (let one: ClassDescription | null = description; one !== null; one = one.parent) {
       classes.unshift(one)
@@ -127,7 +126,7 @@ class ObjectReader {
       }
       if ((flags & HAS_WRITE_METHOD) !== 0) this.#skipBlocks()
     }
-    return { className: description.name, fields }
+    return { fields }
   }
 
   #skipBlocks(): void {

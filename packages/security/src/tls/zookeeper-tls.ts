@@ -12,7 +12,6 @@ interface Draft {
   readonly rest: { -readonly [K in keyof TlsSettings]: TlsSettings[K] }
   hostNames?: boolean
   clientHostNames?: boolean
-  fips?: boolean
 }
 
 /** What a value says, or what is wrong with it. */
