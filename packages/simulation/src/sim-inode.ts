@@ -77,10 +77,6 @@ export class SimInode {
     for (const change of this.#pending) change.doomed = true
   }
 
-  get unsyncedCount(): number {
-    return this.#pending.length
-  }
-
   /**
    * Power loss at one host: of its changes a prefix survives, the next may be torn: cut short, or
    * grown with zeros where its bytes should be. Changes of other hosts stay.

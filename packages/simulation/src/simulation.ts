@@ -29,7 +29,6 @@ export interface SimulationOptions {
 export interface RunOptions {
   /** Virtual time this call may take. */
   readonly limitMs?: number
-  readonly eventsMax?: number
 }
 
 /** Carries the seed and the last events in its message. */
@@ -129,7 +128,7 @@ export class Simulation implements HostWorld {
     // tells of it when its own loop turns, so not always at the event that caused it.
     const unwatch = watchRejections(error => this.fail('an async handler', error))
     try {
-      if (typeof goal === 'number') await this.#runToTime(goal, options)
+      if (typeof goal === 'number') await this.#runToTime(goal)
       else await this.#runToGoal(goal, options)
       await breathe()
       this.#throwFailure()
@@ -143,13 +142,11 @@ export class Simulation implements HostWorld {
     return this.runUntil(this.#now + durationMs, options)
   }
 
-  async #runToTime(timeMs: number, options: RunOptions): Promise<void> {
+  async #runToTime(timeMs: number): Promise<void> {
     await this.#settle()
-    const eventsMax = options.eventsMax ?? EVENTS_MAX
     for (let count = 0; ; count++) {
       const next = this.#queue.peek()
       if (next === undefined || next.at > timeMs) break
-      if (count >= eventsMax) throw this.failure(`more than ${eventsMax} events`)
       await this.#step(count)
     }
     this.#now = Math.max(this.#now, timeMs)
@@ -159,17 +156,16 @@ export class Simulation implements HostWorld {
     await this.#settle()
     const limitMs = options.limitMs ?? LIMIT_MS
     const endMs = this.#now + limitMs
-    const eventsMax = options.eventsMax ?? EVENTS_MAX
     for (let count = 0; !goal(); count++) {
       const next = this.#queue.peek()
       if (next === undefined) throw this.failure('the goal is not reached and nothing is left')
       if (next.at > endMs) throw this.failure(`the goal is not reached within ${limitMs} ms`)
-      if (count >= eventsMax) throw this.failure(`more than ${eventsMax} events`)
       await this.#step(count)
     }
   }
 
   async #step(count: number): Promise<void> {
+    if (count >= EVENTS_MAX) throw this.failure(`more than ${EVENTS_MAX} events`)
     const event = this.#queue.pop() as SimEvent
     const { run } = event
     event.run = undefined
