@@ -4,6 +4,8 @@ import { closeFrame } from './frames.ts'
 import { RawConnection } from './raw-connection.ts'
 
 const RETRY_EVERY_MS = 2
+/** A server of Java's that starts may never answer a connection: another is tried beside it. */
+const SILENCE_MS = 200
 const SESSION_TIMEOUT_MS = 4_000
 
 /**
@@ -12,21 +14,28 @@ const SESSION_TIMEOUT_MS = 4_000
  */
 export async function newSessionMs(server: Address, withinMs = 60_000): Promise<number> {
   const from = performance.now()
-  for (;;) {
-    const link = new RawConnection(server, { sessionTimeoutMs: SESSION_TIMEOUT_MS })
-    const left = withinMs - (performance.now() - from)
-    const timer = setTimeout(() => link.destroy(), Math.max(0, left))
-    const granted = await link.granted.then(
-      () => true,
-      () => false,
-    )
-    clearTimeout(timer)
-    if (granted) {
-      const tookMs = performance.now() - from
-      link.write(closeFrame(1))
-      return tookMs
+  const links = new Set<RawConnection>()
+  let tookMs: number | undefined
+  try {
+    while (tookMs === undefined) {
+      if (performance.now() - from > withinMs) {
+        throw new Error(`no session of ${server.port} within ${withinMs} ms`)
+      }
+      const link = new RawConnection(server, { sessionTimeoutMs: SESSION_TIMEOUT_MS })
+      links.add(link)
+      const answered = link.granted.then(
+        () => {
+          tookMs ??= performance.now() - from
+          link.write(closeFrame(1))
+          links.delete(link)
+        },
+        () => void links.delete(link),
+      )
+      await Promise.race([answered, sleep(SILENCE_MS)])
+      await sleep(RETRY_EVERY_MS)
     }
-    if (left <= 0) throw new Error(`no session of ${server.port} within ${withinMs} ms`)
-    await sleep(RETRY_EVERY_MS)
+    return tookMs
+  } finally {
+    for (const link of links) link.destroy()
   }
 }
