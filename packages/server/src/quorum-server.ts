@@ -36,7 +36,7 @@ import { QuorumPeer } from './zab/quorum-peer.ts'
 import { QuorumWatch } from './zab/quorum-watch.ts'
 import { clientPlace, samePlace } from './core/membership/client-place.ts'
 import type { ClientPlace } from './core/membership/client-place.ts'
-import { ServerLists } from './membership/server-lists.ts'
+import { ServerLists, type ServerListsOptions } from './core/membership/server-lists.ts'
 import { TreeComparison } from './zab/tree-comparison.ts'
 
 interface QuorumOptions extends OpenedOptions {
@@ -150,13 +150,11 @@ export class QuorumServer {
       shutDown: () => this.#shutDown(),
     })
     this.#serving = this.#driver.serving
-    const lists = new ServerLists({
-      runtime,
-      quorum,
-      served,
-      changed: parts.changed,
-      fail: error => this.#driver.fail(error),
-    })
+    const { changed } = parts
+    const keep: ServerListsOptions['keep'] = (list, as) =>
+      void changed.save(list, as).catch((error: Error) => this.#driver.fail(error))
+    const { clock, random } = runtime
+    const lists = new ServerLists({ quorum, served, changed, keep, random }, clock.now())
     this.#lists = lists
     this.#clientPlace = clientPlace(config, lists.own, quorum.myId)
     for (const data of parts.reconfigs) lists.onLogged(data)

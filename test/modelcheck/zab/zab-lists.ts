@@ -9,7 +9,7 @@ import {
 } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
 import { jointLists } from '../../../packages/server/src/core/membership/served-lists.ts'
-import { ServerLists } from '../../../packages/server/src/membership/server-lists.ts'
+import { ServerLists } from '../../../packages/server/src/core/membership/server-lists.ts'
 import type { LeaderState } from '../../../packages/server/src/core/zab/leader-state.ts'
 import { lastZxidOf } from './entries.ts'
 import { ZabProblem } from './zab-state.ts'
@@ -30,7 +30,6 @@ export interface CountedLists {
 }
 
 const FIRST: CountedLists = { own: 0, current: 0, historyLists: [0], counted: [0] }
-const DONE = Promise.resolve()
 
 export class ZabLists {
   readonly #known: QuorumVerifier[] = []
@@ -119,7 +118,7 @@ export class ZabLists {
     const { served, current, log, unsynced } = server
     const kept = (list: number | null): QuorumVerifier | undefined =>
       list === null ? undefined : this.at(list)
-    const lists = new ServerLists({
+    const options = {
       quorum: { myId: sid, observer: false, verifier: this.at(server.list) },
       served: { path: '', lists: { epoch: served.epoch, lists: this.of(served.lists) } },
       changed: {
@@ -131,20 +130,15 @@ export class ZabLists {
         },
         // Who changes zoo.cfg does not use `reconfig` here.
         isInForce: true,
-        save: list => {
-          server.previous = server.changed
-          server.changed = this.numberOf(list)
-          return DONE
-        },
-        saveSuperseded: () => {
+      },
+      keep: (list, as) => {
+        if (as === 'superseded')
           throw new ZabProblem('it takes the list of zoo.cfg for a newer one')
-        },
+        server.previous = server.changed
+        server.changed = this.numberOf(list)
       },
-      fail: error => {
-        throw error
-      },
-      runtime: { clock: { now: () => 0 } },
-    })
+    }
+    const lists = new ServerLists(options, 0)
     for (const list of server.logged) lists.onLogged(Buffer.from(this.at(list).text))
     lists.recount({ lastLoggedZxid: lastZxidOf([...log, ...unsynced]), currentEpoch: current })
     return lists

@@ -29,7 +29,7 @@ import {
   textOfLists,
 } from '../../../packages/server/src/core/membership/served-lists.ts'
 import { epochOf } from '../../../packages/server/src/core/tree/zxid.ts'
-import type { ServerLists } from '../../../packages/server/src/membership/server-lists.ts'
+import type { ServerLists } from '../../../packages/server/src/core/membership/server-lists.ts'
 import { lastZxidOf, upTo } from './entries.ts'
 import { newServer, ZabProblem } from './zab-state.ts'
 import type { OnWay, ZabEvent, ZabInput, ZabOptions, ZabOutcome, ZabServer } from './zab-state.ts'
@@ -221,7 +221,7 @@ class Driver implements ZabOutcome {
   #stepDown(): void {
     const learners = [...(this.#server.core as LeaderState).learners.values()]
     const synced = learners.filter(({ phase }) => phase === 'upToDate').map(({ sid }) => sid)
-    if (this.#lists?.shouldStepDown(new Set(synced)) === true) this.#endRole()
+    if (this.#lists?.shouldStepDown(new Set(synced), 0) === true) this.#endRole()
   }
 
   /** The list that the txn makes. */

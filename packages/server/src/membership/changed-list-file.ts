@@ -87,17 +87,12 @@ export class ChangedListFile {
     return configDifference(before.text, configured.text) === undefined
   }
 
-  /** `list` is in force until somebody edits zoo.cfg. One after the other, durable once it resolves. */
-  save(list: QuorumVerifier): Promise<void> {
-    return this.#write(this.#configured, list)
-  }
-
-  /** `list` was in force before zoo.cfg was written as it is. */
-  saveSuperseded(list: QuorumVerifier): Promise<void> {
-    return this.#write(list, list)
-  }
-
-  #write(before: QuorumVerifier, list: QuorumVerifier): Promise<void> {
+  /**
+   * `inForce`: until somebody edits zoo.cfg. `superseded`: it was before zoo.cfg was written as it is.
+   * One after the other, durable once it resolves.
+   */
+  save(list: QuorumVerifier, as: 'inForce' | 'superseded'): Promise<void> {
+    const before = as === 'inForce' ? this.#configured : list
     if (list !== this.#list) this.#previous = this.#list
     this.#before = before
     this.#list = list

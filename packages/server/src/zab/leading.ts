@@ -153,11 +153,11 @@ export class Leading implements PeerRole {
   }
 
   #onWake(): void {
-    const { lists, endTurn } = this.#context
+    const { lists, endTurn, runtime } = this.#context
     this.#run.step({ kind: 'tick' })
     if (this.#isBehindWithFullDisk)
       return this.#onEnd('its disk is full; the others go on without it')
-    if (lists.shouldStepDown(this.syncedSids)) {
+    if (lists.shouldStepDown(this.syncedSids, runtime.clock.now())) {
       this.#onEnd('the servers of the new list all have it, and this one is not in it')
     }
     endTurn()

@@ -15,7 +15,7 @@ import type { DataTree } from '../core/tree/data-tree.ts'
 import type { History } from '../core/zab/inputs-and-effects.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { ReplicatedLog } from '../storage/replicated-log.ts'
-import type { ServerLists } from '../membership/server-lists.ts'
+import type { ServerLists } from '../core/membership/server-lists.ts'
 import type { TreeComparison } from './tree-comparison.ts'
 
 export interface PeerContext {

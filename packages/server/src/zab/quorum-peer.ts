@@ -48,7 +48,7 @@ import { Following } from './following.ts'
 import { Leading } from './leading.ts'
 import type { Advice } from '../core/membership/list-advice.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
-import type { ServerLists } from '../membership/server-lists.ts'
+import type { ServerLists } from '../core/membership/server-lists.ts'
 
 export interface QuorumPeerOptions {
   readonly context: PeerContext
@@ -270,9 +270,10 @@ export class QuorumPeer {
 
   #startElection(): void {
     const { blank, accepted } = this.#context.epochs
+    const nowMs = this.#context.runtime.clock.now()
     const candidacy = blank
       ? {}
-      : { lookAgainAt: this.#lists.lookAgainAt, mayLead: this.#lists.mayLead() }
+      : { lookAgainAt: this.#lists.lookAgainAt(nowMs), mayLead: this.#lists.mayLead(nowMs) }
     this.#stepElection({
       kind: 'look',
       ...this.#ownVote(),
@@ -368,7 +369,7 @@ export class QuorumPeer {
     if (role === undefined || this.#role !== role) return
     const { logger, serving } = this.#context
     const leader = this.#leader
-    this.#lists.onRoleEnded()
+    this.#lists.onRoleEnded(this.#context.runtime.clock.now())
     const needsWholeTree = role instanceof Following && role.needsWholeTree && leader !== undefined
     this.#wholeTree = needsWholeTree ? { leader, epoch: role.epoch } : undefined
     if (role instanceof Following && role.isOfOtherEnsemble)

@@ -13,24 +13,22 @@
  * list, which everybody else has. No server can tell alone which of these it is. So for a first period
  * those are candidates who vote in all lists, for a second one the others, and then chance says who.
  */
-import type { Runtime } from '@baton/runtime'
-import type { ChangedListFile } from './changed-list-file.ts'
-import type { ServedListsFile } from './served-lists-file.ts'
-import { epochOf } from '../core/tree/zxid.ts'
-import { isSamePlace } from '../core/membership/list-difference.ts'
-import { readQuorumText } from '../core/membership/quorum-text.ts'
-import { jointly, sameQuorums } from '../core/membership/quorum-verifier.ts'
-import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
-import { jointLists, listsOfHistory, successorOf } from '../core/membership/served-lists.ts'
-import type { HistoryEnd } from '../core/membership/served-lists.ts'
+import type { Random } from '@baton/runtime'
+import { epochOf } from '../tree/zxid.ts'
+import { isSamePlace } from './list-difference.ts'
+import { readQuorumText } from './quorum-text.ts'
+import { jointly, sameQuorums } from './quorum-verifier.ts'
+import type { QuorumVerifier } from './quorum-verifier.ts'
+import { jointLists, listsOfHistory, successorOf } from './served-lists.ts'
+import type { HistoryEnd, ServedLists } from './served-lists.ts'
 import {
   adviceBesideOtherEnsemble,
   adviceToLeader,
   adviceToLearner,
   adviceToLooker,
   adviceToRemoved,
-} from '../core/membership/list-advice.ts'
-import type { Advice, ListView } from '../core/membership/list-advice.ts'
+} from './list-advice.ts'
+import type { Advice, ListView } from './list-advice.ts'
 
 const CANDIDATES_MS = 1_000
 const STEP_DOWN_AGAIN_MS = 60_000
@@ -41,13 +39,17 @@ export interface ServerListsOptions {
     readonly observer: boolean
     readonly verifier: QuorumVerifier
   }
-  readonly served: Pick<ServedListsFile, 'lists' | 'path'>
-  readonly changed: Pick<
-    ChangedListFile,
-    'list' | 'previous' | 'isInForce' | 'save' | 'saveSuperseded'
-  >
-  readonly fail: (error: Error) => void
-  readonly runtime: Pick<Runtime, 'clock' | 'random'>
+  /** What `ServedListsFile` holds. */
+  readonly served: { readonly lists: ServedLists; readonly path: string }
+  /** What `ChangedListFile` holds. */
+  readonly changed: {
+    readonly list: QuorumVerifier | undefined
+    readonly previous: QuorumVerifier | undefined
+    readonly isInForce: boolean
+  }
+  /** Shows in `changed` at once. `superseded`: it was in force before zoo.cfg was written as it is. */
+  readonly keep: (list: QuorumVerifier, as: 'inForce' | 'superseded') => void
+  readonly random: Random
 }
 
 /** What another server says in an election. */
@@ -86,7 +88,7 @@ export class ServerLists {
   #mayStepDownAtMs = Number.NEGATIVE_INFINITY
   #stepDownAgainMs = STEP_DOWN_AGAIN_MS
 
-  constructor(options: ServerListsOptions) {
+  constructor(options: ServerListsOptions, nowMs: number) {
     this.#options = options
     const { changed, quorum } = options
     this.#own = (changed.isInForce ? changed.list : undefined) ?? quorum.verifier
@@ -97,7 +99,7 @@ export class ServerLists {
     ]
     const isKnown = known.some(list => sameQuorums(list, quorum.verifier))
     this.#isNewlyConfigured = !changed.isInForce && !isKnown
-    this.#unservedSinceMs = this.#nowMs
+    this.#unservedSinceMs = nowMs
   }
 
   /** This server's list, as far as it is known to be in force. */
@@ -205,27 +207,27 @@ export class ServerLists {
   /** Puts a list in force, if it is newer than those before. */
   #adopt(list: QuorumVerifier): boolean {
     if (list.version <= this.#newestVersion) return false
-    const { changed, fail, quorum } = this.#options
+    const { keep, quorum } = this.#options
     this.#loggedLists = this.#loggedLists.filter(({ version }) => version > list.version)
     if (this.#isNewlyConfigured && !list.servers.has(quorum.myId)) {
       // This server is to be in the next list.
-      void changed.saveSuperseded(list).catch(fail)
+      keep(list, 'superseded')
       return false
     }
     this.#isNewlyConfigured = false
     this.#replaceOwn(list)
-    void changed.save(list).catch(fail)
+    keep(list, 'inForce')
     return true
   }
 
   /** The servers were restarted with the list of zoo.cfg, after this one had taken over an older one. */
   #returnToConfigured(led: QuorumVerifier): boolean {
-    const { changed, fail, quorum } = this.#options
+    const { changed, keep, quorum } = this.#options
     if (!sameQuorums(led, quorum.verifier)) return false
     this.#isNewlyConfigured = false
     if (changed.list === undefined || sameQuorums(led, this.#own)) return false
     this.#replaceOwn(quorum.verifier)
-    void changed.saveSuperseded(changed.list).catch(fail)
+    keep(changed.list, 'superseded')
     return true
   }
 
@@ -280,28 +282,24 @@ export class ServerLists {
     this.#all = jointly(this.current, this.#olderLists)
   }
 
-  get #nowMs(): number {
-    return this.#options.runtime.clock.now()
-  }
-
   // Candidates
 
   onServing(): void {
     this.#serves = true
   }
 
-  onRoleEnded(): void {
-    if (this.#serves) this.#unservedSinceMs = this.#nowMs
+  onRoleEnded(nowMs: number): void {
+    if (this.#serves) this.#unservedSinceMs = nowMs
     this.#serves = false
   }
 
   /** Whether this server is a candidate at present, or votes for others only. */
-  mayLead(): boolean {
-    const { quorum, runtime } = this.#options
+  mayLead(nowMs: number): boolean {
+    const { quorum, random } = this.#options
     if (this.isObserver) return false
     if (!this.isChanging) return true
-    const period = this.#period
-    if (period > 1) return runtime.random.int(2) === 0
+    const period = this.#periodAt(nowMs)
+    if (period > 1) return random.int(2) === 0
     const lists = [...this.#olderLists, this.current]
     const votesInAll = lists.every(list => list.weightOf(quorum.myId) > 0)
     const isFirst = votesInAll && this.successor === undefined
@@ -309,12 +307,13 @@ export class ServerLists {
   }
 
   /** When `mayLead` may say something else; undefined: it stays as it is. */
-  get lookAgainAt(): number | undefined {
-    return this.isChanging ? this.#unservedSinceMs + (this.#period + 1) * CANDIDATES_MS : undefined
+  lookAgainAt(nowMs: number): number | undefined {
+    if (!this.isChanging) return undefined
+    return this.#unservedSinceMs + (this.#periodAt(nowMs) + 1) * CANDIDATES_MS
   }
 
-  get #period(): number {
-    return Math.floor((this.#nowMs - this.#unservedSinceMs) / CANDIDATES_MS)
+  #periodAt(nowMs: number): number {
+    return Math.floor((nowMs - this.#unservedSinceMs) / CANDIDATES_MS)
   }
 
   /** Several lists count, or one takes the place of ours: the candidates change from period to period. */
@@ -327,10 +326,9 @@ export class ServerLists {
    * the place of its own, or that `reconfig` made without it. If it leads once more after that, none of
    * the others could, and it waits longer each time.
    */
-  shouldStepDown(synced: ReadonlySet<number>): boolean {
+  shouldStepDown(synced: ReadonlySet<number>, nowMs: number): boolean {
     const isVoter = this.#own.weightOf(this.#options.quorum.myId) > 0
     const successor = isVoter ? this.successor : this.#own
-    const nowMs = this.#nowMs
     if (successor?.containsQuorum(synced) !== true || nowMs < this.#mayStepDownAtMs) return false
     // Servers with the old list know of nobody else.
     const own = this.#own

@@ -1,11 +1,11 @@
 /** Lists of servers that `reconfig` made, beside that of zoo.cfg. */
 import { expect, test } from 'vitest'
-import { MemoryDisk } from '../../test/storage/memory-disk.ts'
-import { ensemble } from '../../test/zab/packets.ts'
-import { ChangedListFile } from './changed-list-file.ts'
-import { ServedListsFile } from './served-lists-file.ts'
-import { zxidOf } from '../core/tree/zxid.ts'
-import { readQuorumText } from '../core/membership/quorum-text.ts'
+import { MemoryDisk } from '../../../test/storage/memory-disk.ts'
+import { ensemble } from '../../../test/zab/packets.ts'
+import { ChangedListFile } from '../../membership/changed-list-file.ts'
+import { ServedListsFile } from '../../membership/served-lists-file.ts'
+import { zxidOf } from '../tree/zxid.ts'
+import { readQuorumText } from './quorum-text.ts'
 import { ServerLists } from './server-lists.ts'
 
 const CHANGED_AT = zxidOf(4, 7)
@@ -20,11 +20,8 @@ async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } =
   await served.save({ epoch, lists: [ensemble(led)] })
   const quorum = { myId: 2, observer: false, verifier: ensemble(voters) }
   const file = await ChangedListFile.open(disk, '/data', quorum.verifier)
-  const fail = error => {
-    throw error
-  }
-  const runtime = { clock: { now: () => 0 } }
-  return new ServerLists({ runtime, quorum, served, changed: file, fail })
+  const keep = (list, as) => void file.save(list, as)
+  return new ServerLists({ quorum, served, changed: file, keep }, 0)
 }
 
 const votersOf = list => [...list.voters]
@@ -90,8 +87,8 @@ test('a zoo.cfg that still names the file of the change before the last is no ed
   const disk = new MemoryDisk()
   const file = await ChangedListFile.open(disk, '/data', ensemble(3))
   const [first, second] = [changed(4), changed(5, CHANGED_AT + 1)].map(String).map(readQuorumText)
-  await file.save(first)
-  await file.save(second)
+  await file.save(first, 'inForce')
+  await file.save(second, 'inForce')
   expect((await ChangedListFile.open(disk, '/data', first)).isInForce).toBe(true)
   const edited = readQuorumText(String(changed(2, CHANGED_AT + 1)))
   expect((await ChangedListFile.open(disk, '/data', edited)).isInForce).toBe(false)
