@@ -157,17 +157,21 @@ test('all replies of one turn leave in one write', () => {
   ])
 })
 
-test('a client with many requests in flight lets the others go on, and loses none', () => {
-  const later = []
-  const made = established(world(run => void later.push(run)))
-  made.link.send = () => true
-  const texts = Array.from({ length: 150 }, (_, at) => String(at))
-  made.link.onData(Buffer.concat(texts.map(text => frame(Buffer.from(text)))))
-  made.cnxn.resume()
-  expect([made.frames.length, made.link.paused]).toEqual([64, true])
-  while (later.length > 0) later.shift()()
-  expect([made.frames.map(String), made.link.paused]).toEqual([texts, false])
-})
+test.each(['stays', 'goes'])(
+  'a client that sends much and %s lets the others go on, and loses nothing',
+  what => {
+    const later = []
+    const made = established(world(run => void later.push(run)))
+    made.link.send = () => true
+    const texts = Array.from({ length: 150 }, (_, at) => String(at))
+    made.link.onData(Buffer.concat(texts.map(text => frame(Buffer.from(text)))))
+    made.cnxn.resume()
+    expect([made.frames.length, made.link.paused]).toEqual([64, true])
+    if (what === 'goes') made.link.onClose({ kind: 'end' })
+    while (later.length > 0) later.shift()()
+    expect([made.frames.map(String), made.link.paused]).toEqual([texts, false])
+  },
+)
 
 test('a reply with an error has no body', () => {
   const made = established()

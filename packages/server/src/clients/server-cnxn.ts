@@ -466,6 +466,11 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   #onClose(): void {
+    // A client may send its last requests and go without waiting: those that only gave way still count.
+    while (this.#givesWay && !this.#decoding) {
+      this.#givesWay = false
+      this.resume()
+    }
     if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++
     this.#end()
     this.#host.onTurnEnd()
