@@ -192,6 +192,8 @@ type Pair<T> = readonly [T, T]
 async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
   const [first = '', second = ''] = run.args
   const { at } = run.options
+  // To read the first one takes long: a mistake in the second is told before.
+  for (const given of run.args) await sourceOf(run, given)
   const [one, other] = [await readState(run, first, at), await readState(run, second, at)]
   const zxid = Math.min(one.lastZxid, other.lastZxid)
   const backTo = async (state: HistoryState, given: string): Promise<HistoryState> => {
