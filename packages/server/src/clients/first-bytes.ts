@@ -1,6 +1,6 @@
 /** What the first four bytes on the client port say, where they are not the length of a frame. */
 
-const FOUR_LETTER_WORDS = [
+export const FOUR_LETTER_WORDS = [
   ...['conf', 'cons', 'crst', 'dirs', 'dump', 'envi', 'gtmk', 'hash', 'isro', 'mntr'],
   ...['ruok', 'srst', 'srvr', 'stat', 'stmk', 'wchc', 'wchp', 'wchs'],
 ] as const

@@ -265,3 +265,13 @@ describe('settings from elsewhere', () => {
     expect(line.warnings).toEqual([expect.stringContaining('-Djute.maxbuffer=4194304, in SERVER_')])
   })
 })
+
+test.each([
+  ['4lw.commands.whitelist=ruok mntr', '"ruok mntr" is no four-letter word'],
+  ['baton.server.auditLogFile=/audit.log', 'set audit.enable=true'],
+  ['DigestAuthenticationProvider.superDigest=hunter2', 'nobody can log in'],
+])('%s does nothing, and that is said', (line, text) => {
+  const { warnings } = parse(line)
+  expect(warnings).toEqual([expect.stringContaining(text)])
+  expect(warnings[0]).not.toContain('hunter2')
+})

@@ -11,6 +11,7 @@
 import { nearest, parseProperties, type Address, type Property } from '@baton/runtime'
 import { readSettings, row, type Settings, type ValuesOf } from '@baton/runtime/settings'
 import { ZOOKEEPER_TLS_KEYS } from '@baton/security'
+import { FOUR_LETTER_WORDS } from '../clients/first-bytes.ts'
 import { authOf, isAuthListKey, type AuthConfig } from './auth-config.ts'
 import { ConfigError } from './config-error.ts'
 import { quorumOf, type QuorumConfig } from './quorum-config.ts'
@@ -271,6 +272,7 @@ function finish(unchecked: Draft, serverList: OtherSettings['serverList']): Serv
   const quorum = readQuorum(draft, lines, version)
   const clients = clientAddress(draft, lines, quorum)
   warnOfFrames(draft)
+  warnOfIdleKeys(draft)
   warnings.push(...draft.unknown.map(unknownText))
   for (const [text, keys] of draft.notOffered) warnings.push(`${keys.join(', ')}: ${text}`)
   return {
@@ -286,6 +288,7 @@ function finish(unchecked: Draft, serverList: OtherSettings['serverList']): Serv
     metricsAddress: metricsAddress(draft, clients.clientAddress.host),
     peerFrameBytesMax: Math.max(frameBytesMax, values.peers.frameBytesMax ?? 0),
     fourLetterWords: fourLetterWords(draft),
+    adminUrl: values.server.adminUrl.replace(/^(?=[^/])/, '/'),
     auth: authOf({
       values: values.auth,
       listed: draft.authLists,
@@ -299,8 +302,13 @@ function finish(unchecked: Draft, serverList: OtherSettings['serverList']): Serv
 }
 
 /** `zkServer.sh` asks by srvr and a client that looks for a leader by isro, whatever the list is. */
-function fourLetterWords({ values: { server, quorum } }: Checked): ReadonlySet<string> {
+function fourLetterWords({ values: { server, quorum }, warnings }: Checked): ReadonlySet<string> {
   const listed = server.fourLetterWords.split(',').map(word => word.trim())
+  for (const word of listed.filter(one => !['', '*', ...FOUR_LETTER_WORDS].includes(one))) {
+    warnings.push(
+      `4lw.commands.whitelist: "${word}" is no four-letter word; write them as ruok,mntr`,
+    )
+  }
   return new Set([...listed, 'srvr', ...(quorum.readOnlyModeEnabled ? ['isro'] : [])])
 }
 
@@ -313,6 +321,19 @@ function metricsAddress({ values, warnings }: Checked, clientHost: string): Addr
     warnings.push(`metricsProvider.className: only PrometheusMetricsProvider is offered`)
   }
   return undefined
+}
+
+/** Set, and without the effect that was meant. */
+function warnOfIdleKeys({ values: { server }, warnings }: Checked): void {
+  if (server.auditLogFile !== '' && !server.auditEnabled) {
+    warnings.push('baton.server.auditLogFile: nothing is written there; set audit.enable=true')
+  }
+  if (server.superDigest && !server.superDigest.includes(':')) {
+    warnings.push(
+      'DigestAuthenticationProvider.superDigest: nobody can log in with it; expected user:hash,' +
+        ' with the hash of user:password in Base64',
+    )
+  }
 }
 
 function warnOfFrames({ values: { server, peers }, warnings }: Checked): void {
