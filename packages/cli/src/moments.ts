@@ -13,7 +13,9 @@ export function momentOf(text: string): number | undefined {
   const [, date, time = '00:00'] =
     /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)Z?)?$/.exec(text) ?? []
   const found = Date.parse(`${date}T${time}Z`)
-  return Number.isNaN(found) ? undefined : found
+  // It takes the 30th of February for a day in March.
+  const isDay = new Date(`${date}T00:00Z`).getUTCDate() === Number(date?.slice(-2))
+  return isDay && !Number.isNaN(found) ? found : undefined
 }
 
 /** The same, or a time of day, which is the next one. */

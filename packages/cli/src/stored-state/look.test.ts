@@ -95,6 +95,10 @@ test.each([
   ['txnlog nope', 2, /unknown command "nope"; commands: show, compare, cut/],
   ['snapshot show', 2, /missing required argument/],
   ['txnlog show /none', 1, /there is no such file/],
+  ['txnlog show /none --path app', 2, /A path begins with \//],
+  ['snapshot show /none --at 2027-02-30', 2, /Expected a zxid/],
+  [`snapshot summary ${FIXTURES}snapshot.21 --path /none`, 1, /is not there/],
+  [`snapshot compare ${FIXTURES}snapshot.21 ${FIXTURES}snapshot.21 --path /none`, 1, /in neither/],
 ])('%s: exit code %i and what to do', async (line, code, message) => {
   const { rc, stdout, stderr } = await run(line.split(' '))
   expect([rc, stdout + stderr]).toEqual([code, expect.stringMatching(message)])
@@ -107,4 +111,32 @@ test('a server whose txn logs lie elsewhere is not taken for its last snapshot',
   const { rc, stderr } = await run(['server', 'backup', dataDir, join(directory, 'backup')])
   expect([rc, stderr]).toEqual([1, expect.stringContaining('Where dataLogDir is set')])
   expect(await baton(`server check ${dataDir}/version-2/snapshot.0`)).toContain('zxid 0x0')
+})
+
+test('damage and gaps in logs that a start would not read are told, too', async () => {
+  const old = join(directory, 'old')
+  await mkdir(old)
+  for (const name of ['snapshot.0', 'snapshot.18.gz'])
+    await copyFile(FIXTURES + name, `${old}/${name}`)
+  const whole = await readFile(`${FIXTURES}log.1`)
+  const end = async (zxid: string): Promise<number> =>
+    JSON.parse(await baton(`txnlog cut ${FIXTURES}log.1 ${zxid} ${old}/cut${zxid} --json`)).bytes
+  const first = whole.subarray(0, await end('0x10'))
+  await writeFile(`${old}/log.1`, first)
+  await writeFile(
+    `${old}/log.15`,
+    Buffer.concat([whole.subarray(0, 16), whole.subarray(await end('0x14'))]),
+  )
+  const gap = expect.stringMatching(/txns between 0x10 and 0x15/)
+  expect(await run(['server', 'check', old])).toMatchObject({ rc: 0, stderr: gap })
+  expect(await run(['snapshot', 'show', old, '--at', '0x12'])).toMatchObject({ rc: 1, stderr: gap })
+  await baton(`snapshot show ${old} --at 0x10`)
+
+  first[first.indexOf('/app/null')] = 0
+  await writeFile(`${old}/log.1`, first)
+  await writeFile(`${old}/half.gz`, (await readFile(`${old}/snapshot.18.gz`)).subarray(0, 100))
+  expect(JSON.parse(await baton(`server check --json ${old} ${old}/half.gz`, 1))).toMatchObject([
+    { zxid: '0x18', problems: [expect.stringMatching(/log\.1, offset \d+: .* damaged/)] },
+    { problems: [expect.stringContaining('not a whole snapshot')] },
+  ])
 })

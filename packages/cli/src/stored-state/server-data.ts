@@ -1,6 +1,7 @@
 /** `baton server backup`, `baton server restore`, `baton server check`. */
 import { stat } from 'node:fs/promises'
-import { DataThereError, formatZxid, restore, writeBackup } from '@baton/server'
+import { DataThereError, formatZxid, listDataFiles, PersistenceError } from '@baton/server'
+import { restore, writeBackup } from '@baton/server'
 import type { HistoryPoint, SnapshotCompression } from '@baton/server'
 import { EXIT } from '../exit-codes.ts'
 import { InputError, oneOf, type Given } from '../own-command.ts'
@@ -8,6 +9,7 @@ import { printJson } from '../print.ts'
 import { whyNotToListen } from '../try-addresses.ts'
 import { withSession } from '../zkcli/client-session.ts'
 import { counted, stateFacts, stateText, warnOf, storedCommand } from './command.ts'
+import { txnsOf, type BadPart } from './logged-txns.ts'
 import { withProgress } from './progress.ts'
 import { restoreRunning } from './restore-running.ts'
 import { pointOf, readState, sourceOf } from './source.ts'
@@ -172,9 +174,47 @@ async function mustBeOwn(dataDir: string): Promise<void> {
   )
 }
 
-type CheckedSource = ReturnType<typeof stateFacts> & {
+/** Of one that cannot be read only the problem is known. */
+type CheckedSource = Partial<ReturnType<typeof stateFacts>> & {
   readonly source: string
-  readonly snapshot: string
+  readonly snapshot?: string
+  readonly problems: readonly string[]
+}
+
+async function checked(
+  run: Given<{ readonly json?: true }>,
+  source: string,
+): Promise<CheckedSource> {
+  const { io, options } = run
+  try {
+    const state = await readState(run, source)
+    const problems = [...state.problems, ...(await damageInOlderLogs(run, source))]
+    const facts = { source, snapshot: state.snapshotPath, ...stateFacts(state), problems }
+    if (options.json) return facts
+    io.stdout(`${source}: ${stateText(state)}, digest ${facts.digest}\n`)
+    for (const problem of problems) io.stdout(`  PROBLEM: ${problem}\n`)
+    return facts
+  } catch (error) {
+    if (!(error instanceof PersistenceError)) throw error
+    io.stderr(`baton server check: ${error.message}\n`)
+    return { source, problems: [error.message] }
+  }
+}
+
+/** A start does not read them, but `--at` does, and so does a start whose newest snapshot is damaged. */
+async function damageInOlderLogs(run: Given<object>, given: string): Promise<readonly string[]> {
+  const { disk } = run.runtime
+  const source = await sourceOf(run, given)
+  if (source.kind === 'snapshot') return []
+  const { logs } = await listDataFiles(disk, source.directories.logs)
+  const paths = logs.map(({ path }) => path)
+  const damage: string[] = []
+  const onBad = ({ text, isDamage }: BadPart): void =>
+    isDamage ? void damage.push(text) : warnOf(run.io, [text])
+  const newestZxid = logs.at(-1)?.zxid ?? 0
+  // The newest log has been read, and a server may be writing it: only its first txn matters here.
+  for await (const { zxid } of txnsOf(disk, paths, onBad)) if (zxid >= newestZxid) break
+  return damage
 }
 
 const CHECK = storedCommand<{ readonly json?: true }>({
@@ -182,7 +222,8 @@ const CHECK = storedCommand<{ readonly json?: true }>({
   usage: '<zoo.cfg, data directory or backup>... [--json]',
   help: `
 Reads a backup, or what a server has on disk, to its end: checksums, gaps between the txn logs, and the
-digest of the tree. The server may run. Nothing is changed.
+digest of the tree. A gap before the newest snapshot is only a warning, since a server that got a
+snapshot from its leader has one. The server may run. Nothing is changed.
 
 Examples:
   baton server check /backup/zk/snapshot.500000123.gz
@@ -196,14 +237,7 @@ Exit code: 0 all is well; 1 something is wrong; 2 for wrong arguments or a wrong
     withProgress(run, async () => {
       const { io, args, options } = run
       const found: CheckedSource[] = []
-      for (const given of args) {
-        const state = await readState(run, given)
-        const facts = { source: given, snapshot: state.snapshotPath, ...stateFacts(state) }
-        found.push(facts)
-        if (options.json) continue
-        io.stdout(`${given}: ${stateText(state)}, digest ${facts.digest}\n`)
-        for (const problem of state.problems) io.stdout(`  PROBLEM: ${problem}\n`)
-      }
+      for (const given of args) found.push(await checked(run, given))
       const differing = found.filter(one =>
         found.some(({ zxid, digest }) => zxid === one.zxid && digest !== one.digest),
       )

@@ -7,7 +7,7 @@ import { formatZxid, PersistenceError } from '@baton/server'
 import type { DataTree, HistoryPoint, HistoryState } from '@baton/server'
 import { InvalidArgumentError } from 'commander'
 import { EXIT } from '../exit-codes.ts'
-import { oneOf, type Given } from '../own-command.ts'
+import { InputError, oneOf, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
 import { counted, printFirst, warnOf, storedCommand } from './command.ts'
 import { aclText, dataFacts, factsText } from './describe.ts'
@@ -95,7 +95,7 @@ Examples:
   baton snapshot summary /etc/zookeeper/zoo.cfg
   baton snapshot summary zoo.cfg --path /kafka --depth 2
 
-Exit code: 0; 1 where the files cannot be read; 2 for wrong arguments.`,
+Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wrong arguments.`,
   readers: {
     ...READERS,
     depth: text => {
@@ -109,6 +109,7 @@ Exit code: 0; 1 where the files cannot be read; 2 for wrong arguments.`,
       const { at, path: top = '/', depth = 1, json } = options
       const { tree, problems } = await readState(run, run.args[0] ?? '', at)
       warnOf(io, problems)
+      if (tree.get(top) === undefined) throw new InputError(`${top} is not there`)
       const sums = sumsOf(tree, top, depth)
       if (json) printJson(io, sums)
       else {
@@ -175,7 +176,11 @@ Exit code: 0 the same; 1 they differ, or files cannot be read; 2 for wrong argum
         const what = 'they end with different txns, which the differences may come of'
         io.stderr(`WARN: ${names.join(' and ')}: ${what}\n`)
       }
-      const differences = [...differencesOf([one.tree, other.tree], names, options.path ?? '/')]
+      const { path: top = '/' } = options
+      if (states.every(({ tree }) => tree.get(top) === undefined)) {
+        throw new InputError(`${top} is in neither of the two`)
+      }
+      const differences = [...differencesOf([one.tree, other.tree], names, top)]
       if (options.json) printJson(io, differences)
       else {
         const lines = differences.map(({ path, what }) => `${path}  ${what}`)

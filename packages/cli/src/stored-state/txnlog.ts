@@ -9,8 +9,10 @@ import { printJson } from '../print.ts'
 import { counted, printFirst, warnOf, storedCommand } from './command.ts'
 import { factsText, txnFacts } from './describe.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
+import { txnsOf, type BadPart, type Txns } from './logged-txns.ts'
 import { withProgress } from './progress.ts'
 import { sourceOf } from './source.ts'
+import { pathOf } from './znodes.ts'
 
 interface ShowOptions {
   readonly from?: number
@@ -39,39 +41,6 @@ async function logsOf(run: Given<object>, given: string): Promise<readonly strin
   throw new InputError(`${source.directories.logs}: there is no txn log here`)
 }
 
-interface Txns {
-  readonly zxid: number
-  /** Good until the next one is asked for. */
-  readonly bytes: Buffer
-}
-
-interface BadPart {
-  readonly text: string
-  /** Else it may be what a server has not written to its end. */
-  readonly isDamage: boolean
-}
-
-async function* txnsOf(
-  disk: Disk,
-  paths: readonly string[],
-  onBad: (bad: BadPart) => void,
-): AsyncGenerator<Txns> {
-  for (const path of paths) {
-    for await (const record of logRecords(disk, path)) {
-      const { offset } = record
-      if (record.kind === 'txn') {
-        const { bytes } = record
-        yield { zxid: decodeTxn(bytes).header.zxid, bytes }
-        continue
-      }
-      const what = record.isLast
-        ? 'the end is no whole record; where the server was killed or still writes, that is nothing'
-        : `no record can be read up to offset ${record.end}: the file is damaged`
-      onBad({ text: `${path}, offset ${offset}: ${what}`, isDamage: !record.isLast })
-    }
-  }
-}
-
 const SHOW = storedCommand<ShowOptions>({
   name: 'txnlog show',
   usage:
@@ -88,7 +57,7 @@ Examples:
                                            an object a line
 
 Exit code: 0; 1 where a file is damaged or cannot be read; 2 for wrong arguments.`,
-  readers: { from: zxidOf, to: zxidOf },
+  readers: { from: zxidOf, to: zxidOf, path: pathOf },
   run: async run => {
     const { io, runtime, args, options } = run
     const { from = 0, to = Number.POSITIVE_INFINITY, data = false, json = false } = options

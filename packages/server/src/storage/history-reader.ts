@@ -11,7 +11,7 @@ import { messageOf, silentLogger } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
-import { findDataFiles, logsAfter } from './data-files.ts'
+import { findDataFiles, logsAfter, mayFollow } from './data-files.ts'
 import type { DataDirectories, DataFile } from './data-files.ts'
 import { PersistenceError } from './persistence-error.ts'
 import { Replay } from './replay.ts'
@@ -60,16 +60,28 @@ export async function readHistory(
   const problems: string[] = []
   const { snapshot, file } = await newestBefore(disk, snapshots, zxid, problems)
   const replay = new Replay(snapshot, silentLogger, undefined)
+  let nextZxid: number | undefined
   await replay.replayAll(disk, logsAfter(logs, file.zxid), {
     mayBeginAnywhere: false,
     trusted: true,
     mayWait: false,
-    takes: at => zxid === undefined || at <= zxid,
+    takes: at => {
+      if (zxid !== undefined && at > zxid) nextZxid ??= at
+      return nextZxid === undefined
+    },
   })
   const { lastZxid, lastTimeMs, replayedCount } = replay
-  if (zxid !== undefined && lastZxid < zxid && !replay.hasEnded) {
-    const [wanted, found] = [formatZxid(zxid), formatZxid(lastZxid)]
-    throw new PersistenceError(directories.logs, `${wanted} is not here: it ends with ${found}`)
+  const found = formatZxid(lastZxid)
+  const gap =
+    nextZxid === undefined || mayFollow(lastZxid, nextZxid)
+      ? undefined
+      : `the txns between ${found} and ${formatZxid(nextZxid)} are missing`
+  if (zxid !== undefined && lastZxid < zxid && (nextZxid === undefined || gap !== undefined)) {
+    const why = gap ?? `it ends with ${found}`
+    throw new PersistenceError(directories.logs, `${formatZxid(zxid)} is not here: ${why}`)
+  }
+  if (gap !== undefined && until !== undefined && 'timeMs' in until) {
+    problems.push(`${gap}, and some of them may have been made before that time`)
   }
   if (replay.differs) {
     problems.push('the tree is not the one that a digest in the files was taken of')

@@ -95,11 +95,6 @@ export class Replay {
     return this.#differs !== undefined
   }
 
-  /** A txn was there that `takes` refused. */
-  get hasEnded(): boolean {
-    return this.#hasEnded
-  }
-
   /** Tree and sessions lack txns of the log. */
   get isBehind(): boolean {
     return this.#waiting.length > 0

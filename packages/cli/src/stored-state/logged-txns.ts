@@ -1,0 +1,49 @@
+/** The txns of logs one by one, and what is wrong in between. */
+import type { Disk } from '@baton/runtime'
+import { decodeTxn, formatZxid, logRecords, mayFollow } from '@baton/server'
+
+export interface Txns {
+  readonly zxid: number
+  /** Good until the next one is asked for. */
+  readonly bytes: Buffer
+}
+
+export interface BadPart {
+  readonly text: string
+  /** Else it may be as it should: what a server has not written to its end, or got in a snapshot. */
+  readonly isDamage: boolean
+}
+
+export async function* txnsOf(
+  disk: Disk,
+  paths: readonly string[],
+  onBad: (bad: BadPart) => void,
+): AsyncGenerator<Txns> {
+  let lastZxid: number | undefined
+  for (const path of paths) {
+    let before = lastZxid
+    for await (const record of logRecords(disk, path)) {
+      const { offset } = record
+      if (record.kind === 'txn') {
+        const { bytes } = record
+        const { zxid } = decodeTxn(bytes).header
+        if (before !== undefined && !mayFollow(before, zxid)) onBad(gapBefore(path, before, zxid))
+        before = undefined
+        lastZxid = zxid
+        yield { zxid, bytes }
+        continue
+      }
+      const what = record.isLast
+        ? 'the end is no whole record; where the server was killed or still writes, that is nothing'
+        : `no record can be read up to offset ${record.end}: the file is damaged`
+      onBad({ text: `${path}, offset ${offset}: ${what}`, isDamage: !record.isLast })
+    }
+  }
+}
+
+function gapBefore(path: string, lastZxid: number, zxid: number): BadPart {
+  const text =
+    `${path}: no log has the txns between ${formatZxid(lastZxid)} and ${formatZxid(zxid)}. ` +
+    'A log was removed, or the server got them in a snapshot from its leader'
+  return { text, isDamage: false }
+}
