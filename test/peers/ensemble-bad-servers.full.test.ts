@@ -133,12 +133,13 @@ describe('a server outside the list', () => {
   )
 })
 
+// Ports where nobody listens: the servers of tests get theirs from 10000 on.
 describe('lists of servers that disagree', () => {
   test.each([
     {
       what: 'in an address',
-      said: 'has server.1=127.0.0.1:10001:10002, here it is',
-      list: () => [lineOf(1).replace(/:\d+:\d+:/, ':10001:10002:')],
+      said: 'has server.1=127.0.0.1:9001:9002, here it is',
+      list: () => [lineOf(1).replace(/:\d+:\d+:/, ':9001:9002:')],
     },
     {
       what: 'in who votes',
@@ -149,8 +150,8 @@ describe('lists of servers that disagree', () => {
       what: 'in how many there are',
       said: 'lists voters 1, 2, 3, 4, 5; here the list is voters 1, 2, 3 ',
       list: () => [
-        'server.4=127.0.0.1:10003:10004:participant',
-        'server.5=127.0.0.1:10005:10006:participant',
+        'server.4=127.0.0.1:9003:9004:participant',
+        'server.5=127.0.0.1:9005:9006:participant',
       ],
     },
   ])('$what are told, and nobody is disturbed', async ({ list, said }) => {
