@@ -3,7 +3,7 @@
  * so that none is ever taken back; who becomes active takes all, once they were recovered.
  */
 import type { EditsChunk, QuorumJournal, ReadOptions } from '@baton/journal'
-import { DamagedEditsError, decodeEditLogOps } from './core/edit-log-op.ts'
+import { DamagedEditsError, decodeEditLogOps, type EditLogOp } from './core/edit-log-op.ts'
 import { Namespace } from './core/namespace.ts'
 
 /** While somebody else may write. */
@@ -30,7 +30,12 @@ export class EditLogTailer {
     await this.#read(journal, FINALIZED)
   }
 
-  /** The active one applies its own ops, having planned them: they stand in the journal up to here. */
+  /** The active one applies its own ops, having planned them. The simulation tells them from read ones here. */
+  apply(ops: readonly EditLogOp[]): void {
+    for (const op of ops) this.namespace.apply(op)
+  }
+
+  /** What was applied by `apply` stands in the journal, up to here. */
   resumeAfter(lastTxid: number): void {
     this.#lastTxid = lastTxid
   }

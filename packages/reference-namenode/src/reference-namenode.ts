@@ -293,7 +293,7 @@ export class ReferenceNameNode {
     assert(writer !== undefined, 'an active NameNode has a writer')
     writer.admit()
     const ops = this.#tailer.namespace.plan(operation, this.#options.runtime.clock.wallTime())
-    for (const op of ops) this.#tailer.namespace.apply(op)
+    this.#tailer.apply(ops)
     return writer.log(ops)
   }
 
