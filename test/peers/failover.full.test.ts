@@ -235,8 +235,11 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       if (exitCode !== 0) expect(stderr).toContain('Unable to clear zk parent znode')
       expect(exitCode, stderr).toBeLessThan(2)
       if (tool === 'baton') expect(stderr).toContain(`controller of ${active}`)
-      await until('the lock is taken again', () => isTakenAgain(active, before))
-      await until('the breadcrumb is back', async () => (await lock.breadcrumb()) === crumb)
+      // The controller may also end after it has taken the lock once.
+      await until(
+        `lock and breadcrumb are back, after exit code ${exitCode} of the tool`,
+        async () => (await isTakenAgain(active, before)) && (await lock.breadcrumb()) === crumb,
+      )
       expect((await lock.read())?.data).toBe(before?.data)
       await cluster.untilActive(active)
       await edits(5)
