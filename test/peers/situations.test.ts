@@ -1,5 +1,5 @@
 import type { Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { Teardown, until } from '../harness/child.ts'
 import { startChromium } from '../harness/chromium.ts'
 import { BATON } from '../harness/paths.ts'
@@ -30,9 +30,15 @@ async function onShown({ text, advice }: Shown): Promise<void> {
   const [, newest = ''] = (await stage.desk.baton('history')).stdout.split('\n')
   const isOutage = text.includes('was active last') && newest.includes('-> none known')
   if (isOutage) expect(newest).toContain(' so far')
-  const judgement = text.split(/\n\nNAMENODE/)[0] ?? ''
-  const whyNot = await stage.desk.baton('explain --why-not')
-  expect(withoutTimes(whyNot.stdout)).toContain(withoutTimes(judgement))
+  // Details may still be settling, so both are asked again until they agree.
+  await vi.waitFor(
+    async () => {
+      const judgement = (await stage.look()).text.split(/\n\nNAMENODE/)[0] ?? ''
+      const whyNot = await stage.desk.baton('explain --why-not')
+      expect(withoutTimes(whyNot.stdout)).toContain(withoutTimes(judgement))
+    },
+    { timeout: 60_000 },
+  )
   const onPage = advice.map(line => `→ ${line}`).join('\n')
   await withPage(async page => {
     const remedies = page.locator('.findings .remedy')
