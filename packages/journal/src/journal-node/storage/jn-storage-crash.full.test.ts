@@ -1,1 +1,0 @@
-import './jn-storage-crash.test.ts'

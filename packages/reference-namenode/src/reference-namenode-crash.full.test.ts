@@ -1,1 +1,0 @@
-import './reference-namenode-crash.test.ts'

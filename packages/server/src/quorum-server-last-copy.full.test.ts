@@ -1,1 +1,0 @@
-import './quorum-server-last-copy.test.ts'

@@ -1,1 +1,0 @@
-import './file-txn-log.test.ts'

@@ -1,1 +1,0 @@
-import './log-rewrite.test.ts'

@@ -1,1 +1,0 @@
-import './torn-tail.test.ts'
