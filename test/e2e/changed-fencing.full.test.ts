@@ -9,8 +9,8 @@ import { Rig } from './rig.ts'
 let rig
 beforeAll(async () => {
   rig = await Rig.start('changed-fencing', {
-    // Else a NameNode that is known to be dead needs no fence.
-    hdfs: { 'baton.zkfc.fence-dead-process': 'true' },
+    // Else a NameNode that is known to be dead, or whose lease runs out, needs no fencing method.
+    hdfs: { 'baton.zkfc.fence-dead-process': 'true', 'baton.zkfc.lease.ms': '0' },
   })
 })
 afterAll(() => rig.stop())
