@@ -18,7 +18,7 @@ type Run = (host: Host, words: readonly string[]) => Promise<unknown> | unknown
 const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/systemctl start ([\w-]+)/, (host, [daemon]) => host.start(host.daemon(daemon))],
   [/systemctl restart ([\w-]+)/, (host, [daemon]) => host.restart(host.daemon(daemon))],
-  [/hdfs --daemon start (\w+)/, (host, [daemon]) => host.start(host.daemon(daemon))],
+  [/hdfs --daemon start namenode/, host => host.startNameNode()],
   [/kill -9 (\d+)/, (_, [pid]) => void process.kill(Number(pid), 'SIGKILL')],
   [/end its process \(kill -9\)/, host => host.running('namenode').kill()],
   [/stop the NameNode process of \w+/, host => host.running('namenode').stop()],

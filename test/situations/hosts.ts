@@ -6,6 +6,7 @@ import { NamespaceProtocol } from '@baton/reference-namenode'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { canConnect, freePorts, run, until } from '../harness/child.ts'
 import type { Child, ChildOptions, Ended, Teardown } from '../harness/child.ts'
+import { eventsIn } from '../harness/controller-events.ts'
 import { BATON, temporaryDirectory } from '../harness/paths.ts'
 import { writeSite } from '../harness/site.ts'
 
@@ -178,6 +179,17 @@ export class Host {
     await until(`${daemon} listens on ${this.name}`, () => this.listens(port), {
       watch: [this.running(daemon)],
     })
+  }
+
+  /** Resolves once its controller has noticed, so that the first to be started is the first to contend. */
+  async startNameNode(): Promise<void> {
+    await this.start('namenode')
+    const controller = this.running('baton-zkfc')
+    const health = (): string | undefined =>
+      eventsIn(controller.log).findLast(event => event.kind === 'healthChanged')?.to
+    const hasNoticed = (): boolean =>
+      controller.exitCode !== undefined || health() !== 'notResponding'
+    await until(`the controller on ${this.name} notices its NameNode`, hasNoticed)
   }
 
   /** The third host has no NameNode. */
