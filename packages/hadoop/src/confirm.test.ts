@@ -26,6 +26,10 @@ test('another text is asked again', async () => {
   ])
 })
 
+test.each(['constructor', '__proto__', 'yes please'])('"%s" is no yes', async line => {
+  expect((await ask([line, 'n']))[0]).toBe(false)
+})
+
 test('a closed input is a no', async () => {
   expect((await ask([]))[0]).toBe(false)
   expect((await ask(['maybe']))[0]).toBe(false)

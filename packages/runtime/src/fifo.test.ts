@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fifo } from './fifo.ts'
@@ -18,4 +20,16 @@ test('a fifo gives back what it was given, in order, through any mix of pushes a
   const long = new Fifo<number>()
   for (let i = 0; i < 5_000; i++) long.push(i)
   for (let i = 0; i < 5_000; i++) expect(long.shift()).toBe(i)
+})
+
+test('a fifo that never runs empty keeps nothing alive that was taken', async () => {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc')
+  const fifo = new Fifo<object>()
+  fifo.push({})
+  fifo.push({})
+  const taken = new WeakRef(fifo.shift())
+  await new Promise(resolve => setImmediate(resolve))
+  collect()
+  expect([taken.deref(), fifo.length]).toEqual([undefined, 1])
 })
