@@ -234,6 +234,10 @@ export class Host {
     if (signal === 'SIGKILL') await child?.exited
   }
 
+  async untilNameNodeEnds(): Promise<void> {
+    await this.#daemons.get('namenode')?.exited
+  }
+
   running(daemon: Daemon): Child {
     const child = this.#daemons.get(daemon)
     if (child === undefined) throw new Error(`there is no ${daemon} on ${this.name}`)

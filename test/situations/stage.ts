@@ -168,8 +168,11 @@ async function doAt(host: Host, what: string): Promise<void> {
   if (what === 'no power') return host.cutPower()
   if (what === 'lose the data of baton-server') return host.loseCoordinationData()
   if (what === 'safe mode') return host.setSafeMode(true)
+  if (what === 'the NameNode gives up') return host.untilNameNodeEnds()
   const [verb = '', ...names] = what.split(/,? /)
-  const daemons = names.join() === 'all' ? DAEMONS : names.map(name => host.daemon(name))
+  // The controller goes first: else it may live to record that its NameNode has died.
+  const daemons =
+    names.join() === 'all' ? DAEMONS.toReversed() : names.map(name => host.daemon(name))
   for (const daemon of daemons) {
     if (verb === 'start') await host.start(daemon)
     else if (verb === 'restart') await host.restart(daemon)
