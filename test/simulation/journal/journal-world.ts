@@ -26,6 +26,8 @@ const IN_MEMORY = [
 const MAJORITY_WAIT_MS_MAX = TIMEOUT_MS / 10
 /** Of the link between a reader and a JournalNode: one that answers late tells of a later time. */
 const READER_LINK_MS_MAX = [1, 60, 900]
+/** Over the slowest link a segment takes seconds, and a reader may have a hundred before it. */
+const QUIET_MS_MAX = 600_000
 export const JOURNAL_ID = 'ns1'
 export const EDITS_DIRECTORY = '/data'
 
@@ -214,7 +216,7 @@ export class JournalWorldSim {
         }
         return this.#users.every(({ process }) => process === undefined)
       },
-      { limitMs: 120_000 },
+      { limitMs: QUIET_MS_MAX },
     )
   }
 
