@@ -3,6 +3,7 @@ import { mkdir, readFile, rm } from 'node:fs/promises'
 import { relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import { applyPatch } from './known-bugs.ts'
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../..')
 const CACHE = resolve(ROOT, 'node_modules/.cache/baton-simulation')
@@ -24,16 +25,8 @@ export async function bundle(entry, patches = []) {
       onLoad({ filter: /\.ts$/ }, async ({ path: source }) => {
         const mine = patches.filter(([file]) => file === relative(ROOT, source))
         if (mine.length === 0) return undefined
-        let contents = await readFile(source, 'utf8')
-        for (const one of mine) {
-          const [file, from, to] = one
-          const parts = contents.split(from)
-          if (parts.length !== 2) {
-            throw new Error(`${file} has this text ${parts.length - 1} times, not once: ${from}`)
-          }
-          contents = parts.join(to)
-          left.delete(one)
-        }
+        const contents = mine.reduce(applyPatch, await readFile(source, 'utf8'))
+        for (const one of mine) left.delete(one)
         return { contents, loader: 'ts' }
       }),
   }

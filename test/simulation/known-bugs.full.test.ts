@@ -1,34 +1,9 @@
-import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { KNOWN_BUGS } from './known-bugs.ts'
 import { runMany, seedsFrom } from './run-many.ts'
 
-/*
- * Checks that find nothing are worth what the bugs say that they do find. known-bugs.txt has some
- * that were made before, by others or by us: each is put back into the code that ships, and must be
- * found by the run and the check that it names; the very same run passes without it.
- *
- *   name
- *   in FILE               what stands there once, in lines with -, is replaced by those with +
- *   run WORLD FIRST-LAST  seeds, the first of which is mostly enough; then JSON in place of what
- *                         they sample
- *   run WORLD STORY HOW   each step of the story failing in that way
- *   run MODEL START       a search from that history; then JSON with the faults it may have
- *   finds PATTERN         in the first line of the failure
- */
-function parse(text) {
-  const [name, ...lines] = text.split('\n')
-  const bug = { patches: [] }
-  for (const line of lines) {
-    const [, mark, rest] = /^(\S+) (.*)$/.exec(line)
-    const patch = bug.patches.at(-1)
-    if (mark === 'in') bug.patches.push([rest, [], []])
-    else if (mark === '-') patch[1].push(rest)
-    else if (mark === '+') patch[2].push(rest)
-    else bug[mark] = rest
-  }
-  bug.patches = bug.patches.map(([file, from, to]) => [file, from.join('\n'), to.join('\n')])
-  return [name, bug]
-}
+// Puts each bug of known-bugs.txt back into the shipped code. The run and the check that the entry
+// names must find the bug, and the same run must pass without it.
 
 async function tasksOf(run, patches) {
   const [, teller, story, wanted] = /^(\w+) ([a-z]\w+) (\w+)$/i.exec(run) ?? []
@@ -44,11 +19,7 @@ async function tasksOf(run, patches) {
   return seedsFrom(Number(first), last - first + 1).map(seed => ({ world, seed, directed: more }))
 }
 
-const BUGS = readFileSync(new URL('known-bugs.txt', import.meta.url), 'utf8')
-  .trim()
-  .split('\n\n')
-
-test.each(BUGS.map(parse))('%s', { timeout: 0 }, async (_, { patches, run, finds }) => {
+test.each(KNOWN_BUGS)('finds: %s', { timeout: 0 }, async (_, { patches, run, finds }) => {
   const isIt = ({ failure = '' }) => new RegExp(finds).test(failure.split('\n')[0])
   const tasks = await tasksOf(run, patches)
   const results = await runMany(tasks, { patches, onResult: isIt })
