@@ -2,9 +2,11 @@ import { HAServiceProtocol } from '@baton/hadoop'
 import type { CallOptions, IpcClient } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import { ControlClient, type ControllerAnswer } from '../control/control-client.ts'
+import type { Pause } from '../control/pause-requests.ts'
 import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.ts'
 import { addressOf } from '../ha-service-target.ts'
 import type { HaServiceTarget } from '../ha-service-target.ts'
+import type { ControllerReport } from '../report.ts'
 import { isReadyStandby, outcomeOf, statusOf } from './ha-service-client.ts'
 
 const READY_LIMIT_MS = 1000
@@ -55,10 +57,32 @@ export class RemoteNodes {
     )
   }
 
-  /** Whether one of the NameNodes could become active now, as it says itself. */
+  /**
+   * Whether another NameNode and its controller can take over now. The NameNode must be a standby that
+   * has left safe mode, and its controller must be waiting for the lock. Takes about a second at most.
+   */
   async isAnyReady(): Promise<boolean> {
-    const asked = this.#targets.map(({ address }) => statusOf(this.#ipc, address, READY_LIMIT_MS))
-    return (await Promise.all(asked)).some(isReadyStandby)
+    const answers = await Promise.all(this.#targets.map(target => this.#isReady(target)))
+    return answers.includes(true)
+  }
+
+  async #isReady({ address, zkfcAddress }: HaServiceTarget): Promise<boolean> {
+    const control = new ControlClient(this.#ipc, this.#limits(READY_LIMIT_MS))
+    const [status, controller] = await Promise.all([
+      statusOf(this.#ipc, address, READY_LIMIT_MS),
+      control.getControllerStatus(zkfcAddress),
+    ])
+    if (!isReadyStandby(status) || controller.kind === 'silent') return false
+    // Java's controller cannot report its state. It answers with an error, which shows that it runs.
+    return controller.kind !== 'told' || this.#isWaitingForLock(controller.value)
+  }
+
+  /** A controller that is stopping, has ceded or has an unhealthy NameNode has left the election. */
+  #isWaitingForLock({ namenodeId, role, session, pauses }: ControllerReport): boolean {
+    const isOfThirdNameNode = (pause: Pause): boolean =>
+      pause.namenodeId !== namenodeId &&
+      this.#targets.some(({ ref }) => ref.namenodeId === pause.namenodeId)
+    return role === 'standby' && session.state === 'connected' && pauses.every(isOfThirdNameNode)
   }
 
   #callController(
