@@ -214,6 +214,7 @@ function localProcesses(cluster, id) {
       return 'done'
     },
     isStopped: ({ pid }) => running()?.pid === pid && running().frozen,
+    whyCannotFreeze: ({ pid }) => (running()?.pid === pid ? undefined : 'the process has ended'),
     look({ pid }) {
       const found = running()
       if (found?.pid !== pid || cluster.isBlind) return Promise.resolve(undefined)

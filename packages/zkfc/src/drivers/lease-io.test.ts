@@ -48,6 +48,7 @@ test.each([
     znode: {},
     processes: {
       isStopped: () => true,
+      whyCannotFreeze: () => undefined,
       signal: (_identity, signal) => {
         if (signal !== 'probe') sent.push(signal)
         return 'done'

@@ -12,23 +12,29 @@ class FakeProc implements ProcReader {
   constructor(files: Files) {
     this.files = files
   }
-  read(path: string): Promise<string> {
+  readNow(path: string): string {
     const found = this.files[path] ?? failure('ENOENT')
-    return typeof found === 'string' ? Promise.resolve(found) : Promise.reject(found)
+    if (typeof found !== 'string') throw found
+    return found
   }
-  link(path: string): Promise<string> {
-    return this.read(path)
+  linkNow(path: string): string {
+    return this.readNow(path)
   }
-  list(path: string): Promise<readonly string[]> {
+  listNow(path: string): readonly string[] {
     const own = this.files[path]
-    if (own instanceof Error) return Promise.reject(own)
+    if (own instanceof Error) throw own
     const prefix = `${path}/`
     const names = Object.keys(this.files)
       .filter(file => file.startsWith(prefix))
       .map(file => file.slice(prefix.length).split('/')[0] ?? '')
-    return names.length === 0
-      ? Promise.reject(failure('ENOENT'))
-      : Promise.resolve([...new Set(names)])
+    if (names.length === 0) throw failure('ENOENT')
+    return [...new Set(names)]
+  }
+  read = (path: string) => Promise.resolve().then(() => this.readNow(path))
+  link = (path: string) => Promise.resolve().then(() => this.linkNow(path))
+  list = (path: string) => Promise.resolve().then(() => this.listNow(path))
+  signal(): void {
+    if (this.files['kill'] instanceof Error) throw this.files['kill']
   }
 }
 
@@ -180,5 +186,43 @@ describe('the process is', () => {
 
   test('unknown on a host without /proc', async () => {
     expect(await new ProcessScan(new FakeProc({})).gone(IDENTITY, [PORT])).toBe('unknown')
+  })
+})
+
+describe('a freeze', () => {
+  const STOP_PENDING = { '/proc/100/status': 'ShdPnd:\t0000000000040000\n' }
+
+  test.each<[boolean, string, string, Files]>([
+    [true, 'all threads are stopped', 'TTT', {}],
+    [true, 'a debugger holds all threads', 'ttt', {}],
+    [true, 'the first thread has ended and the others are stopped', 'ZTT', {}],
+    [true, 'a thread waits for a disk and the others are stopped', 'TDT', {}],
+    [true, 'the only thread waits for a disk with SIGSTOP pending', 'D', STOP_PENDING],
+    [false, 'a thread still runs', 'TTR', {}],
+    [false, 'a thread still sleeps', 'TST', {}],
+    [false, 'the thread that has to take the signal waits for a disk', 'DSS', STOP_PENDING],
+    [false, 'no thread has taken the signal yet', 'DD', STOP_PENDING],
+    [false, 'the only thread waits for a disk without a signal', 'D', {}],
+    [false, 'a debugger holds only the threads that do not wait for a disk', 'tD', {}],
+    [false, 'the process is a zombie', 'Z', {}],
+    [false, 'a thread cannot be read', 'TT', { '/proc/100/task/101/stat': failure('EACCES') }],
+    [false, 'another process has the pid', 'T', { '/proc/100/stat': stat(100, 1000, 'T') }],
+  ])('is verified (%s) if %s', (isStopped, _what, states, changes) => {
+    const threads = states.split('').map((state, index) => thread(100 + index, state))
+    const scan = new ProcessScan(world(Object.assign({}, ...threads, changes)))
+    expect(scan.isStopped(IDENTITY)).toBe(isStopped)
+  })
+
+  test('is possible for an ordinary process of the same user', () => {
+    expect(new ProcessScan(world()).whyCannotFreeze(IDENTITY)).toBeUndefined()
+  })
+
+  test.each<[string, number, Files]>([
+    ['is process 1 of its container', 1, { '/proc/1/stat': stat(1, 999) }],
+    ['does not let the controller send signals', 100, { kill: failure('EPERM') }],
+    ['/proc belongs to another PID namespace', 100, { '/proc/self/status': 'NSpid:\t50\t2\n' }],
+    ['process 100 has ended', 100, GONE],
+  ])('is refused with the cause "%s"', (cause, pid, changes) => {
+    expect(new ProcessScan(world(changes)).whyCannotFreeze({ ...IDENTITY, pid })).toContain(cause)
   })
 })

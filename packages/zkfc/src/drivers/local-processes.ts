@@ -1,5 +1,6 @@
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
-import { codeOf, hasSignal, isMissing, parseStat } from './proc-files.ts'
+import { FREEZE_PROBLEMS } from './freeze-problems.ts'
+import { codeOf, hasSignal, isMissing, numbersOf, parseStat } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessLooks } from './process-look.ts'
 import type { DumpJavaThreads, ProcessLook } from './process-look.ts'
@@ -42,8 +43,17 @@ export interface LocalProcesses {
    * anything, since a dead disk may hold all that does.
    */
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused'
-  /** Whether it stands still by a signal. */
+  /**
+   * Whether no thread of the process can run its program until the process is continued. A thread
+   * that waits for a disk counts if it has to stop before it leaves the kernel. The threads need a
+   * moment to stop after the signal. False if the process has ended.
+   */
   isStopped(identity: ProcessIdentity): boolean
+  /**
+   * Why `signal` would not stop or kill the process, and the remedy. Returns undefined if the
+   * signals will work. Linux reports success for some signals that it drops, so `signal` cannot tell.
+   */
+  whyCannotFreeze(identity: ProcessIdentity): string | undefined
   /**
    * What can be seen of that very process while it does not answer; `withThreads`: whether its
    * threads wait for each other, too. Undefined: it has ended, or may not be looked at. Never
@@ -60,6 +70,7 @@ const LISTEN_STATE = '0A'
 /** Flag `PF_EXITING`: a thread that got the signal, and takes itself apart. */
 const EXITING = 0x4
 const SIGKILL = 9
+const SIGSTOP = 19
 const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
 
 /** Inodes of LISTEN sockets, for each port asked for. */
@@ -151,8 +162,50 @@ export class ProcessScan implements LocalProcesses {
   }
 
   isStopped(identity: ProcessIdentity): boolean {
-    const found = this.#findNow(identity)
-    return typeof found !== 'string' && (found.state === 'T' || found.state === 't')
+    if (typeof this.#findNow(identity) === 'string') return false
+    const states = this.#attemptNow(() => this.#threadStatesNow(identity.pid)) ?? []
+    if (states.length === 0 || !states.every(state => 'TtD'.includes(state))) return false
+    // The first thread that stops for SIGSTOP (T) has marked all others. A debugger (t) does not.
+    if (states.includes('T') || !states.includes('D')) return true
+    // Linux hands a pending signal to one thread. Any other thread would wake up and continue.
+    const status = this.#statusNow(identity.pid)
+    return states.length === 1 && hasSignal('ShdPnd', SIGSTOP, status)
+  }
+
+  /** The state letters of the threads that have not ended. */
+  #threadStatesNow(pid: number): readonly string[] {
+    return this.#proc.listNow(`/proc/${pid}/task`).flatMap(thread => {
+      try {
+        const state = parseStat(this.#proc.readNow(`/proc/${pid}/task/${thread}/stat`))?.state
+        return state === 'Z' || state === 'X' ? [] : (state ?? 'unknown')
+      } catch (error) {
+        if (isMissing(error)) return []
+        throw error
+      }
+    })
+  }
+
+  whyCannotFreeze(identity: ProcessIdentity): string | undefined {
+    // `NSpid` has one id for each namespace from that of /proc down to that of the process.
+    if (numbersOf('NSpid', this.#statusNow('self')).length > 1) return FREEZE_PROBLEMS.foreignProc
+    const outcome = this.signal(identity, 'probe')
+    if (outcome === 'gone') return FREEZE_PROBLEMS.ended(identity.pid)
+    if (outcome === 'refused') return FREEZE_PROBLEMS.signalRefused(identity.pid)
+    return identity.pid === 1 ? FREEZE_PROBLEMS.processOne : undefined
+  }
+
+  /** The text of `/proc/PID/status`, or an empty text if it cannot be read. */
+  #statusNow(pid: number | 'self'): string {
+    return this.#attemptNow(() => this.#proc.readNow(`/proc/${pid}/status`)) ?? ''
+  }
+
+  #attemptNow<T>(read: () => T): T | undefined {
+    try {
+      return read()
+    } catch (error) {
+      if (codeOf(error) !== undefined) return undefined
+      throw error
+    }
   }
 
   /** `gone` also where another process has its pid. */

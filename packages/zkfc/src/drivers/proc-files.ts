@@ -37,8 +37,18 @@ export function parseStat(text: string): ProcStat | undefined {
   return { state, startTicks, flags: Number(fields[6]), cpuTicks }
 }
 
-/** Of `/proc/PID/status`: the signals in one of its sets. */
-export function hasSignal(set: 'SigPnd' | 'SigCgt', signal: number, status: string): boolean {
+/** The numbers in one line of `/proc/PID/status`, such as the four user ids after `Uid`. */
+export function numbersOf(name: string, status: string): readonly number[] {
+  const line = new RegExp(`^${name}:(.*)`, 'm').exec(status)?.[1] ?? ''
+  return (line.match(/\d+/g) ?? []).map(Number)
+}
+
+/** Whether one of the signal sets in `/proc/PID/status` contains the signal. */
+export function hasSignal(
+  set: 'SigPnd' | 'ShdPnd' | 'SigCgt',
+  signal: number,
+  status: string,
+): boolean {
   const bits = new RegExp(`^${set}:\\s*([0-9a-f]+)`, 'm').exec(status)?.[1] ?? '0'
   return (BigInt(`0x${bits}`) & (1n << BigInt(signal - 1))) !== 0n
 }

@@ -21,6 +21,7 @@ test('the kernel names the process that listens, and says when it is gone', asyn
   expect(await processes.gone(identity, [port])).toBe('alive')
   expect(processes.signal({ ...identity, startTicks: '1' }, 'kill')).toBe('gone')
   expect(processes.signal(identity, 'probe')).toBe('done')
+  expect(processes.whyCannotFreeze(identity)).toBeUndefined()
   expect(processes.isStopped(identity)).toBe(false)
   expect(processes.signal(identity, 'stop')).toBe('done')
   await expect.poll(() => processes.isStopped(identity)).toBe(true)

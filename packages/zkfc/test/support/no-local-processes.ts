@@ -7,4 +7,5 @@ export const noLocalProcesses: LocalProcesses = {
   bootId: () => Promise.resolve(undefined),
   signal: () => 'refused',
   isStopped: () => false,
+  whyCannotFreeze: () => 'this system has no /proc',
 }
