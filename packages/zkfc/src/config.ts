@@ -9,6 +9,7 @@ import {
   httpPolicy,
   openWebClientTls,
   ProblemCollector,
+  QJOURNAL_MAJORITY_KEYS,
   zkfcBindAddress,
 } from '@baton/hadoop'
 import type { Configuration, IpcClientOptions, TlsRuntime } from '@baton/hadoop'
@@ -20,7 +21,13 @@ import { readJaasLogin } from './zookeeper/zookeeper-jaas.ts'
 import { openZooKeeperTls } from './zookeeper/zookeeper-tls.ts'
 
 /** Rows alone say these. */
-const KEYS = { ...CONTROLLER_KEYS, ...ZKFC_KEYS }
+const KEYS = {
+  ...CONTROLLER_KEYS,
+  ...ZKFC_KEYS,
+  // The controller allows as much time to raise the epoch as a NameNode does.
+  getJournalStateMs: QJOURNAL_MAJORITY_KEYS.getJournalStateMs,
+  newEpochMs: QJOURNAL_MAJORITY_KEYS.newEpochMs,
+}
 
 /**
  * What the controller reads, once and checked at start; every problem is told at once. `conf` is this

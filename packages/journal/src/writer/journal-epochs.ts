@@ -16,6 +16,9 @@ interface CallLimits {
   readonly signal?: AbortSignal
 }
 
+/** A JournalNode that works may answer late, but it accepts a connection at once. */
+const CONNECT_MS_MAX = 10_000
+
 export class JournalEpochs {
   readonly #peers: JournalPeers
 
@@ -58,15 +61,21 @@ export class JournalEpochs {
 
   /**
    * Has a majority promise a newer epoch than each of a majority had. Rejects with an `Error` that
-   * names what each JournalNode said. `namespace`: of the NameNode for which it is done.
+   * names what each JournalNode said. `namespace`: of the NameNode for which it is done. `newEpoch`
+   * scans the open segment, so it can have a longer limit than the question before it.
    */
-  async raise(ipc: IpcClient, namespace: NamespaceInfo, limits: CallLimits): Promise<number> {
+  async raise(
+    ipc: IpcClient,
+    namespace: NamespaceInfo,
+    limits: CallLimits & { readonly newEpochLimitMs?: number },
+  ): Promise<number> {
+    const { newEpochLimitMs = limits.limitMs } = limits
     const nodes = [...this.#peers.all.keys()]
     const promised = await this.#ofMajority(nodes.map(at => this.#promisedBy(ipc, at, limits)))
     const epoch = Math.max(...promised) + 1
     await this.#ofMajority(
       nodes.map(at => {
-        return this.#call(at, limits, async (address, options) => {
+        return this.#call(at, { ...limits, limitMs: newEpochLimitMs }, async (address, options) => {
           const ask = { ...this.#journal, nsInfo: namespace, epoch }
           await ipc.call(address, QJournalProtocol.newEpoch, ask, options)
           return epoch
@@ -97,7 +106,8 @@ export class JournalEpochs {
   ): Promise<number | string> {
     const address = this.#peers.all[at]
     assert(address !== undefined, 'only those of the list are asked')
-    const options = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs, signal }
+    const connectTimeoutMs = Math.min(limitMs, CONNECT_MS_MAX)
+    const options = { rpcTimeoutMs: limitMs, connectTimeoutMs, signal }
     try {
       return await run(address, options)
     } catch (error) {

@@ -35,7 +35,11 @@ export interface JournalQuorum {
   raise(
     ipc: IpcClient,
     namespace: NamespaceInfo,
-    limits: { readonly limitMs: number; readonly signal: AbortSignal },
+    limits: {
+      readonly limitMs: number
+      readonly newEpochLimitMs: number
+      readonly signal: AbortSignal
+    },
   ): Promise<number>
 }
 

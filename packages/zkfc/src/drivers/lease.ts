@@ -48,7 +48,12 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
     readPromise: namenodeId => znode.read(namenodeId),
     namespace: () => namespaceOf(targets.local, ipc),
     quorumName: quorum.name,
-    raise: (namespace, limits) => quorum.raise(ipc, namespace, limits),
+    raise: (namespace, signal) =>
+      quorum.raise(ipc, namespace, {
+        limitMs: config.getJournalStateMs,
+        newEpochLimitMs: config.newEpochMs,
+        signal,
+      }),
   })
   return { keeper, fence }
 }

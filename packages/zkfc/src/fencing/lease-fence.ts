@@ -31,15 +31,11 @@ export interface LeaseFenceOptions {
   /** Of our own JournalNodes. */
   readonly quorumName: string
   /** Rejects with an `Error` that says why there is no majority. */
-  readonly raise: (
-    namespace: NamespaceInfo,
-    limits: { readonly limitMs: number; readonly signal: AbortSignal },
-  ) => Promise<number>
+  readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<number>
 }
 
 /** For clocks that do not run alike. */
 export const DRIFT_MS_MAX = 1000
-const RAISE_MS_MAX = 10_000
 
 export class LeaseFence {
   readonly #options: LeaseFenceOptions
@@ -71,7 +67,7 @@ export class LeaseFence {
 
   async #raise(namespace: NamespaceInfo, signal: AbortSignal): Promise<number | string> {
     try {
-      return await this.#options.raise(namespace, { limitMs: RAISE_MS_MAX, signal })
+      return await this.#options.raise(namespace, signal)
     } catch (error) {
       if (error instanceof Error) return error.message
       throw error
