@@ -262,7 +262,7 @@ Examples:
   baton zkfc -help                         the usage that hdfs zkfc prints
 
 Signals: after SIGTERM, SIGINT and SIGHUP, the active NameNode stays active for a restart, or another one
-takes over, as baton.zkfc.on-stop says. After SIGUSR2, another one always takes over. Without a terminal
+takes over, as baton.zkfc.on-stop says. After SIGUSR2, a ready standby takes over. Without a terminal
 (nohup), SIGHUP has no effect.
 Exit code: 0; 1 for an error; 2 format denied; 3 no parent znode; 4 fencing missing or wrong;
 5 automatic failover not enabled; 6 ZooKeeper unreachable.`,

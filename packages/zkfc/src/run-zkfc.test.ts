@@ -1,3 +1,4 @@
+import { sleep } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
 import { runZkfc, ZKFC_USAGE } from './run-zkfc.ts'
 import type { StopSignal } from './run-zkfc.ts'
@@ -278,6 +279,11 @@ test('SIGTERM leaves the role to a restart, or hands it over where on-stop says 
   ] as const) {
     const world = await formatted()
     world.startNameNode('nn1')
+    world.startNameNode('nn2')
+    world.sim.host('admin').spawn('start the successor', async ({ clock }) => {
+      await sleep(clock, 1500)
+      world.startController('nn2')
+    })
     await run(world, { entries: [['baton.zkfc.on-stop', onStop]], signal: 'SIGTERM' })
     expect(world.nameNodes.get('nn1')?.node?.state).toBe(state)
   }

@@ -37,6 +37,9 @@ test('a NameNode that got the role back meanwhile is not ended when its controll
   await cluster.sim.runUntil(() => cluster.activeControllers().includes('nn2'))
   await handOver('nn2')
   const call = [HAServiceProtocol.transitionToActive, { source: 'userForced' }, { rpcTimeoutMs: 0 }]
+  const stepDown = [HAServiceProtocol.transitionToStandby, ...call.slice(1)]
+  cluster.ask('by hand', ipc => ipc.call({ host: 'nn2', port: RPC_PORT }, ...stepDown))
+  await cluster.sim.runUntil(() => cluster.activeNameNodes().length === 0)
   cluster.ask('by hand', ipc => ipc.call({ host: 'nn1', port: RPC_PORT }, ...call))
   await untilActive('nn1')
   told.length = 0

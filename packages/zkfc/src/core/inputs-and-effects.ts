@@ -199,6 +199,7 @@ export type InputBody =
       readonly ok: boolean
       readonly text: string
     }
+  | { readonly kind: 'successorFound'; readonly id: number; readonly isReady: boolean }
   | ServiceRequest
   /** From the state file, or from the znode where controllers share them. */
   | { readonly kind: 'pausesTold'; readonly records: readonly PauseRecord[] }
@@ -263,6 +264,8 @@ export type Effect =
   | Question<'askState'>
   /** Is the controller beside it one of ours? Answered by `called`; `remote`: it is Hadoop's own. */
   | Question<'askController'>
+  /** Can another NameNode and its controller take over now? Answered by `successorFound`. */
+  | { readonly kind: 'findSuccessor'; readonly id: number }
   | { readonly kind: 'runFencing'; readonly id: number; readonly node: NodeRef }
   | { readonly kind: 'abortFencing'; readonly id: number }
   | { readonly kind: 'recordProcess'; readonly id: number }

@@ -47,6 +47,11 @@ import type { SessionUser } from './zk-session.ts'
  * A pause is another mode: while it holds, `role-keeper.ts` has the lock, and nothing of this is done.
  * What was left undone follows once it is over.
  *
+ * | the controller is stopped             | its active NameNode                               |
+ * | in mode `keep`, or during a pause     | stays active; the session is kept for a restart   |
+ * | in mode `handOver`, with a successor  | steps down; then the breadcrumb and the lock go   |
+ * | in mode `handOver`, with no successor | stays active, as in mode `keep`                   |
+ *
  * Nothing is expected of a NameNode while a call to it is under way, nor of one that was told
  * nothing. An observer moved back to standby joins with the next report (Java: only after a change
  * of health). The thread dump is taken after the election was left, never before.
@@ -75,6 +80,10 @@ export interface ControllerState {
   delayUntilMs: number
   quits: Quit[]
   stopping: 'no' | 'keep' | 'handOver'
+  /** The stop has been requested and has not begun. */
+  isStopDeferred: boolean
+  /** Id of the query for a successor before a hand-over; 0: none is under way. */
+  successorQueryId: number
   /** Id of the session's being kept for a restart; 0: it is not. */
   keepId: number
   ended: boolean
@@ -87,6 +96,8 @@ export class ZkFailoverController
     delayUntilMs: -Infinity,
     quits: [],
     stopping: 'no',
+    isStopDeferred: false,
+    successorQueryId: 0,
     keepId: 0,
     ended: false,
   }
@@ -146,6 +157,7 @@ export class ZkFailoverController
     // Whether a failover that failed is still to be made is decided now, not after its next wait.
     if (wasPaused !== isPaused) this.elector.retry()
     if (ended && !isPaused) this.#onResumed()
+    this.#continueStop()
     this.#endIfStopped()
     return effects
   }
@@ -184,6 +196,8 @@ export class ZkFailoverController
         return this.process.onRecorded(input)
       case 'evidence':
         return this.#onProofEnded(this.process.onEvidence(input))
+      case 'successorFound':
+        return this.#onSuccessorFound(input)
       case 'sessionKept':
         return this.#onSessionKept(input)
       case 'cedeRequested':
@@ -497,18 +511,54 @@ export class ZkFailoverController
 
   // The end
 
-  /** SIGTERM and its like. The role is kept only where it is certainly held, and all is well. */
+  /** SIGTERM and its like. The table at the head of this file says what becomes of the role. */
   #onStop(mode: 'keep' | 'handOver'): void {
     const s = this.state
     if (s.stopping !== 'no') return
+    s.stopping = mode
+    s.isStopDeferred = true
+  }
+
+  /** Leaving the election would revoke an activation that was sent, so the stop waits for its end. */
+  #continueStop(): void {
+    const s = this.state
+    const isSent = this.nameNode.has('activate', 'active') || this.nameNode.state.isUnconfirmed
+    if (!s.isStopDeferred || (this.activation.isUnderWay && isSent)) return
+    s.isStopDeferred = false
     // A host that is shut down for maintenance tells its controller to hand over.
-    const isKept = mode === 'keep' || this.pauses.ours !== undefined
-    s.stopping = isKept ? 'keep' : 'handOver'
-    if (!isKept) this.#context.event({ kind: 'controllerStopping', mode: 'handOver' })
-    const isHeld = this.elector.isActive && this.elector.isQuiet
-    if (isHeld && !isKept) return this.nameNode.call({ call: 'standby', purpose: 'handOver' })
+    if (s.stopping === 'keep' || this.pauses.ours !== undefined) return this.#keepRole()
+    if (!this.#holdsRole) return this.#handOver()
+    s.successorQueryId = this.#context.nextId()
+    this.#context.emit({ kind: 'findSuccessor', id: s.successorQueryId })
+  }
+
+  get #holdsRole(): boolean {
+    return this.elector.isActive && this.elector.isQuiet
+  }
+
+  #onSuccessorFound({ id, isReady }: Extract<InputBody, { kind: 'successorFound' }>): void {
+    if (id !== this.state.successorQueryId || id === 0) return
+    this.state.successorQueryId = 0
+    if (this.pauses.ours !== undefined) return this.#keepRole()
+    if (isReady || !this.#holdsRole) return this.#handOver()
+    const text =
+      'no other NameNode is ready to take over with its controller, so this NameNode stays active'
+    this.#context.event({ kind: 'decision', text })
+    this.#keepRole()
+  }
+
+  #handOver(): void {
+    this.#context.event({ kind: 'controllerStopping', mode: 'handOver' })
+    if (this.#holdsRole) this.nameNode.call({ call: 'standby', purpose: 'handOver' })
+    else this.#quit('stop')
+  }
+
+  /** The session is kept only if the role is certainly held and the NameNode is healthy. */
+  #keepRole(): void {
+    const s = this.state
+    s.stopping = 'keep'
     const isWell = this.health.isHealthy && this.nameNode.state.expected === 'active'
-    if (!isHeld || !isWell || this.nameNode.isBusy || this.process.state.proof !== null) {
+    if (!this.#holdsRole || !isWell || this.nameNode.isBusy || this.process.state.proof !== null) {
       return this.#quit('stop')
     }
     s.keepId = this.#context.nextId()
@@ -524,7 +574,8 @@ export class ZkFailoverController
 
   /** Once everything that was begun has come to its end. */
   #endIfStopped(): void {
-    const { stopping, keepId, quits } = this.state
+    const { stopping, isStopDeferred, successorQueryId, keepId, quits } = this.state
+    if (isStopDeferred || successorQueryId !== 0) return
     if (stopping === 'no' || keepId !== 0 || quits.length > 0 || this.nameNode.isBusy) return
     if (!this.elector.isActive) this.#end()
   }

@@ -31,6 +31,7 @@ const CARRY_OUT: Carriers = {
   gracefulFence: (p, e) => p.fence.graceful(e.id, e.node, e.limitMs),
   askState: (p, e) => p.remoteNodes.askState(e),
   askController: (p, e) => p.remoteNodes.askController(e),
+  findSuccessor: (p, e) => void p.remoteNodes.findSuccessor(e.id),
   runFencing: (p, e) => p.fence.methods(e.id, e.node),
   abortFencing: (p, e) => p.fence.abort(e.id),
   recordProcess: (p, e) => void p.process.record(e.id),

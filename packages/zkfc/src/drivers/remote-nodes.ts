@@ -11,7 +11,7 @@ import { isReadyStandby, outcomeOf, statusOf } from './ha-service-client.ts'
 
 const READY_LIMIT_MS = 1000
 
-/** Calls to the other NameNodes and their controllers. Each ends with the input `called`. */
+/** Calls to the other NameNodes and their controllers. Each ends with an input of the core. */
 export class RemoteNodes {
   readonly #ipc: IpcClient
   readonly #targets: readonly HaServiceTarget[]
@@ -55,6 +55,10 @@ export class RemoteNodes {
     this.#callController(id, node.namenodeId, async address =>
       whoseController(await control.getControllerStatus(address)),
     )
+  }
+
+  async findSuccessor(id: number): Promise<void> {
+    this.#step({ kind: 'successorFound', id, isReady: await this.isAnyReady() })
   }
 
   /**

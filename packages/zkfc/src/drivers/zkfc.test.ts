@@ -185,6 +185,21 @@ test('a hand-over leaves standby, no breadcrumb, no session: nobody is fenced', 
   expect(world.kinds('nn2')).not.toContain('gracefulFenceStarted')
 })
 
+test('stopping the last controller leaves its NameNode active', async () => {
+  const world = await started()
+  for (const id of ['nn2', 'nn1'] as const) {
+    void world.zkfc(id).stop('handOver')
+    await world.sim.runUntil(() => world.controllers.get(id)?.process.alive === false)
+  }
+  expect(transitions(world)).toEqual([])
+  expect(await stateOf(world, 'nn1')).toBe('active')
+  // The breadcrumb is still there, so the next controller asks nn1 to step down first.
+  world.startController('nn2')
+  await world.sim.runUntil(() => world.isActive('nn2'))
+  expect(await stateOf(world, 'nn1')).toBe('standby')
+  expect(world.fenced).toEqual([])
+})
+
 test('a standby controller that stops closes its session', async () => {
   const world = await started()
   void world.zkfc('nn2').stop('keep')

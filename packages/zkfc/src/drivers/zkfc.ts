@@ -182,8 +182,8 @@ export class Zkfc {
 
   /**
    * `keep`: leave the role to our restart, if it is held and the NameNode is well, else leave the
-   * election. `handOver`: standby, breadcrumb, session, in this order. `abort`: end as if killed.
-   * Absent: as `baton.zkfc.on-stop` says.
+   * election. `handOver`: standby, breadcrumb, session, in this order, or `keep` if no successor is
+   * ready. `abort`: end as if killed. Absent: as `baton.zkfc.on-stop` says.
    */
   async stop(wanted?: StopMode): Promise<{ readonly exitCode: number; readonly text?: string }> {
     const controller = this.#controller

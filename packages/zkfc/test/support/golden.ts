@@ -297,6 +297,11 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
     id: id(args, core.process.state.proof?.waiting ?? 0),
     verdict: args[0] as 'gone',
   }),
+  successor: (core, args) => ({
+    kind: 'successorFound',
+    id: id(args, core.state.successorQueryId),
+    isReady: args[0] === 'ready',
+  }),
   kept: (core, args) => ({
     kind: 'sessionKept',
     id: id(args, core.state.keepId),
