@@ -1,13 +1,13 @@
 interface Terminal {
   readonly stderr: (text: string) => void
-  /** The next line of standard input; undefined once it is closed. */
+  /** Reads the next line of standard input. Returns undefined at the end of the input. */
   readonly readLine: () => Promise<string | undefined>
 }
 
 /**
- * Asks `question (Y or N) ` on standard error until the answer is one; twin of Hadoop's
- * `ToolRunner.confirmPrompt`. A closed standard input is a no: nobody is there to agree, and asking
- * again would never end.
+ * Prints `question (Y or N) ` on standard error until the user answers yes or no, like Hadoop's
+ * `ToolRunner.confirmPrompt`. A closed standard input counts as no, because asking again would loop
+ * forever.
  */
 export async function confirm(io: Terminal, question: string): Promise<boolean> {
   for (;;) {

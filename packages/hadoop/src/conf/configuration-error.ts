@@ -1,6 +1,6 @@
 /**
- * What is wrong with the configuration, all of it at once: one entry in `problems` for each
- * mistake, naming the key, the file it came from and its value.
+ * Reports all mistakes in the configuration at once. Each entry in `problems` describes one mistake
+ * and names the key, its value and the file that set it.
  */
 export class ConfigurationError extends Error {
   override readonly name = 'ConfigurationError'
@@ -12,8 +12,8 @@ export class ConfigurationError extends Error {
 }
 
 /**
- * Gathers the problems of several reads, so that an operator sees every mistake in one run.
- * `read` returns the value, or `fallback` where the read failed; `throwIfAny` ends the gathering.
+ * Collects the problems of several reads, so that an operator sees every mistake in one run. `read`
+ * returns the value, or `fallback` if the read failed. Call `throwIfAny` at the end.
  */
 export class ProblemCollector {
   readonly #problems: string[] = []
@@ -48,7 +48,7 @@ export class ProblemCollector {
     if (this.#problems.length > 0) throw new ConfigurationError(this.#problems)
   }
 
-  /** Throws what is no problem of a configuration. */
+  /** Records the problems of a `ConfigurationError`, and rethrows any other error. */
   take(error: unknown): void {
     if (!(error instanceof ConfigurationError)) throw error
     for (const problem of error.problems) this.add(problem)

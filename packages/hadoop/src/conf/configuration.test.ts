@@ -208,11 +208,11 @@ describe('the encoding that a file declares', () => {
     ['ISO-8859-1', [0xe9], 'é'],
     ['iso-8859-2', [0xb3], 'ł'],
     ['UTF-8', [0xc3, 0xa9], 'é'],
-    // An editor converted it and left the word.
+    // An editor converted the file to UTF-8 without updating the declaration.
     ['UTF-16', [0xc3, 0xa9], 'é'],
-    // Saved as UTF-8 below a first line copied from elsewhere.
+    // The file is saved as UTF-8, but its declaration was copied from another file.
     ['GB2312', [0xe4, 0xb8, 0xad], '中'],
-    // A name that only Java knows.
+    // Only Java knows this encoding name.
     ['ISO8859_1', [0x61], 'a'],
   ])('%s', async (encoding, bytes, expected) => {
     const text = new TextEncoder()

@@ -11,13 +11,13 @@ import { javaTrim, splitTrimmed } from './value-parsers.ts'
 
 export interface LoadOptions extends Omit<LoadRequest, 'warn'> {
   readonly env: Readonly<Record<string, string | undefined>>
-  /** What Java calls system properties: `user.name`, `java.io.tmpdir`, … */
+  /** Java's system properties, such as `user.name` and `java.io.tmpdir`. */
   readonly systemProperties?: Readonly<Record<string, string>>
-  /** Told of what was ignored: an override of a final key, a boolean that is none. */
+  /** Receives a warning for each ignored value, such as an override of a final key. */
   readonly warn?: (text: string) => void
 }
 
-/** What lies behind the entries: where variables are looked up and where warnings go. */
+/** Supplies the values for `${...}` variables, and receives warnings. */
 export interface ConfigurationSurroundings {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly systemProperties: Readonly<Record<string, string>>
@@ -27,15 +27,16 @@ export interface ConfigurationSurroundings {
 const NO_SURROUNDINGS: ConfigurationSurroundings = { env: {}, systemProperties: {}, warn() {} }
 
 /**
- * Keys and values of Hadoop's site files; an immutable value, twin of
- * `org.apache.hadoop.conf.Configuration`. Getters throw `ConfigurationError` naming key, file and
- * value where a value cannot be read as asked; gather several with `ProblemCollector`.
+ * The keys and values of Hadoop's site files. This is an immutable counterpart of
+ * `org.apache.hadoop.conf.Configuration`. If a value cannot be parsed, the getters throw a
+ * `ConfigurationError` that names the key, the file and the value. Use `ProblemCollector` to
+ * collect several such errors.
  */
 export class Configuration {
   readonly #entries: ReadonlyMap<string, ConfigurationEntry>
   readonly #surroundings: ConfigurationSurroundings
 
-  /** For rows: a text without a letter is as good as none. */
+  /** The source from which `read` and `readAll` take values. A blank value counts as not set. */
   readonly #source: SettingSource = {
     getTrimmed: key => this.getTrimmed(key) || undefined,
     problem: (key, text) => this.problem(key, text),
@@ -50,7 +51,7 @@ export class Configuration {
     this.#surroundings = surroundings
   }
 
-  /** Rejects with one `ConfigurationError` that holds every problem of every file. */
+  /** Loads the site files. Rejects with one `ConfigurationError` that lists all their problems. */
   static async load(options: LoadOptions): Promise<Configuration> {
     const warn = options.warn ?? (() => {})
     const entries = await loadEntries({ ...options, warn })
@@ -58,7 +59,9 @@ export class Configuration {
     return new Configuration(entries, { env, systemProperties, warn })
   }
 
-  /** Hadoop's defaults and `entries` over them, for tests and tools. */
+  /**
+   * Creates a configuration from Hadoop's defaults, overridden by `entries`. For tests and tools.
+   */
   static fromEntries(entries: Iterable<readonly [string, string]>): Configuration {
     const found = new Map<string, ConfigurationEntry>()
     for (const [key, value] of Object.entries({ ...CORE_DEFAULTS, ...HDFS_DEFAULTS }))
@@ -66,14 +69,17 @@ export class Configuration {
     return new Configuration(found).with(entries)
   }
 
-  /** Substituted, blanks kept; undefined where the key is absent or its element is empty. */
+  /**
+   * Returns the value with variables substituted and without trimming it. Returns undefined if the
+   * key is not set or its `<value>` element is empty.
+   */
   get(key: string): string | undefined {
     const entry = this.#entries.get(currentName(key))
     if (entry === undefined) return undefined
     return this.attempt(key, () => substitute(entry.value, this.#substitutionSource()))
   }
 
-  /** As written. */
+  /** Returns the value as written, without substituting variables. */
   getRaw(key: string): string | undefined {
     return this.#entries.get(currentName(key))?.value
   }
@@ -83,32 +89,35 @@ export class Configuration {
     return value === undefined ? undefined : javaTrim(value)
   }
 
-  /** The value of a row. */
+  /** Returns the parsed value of a setting, or its default. */
   read<T>(one: Setting<T>): T {
     return readSetting(one, this.#source)
   }
 
-  /** The values of many, under the names of their rows. With `problems` every mistake is gathered. */
+  /**
+   * Reads a table of settings and returns the values under the same property names. If `problems`
+   * is given, errors are collected there instead of being thrown.
+   */
   readAll<Rows extends Settings>(rows: Rows, problems?: ProblemCollector): ValuesOf<Rows> {
     return readSettings(rows, this.#source, problems && (error => problems.take(error)))
   }
 
-  /** 32 bits signed; decimal or 0x hexadecimal. */
+  /** Reads a signed 32-bit integer, in decimal or in hexadecimal with `0x`. */
   getInt(key: string, defaultValue: number): number {
     return this.read(row(key, whole(-(2 ** 31)), defaultValue))
   }
 
-  /** A text that is neither `true` nor `false` gives the default, as in Hadoop, and a warning. */
+  /** A value other than `true` or `false` yields the default, as in Hadoop, and logs a warning. */
   getBoolean(key: string, defaultValue: boolean): boolean {
     return this.read(row(key, lenientFlag, defaultValue))
   }
 
-  /** A file or directory of this machine, given as a path or as a `file:` URI. */
+  /** Reads the path of a local file or directory, written as a path or as a `file:` URI. */
   getPath(key: string): string | undefined {
     return this.read(row(key, path))
   }
 
-  /** Comma or newline separated; empty entries are left out. */
+  /** Reads a list separated by commas or newlines. Empty entries are dropped. */
   getTrimmedStrings(key: string): readonly string[] {
     const value = this.get(key)
     return value === undefined ? [] : splitTrimmed(value)
@@ -126,7 +135,7 @@ export class Configuration {
     return this.#entries.get(currentName(key))?.source ?? 'not set'
   }
 
-  /** `key = "value" (file): what is wrong`, the form of every configuration problem. */
+  /** Formats a configuration problem as `key = "value" (file): problem`. Secrets are hidden. */
   describe(key: string, problem: string): string {
     const value = this.getRaw(key)
     if (value === undefined) return `${key} (not set): ${problem}`
@@ -134,7 +143,7 @@ export class Configuration {
     return `${key} = "${shorten(shown)}" (${this.sourceOf(key)}): ${problem}`
   }
 
-  /** Tells the operator of something that is done another way than the key asks for. */
+  /** Warns the operator that Baton does not behave exactly as the key requests. */
   warn(key: string, text: string): void {
     this.#surroundings.warn(this.describe(key, text))
   }
@@ -143,19 +152,22 @@ export class Configuration {
     return new ConfigurationError([this.describe(key, problem)])
   }
 
-  /** A copy with these entries on top. `source` is what `sourceOf` will say of them. */
+  /**
+   * Returns a copy in which `entries` override existing values. `sourceOf` reports `source` for
+   * them.
+   */
   with(entries: Iterable<readonly [string, string]>, source = '-D'): Configuration {
     const copy = new Map(this.#entries)
     for (const [key, value] of entries) copy.set(currentName(key), { value, source })
     return new Configuration(copy, this.#surroundings)
   }
 
-  /** A variable of the process that read it. */
+  /** Returns an environment variable of the process that loaded this configuration. */
   environment(name: string): string | undefined {
     return this.#surroundings.env[name]
   }
 
-  /** A `RangeError` of `run` becomes a problem of `key`. */
+  /** Calls `run`, and converts a `RangeError` into a `ConfigurationError` about `key`. */
   attempt<T>(key: string, run: () => T): T {
     try {
       return run()

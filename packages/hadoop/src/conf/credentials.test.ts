@@ -8,7 +8,7 @@ import { Configuration } from './configuration.ts'
 import { getPassword } from './credentials.ts'
 import { getIndirectPassword } from './indirection.ts'
 
-/** Made by `hadoop credential create zk.pass -provider localjceks://file/…`, with no password set. */
+/** Created by `hadoop credential create zk.pass -provider localjceks://file/…` with no password. */
 const STORE = fileURLToPath(
   new URL('../../../security/test/key-stores/credentials.jceks', import.meta.url),
 )

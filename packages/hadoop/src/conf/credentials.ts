@@ -1,6 +1,6 @@
 /**
- * Passwords as `Configuration.getPassword` finds them: in the stores of
- * `hadoop.security.credential.provider.path`, in their order, then in the site files.
+ * Looks up passwords like Hadoop's `Configuration.getPassword`: first in the credential stores
+ * listed in `hadoop.security.credential.provider.path`, in order, and then in the site files.
  */
 import { KeyStoreError, readKeyStore, textOfFile } from '@baton/security'
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
@@ -14,7 +14,10 @@ const PASSWORD_VARIABLE = 'HADOOP_CREDSTORE_PASSWORD'
 const PASSWORD_DEFAULT = 'none'
 const BYTES_MAX = 16 * 1024 * 1024
 
-/** undefined: it stands nowhere. The stores' names are `key`, as `hadoop credential create` took it. */
+/**
+ * Returns the password for `key`, or undefined if none is configured. In a credential store, `key`
+ * is the alias that was given to `hadoop credential create`.
+ */
 export async function getPassword(
   conf: Configuration,
   key: string,
@@ -33,7 +36,7 @@ async function findIn(
   key: string,
   disk: Disk,
 ): Promise<string | undefined> {
-  // Of a job's own tokens, which no program here has.
+  // The `user:` provider holds the credentials of a running job. Baton's programs have none.
   if (provider.startsWith('user:')) return undefined
   const [, nested, path = ''] = /^(?:local)?jceks:\/\/([^/]*)(\/.*)$/.exec(provider) ?? []
   const refuse = (text: string): ConfigurationError => conf.problem(PATH, `${provider}: ${text}`)
@@ -61,7 +64,10 @@ async function findIn(
   }
 }
 
-/** The file is looked for where Java's class path begins: beside the site files. */
+/**
+ * Returns the password of the credential stores. A relative password file is looked up in the
+ * directory of the site files, where Java's class path begins.
+ */
 async function storePassword(conf: Configuration, disk: Disk): Promise<string> {
   const given = conf.environment(PASSWORD_VARIABLE)
   if (given !== undefined) return given

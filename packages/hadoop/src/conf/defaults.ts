@@ -1,12 +1,15 @@
-/** What Hadoop 3.4 has: the default of every key, and old names of keys. */
+/** The default values and deprecated key names of Hadoop 3.4. */
 import { CORE, HDFS, OLD_NAMES } from './gen/hadoop-tables.ts'
 
-/** Every key that has one. */
+/** Returns all keys for which Hadoop has a default value. */
 export function keysWithDefault(): readonly string[] {
   return [...new Set([...Object.keys(CORE), ...Object.keys(HDFS)])]
 }
 
-/** Of any key. One table of both would take every command longer to make than the rest of this file. */
+/**
+ * Returns Hadoop's default for a key. The two tables are searched one after the other, because
+ * merging them would slow down the start of every command.
+ */
 export function hadoopDefault(key: string): string | undefined {
   return [HDFS, CORE].find(table => Object.hasOwn(table, key))?.[key]
 }
@@ -14,8 +17,8 @@ export function hadoopDefault(key: string): string | undefined {
 const CURRENT_NAMES: ReadonlyMap<string, string> = new Map(Object.entries(OLD_NAMES))
 
 /**
- * The name under which a key is kept. Old names are honoured: whichever name is set last wins,
- * whichever is asked for answers.
+ * Maps a deprecated key name to its current name, under which the value is stored. A key can be set
+ * and read under either name, and the value that is set last wins.
  */
 export function currentName(key: string): string {
   return CURRENT_NAMES.get(key) ?? key

@@ -3,18 +3,21 @@ import type { Configuration } from './configuration.ts'
 import { lifelineRpcAddress, serviceRpcAddress, zkfcAddress, type Identity } from './ha-util.ts'
 import { promoteKeys } from './promote-keys.ts'
 
-/** One NameNode and its controller, as the configuration has them (Java: NNHAServiceTarget). */
+/** The configured addresses of one NameNode and its controller (Java `NNHAServiceTarget`). */
 export interface HaTarget extends Identity {
-  /** Where transitions go. */
+  /** The address to which state transitions are sent. */
   readonly address: Address
-  /** Where health checks go: the lifeline server where there is one. Java's messages have it, too. */
+  /**
+   * The address for health checks: the lifeline server if one is configured, otherwise `address`.
+   * Java's messages also show this address.
+   */
   readonly healthAddress: Address
   readonly zkfcAddress: Address
-  /** The configuration with this NameNode's suffixed keys promoted. */
+  /** The configuration for this NameNode, in which its suffixed keys override the plain keys. */
   readonly conf: Configuration
 }
 
-/** Throws `ConfigurationError`. */
+/** Looks up the addresses of a NameNode. Throws `ConfigurationError`. */
 export function haTargetOf(conf: Configuration, { nameserviceId, namenodeId }: Identity): HaTarget {
   const address = serviceRpcAddress(conf, nameserviceId, namenodeId)
   return {

@@ -39,7 +39,9 @@ const resolve = async (host: string): Promise<readonly string[]> => {
   if (found === undefined) throw new Error('unknown')
   return found
 }
-/** host2 has moved away from 10.0.0.8, and gone.example from everywhere. */
+/**
+ * Reverse DNS entries. Two are stale: host2 has another address, and gone.example does not resolve.
+ */
 const NAMES: Readonly<Record<string, string>> = {
   '127.0.0.1': 'localhost',
   '0:0:0:0:0:0:0:1': 'localhost',

@@ -1,6 +1,7 @@
 /**
- * Who the NameNodes are and where they listen, twin of Hadoop's `DFSUtil`, `HAUtil` and
- * `NNHAServiceTarget`. Every function throws `ConfigurationError` naming the key at fault.
+ * Finds the NameNodes and their addresses in the configuration, like Hadoop's `DFSUtil`, `HAUtil`
+ * and `NNHAServiceTarget`. On a mistake, the functions throw a `ConfigurationError` that names the
+ * key.
  */
 import { formatAddress, nearest, parseAddress, type Address } from '@baton/runtime'
 import { ConfigurationError } from './configuration-error.ts'
@@ -30,8 +31,9 @@ export function getNameNodeIds(conf: Configuration, nameserviceId: string): stri
 }
 
 /**
- * For a nameservice without NameNodes: that another one has some which `dfs.nameservices` does not
- * name. undefined where nothing is found.
+ * Detects a probable typo: `nameserviceId` has no NameNodes, while `dfs.ha.namenodes.*` is set for
+ * a nameservice that `dfs.nameservices` does not list. Returns a hint for the operator, or
+ * undefined.
  */
 export function misspeltNameService(
   conf: Configuration,
@@ -52,7 +54,7 @@ export function misspeltNameService(
   )
 }
 
-/** The sole nameservice where there is one and none was named. */
+/** Returns the ID of the only nameservice. Throws if there is none or more than one. */
 export function onlyNameServiceId(conf: Configuration): string {
   const ids = getNameServiceIds(conf)
   const [only] = ids
@@ -66,9 +68,10 @@ export function onlyNameServiceId(conf: Configuration): string {
 }
 
 /**
- * Which NameNode this machine's controller stands beside: dfs.nameservice.id and
- * dfs.ha.namenode.id, else the sole nameservice, else the NameNode whose RPC address is one of
- * `localAddresses` (IP literals of the interfaces; loopback is always local).
+ * Determines which NameNode runs on this machine. `dfs.nameservice.id` and `dfs.ha.namenode.id`
+ * take precedence, and a single nameservice needs no ID. Otherwise this is the NameNode whose RPC
+ * address resolves to loopback or to one of `localAddresses`, the IP addresses of the local
+ * interfaces.
  */
 export async function localIdentity(
   conf: Configuration,
@@ -132,7 +135,8 @@ async function localNameNodes(
     for (const namenodeId of getNameNodeIds(conf, nameserviceId)) {
       const address = addressOf(conf, suffixed(RPC_ADDRESS, nameserviceId, namenodeId))
       if (address === undefined) continue
-      const ips = await resolve(address.host).catch(() => []) // unresolved is not local, as in Java
+      // As in Java, a host that does not resolve is not local.
+      const ips = await resolve(address.host).catch(() => [])
       if (ips.some(ip => local.has(ip) || isLoopbackOrAny(ip))) {
         found.push({ nameserviceId, namenodeId })
       }
@@ -178,7 +182,10 @@ function requireNameNode(conf: Configuration, nameserviceId: string, namenodeId:
   throw conf.problem('dfs.ha.namenode.id', listed)
 }
 
-/** Service RPC address where one is set, else the RPC address. Full suffix only, port 8020. */
+/**
+ * Returns the service RPC address if it is set, otherwise the RPC address. Only keys with the full
+ * suffix `.<nameservice>.<namenode>` are read. The default port is 8020.
+ */
 export function serviceRpcAddress(
   conf: Configuration,
   nameserviceId: string,
@@ -205,7 +212,9 @@ function whatIsKnown(conf: Configuration, nameserviceId: string, namenodeId: str
   return `Known: ${known} (${NAMESERVICES})`
 }
 
-/** Only the fully suffixed key counts; undefined where there is no lifeline server. */
+/**
+ * Returns the lifeline address, or undefined if it is not set. Only the fully suffixed key is read.
+ */
 export function lifelineRpcAddress(
   conf: Configuration,
   nameserviceId: string,
@@ -214,7 +223,7 @@ export function lifelineRpcAddress(
   return addressOf(conf, suffixed(LIFELINE_RPC_ADDRESS, nameserviceId, namenodeId))
 }
 
-/** The NameNode's host with dfs.ha.zkfc.port: where its controller answers. */
+/** Returns the address of a NameNode's controller: the NameNode's host with `dfs.ha.zkfc.port`. */
 export function zkfcAddress(
   conf: Configuration,
   nameserviceId: string,
@@ -225,8 +234,9 @@ export function zkfcAddress(
 }
 
 /**
- * Where the controller listens: the bind host of the service RPC or RPC server where one is set,
- * else the NameNode's own host. Never a wildcard unless a bind host says so.
+ * Returns the address on which the controller listens. The host is the NameNode's service RPC or
+ * RPC bind host if one is set, otherwise the NameNode's own host. It is a wildcard address only if
+ * a bind host says so.
  */
 export function zkfcBindAddress(
   conf: Configuration,
@@ -247,7 +257,7 @@ function zkfcPort(conf: Configuration, nameserviceId: string, namenodeId: string
   return conf.read({ ...COMMON_KEYS.zkfcPort, key })
 }
 
-/** The web address; `0.0.0.0` as host stands for the host of the RPC address. */
+/** Returns the NameNode's HTTP address. The host `0.0.0.0` is replaced by the RPC host. */
 export function httpAddress(
   conf: Configuration,
   nameserviceId: string,
@@ -256,7 +266,7 @@ export function httpAddress(
   return webAddress(conf, nameserviceId, namenodeId, { scheme: 'http', port: 9870 })
 }
 
-/** `scheme://host:port`: HTTPS where `dfs.http.policy` leaves nothing else. */
+/** Returns the NameNode's web URL. It uses HTTPS only if `dfs.http.policy` disables HTTP. */
 export function webUrl(conf: Configuration, nameserviceId: string, namenodeId: string): string {
   if (httpPolicy(conf).http) {
     return `http://${formatAddress(httpAddress(conf, nameserviceId, namenodeId))}`
@@ -277,7 +287,7 @@ function webAddress(
   return { host: serviceRpcAddress(conf, nameserviceId, namenodeId).host, port: address.port }
 }
 
-/** dfs.ha.automatic-failover.enabled, per nameservice or for all; never per NameNode. */
+/** Reads `dfs.ha.automatic-failover.enabled`, which can be set globally or per nameservice. */
 export function isAutomaticFailoverEnabled(conf: Configuration, nameserviceId: string): boolean {
   return conf.read({ ...COMMON_KEYS.isAutomatic, key: automaticFailoverKey(conf, nameserviceId) })
 }
@@ -286,7 +296,10 @@ export function automaticFailoverKey(conf: Configuration, nameserviceId: string)
   return effectiveKey(conf, COMMON_KEYS.isAutomatic.key, nameserviceId)
 }
 
-/** `host:port`, a `scheme://` in front and a path behind are dropped, as Java's NetUtils does. */
+/**
+ * Parses the value of `key` as `host:port`. Like Java's `NetUtils`, it ignores a leading
+ * `scheme://` and a trailing path.
+ */
 export function addressOf(
   conf: Configuration,
   key: string,
@@ -298,7 +311,7 @@ export function addressOf(
   const text = plain.endsWith(':') ? plain.slice(0, -1) : plain
   try {
     const address = parseAddress(text, defaultPort)
-    // Java takes such a name for a URI authority without a host.
+    // Java parses the address as a URI, which has no host if the name contains other characters.
     if (!/^[A-Za-z0-9.:%-]+$/.test(address.host)) throw new RangeError('not a host name')
     return address
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Hadoop's keys that Baton reads, one row each, by who reads them. They mean what they mean there, and
- * have Hadoop's default where a row names no other.
+ * The Hadoop keys that Baton reads, grouped by the component that reads them. Each key has the same
+ * meaning as in Hadoop, and Hadoop's default unless its row gives another default.
  */
 import { assert, parseAddress, type Address } from '@baton/runtime'
 import { bytes, lenientFlag, ms, row, text, whole } from '@baton/runtime/settings'
@@ -16,10 +16,10 @@ function hadoop<T>(key: string, type: ValueType<T>, since = '0.1'): Setting<T> {
   return row(key, type, usual, { since })
 }
 
-/** A file or directory of this machine, given as a path or as a `file:` URI. */
+/** A local file or directory, written as a path or as a `file:` URI. */
 export const path: ValueType<string> = { unit: 'directory', read: localPath }
 
-/** `60s`; a number alone counts ms. */
+/** A positive duration such as `60s`. A number without a unit is in milliseconds. */
 const duration: ValueType<number> = {
   unit: 'ms',
   read(text) {
@@ -29,7 +29,10 @@ const duration: ValueType<number> = {
   },
 }
 
-/** As Java `getLongBytes`: `100m` is 100 MiB. 0 and less: no limit. */
+/**
+ * Bytes per second, parsed like Java's `getLongBytes` (`100m` is 100 MiB). 0 or less means no
+ * limit.
+ */
 const byteRate: ValueType<number | undefined> = {
   unit: 'bytes a second',
   read(text) {
@@ -50,14 +53,14 @@ const permissions: ValueType<number> = {
 
 const MIB = 1024 * 1024
 const largeBytes = whole(1, Number.MAX_SAFE_INTEGER, 'bytes')
-/** The program counts in bytes. */
+/** A size that is configured in MiB and returned in bytes. */
 const mib: ValueType<number> = { unit: 'MiB', read: value => whole(1).read(value) * MIB }
 
 function address(defaultPort: number): ValueType<Address> {
   return { unit: 'host:port', read: text => parseAddress(text, defaultPort) }
 }
 
-/** Of calls and their answers. */
+/** The size limits for RPC requests and responses. */
 export const FRAME_KEYS = {
   requestBytesMax: hadoop('ipc.maximum.data.length', bytes(1)),
   responseBytesMax: hadoop('ipc.maximum.response.length', bytes(1)),
@@ -68,7 +71,7 @@ export const CONTROLLER_KEYS = {
   checkIntervalMs: hadoop('ha.health-monitor.check-interval.ms', ms(1)),
   connectRetryIntervalMs: hadoop('ha.health-monitor.connect-retry-interval.ms', ms(1)),
   sleepAfterDisconnectMs: hadoop('ha.health-monitor.sleep-after-disconnect.ms', ms(1)),
-  /** Longest silence of the NameNode, for each of the two health calls. */
+  /** How long to wait for the NameNode's response to each of the two health check calls. */
   healthTimeoutMs: hadoop('ha.health-monitor.rpc-timeout.ms', ms(1)),
   connectTimeoutMs: hadoop('ipc.client.connect.timeout', ms(1)),
   newActiveTimeoutMs: hadoop('ha.failover-controller.new-active.rpc-timeout.ms', ms(1)),
@@ -77,23 +80,23 @@ export const CONTROLLER_KEYS = {
 }
 
 export const COMMON_KEYS = {
-  /** May name a nameservice, and a NameNode. */
+  /** The key can have a nameservice suffix, or a nameservice and a NameNode suffix. */
   zkfcPort: hadoop('dfs.ha.zkfc.port', whole(0, 65_535)),
-  /** May name a nameservice. */
+  /** The key can have a nameservice suffix. */
   isAutomatic: hadoop('dfs.ha.automatic-failover.enabled', lenientFlag),
-  /** Each name in a list of JournalNodes stands for all hosts that it resolves to. */
+  /** If true, each host name in a list of JournalNodes is expanded to all hosts it resolves to. */
   resolvesJournalNodes: hadoop(
     'dfs.namenode.edits.qjournals.resolution-enabled',
     lenientFlag,
     '0.2',
   ),
-  /** Of JournalNodes, where they fetch from each other: any value will do elsewhere. */
+  /** How often JournalNodes sync with each other. The value matters only if syncing is enabled. */
   syncIntervalMs: hadoop('dfs.journalnode.sync.interval', whole(1, Number.MAX_SAFE_INTEGER, 'ms')),
   needsClientCertificate: hadoop('dfs.client.https.need-auth', lenientFlag, '0.2'),
   takesClearPasswords: hadoop('hadoop.security.credential.clear-text-fallback', lenientFlag, '0.2'),
 }
 
-/** Of `haadmin`, which a person may have wait without a limit: 0, as in Hadoop. */
+/** The keys that `haadmin` reads. As in Hadoop, its timeouts can be 0, which means no limit. */
 export const HAADMIN_KEYS = {
   checkTimeoutMs: hadoop('ha.failover-controller.cli-check.rpc-timeout.ms', ms()),
   newActiveTimeoutMs: { ...CONTROLLER_KEYS.newActiveTimeoutMs, type: ms() },
@@ -109,7 +112,7 @@ export const SSH_KEYS = {
   keyFiles: row('dfs.ha.fencing.ssh.private-key-files', text),
 }
 
-/** How long a call of the writer may take until a majority of JournalNodes has answered. */
+/** How long the writer waits for a majority of JournalNodes to answer each kind of call. */
 export const QJOURNAL_MAJORITY_KEYS = {
   startSegmentMs: hadoop('dfs.qjournal.start-segment.timeout.ms', duration),
   prepareRecoveryMs: hadoop('dfs.qjournal.prepare-recovery.timeout.ms', duration),
@@ -123,9 +126,9 @@ export const QJOURNAL_MAJORITY_KEYS = {
 
 export const QJOURNAL_TIMEOUT_KEYS = {
   ...QJOURNAL_MAJORITY_KEYS,
-  /** A source without any byte for so long has failed. */
+  /** A download fails if the JournalNode sends no data for this long. */
   httpReadMs: hadoop('dfs.qjournal.http.read.timeout.ms', duration),
-  /** Format, and calls without a key of their own. */
+  /** The timeout for `format` and for other calls that have no key of their own. */
   operationsMs: hadoop('dfs.qjm.operations.timeout', duration),
 }
 
@@ -143,24 +146,30 @@ export const JOURNALNODE_KEYS = {
   https: hadoop('dfs.journalnode.https-address', address(8481), '0.2'),
   httpsBindHost: row('dfs.journalnode.https-bind-host', text, undefined, { since: '0.2' }),
   editsDirectory: hadoop('dfs.journalnode.edits.dir', path),
-  /** Not a nameservice's directory, but the mode that new ones get (HDFS-2470). */
+  /** The permissions with which new journal directories are created (HDFS-2470). */
   directoryMode: hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),
   /**
-   * Java's default is half of its heap, some hundred MB; a standby that tails in progress asks
-   * several times a second, so that a minute's edits are plenty.
+   * Java's default is half of its heap, several hundred MB. Baton's is smaller: a standby that
+   * tails in-progress edits polls several times a second, so caching a minute of edits is enough.
    */
   cacheBytes: row('dfs.journalnode.edit-cache-size.bytes', largeBytes, 32 * MIB),
   isSynced: hadoop('dfs.journalnode.enable.sync', lenientFlag),
-  /** Java's does it where this is true, and its default is false (HDFS-16690). */
+  /**
+   * Whether an unformatted JournalNode formats itself from its peers. Java's default is false
+   * (HDFS-16690).
+   */
   isRestored: row('dfs.journalnode.enable.sync.format', lenientFlag, true, { since: '0.2' }),
-  /** For each answer of `/getJournal`. Java's default is 50 MiB; ours sends as fast as it can. */
+  /**
+   * The rate limit for each `/getJournal` response. Java's default is 50 MiB/s; Baton's is no
+   * limit.
+   */
   sentBytesPerSecMax: row('dfs.image.transfer.bandwidthPerSec', byteRate),
-  /** For each segment that the syncer fetches. */
+  /** The rate limit for each segment that the syncer downloads. */
   syncedBytesPerSecMax: hadoop('dfs.edit.log.transfer.bandwidthPerSec', byteRate),
   idleTimeoutMs: hadoop('hadoop.http.idle_timeout.ms', ms(1), '0.2'),
 }
 
-/** Read where they are needed, as they stand or with the names of a nameservice and a NameNode. */
+/** Keys that other modules read by name, with or without a nameservice and NameNode suffix. */
 const NAMED = [
   'dfs.ha.nn.not-become-active-in-safemode',
   'dfs.ha.zkfc.client.ssl.enabled',
@@ -173,7 +182,7 @@ const NAMED = [
   'hadoop.tmp.dir',
 ].map(key => hadoop(key, text))
 
-/** The same, without what Hadoop has where nobody sets them. */
+/** More keys that are read by name. Baton applies no default to these. */
 const WITHOUT_DEFAULT = [
   'dfs.cluster.administrators',
   'ha.zookeeper.auth',
@@ -211,7 +220,7 @@ const SECURITY_WITHOUT_DEFAULT = [
   'ssl.server.truststore.password',
 ].map(key => row(key, text, undefined, { since: '0.2' }))
 
-/** No type names what reads them. */
+/** All keys that are read by name instead of through one of the typed tables above. */
 export const NAMED_SETTINGS: readonly Setting[] = [
   ...NAMED,
   ...WITHOUT_DEFAULT,
@@ -235,8 +244,9 @@ const GROUPS: readonly Settings[] = [
 export const HADOOP_SETTINGS = [...GROUPS.flatMap(rows => Object.values(rows)), ...NAMED_SETTINGS]
 
 /**
- * What a configuration begins with. They are two tables since the order of loading is core-default,
- * core-site, hdfs-default, hdfs-site: a `dfs.*` default beats what `core-site.xml` says.
+ * Selects the defaults with which a configuration starts. Core and HDFS defaults stay separate
+ * because the load order is core-default, core-site, hdfs-default, hdfs-site. A `dfs.*` default
+ * therefore overrides a value in `core-site.xml`.
  */
 const thoseRead = (table: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
   Object.fromEntries(

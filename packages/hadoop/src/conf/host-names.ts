@@ -1,7 +1,7 @@
 /**
- * Host names and address texts as Java's `InetSocketAddress` has and prints them. They matter in
- * three places: the host name inside the znodes (two controllers compare those bytes), the
- * environment of fencing commands, and the texts of haadmin.
+ * Resolves and formats host names and addresses like Java's `InetSocketAddress`. They must match
+ * Java's in three places: the host name in the election znodes (controllers compare those bytes),
+ * the environment of fencing commands, and the output of haadmin.
  */
 import { preferredIp, type Address, type Network } from '@baton/runtime'
 import type { Configuration } from './configuration.ts'
@@ -17,9 +17,10 @@ function isIpv4(host: string): boolean {
 }
 
 /**
- * The host name Java writes into the znodes: a name stays as configured, an IP literal becomes its
- * reverse lookup name (127.0.0.1 gives `localhost`). It stays a literal where it has none, or one
- * that does not resolve to it again, which Java takes for forged (`InetAddress.getHostName`).
+ * Returns the host name that Java writes into the znodes (`InetAddress.getHostName`). A name stays
+ * as configured. An IP literal is replaced by its reverse DNS name, so 127.0.0.1 becomes
+ * `localhost`. The literal is kept if there is no such name, or if the name does not resolve back
+ * to the address, which Java treats as spoofing.
  */
 export async function configuredHostName(
   address: Pick<Address, 'host'>,
@@ -33,7 +34,10 @@ export async function configuredHostName(
   return ips.some(ip => fullLiteral(ip) === fullLiteral(host)) ? name : fullLiteral(host)
 }
 
-/** The same for a NameNode, whose IP literal Java leaves as it is written where it is told to. */
+/**
+ * Like `configuredHostName`, but for a NameNode. Java keeps a NameNode's IP literal unchanged if
+ * `hadoop.security.token.service.use_ip` is false.
+ */
 export async function nameNodeHostName(
   conf: Configuration,
   address: Pick<Address, 'host'>,
@@ -44,8 +48,8 @@ export async function nameNodeHostName(
 }
 
 /**
- * The name that the host's own address has, whatever it is called by (`getCanonicalHostName`); the
- * address itself where it has none.
+ * Resolves `host` and returns the reverse DNS name of its address, or the address itself if it has
+ * no name (Java `getCanonicalHostName`).
  */
 export async function canonicalHostName(
   host: string,
@@ -56,9 +60,12 @@ export async function canonicalHostName(
 }
 
 /**
- * `host/1.2.3.4:8020`, `host/<unresolved>:8020`; `/1.2.3.4:8020` before Java asked for a name
- * (`hostName` undefined), `1.2.3.4/1.2.3.4:8020` where it asked and there is none. Behind the slash
- * an IPv6 literal is in brackets.
+ * Formats an address like Java's `InetSocketAddress.toString`:
+ *
+ * - `host/1.2.3.4:8020` normally, with an IPv6 address after the slash in brackets;
+ * - `host/<unresolved>:8020` if the host does not resolve;
+ * - `/1.2.3.4:8020` before Java has looked up the name (`hostName` is undefined);
+ * - `1.2.3.4/1.2.3.4:8020` if the lookup found no name.
  */
 export function javaAddressText(
   hostName: string | undefined,
@@ -71,8 +78,8 @@ export function javaAddressText(
 }
 
 /**
- * The Java text of a configured address. With `named`, an IP literal is first asked for its name,
- * as Java does once anything called `getHostName` on the address.
+ * Resolves a configured address and formats it as Java does. With `named`, the name of an IP
+ * literal is looked up first. Java prints that form after `getHostName` was called on the address.
  */
 export async function resolveJavaAddressText(
   address: Address,
@@ -88,7 +95,7 @@ export async function resolveJavaAddressText(
   return javaAddressText(host, preferredIp(ips), port)
 }
 
-/** An IPv6 literal as eight groups without leading zeros, `::` written out: Java never shortens. */
+/** Expands an IPv6 literal as Java prints it: eight groups, no leading zeros and no `::`. */
 function fullLiteral(ip: string): string {
   if (!ip.includes(':')) return ip
   const [plain = ip] = ip.split('%')
@@ -109,7 +116,7 @@ function expandIpv4Tail(ip: string): string {
   return `${ip.slice(0, at + 1)}${(a * 256 + b).toString(16)}:${(c * 256 + d).toString(16)}`
 }
 
-/** 127.0.0.0/8, ::1 and the unspecified addresses: always this machine. */
+/** True for 127.0.0.0/8, ::1 and the wildcard addresses, which always refer to this machine. */
 export function isLoopbackOrAny(ip: string): boolean {
   if (isIpv4(ip)) return ip.startsWith('127.') || ip === '0.0.0.0'
   return ['0:0:0:0:0:0:0:1', '0:0:0:0:0:0:0:0'].includes(fullLiteral(ip))

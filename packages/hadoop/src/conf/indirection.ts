@@ -7,10 +7,10 @@ import { getPassword } from './credentials.ts'
 const INDIRECT_BYTES_MAX = 65_536
 
 /**
- * `@/path/file` stands for the trimmed content of that file (Hadoop's
- * `ZKUtil.resolveConfIndirection`, used for ha.zookeeper.acl and ha.zookeeper.auth); any other
- * value is returned as it is. `name` is what an error calls the value: the key and its file. The
- * content never appears in an error.
+ * Replaces a value of the form `@/path/file` with the trimmed content of that file, and returns any
+ * other value unchanged. This is Hadoop's `ZKUtil.resolveConfIndirection`, used for
+ * `ha.zookeeper.acl` and `ha.zookeeper.auth`. `name` identifies the value in error messages, which
+ * never include the file's content.
  */
 export async function resolveIndirection(
   value: string,
@@ -37,7 +37,7 @@ export async function resolveIndirection(
   }
 }
 
-/** The same of a key that may be a secret: a credential provider may have it. */
+/** Like `getIndirect`, but for a secret: the credential providers are searched first. */
 export async function getIndirectPassword(
   conf: Configuration,
   key: string,
@@ -47,7 +47,7 @@ export async function getIndirectPassword(
   return value === undefined ? undefined : resolveIndirection(value, disk, key)
 }
 
-/** The key's value, indirection followed; undefined where it is not set. */
+/** Returns the key's value with `@/path/file` resolved, or undefined if the key is not set. */
 export async function getIndirect(
   conf: Configuration,
   key: string,

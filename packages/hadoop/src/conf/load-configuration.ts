@@ -1,10 +1,13 @@
 /**
- * Reads the site files in Hadoop's order: core defaults, core-site.xml, hdfs defaults,
- * hdfs-site.xml, hdfs-rbf-site.xml, hadoop-policy.xml where it counts, ssl-server.xml and ssl-client.xml for HTTPS, then `-D`. Later wins, except over a key that an earlier file
- * marked `final`; `-D` wins always. An empty `<value/>` sets nothing: what stood before remains.
+ * Reads the site files in Hadoop's order: core defaults, core-site.xml, HDFS defaults,
+ * hdfs-site.xml, hdfs-rbf-site.xml, hadoop-policy.xml (if authorization is on), ssl-server.xml and
+ * ssl-client.xml (if HTTPS is on), and then `-D` options. A later value overrides an earlier one,
+ * unless an earlier file marked the key `final`. `-D` always overrides. An empty `<value/>` leaves
+ * the previous value in place.
  *
- * An include is looked for in the configuration directory (Hadoop's class path) and then beside
- * the including file. A missing one needs a `<fallback>`; a present one that is broken is an error.
+ * An included file is searched for in the configuration directory (Hadoop's class path) and then in
+ * the directory of the including file. A missing include is an error unless it has a `<fallback>`.
+ * A malformed include is always an error.
  */
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
 import { ProblemCollector } from './configuration-error.ts'
@@ -16,20 +19,19 @@ import { decodeXml } from './xml-encoding.ts'
 
 export interface ConfigurationEntry {
   readonly value: string
-  /** The file, `-D`, `default`, or the key of a more specific name it was promoted from. */
+  /** The origin of the value: a file, `-D`, `default`, or the suffixed key it was copied from. */
   readonly source: string
 }
 
 export const INCLUDE_DEPTH_MAX = 16
 export const INCLUDED_FILES_MAX = 256
 
-/** What loading needs to know. */
 export interface LoadRequest {
-  /** Holds core-site.xml and hdfs-site.xml; without it there are defaults and overrides only. */
+  /** The directory with core-site.xml and hdfs-site.xml. If absent, no site files are read. */
   readonly directory?: string
-  /** Further files, read after the site files (Hadoop's `-conf`); each must exist. */
+  /** Additional files to read after the site files (Hadoop's `-conf`). Each must exist. */
   readonly files?: readonly string[]
-  /** `-D key=value`, in order; they beat every file, `final` or not. */
+  /** The `-D key=value` options, in order. They override every file, even for `final` keys. */
   readonly overrides?: readonly (readonly [string, string])[]
   readonly disk: Disk
   readonly warn: (text: string) => void
@@ -41,10 +43,10 @@ const FILES: readonly (readonly [string, Readonly<Record<string, string>>])[] = 
   ['hdfs-rbf-site.xml', {}],
 ]
 
-/** Says who may call what, where `hadoop.security.authorization` is on. */
+/** The file with the service ACLs. It is read if `hadoop.security.authorization` is on. */
 const POLICY_FILE = 'hadoop-policy.xml'
 
-/** Rejects with a `ConfigurationError` that names every broken file. */
+/** Loads all entries. Rejects with a `ConfigurationError` that names every invalid file. */
 export async function loadEntries(
   request: LoadRequest,
 ): Promise<ReadonlyMap<string, ConfigurationEntry>> {
@@ -106,7 +108,9 @@ class Loading {
     return /HTTPS/i.test(this.#valueOf('dfs.http.policy'))
   }
 
-  /** Where the key stores of the web ports stand; a file may be missing. */
+  /**
+   * Returns the names of the files that configure the key stores for HTTPS. They need not exist.
+   */
   tlsFiles(): readonly string[] {
     return [
       this.#valueOf('dfs.https.server.keystore.resource') || 'ssl-server.xml',
@@ -124,7 +128,7 @@ class Loading {
       this.entries.set(currentName(key), { value, source: '-D' })
   }
 
-  /** False where the file is missing. */
+  /** Loads one file. Returns false if the file does not exist. */
   async addFile(path: string): Promise<boolean> {
     const root = await this.#read(path)
     if (root === undefined) return false
@@ -150,7 +154,7 @@ class Loading {
   async #walk(elements: readonly XmlElement[], at: Place): Promise<void> {
     for (const element of elements) {
       if (element.name === 'property') {
-        await this.#walk(element.children, at) // an include may stand inside a property
+        await this.#walk(element.children, at) // a property can contain an include
         this.#addProperty(element, at)
       } else if (element.name === 'include') await this.#include(element, at)
       else if (element.name !== 'fallback') await this.#walk(element.children, at)
@@ -229,7 +233,10 @@ interface Property {
   readonly isFinal: boolean
 }
 
-/** Elements beat attributes; `final` counts only as exactly `true`; the value stays raw. */
+/**
+ * Reads a `<property>` element. Child elements override attributes, `final` must be exactly `true`
+ * to take effect, and the value is not trimmed.
+ */
 function readProperty(element: XmlElement): Property | undefined {
   let name = element.attributes.get('name')
   let value = element.attributes.get('value')

@@ -2,8 +2,8 @@ const FILE_URI = /^file:(?:\/\/([^/]*))?(\/.*)$/i
 const OTHER_SCHEME = /^[a-z][a-z0-9+.-]*:\/\//i
 
 /**
- * The path that a value names on this machine: `/a b`, `file:/a%20b` and `file:///a%20b` are one.
- * Throws `RangeError` where it names another machine or another kind of storage.
+ * Converts a path or `file:` URI to a local path: `/a b`, `file:/a%20b` and `file:///a%20b` are
+ * equivalent. Throws `RangeError` if the value names another host or another URI scheme.
  */
 export function localPath(value: string): string {
   if (!/^file:/i.test(value)) {
@@ -23,7 +23,8 @@ export function localPath(value: string): string {
   try {
     return decodeURIComponent(path)
   } catch (error) {
-    // Plainly written: `file:///100%/a` is the directory that version 0.1.0 stored in.
+    // The path is not percent-encoded, as in `file:///100%/a`. Use it literally, because version
+    // 0.1.0 stored its data there.
     if (error instanceof URIError) return path
     throw error
   }

@@ -1,7 +1,7 @@
 /**
- * Suffixed keys: `key.<nameservice>.<namenode>` beats `key.<nameservice>` beats `key`. One
- * NameNode's view of the configuration has the most specific value under the plain key, twin of
- * `NameNode.initializeGenericKeys` and `DFSUtil.setGenericConf`.
+ * Resolves suffixed keys: `key.<nameservice>.<namenode>` overrides `key.<nameservice>`, which
+ * overrides `key`. Promoting a key copies the most specific value for one NameNode to the plain
+ * key, like Hadoop's `NameNode.initializeGenericKeys` and `DFSUtil.setGenericConf`.
  */
 import type { Configuration } from './configuration.ts'
 
@@ -45,7 +45,7 @@ export const CONTROLLER_SPECIFIC_KEYS: readonly string[] = [
 
 export const NAMESERVICE_SPECIFIC_KEYS: readonly string[] = ['dfs.ha.automatic-failover.enabled']
 
-/** Every key of our own may have a suffix; here are those that have one of this NameNode. */
+/** Returns the plain names of the `baton.*` keys that are set with one of `suffixes`. */
 function ownSpecificKeys(conf: Configuration, suffixes: readonly string[]): readonly string[] {
   const keys = [...conf.keys()].filter(key => key.startsWith('baton.'))
   return suffixes.flatMap(suffix =>
@@ -53,12 +53,12 @@ function ownSpecificKeys(conf: Configuration, suffixes: readonly string[]): read
   )
 }
 
-/** `key.a.b`; parts that are absent are left out. */
+/** Joins a key and its suffixes with dots, skipping suffixes that are undefined or empty. */
 export function suffixed(key: string, ...parts: readonly (string | undefined)[]): string {
   return [key, ...parts.filter(part => part !== undefined && part !== '')].join('.')
 }
 
-/** The key that counts for this NameNode: the most specific one that is set. */
+/** Returns the most specific variant of `key` that is set for this NameNode, or `key` itself. */
 export function effectiveKey(
   conf: Configuration,
   key: string,
@@ -72,8 +72,9 @@ export function effectiveKey(
 }
 
 /**
- * This NameNode's view. Values are promoted substituted, as Java does; `sourceOf` names the key
- * they came from. Sets dfs.nameservice.id, dfs.ha.namenode.id and fs.defaultFS too.
+ * Returns the configuration for one NameNode, with its suffixed keys copied to the plain keys. As
+ * in Java, variables are substituted before a value is copied, and `dfs.nameservice.id`,
+ * `dfs.ha.namenode.id` and `fs.defaultFS` are set. `sourceOf` reports the key a value came from.
  */
 export function promoteKeys(
   conf: Configuration,

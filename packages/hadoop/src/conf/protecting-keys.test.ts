@@ -9,7 +9,7 @@ import { filesDisk } from '../../test/conf/files-disk.ts'
 
 type Entries = Readonly<Record<string, string>>
 
-/** What is refused and what is warned of, each as the operator reads it. */
+/** Returns the errors and warnings for a configuration, as the operator sees them. */
 async function judge(surfaces: readonly Surface[], entries: Entries): Promise<string[]> {
   const said: string[] = []
   const warn = (text: string): void => void said.push(`warned: ${text}`)
@@ -108,7 +108,10 @@ test('a secret stands in no message, nor what the operator calls one', () => {
   }
 })
 
-/** Texts of the sources, constants put in; what else is put in may be anything. */
+/**
+ * Turns each key-like string in a source file into a pattern. Constants in template strings are
+ * substituted, and other interpolations match anything.
+ */
 function textsOf(file: string): readonly RegExp[] {
   const source = readFileSync(file, 'utf8')
   const constants = new Map(

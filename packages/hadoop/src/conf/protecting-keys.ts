@@ -1,30 +1,30 @@
 /**
- * The keys of the site files that protect something, and what each comes to here. What is switched
- * on and not offered is refused where somebody could pass who should not, and warned of elsewhere:
- * nothing falls back in silence to less than the configuration asks for.
+ * Checks the security settings in the site files against what Baton supports. If an unsupported
+ * setting would let unauthorized users in, the program refuses to start. Otherwise it logs a
+ * warning. Baton never silently provides less protection than the configuration requests.
  *
- * Hadoop's keys by which an operator protects what Baton does stand in one of the four lists; a test
- * beside the real releases holds them against the keys that Hadoop knows.
+ * A test with real Hadoop releases checks that each of Hadoop's relevant security keys is accounted
+ * for.
  */
 import { ConfigurationError } from './configuration-error.ts'
 import type { Configuration } from './configuration.ts'
 import { hadoopDefault } from './defaults.ts'
 import { httpPolicy } from './web-tls.ts'
 
-/** What a program does that can be protected; each says which of them it does. */
+/** An activity to which security settings apply. Each program declares its own activities. */
 export type Surface =
-  /** Calls or is called by Hadoop RPC. */
+  /** The program makes or serves Hadoop RPC calls. */
   | 'rpc'
-  /** The same as a stand-in for tests, which lets everybody in. */
+  /** The program serves RPC as a test stand-in, without any authentication or authorization. */
   | 'standIn'
   | 'rpcServer'
   | 'webServer'
 
-/** Undefined: the value asks for nothing that is not given. */
+/** The result of checking one setting. It is undefined if Baton supports the value. */
 type Verdict = { readonly refuse: string } | { readonly warn: string } | undefined
 
 interface Switch {
-  /** With `*` at the end, every key that begins so. */
+  /** The key. A trailing `*` matches every key with that prefix. */
   readonly key: string
   readonly surface: Surface
   judge(value: string, conf: Configuration): Verdict
@@ -135,14 +135,15 @@ export const SWITCHES: readonly Switch[] = [
   },
 ]
 
-/** Whether `key` is named by a row, which may be a beginning with `*`. */
+/** True if `key` equals `row`, or if `row` ends in `*` and `key` has that prefix. */
 export function isNamedBy(row: string, key: string): boolean {
   return row.endsWith('*') ? key.startsWith(row.slice(0, -1)) : key === row
 }
 
 /**
- * Throws one `ConfigurationError` with all that is asked for on these surfaces and not offered, each
- * with key, value, file and what to do; warns of what merely differs, once a row.
+ * Checks the security settings that apply to `surfaces`. Throws one `ConfigurationError` that lists
+ * every unsupported protection with its key, value, file and remedy. Harmless differences from
+ * Hadoop are logged as warnings, one for each row of `SWITCHES`.
  */
 export function requireOffered(conf: Configuration, surfaces: readonly Surface[]): void {
   const problems: string[] = []
@@ -159,7 +160,7 @@ export function requireOffered(conf: Configuration, surfaces: readonly Surface[]
   if (problems.length > 0) throw new ConfigurationError(problems)
 }
 
-/** A switch that is neither on nor off must not be taken for off because of a typing error. */
+/** Accepts only `false` or an empty value, so that a misspelled `true` is not taken as `false`. */
 function onlyOff(value: string, whenOn: string): Verdict {
   if (['', 'false'].includes(value.toLowerCase())) return undefined
   return { refuse: value.toLowerCase() === 'true' ? whenOn : 'expected true or false' }

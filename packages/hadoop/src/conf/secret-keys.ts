@@ -1,7 +1,7 @@
 /**
- * Which values must not be shown, nor handed to a fencing command: Hadoop's own list
- * (`hadoop.security.sensitive-config-keys`), what it forgot, and what the operator adds there. Paths
- * of key files are not secrets.
+ * Identifies the keys whose values must not be displayed or passed to a fencing command. These are
+ * the keys in Hadoop's default `hadoop.security.sensitive-config-keys`, a few that it omits, and
+ * those that the operator adds to that setting. Paths of key files are not secrets.
  */
 import { splitTrimmed } from './value-parsers.ts'
 
@@ -29,13 +29,15 @@ export function isSecretKey(key: string, conf: Keys): boolean {
   return secretKeys(conf)(key)
 }
 
-/** The same for many keys. */
+/** Returns a predicate like `isSecretKey` that compiles the patterns only once. */
 export function secretKeys(conf: Keys): (key: string) => boolean {
   const added = splitTrimmed(conf.getRaw(SENSITIVE) ?? '').map(patternOf)
   return key => [...PATTERNS, ...added].some(pattern => pattern.test(key))
 }
 
-/** What only Java understands is looked for as it stands. */
+/**
+ * Compiles a pattern. A pattern that is not valid in JavaScript is matched as a plain substring.
+ */
 function patternOf(text: string): { test(key: string): boolean } {
   try {
     return new RegExp(text)

@@ -1,17 +1,18 @@
 /**
- * `${name}` in a value, as Hadoop's `Configuration.substituteVars` does it, measured on 3.4.3:
+ * Substitutes `${name}` in a value like Hadoop's `Configuration.substituteVars` (checked against
+ * 3.4.3):
  *
- * - the leftmost innermost `${name}` is replaced first, then the result is looked at again;
- * - a name holds no space, `$` or `}`;
- * - `${env.X}` asks the environment, `${env.X-d}` gives `d` where X is unset, `${env.X:-d}` where
- *   it is unset or empty; any other name asks the system properties, then the configuration;
- * - the first unbound name ends the work: it and everything after it stay literal;
- * - a value that holds the very variable it replaces gives back the original text;
- * - the twentieth replacement is already one too many (Java counts rounds, and the last round has
- *   no look left to find that nothing more is to be done).
+ * - The leftmost innermost `${name}` is replaced first, and then the result is scanned again.
+ * - A name cannot contain a space, `$` or `}`.
+ * - `${env.X}` reads the environment. `${env.X-d}` yields `d` if X is unset, and `${env.X:-d}` if X
+ *   is unset or empty. Other names are looked up in the system properties, then in the
+ *   configuration.
+ * - Substitution stops at the first undefined name. The rest of the value stays unchanged.
+ * - If a variable's value contains that same variable, the original text is returned.
+ * - At most 19 replacements succeed. Java scans 20 times, and the last scan must find no variable.
  */
 export const SUBSTITUTION_ROUNDS_MAX = 20
-/** Doubling values (`${a}${a}`) stay below 2^20 copies by the rounds; this bounds their bytes. */
+/** Limits the length of the result, which values such as `${a}${a}` could otherwise make huge. */
 export const SUBSTITUTED_LENGTH_MAX = 1_048_576
 
 export interface SubstitutionSource {
@@ -22,7 +23,7 @@ export interface SubstitutionSource {
 
 const VARIABLE = /\$\{([^} $]+)\}/
 
-/** Throws `RangeError` in plain words where the rounds or the length are used up. */
+/** Substitutes all variables. Throws `RangeError` if the round or length limit is exceeded. */
 export function substitute(expression: string, source: SubstitutionSource): string {
   let text = expression
   for (let round = 0; round < SUBSTITUTION_ROUNDS_MAX; round += 1) {
@@ -49,7 +50,7 @@ function valueOf(name: string, source: SubstitutionSource): string | undefined {
   return value ?? source.raw(name)
 }
 
-/** `X`, `X-default`, `X:-default`: the first `:-` or `-` from the left counts. */
+/** Evaluates `X`, `X-default` or `X:-default`. The leftmost `:-` or `-` is the separator. */
 function fromEnvironment(text: string, source: SubstitutionSource): string | undefined {
   const mark = /:-|-/.exec(text)
   if (mark === null) return source.environment(text)

@@ -5,7 +5,9 @@ import { javaTrim, parseDurationMs } from './value-parsers.ts'
 
 type Outcome = number | 'refused'
 
-/** [text, getInt, getLong, getTimeDuration in ms]: measured on 3.4.3. */
+/**
+ * Each row has a text and Hadoop 3.4.3's results for getInt, getLong and getTimeDuration (in ms).
+ */
 const NUMBERS: readonly (readonly [string, Outcome, Outcome, Outcome])[] = [
   ['5', 5, 5, 5],
   [' 5 ', 5, 5, 5],

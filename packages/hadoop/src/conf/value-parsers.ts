@@ -1,4 +1,4 @@
-/** Texts of values as Hadoop's `Configuration` reads them (measured on 3.4.3). */
+/** Parses values like Hadoop's `Configuration` (checked against 3.4.3). */
 
 const MILLISECONDS: ReadonlyMap<string, number> = new Map([
   ['ns', 1e-6],
@@ -11,8 +11,8 @@ const MILLISECONDS: ReadonlyMap<string, number> = new Map([
 ])
 
 /**
- * Milliseconds of a duration such as `60s`; the suffix may be upper case and stands right behind
- * the number. Parts of a millisecond are cut off. Throws `RangeError`.
+ * Parses a duration such as `60s` into whole milliseconds, dropping any fraction. The unit is
+ * case-insensitive and must directly follow the number. Throws `RangeError`.
  */
 export function parseDurationMs(text: string): number {
   const [, digits, suffix = 'ms'] = /^([+-]?\d+)([a-z]+)?$/i.exec(text) ?? []
@@ -21,7 +21,7 @@ export function parseDurationMs(text: string): number {
   throw new RangeError('is not a duration (a whole number, then ns, us, ms, s, m, h or d)')
 }
 
-/** Comma or newline separated, trimmed, empty entries left out. */
+/** Splits at commas and newlines, trims the entries, and drops empty entries. */
 export function splitTrimmed(text: string): readonly string[] {
   return text
     .split(/[,\n]/)
@@ -29,7 +29,7 @@ export function splitTrimmed(text: string): readonly string[] {
     .filter(entry => entry !== '')
 }
 
-/** Java's `String.trim`: everything up to and including the space, on both sides. */
+/** Trims like Java's `String.trim`, which removes all characters up to U+0020 from both ends. */
 export function javaTrim(text: string): string {
   let start = 0
   let end = text.length

@@ -34,7 +34,7 @@ test('a port that has only older versions than are offered does not open', async
 
 test('a port that asks for certificates trusts its own store alone where it has no other', async () => {
   const conf = Configuration.fromEntries([
-    // Its old name.
+    // This is the deprecated name of dfs.client.https.need-auth.
     ['dfs.https.need.client.auth', 'true'],
     ...STORE,
   ])

@@ -1,6 +1,7 @@
 /**
- * HTTPS of Hadoop's web ports: whether by `dfs.http.policy`, with what by ssl-server.xml for who
- * serves and ssl-client.xml for who fetches. Their keys stand in the same configuration.
+ * HTTPS settings for Hadoop's web ports. `dfs.http.policy` enables HTTPS, ssl-server.xml configures
+ * servers, and ssl-client.xml configures clients. The keys of both files are loaded into the main
+ * configuration.
  */
 import { readFile, type Runtime, type TlsSource } from '@baton/runtime'
 import { KeyStoreError, opensslCipher, TLS_VERSIONS, TlsStores } from '@baton/security'
@@ -34,7 +35,7 @@ export function httpPolicy(conf: Configuration): HttpPolicy {
 
 export type TlsRuntime = Pick<Runtime, 'disk' | 'clock' | 'logger'>
 
-/** For who serves. Rejects with a `ConfigurationError`. */
+/** Loads the TLS settings for a web server. Rejects with a `ConfigurationError`. */
 export async function openWebServerTls(
   conf: Configuration,
   runtime: TlsRuntime,
@@ -48,7 +49,8 @@ export async function openWebServerTls(
   const trustStore = await storeOf(conf, 'server.truststore', runtime.disk)
   return openTls(runtime, {
     keyStore,
-    // As Hadoop's own port: without such a store only those of its own are trusted, not the world's.
+    // As in Hadoop, without a trust store the server trusts only the certificates in its own key
+    // store, not the public CAs.
     trustStore: trustStore ?? keyStore,
     versions: versionsOf(conf),
     ciphers: ciphersOf(conf),
@@ -56,7 +58,7 @@ export async function openWebServerTls(
   })
 }
 
-/** The same with a certificate and its key in PEM files. Rejects with a `ConfigurationError`. */
+/** Loads a web server's certificate and key from PEM files. Rejects with a `ConfigurationError`. */
 export function openPemServerTls(
   { certificate, key }: { readonly certificate: string; readonly key: string },
   runtime: TlsRuntime,
@@ -65,7 +67,7 @@ export function openPemServerTls(
   return openTls(runtime, { keyStore, clientAuth: 'none' })
 }
 
-/** For who fetches from such a port. Rejects with a `ConfigurationError`. */
+/** Loads the TLS settings for an HTTPS client. Rejects with a `ConfigurationError`. */
 export async function openWebClientTls(
   conf: Configuration,
   runtime: TlsRuntime,
@@ -78,7 +80,7 @@ export async function openWebClientTls(
   })
 }
 
-/** Rejects with a `ConfigurationError`. */
+/** Opens the key store and trust store in `settings`. Rejects with a `ConfigurationError`. */
 export async function openTls(
   { disk, clock, logger }: TlsRuntime,
   settings: TlsSettings,
@@ -108,8 +110,8 @@ async function storeOf(
 }
 
 /**
- * As Hadoop's own port: the default shuts out nothing that is offered, another value all that it does
- * not name.
+ * Returns the enabled TLS versions, or undefined for all supported versions. As in Hadoop, the
+ * default value excludes no version, and any other value enables only the versions that it lists.
  */
 function versionsOf(conf: Configuration): readonly TlsVersion[] | undefined {
   const asked = conf.getTrimmedStrings(PROTOCOLS)
@@ -119,7 +121,7 @@ function versionsOf(conf: Configuration): readonly TlsVersion[] | undefined {
   throw conf.problem(PROTOCOLS, `older ones are not offered: name ${TLS_VERSIONS.join(' or ')}`)
 }
 
-/** Java's names, as everywhere in Hadoop's files. */
+/** Converts the included and excluded cipher suites from Java's names to an OpenSSL cipher list. */
 function ciphersOf(conf: Configuration): readonly string[] | undefined {
   const wanted = conf.getTrimmedStrings('ssl.server.include.cipher.list').map(opensslCipher)
   const unwanted = conf.getTrimmedStrings('ssl.server.exclude.cipher.list').map(opensslCipher)

@@ -1,9 +1,9 @@
 /**
- * An XML file as elements with local names, attributes and text.
+ * Parses an XML file into a tree of elements with local names, attributes and text.
  *
- * saxes does the reading, as strictly as Hadoop's parser (Woodstox). It leaves a document type
- * alone, so entities that one declares (`<!ENTITY q "text">`) are read here: texts in place only,
- * with bounded growth. Nothing is read from another file or the network because a document says so.
+ * The parser, saxes, is as strict as Hadoop's (Woodstox). It does not interpret the DOCTYPE, so
+ * this file handles entity declarations (`<!ENTITY q "text">`). Only internal text entities are
+ * allowed, and their expansion is limited. A document cannot cause a file or URL to be read.
  */
 import { SaxesParser } from 'saxes'
 
@@ -13,17 +13,17 @@ const EXPANDED_LENGTH_MAX = 1_048_576
 const NESTED_ELEMENTS_MAX = 64
 
 export interface XmlElement {
-  /** Without a prefix: `xi:include` is `include`. */
+  /** The name without its namespace prefix: `xi:include` becomes `include`. */
   readonly name: string
   readonly attributes: ReadonlyMap<string, string>
-  /** All text below it, CDATA included, comments left out. */
+  /** All text inside the element, including CDATA sections and excluding comments. */
   readonly text: string
   readonly children: readonly XmlElement[]
 }
 
 export class XmlError extends Error {
   override readonly name = 'XmlError'
-  /** Counted from 1; undefined where there is no text yet to count in. */
+  /** The line number, starting at 1, or undefined if it is not known. */
   readonly line: number | undefined
   constructor(message: string, line?: number) {
     super(message)
@@ -36,9 +36,9 @@ interface OpenElement extends XmlElement {
   readonly children: XmlElement[]
 }
 
-/** The root element. Throws `XmlError` with the line. */
+/** Parses a document and returns its root element. Throws an `XmlError` with the line number. */
 export function parseXml(text: string): XmlElement {
-  // Prefixes are dropped, not looked up: a forgotten xmlns:xi does no harm.
+  // Namespace prefixes are dropped instead of resolved, so a missing xmlns:xi is not an error.
   const parser = new SaxesParser()
   const open: OpenElement[] = []
   let root: XmlElement | undefined
@@ -78,10 +78,16 @@ export function parseXml(text: string): XmlElement {
   return root ?? refuse('it holds no element')
 }
 
-/** Or a comment or CDATA section, where it is none; one that does not end reaches to the end. */
+/**
+ * Matches an unescaped `&`. It also matches whole comments and CDATA sections, even unterminated
+ * ones, so that an `&` inside them is skipped.
+ */
 const BARE_AMPERSAND = /<!--[\s\S]*?(?:-->|$)|<!\[CDATA\[[\s\S]*?(?:\]\]>|$)|&(?![^\s;&<]+;)/g
 
-/** The commonest mistake, which saxes notices only at the next ";", many lines later. */
+/**
+ * Returns the line of the first unescaped `&`. This is the most common mistake, and saxes reports
+ * it only at the next `;`, which can be many lines later.
+ */
 function lineOfBareAmpersand(text: string): number | undefined {
   const found = text.matchAll(BARE_AMPERSAND)
   for (const { 0: piece, index } of found) {
@@ -97,7 +103,9 @@ function localName(name: string): string {
 const DECLARATION =
   /<!--[\s\S]*?-->|<!ENTITY\s+(%\s+)?([^\s%]+)\s+(?:(SYSTEM|PUBLIC)|"([^"]*)"|'([^']*)')/g
 
-/** Adds the declared texts to `entities`; each look at one counts against one budget. */
+/**
+ * Adds the entities that the DOCTYPE declares to `entities`. All expansions share one size limit.
+ */
 function declareEntities(
   doctype: string,
   entities: Record<string, string>,

@@ -1,6 +1,6 @@
 /**
- * The text of an XML file in the encoding that the file itself names (XML 1.0, appendix F): a
- * byte-order mark, else the first character's zero bytes, else the declaration, else UTF-8.
+ * Detects the encoding of an XML file (XML 1.0, appendix F). It uses the byte-order mark, then the
+ * zero bytes of the first character, then the XML declaration, and defaults to UTF-8.
  */
 import { XmlError } from './xml-document.ts'
 
@@ -15,8 +15,9 @@ const DECLARATION_BYTES_MAX = 200
 const DECLARED = /^\s*<\?xml\s[^>]*?\sencoding\s*=\s*["']([^"']+)["']/
 
 /**
- * As UTF-8 also where that is not what the file names: many a first line was copied from elsewhere,
- * and Java goes on, too. Throws `XmlError` where the bytes are neither.
+ * Decodes an XML file. If the bytes are invalid in the declared encoding, UTF-8 is tried, because
+ * declarations are often copied from other files and Java accepts such files too. Throws `XmlError`
+ * if both attempts fail.
  */
 export function decodeXml(bytes: Uint8Array): string {
   const marked = MARKS.find(([mark]) => mark.every((byte, at) => bytes[at] === byte))?.[1]
@@ -32,7 +33,7 @@ export function decodeXml(bytes: Uint8Array): string {
   throw new XmlError(`its bytes are not ${encoding}: ${remedy}`, line)
 }
 
-/** Undefined where the encoding is unknown, or is not that of the bytes. */
+/** Returns undefined if the encoding is unknown or the bytes are not valid in it. */
 function decode(bytes: Uint8Array, encoding: string): string | undefined {
   try {
     const text = decoderOf(encoding, true)?.decode(bytes)
@@ -43,14 +44,17 @@ function decode(bytes: Uint8Array, encoding: string): string | undefined {
   }
 }
 
-/** 0x80 to 0x9f of windows-1252, which Node 20 reads as if they were ISO-8859-1. */
+/** The characters 0x80 to 0x9f of windows-1252, which Node 20 wrongly decodes as ISO-8859-1. */
 const WINDOWS_1252 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ'
 
 function fromLatin1(text: string): string {
   return text.replace(/[\x80-\x9f]/g, found => WINDOWS_1252.charAt(found.charCodeAt(0) - 0x80))
 }
 
-/** A text that says UTF-16 in single bytes was converted since, by an editor that left the word. */
+/**
+ * Returns the encoding in the XML declaration. If a single-byte file declares UTF-16, an editor has
+ * converted it without updating the declaration, so it is read as UTF-8.
+ */
 function declaredEncoding(bytes: Uint8Array): string {
   const start = new TextDecoder('latin1').decode(bytes.subarray(0, DECLARATION_BYTES_MAX))
   const declared = DECLARED.exec(start)?.[1]?.toLowerCase() ?? 'utf-8'

@@ -1,63 +1,76 @@
-/** What the server, its connections and its handlers hand to each other. */
+/** Types shared by the RPC server, its connections and its handlers. */
 import type { Address } from '@baton/runtime'
 import type { ServerLogIn } from './log-in.ts'
 import type { CallIdentity, ErrorAnswer } from './rpc-messages.ts'
 
-/** Who asks: proven by Kerberos, or what simple authentication was told. */
+/** The caller's identity: authenticated by Kerberos, or as claimed with simple authentication. */
 export interface CallContext {
-  /** Effective user of the connection; empty where the caller named none. */
+  /** The effective user of the connection. It is empty if the caller did not name a user. */
   readonly user: string
-  /** With Kerberos, the full principal behind it. */
+  /** The caller's full principal. It is set only with Kerberos. */
   readonly principal?: string
   readonly remote: Address
   readonly callerContext: string | undefined
 }
 
-/** As Java prints a `UserGroupInformation`. */
+/** Formats a caller like Java's `UserGroupInformation.toString`. */
 export function callerName({ user, principal }: Pick<CallContext, 'user' | 'principal'>): string {
   return principal === undefined ? `${user} (auth:SIMPLE)` : `${principal} (auth:KERBEROS)`
 }
 
-/** One call as it came in, its request still in bytes. */
+/** A received call whose request message has not been decoded yet. */
 export interface Call {
   readonly identity: CallIdentity
   readonly protocol: string
   readonly protocolVersion: bigint
   readonly methodName: string
-  /** undefined where the frame ends before it; an empty message is one byte long. */
+  /** The encoded request, or undefined if the frame ends without a request message. */
   readonly request: Uint8Array | undefined
   readonly context: CallContext
-  /** On the monotonic clock, when its connection last had bytes: by then it was here. */
+  /** The monotonic time at which the connection last received data, used as the arrival time. */
   readonly heardMs: number
 }
 
-/** The outcome of one call: the response message, or what the caller is told instead. */
+/** The outcome of one call: the encoded response, or the error to send to the caller. */
 export type CallOutcome =
   | { readonly kind: 'response'; readonly response: Uint8Array }
   | { readonly kind: 'error'; readonly error: ErrorAnswer }
 
 export interface IpcServerOptions {
   readonly address: Address
-  /** For each connection; absent: callers are believed who they say they are. */
+  /** Creates the authenticator for a connection. If absent, callers are not authenticated. */
   readonly logIn?: () => ServerLogIn
   /**
-   * Asked before the first call of a protocol on each connection. Rejects with a `ServiceException`:
-   * the caller may not use it, and the connection ends.
+   * Called before the first call of each protocol on a connection. To deny access, it rejects with
+   * a `ServiceException`, which closes the connection.
    */
   readonly authorize?: (protocol: string, caller: CallContext) => Promise<void>
-  /** Default 4 MiB; Java's `ipc.maximum.data.length` is 128 MiB. */
+  /** The largest request accepted. Default: 4 MiB (Java's `ipc.maximum.data.length` is 128 MiB). */
   readonly requestBytesMax?: number
-  /** Idle connections above `idleThresholdCount` end after this. Default 20,000, as in Java. */
+  /**
+   * Connections idle for this long are closed if there are more than `idleThresholdCount`
+   * connections. Default: 20,000, as in Java.
+   */
   readonly maxIdleMs?: number
-  /** Default 4,000, as `ipc.client.idlethreshold`. */
+  /**
+   * Idle connections are closed only above this count. Default: 4,000 (`ipc.client.idlethreshold`).
+   */
   readonly idleThresholdCount?: number
-  /** A connection that has not said who it is by then ends. Default 20,000. */
+  /** A connection that has not completed its handshake in this time is closed. Default: 20,000. */
   readonly handshakeTimeoutMs?: number
-  /** Calls being handled, over all connections; more wait in the socket. Default 1,000. */
+  /**
+   * The most calls handled at once across all connections. Further calls wait unread in their
+   * sockets. Default: 1,000.
+   */
   readonly callsInFlightMax?: number
-  /** The same for one connection, so that one peer cannot take them all. Default 100. */
+  /**
+   * The most calls handled at once for one connection, so that it cannot starve others. Default:
+   * 100.
+   */
   readonly callsPerConnectionMax?: number
-  /** Answers waiting for a slow reader; beyond this the connection is reset. Default 8 MiB. */
+  /**
+   * A connection is reset if more than this many response bytes wait to be sent. Default: 8 MiB.
+   */
   readonly answerBytesMax?: number
 }
 

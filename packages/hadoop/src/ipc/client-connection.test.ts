@@ -102,7 +102,7 @@ describe('a client sends what a recorded Java client sent', () => {
     clock.advance(1)
     expect(link.sentHex).toBe('0000001b1a0802100018072210dfbb12ee34654ea09b42aabf1866f4f12801')
     clock.advance(600)
-    link.onData(new Uint8Array([0])) // half of something is a sign of life
+    link.onData(new Uint8Array([0])) // even a partial response resets the ping timer
     clock.advance(900)
     expect(link.sent.length).toBe(1)
     link.onData(encodeSuccess(identity(0), OK).subarray(1))

@@ -1,11 +1,11 @@
 /**
  * One client connection of Hadoop RPC (Java `Client.Connection`).
  *
- * Nothing is sent before the first call: connection header, context and first call leave in one
- * write. A read is pending from the first moment, so the end of the link is known when the kernel
- * knows it: every waiting call fails, then `onClose` runs, all in the same turn. Answers may come
- * in any order. A call that ran out of time fails alone and its late answer is dropped; the
- * connection lives on, because only its owner can say what the silence means.
+ * Nothing is sent before the first call. The connection header, the context and the first call are
+ * then sent in one write. The socket is always being read, so a disconnect is noticed immediately:
+ * every pending call fails and then `onClose` runs, all in the same turn of the event loop.
+ * Responses can arrive in any order. A timeout fails only that call, and its late response is
+ * dropped. The connection stays open, because its owner decides how to react to a timeout.
  */
 import { assert, joinBytes, messageOf, sameBytes } from '@baton/runtime'
 import type { Address, Cancel, Clock, CloseCause, Connection } from '@baton/runtime'
@@ -28,20 +28,22 @@ import {
   encodePing,
 } from './rpc-messages.ts'
 
-/** Calls of one connection that wait for an answer at one time. */
+/** The maximum number of unanswered calls on one connection. */
 const CALLS_PENDING_MAX = 10_000
 
 export interface ConnectionCallOptions {
-  /** From the moment the call is sent; 0: none. */
+  /** The timeout, measured from when the call is sent. 0 means no timeout. */
   readonly rpcTimeoutMs: number
   readonly callerContext?: string | undefined
-  /** Given up at once, with `aborted`; the outcome of a call already sent is unknown then. */
+  /**
+   * Aborts the call with the code `aborted`. If the call was already sent, its outcome is unknown.
+   */
   readonly signal?: AbortSignal | undefined
-  /** Above 0 where the same call was tried before, at another server. */
+  /** The number of earlier attempts of the same call at other servers. */
   readonly retryCount?: number
 }
 
-/** A link to one server for one protocol. */
+/** A connection to one server for one protocol. */
 export interface IpcConnection {
   readonly remote: Address
   readonly local: Address
@@ -50,7 +52,10 @@ export interface IpcConnection {
     request: Request,
     options: ConnectionCallOptions,
   ): Promise<Response>
-  /** Once, as soon as the link has ended, also when no call waits; set later, it still runs. */
+  /**
+   * Called once when the connection has closed, even if no call is pending. A handler that is set
+   * after the connection has closed is called immediately.
+   */
   onClose: (cause: CloseCause) => void
   close(): void
 }
@@ -59,16 +64,16 @@ export interface ClientConnectionOptions {
   readonly clock: Clock
   readonly clientId: Uint8Array
   readonly user: string
-  /** The server knows the user already, so that no header comes before the context. */
+  /** True if a SASL login has already sent the connection header, so that it is not sent again. */
   readonly isLoggedIn: boolean
   readonly protocol: string
   readonly callerContext: string | undefined
-  /** Ping after this long without a byte while a call waits; 0: never. */
+  /** While a call is pending, a ping is sent after this long without data. 0 disables pings. */
   readonly pingIntervalMs: number
   readonly responseBytesMax: number
-  /** A larger one is not sent: the server would only end the connection. */
+  /** A larger request is not sent, because the server would close the connection. */
   readonly requestBytesMax: number
-  /** Ids are counted over all connections of one client. */
+  /** Returns the next call ID. All connections of a client share one counter. */
   readonly nextCallId: () => number
 }
 
@@ -84,9 +89,9 @@ export class ClientConnection implements IpcConnection {
   readonly #options: ClientConnectionOptions
   readonly #frames: FrameCutter
   readonly #pending = new Map<number, PendingCall>()
-  /** Ids whose answer nobody waits for any more. */
+  /** The IDs of calls that timed out or were aborted. Their responses are dropped. */
   readonly #abandoned = new Set<number>()
-  /** For the pool that owns the connection; runs before `onClose`. */
+  /** Notifies the client that owns this connection. It runs before `onClose`. */
   onEnded: () => void = () => {}
   #greeted = false
   #lastHeardMs: number
@@ -265,7 +270,7 @@ export class ClientConnection implements IpcConnection {
     return this.#error('protocol', `the server does not speak Hadoop RPC version 9: ${reason}`)
   }
 
-  /** Throws on anything that is not a well-formed answer to one of our calls. */
+  /** Handles one response frame. Throws unless it is a well-formed response to one of our calls. */
   #onFrame(frame: Uint8Array): void {
     const reader = new DelimitedReader(frame)
     const header = decodeResponseHeader(reader.next('response header'))
@@ -285,7 +290,9 @@ export class ClientConnection implements IpcConnection {
     else call.accept(body)
   }
 
-  /** A server may leave it out, or empty where it did not get as far as reading ours. */
+  /**
+   * Checks the client ID. A server may omit it, or leave it empty if it failed before reading ours.
+   */
   #checkClientId({ clientId }: AnswerHeader): void {
     if (clientId.length === 0 || sameBytes(clientId, this.#options.clientId)) return
     throw new RangeError('the answer carries the client id of another client')
@@ -302,7 +309,7 @@ export class ClientConnection implements IpcConnection {
     return call
   }
 
-  /** Ends the connection from our side: every waiting call gets `error`. */
+  /** Closes the connection from this side, and rejects every pending call with `error`. */
   #fail(error: Error): void {
     assert(!this.ended, 'a connection fails once')
     this.#failure = error

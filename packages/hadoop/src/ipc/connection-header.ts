@@ -1,11 +1,12 @@
 /**
- * The first seven bytes of a connection and what Java's `Server` makes of them:
+ * Interprets the first seven bytes of a connection like Java's `Server`:
  *
- *   "hrpc" version class auth      9 and 0x00: simple; 9 and 0xdf (-33): SASL
- *   "GET "                         an HTTP client took the wrong port: one fixed answer
- *   anything else                  version mismatch, in the answer format of the version claimed
+ * - "hrpc", version 9, service class, authentication protocol: 0x00 selects simple authentication,
+ *   and 0xdf (-33) selects SASL.
+ * - "GET ": an HTTP client has connected to the wrong port, and gets a fixed response.
+ * - Anything else gets a version mismatch error, in the response format of the client's version.
  *
- * The version is judged as if the magic were right, so the fifth byte of any other protocol is taken for it.
+ * The fifth byte is read as the version even if the first four bytes are not "hrpc".
  */
 import { sameBytes } from '@baton/runtime'
 import {
@@ -24,21 +25,21 @@ import type { ErrorAnswer } from './rpc-messages.ts'
 export type HeaderVerdict =
   | { readonly kind: 'simple' }
   | { readonly kind: 'sasl' }
-  /** Send these bytes (maybe none) and close. */
+  /** Send these bytes, which may be empty, and close the connection. */
   | { readonly kind: 'raw'; readonly answer: Uint8Array; readonly reason: string }
-  /** Send a FATAL answer and close. */
+  /** Send a FATAL response and close the connection. */
   | { readonly kind: 'fatal'; readonly error: ErrorAnswer }
 
 const HTTP_GET = new Uint8Array([0x47, 0x45, 0x54, 0x20])
-/** From here on a FATAL answer is a protobuf response header. */
+/** Since this IPC version, a FATAL response is a protobuf response header. */
 const PROTOBUF_ANSWERS_SINCE = 9
 const FRAMED_ANSWERS_SINCE = 3
-/** Hadoop 0.18. */
+/** The oldest IPC version that gets an error response. It is the version of Hadoop 0.18. */
 const OLDEST_ANSWERED = 2
 
 const text = new TextEncoder()
 
-/** `bytes`: exactly the seven of the header. */
+/** Decides how to continue after a connection header. `bytes` must be exactly its seven bytes. */
 export function judgeConnectionHeader(bytes: Uint8Array): HeaderVerdict {
   const magic = bytes.subarray(0, MAGIC.length)
   if (sameBytes(magic, HTTP_GET)) {
@@ -65,7 +66,11 @@ function badVersion(version: number): HeaderVerdict {
   return { kind: 'raw', answer: encodeOldVersionRefusal(version, message), reason: message }
 }
 
-/** Call id, status (both -1 up to version 8; 0 and one byte in version 2), class, message. */
+/**
+ * Encodes a version mismatch for a client older than version 9: call ID, status, exception class
+ * and message. In versions 3 to 8, the call ID and status are both -1. In version 2, the call ID is
+ * 0 and the status is a single byte.
+ */
 function encodeOldVersionRefusal(version: number, message: string): Uint8Array {
   if (version < OLDEST_ANSWERED) return new Uint8Array(0)
   const framed = version >= FRAMED_ANSWERS_SINCE

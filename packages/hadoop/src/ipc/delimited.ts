@@ -1,10 +1,10 @@
-/** Frames are made of messages, each behind its length as a varint ("delimited" in protobuf). */
+/** An RPC frame consists of protobuf messages, each preceded by its length as a varint. */
 import { ProtocolError } from '../protocol/message-codec.ts'
 import { putVarint, WireReader } from '../protocol/wire.ts'
 
 export const LENGTH_BYTES = 4
 
-/** One frame: 4-byte length, then every message behind its varint length. */
+/** Encodes a frame: a 4-byte length, followed by each message with its varint length prefix. */
 export function encodeFrame(...messages: readonly Uint8Array[]): Uint8Array {
   let bodyBytes = 0
   for (const { length } of messages) bodyBytes += varintBytes(length) + length
@@ -18,7 +18,7 @@ export function encodeFrame(...messages: readonly Uint8Array[]): Uint8Array {
   return frame
 }
 
-/** With the length in place. */
+/** Allocates a frame for a body of `bodyBytes`, and fills in its 4-byte length. */
 export function allocateFrame(bodyBytes: number): Uint8Array {
   const frame = new Uint8Array(LENGTH_BYTES + bodyBytes)
   for (let at = 0; at < LENGTH_BYTES; at += 1) frame[at] = bodyBytes >>> (24 - 8 * at)
@@ -43,7 +43,7 @@ export class DelimitedReader {
     return this.#reader.atEnd
   }
 
-  /** Throws `ProtocolError` where no whole message follows. */
+  /** Returns the next message. Throws `ProtocolError` if it is missing or truncated. */
   next(what: string): Uint8Array {
     try {
       return this.#reader.bytes()

@@ -1,10 +1,9 @@
 /**
- * Cuts a byte stream into frames: a 4-byte big-endian length, then so many bytes.
+ * Splits a byte stream into frames, each a 4-byte big-endian length followed by that many bytes.
  *
- * The length is judged before anything is kept for it, and memory grows with what has really
- * arrived (doubling, so that a large frame in tiny pieces costs linear time), never with what was
- * announced. Frames handed out are parts of what arrived: nothing is written over bytes that were
- * taken.
+ * The length is validated first. The buffer grows with the data that has actually arrived, never
+ * with the announced length. It doubles in size, so that a large frame in tiny chunks takes linear
+ * time. Returned frames are views into the buffer, and their bytes are never overwritten.
  */
 export class FrameLengthError extends Error {
   override readonly name = 'FrameLengthError'
@@ -20,7 +19,7 @@ const CAPACITY_BYTES_MIN = 512
 const NOTHING = new Uint8Array(0)
 
 export class FrameCutter {
-  /** Of a frame; it counts for those that were not cut yet. */
+  /** The maximum frame length. A change applies to all frames that `next` has not yet returned. */
   frameBytesMax: number
   #buffer: Uint8Array = NOTHING
   #start = 0
@@ -34,7 +33,9 @@ export class FrameCutter {
     return this.#end - this.#start
   }
 
-  /** Keeps the bytes, which nobody else may change any more. */
+  /**
+   * Appends received bytes. They may be kept without copying, so the caller must not modify them.
+   */
   push(bytes: Uint8Array): void {
     if (this.#start === this.#end) {
       this.#buffer = bytes
@@ -47,19 +48,19 @@ export class FrameCutter {
     this.#end += bytes.length
   }
 
-  /** The next `count` raw bytes, or undefined while fewer are here. */
+  /** Returns the next `count` raw bytes, or undefined if fewer bytes are buffered. */
   take(count: number): Uint8Array | undefined {
     if (this.heldBytes < count) return undefined
     const taken = this.#buffer.subarray(this.#start, this.#start + count)
     this.#start += count
-    // Else a connection that says nothing more would keep its last frame in memory.
+    // Release the buffer, or an idle connection would keep its last frame in memory.
     if (this.#start === this.#end) this.#buffer = NOTHING
     return taken
   }
 
   /**
-   * The next frame without its length; undefined while it is incomplete. Throws
-   * `FrameLengthError` for a length that is negative or beyond the bound.
+   * Returns the next frame without its length prefix, or undefined if it is incomplete. Throws
+   * `FrameLengthError` if the length is negative or exceeds `frameBytesMax`.
    */
   next(): Uint8Array | undefined {
     if (this.heldBytes < LENGTH_BYTES) return undefined

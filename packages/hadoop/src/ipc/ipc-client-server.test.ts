@@ -55,7 +55,7 @@ describe('client and server of Hadoop RPC over real sockets', () => {
     const caller = client()
     const { getServiceStatus } = HAServiceProtocol
     await caller.call(address, getServiceStatus, {}, { rpcTimeoutMs: 60_000 })
-    // The server takes 4 MiB.
+    // The server's limit is 4 MiB.
     const options = { rpcTimeoutMs: 60_000, callerContext: 'x'.repeat(20_000_000) }
     await expect(caller.call(address, getServiceStatus, {}, options)).rejects.toMatchObject({
       fatal: true,

@@ -10,7 +10,7 @@ const STATUS = HAServiceProtocol.getServiceStatus
 
 type Outcome = 'link' | 'never' | 'ECONNREFUSED' | 'ETIMEDOUT' | 'ENOTFOUND' | 'EHOSTUNREACH'
 
-/** A client whose connects end as the test says, one outcome after the other. */
+/** Creates a client whose connection attempts have the given outcomes, in order. */
 function world(outcomes: Outcome[], options: Partial<IpcClientOptions> = {}) {
   const links: FakeLink[] = []
   const connects: ConnectOptions[] = []

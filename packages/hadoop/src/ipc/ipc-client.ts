@@ -1,9 +1,9 @@
 /**
- * The client side of Hadoop RPC (Java `Client`): one client id, call ids counted over all its
- * connections, one pooled connection per address and protocol, dedicated ones by `open`.
+ * The client side of Hadoop RPC (Java `Client`). A client has one client ID and one call ID
+ * counter. It pools one connection per address and protocol; `open` creates a dedicated connection.
  *
- * A refused connect is reported at once: Java's fixed sleep of a second before its next try
- * is most of what a stock failover waits for.
+ * A refused connection is reported immediately. Java sleeps for one second and retries, which
+ * accounts for most of the time that a failover takes in stock Hadoop.
  */
 import { NetworkError, sleep } from '@baton/runtime'
 import type { Address, Cancel, Connection, Runtime } from '@baton/runtime'
@@ -17,26 +17,26 @@ import {
 import { IpcError, ipcError, type IpcErrorCode } from './ipc-error.ts'
 
 export interface IpcClientOptions {
-  /** The user we say we are (simple authentication). */
+  /** The user name that is sent with simple authentication. */
   readonly user: string
-  /** Proves to each server who we are; `user` does not count then. */
+  /** Authenticates this client to each server. If it is set, `user` is ignored. */
   readonly logIn?: LogIn
-  /** Sent with every call that names none of its own; `haadmin` says "CLI". */
+  /** The caller context for calls that do not set their own. `haadmin` uses "CLI". */
   readonly callerContext?: string
-  /** Default 20,000, as `ipc.client.connect.timeout`. */
+  /** Default: 20,000, like `ipc.client.connect.timeout`. */
   readonly connectTimeoutMs?: number
-  /** Default 60,000, as `ipc.ping.interval`; 0: no pings (`ipc.client.ping` false). */
+  /** Default: 60,000, like `ipc.ping.interval`. 0 disables pings, like `ipc.client.ping=false`. */
   readonly pingIntervalMs?: number
-  /** Default 10,000, as `ipc.client.connection.maxidletime`. */
+  /** Default: 10,000, like `ipc.client.connection.maxidletime`. */
   readonly maxIdleMs?: number
-  /** Default 128 MiB, as `ipc.maximum.response.length`. */
+  /** Default: 128 MiB, like `ipc.maximum.response.length`. */
   readonly responseBytesMax?: number
-  /** Default 128 MiB, as `ipc.maximum.data.length`. */
+  /** Default: 128 MiB, like `ipc.maximum.data.length`. */
   readonly requestBytesMax?: number
 }
 
 export interface CallOptions extends ConnectionCallOptions {
-  /** Further tries after a connect that timed out. Default 0. */
+  /** How often to retry after a connection attempt has timed out. Default: 0. */
   readonly connectRetriesOnTimeouts?: number
   readonly connectTimeoutMs?: number
 }
@@ -58,7 +58,7 @@ const CONNECT_TIMEOUT_MS = 20_000
 const PING_INTERVAL_MS = 60_000
 const MAX_IDLE_MS = 10_000
 const FRAME_BYTES_MAX = 128 * 1024 * 1024
-/** As `ipc.client.connect.retry.interval`. */
+/** The default of Hadoop's `ipc.client.connect.retry.interval`. */
 const RETRY_INTERVAL_MS = 1_000
 const CLIENT_ID_BYTES = 16
 const CALL_ID_MASK = 0x7fff_ffff
@@ -70,7 +70,7 @@ export class IpcClient {
   readonly #pool = new Map<string, Pooled>()
   readonly #opening = new Map<string, Opening>()
   readonly #dedicated = new Set<ClientConnection>()
-  /** Connects and waits before a further connect, to be ended by `close`. */
+  /** The connection attempts in progress, including their retry delays. `close` aborts them. */
   readonly #running = new Set<AbortController>()
   #callCount = 0
   #closed = false
@@ -82,8 +82,8 @@ export class IpcClient {
   }
 
   /**
-   * Calls over the pooled connection. Rejects with `IpcError`, with `RemoteException` where the
-   * server answered with an error. A call is never sent twice.
+   * Makes a call over the pooled connection. Rejects with `RemoteException` if the server returns
+   * an error, and with `IpcError` for any other failure. A call is never sent twice.
    */
   async call<Request, Response>(
     address: Address,
@@ -97,7 +97,7 @@ export class IpcClient {
     try {
       return await pooled.connection.call(method, request, options)
     } catch (error) {
-      // A silent link is not offered to the next call; calls already on it go on waiting.
+      // After a timeout, new calls get a new connection. Pending calls keep waiting on this one.
       const silent = error instanceof IpcError && error.code === 'timeout'
       if (silent && this.#pool.get(key) === pooled) this.#pool.delete(key)
       throw error
@@ -106,7 +106,7 @@ export class IpcClient {
     }
   }
 
-  /** A connection of the caller's own: not pooled, never closed for idling. */
+  /** Opens a dedicated connection, which is not pooled and is never closed for being idle. */
   async open(
     address: Address,
     protocol: string,
@@ -124,7 +124,9 @@ export class IpcClient {
     }
   }
 
-  /** Ends every connection; waiting calls fail with `closed`, connects with `aborted`. */
+  /**
+   * Closes all connections. Pending calls fail with `closed`, connection attempts with `aborted`.
+   */
   close(): void {
     this.#closed = true
     for (const controller of [...this.#running]) controller.abort()
@@ -164,11 +166,14 @@ export class IpcClient {
       pooled.cancelIdle?.()
       if (this.#pool.get(key) === pooled) this.#pool.delete(key)
     }
-    this.#rest(key, pooled) // whoever asked for it may have given up meanwhile
+    // Start the idle timer now, because the caller may have given up in the meantime.
+    this.#rest(key, pooled)
     return pooled
   }
 
-  /** A caller that gives up leaves the connect to the others; the last one ends it. */
+  /**
+   * Waits for a shared connection attempt. The attempt is aborted when its last waiter gives up.
+   */
   async #waitFor(
     opening: Opening,
     address: Address,
@@ -250,7 +255,10 @@ export class IpcClient {
     return this.#options.responseBytesMax ?? FRAME_BYTES_MAX
   }
 
-  /** A signal that aborts with `from` and with `close`, until released. */
+  /**
+   * Returns a signal that aborts when `from` aborts or the client closes, until `release` is
+   * called.
+   */
   #track(from: AbortSignal | undefined): { signal: AbortSignal; release: () => void } {
     const controller = new AbortController()
     const onAbort = (): void => controller.abort()
@@ -264,7 +272,10 @@ export class IpcClient {
     return { signal: controller.signal, release }
   }
 
-  /** After a call: a connection with nothing to do is closed, at once if it left the pool. */
+  /**
+   * Closes a connection without pending calls: after the idle timeout if it is still in the pool,
+   * otherwise immediately.
+   */
   #rest(key: string, pooled: Pooled): void {
     const { connection } = pooled
     if (connection.pendingCount > 0 || connection.ended) return

@@ -16,12 +16,15 @@ export type IpcErrorCode =
   | 'aborted'
 
 /**
- * A call that got no answer from the server's own mouth. `refused`: nothing listens at the address,
- * reported at once. `login`: server and client did not come to know each other, and nothing was
- * called. `closed` / `reset`: the link ended by FIN / RST while the call waited, its outcome is
- * unknown. `timeout`: no answer in `rpcTimeoutMs`, outcome unknown. `protocol`: the peer does not
- * speak Hadoop RPC as it should. `tooLarge`: an answer, or a request that was not sent,
- * beyond the limit of a key that the message names.
+ * A call failed without a usable response from the server. The most important codes are:
+ *
+ * - `refused`: nothing listens at the address. This is reported immediately.
+ * - `login`: authentication failed, and the call was not sent.
+ * - `closed`, `reset`: the connection ended with FIN or RST. The outcome of the call is unknown.
+ * - `timeout`: no response arrived within `rpcTimeoutMs`. The outcome of the call is unknown.
+ * - `protocol`: the peer violated the Hadoop RPC protocol.
+ * - `tooLarge`: the response or the request exceeds the limit that the message names. Such a
+ *   request is not sent.
  */
 export class IpcError extends Error {
   override readonly name = 'IpcError'
@@ -34,17 +37,17 @@ export class IpcError extends Error {
   }
 }
 
-/** An error answer of the server (Java `RemoteException`). */
+/** An error response from the server (Java `RemoteException`). */
 export class RemoteException extends Error {
   override readonly name = 'RemoteException'
   /** Java class name, for example `org.apache.hadoop.ipc.StandbyException`. */
   readonly className: string
-  /** `RpcErrorCodeProto`; undefined where the server gave none. */
+  /** The `RpcErrorCodeProto` value, or undefined if the server sent none. */
   readonly errorDetail: number | undefined
-  /** The server closes the connection after this answer. */
+  /** True if the server closes the connection after this response. */
   readonly fatal: boolean
 
-  /** `message` is the server's text; a Java server adds its stack trace to it. */
+  /** `message` is the server's error text. A Java server appends its stack trace to it. */
   constructor(
     className: string,
     message: string,
@@ -56,18 +59,18 @@ export class RemoteException extends Error {
     this.fatal = details.fatal
   }
 
-  /** First line of the message: the server's words without the stack trace. */
+  /** The first line of the message, which is the error text without the stack trace. */
   get shortMessage(): string {
     const end = this.message.indexOf('\n')
     return end < 0 ? this.message : this.message.slice(0, end)
   }
 }
 
-/** In front of every answer; what went wrong is told where it did. */
+/** The header of a response. The error fields are present only if the call failed. */
 export type AnswerHeader = Pick<RpcResponseHeader, 'callId' | 'status' | 'clientId'> &
   Partial<Pick<RpcResponseHeader, 'exceptionClassName' | 'errorMsg' | 'errorDetail'>>
 
-/** The error that an answer carries. */
+/** Creates the exception for the header of an error response. */
 export function remoteException(header: AnswerHeader): RemoteException {
   const className = header.exceptionClassName || 'ServerDidNotSetExceptionClassName'
   const message = header.errorMsg || 'ServerDidNotSetErrorMsg'
@@ -78,7 +81,7 @@ export function remoteException(header: AnswerHeader): RemoteException {
   })
 }
 
-/** Thrown by a handler: the caller gets this Java class name and message. */
+/** A handler throws this error to send the caller a specific Java class name and message. */
 export class ServiceException extends Error {
   override readonly name = 'ServiceException'
   readonly className: string
@@ -88,7 +91,7 @@ export class ServiceException extends Error {
   }
 }
 
-/** "what happened at address" in one form for all transport errors. */
+/** Creates an `IpcError` whose message ends with the server's address in parentheses. */
 export function ipcError(code: IpcErrorCode, address: Address, what: string): IpcError {
   return new IpcError(code, address, `${what} (${formatAddress(address)})`)
 }

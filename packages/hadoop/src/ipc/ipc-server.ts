@@ -1,7 +1,6 @@
 /**
- * The server side of Hadoop RPC (Java `Server`): listens, keeps its connections within bounds,
- * finds the handler of a call. What a connection may say, and in which order, is
- * `server-connection.ts`.
+ * The server side of Hadoop RPC (Java `Server`). It accepts connections, enforces their limits, and
+ * dispatches calls to handlers. `server-connection.ts` implements the protocol of one connection.
  */
 import { assert, formatAddress } from '@baton/runtime'
 import type { Address, Cancel, Connection, Listener, Runtime } from '@baton/runtime'
@@ -25,16 +24,20 @@ import type { ErrorAnswer } from './rpc-messages.ts'
 import { RpcMetrics } from './rpc-metrics.ts'
 import { ServerConnection } from './server-connection.ts'
 
-/** One method with its implementation, made by `implement`. */
+/** An RPC method together with its implementation. Create it with `implement`. */
 export interface Handler {
   readonly name: string
-  /** Decodes, runs, encodes. Rejects with `ProtocolError` for a broken request. */
+  /**
+   * Decodes the request, runs the method, and encodes the response. Rejects with `ProtocolError` if
+   * the request is malformed.
+   */
   run(request: Uint8Array, context: CallContext): Promise<Uint8Array>
 }
 
 /**
- * Ties an implementation to a method. It may throw `ServiceException` to choose the Java class
- * the caller gets; any other error arrives as `java.io.IOException` and is logged here.
+ * Binds an implementation to a method. `handle` can throw `ServiceException` to choose the Java
+ * exception class that the caller sees. Any other error is logged and sent as
+ * `java.io.IOException`.
  */
 export function implement<Request, Response>(
   method: Method<Request, Response>,
@@ -93,7 +96,7 @@ export class IpcServer {
     this.#protocols.set(protocol, handlers)
   }
 
-  /** The address really bound. Rejects with `NetworkError`. */
+  /** Starts listening and returns the bound address. Rejects with `NetworkError`. */
   async listen(): Promise<Address> {
     assert(this.#listener === undefined, 'a server listens once')
     this.#listener = await this.#runtime.network.listen(this.#address, link => this.#accept(link))
@@ -101,7 +104,9 @@ export class IpcServer {
     return this.#listener.address
   }
 
-  /** Stops listening and ends every connection; answers already queued still leave. */
+  /**
+   * Stops listening and closes every connection. Responses that are already queued are still sent.
+   */
   async close(): Promise<void> {
     this.#cancelScan?.()
     const listener = this.#listener
@@ -113,12 +118,15 @@ export class IpcServer {
     return this.#connections.size
   }
 
-  /** Being handled now. */
+  /** The number of calls that are being handled. */
   get callCount(): number {
     return this.#callsInFlight
   }
 
-  /** As many as come: the listener refuses the last ones where the process has no more files. */
+  /**
+   * There is no connection limit here. The listener refuses connections when file descriptors run
+   * low.
+   */
   #accept(link: Connection): void {
     const connection: ServerConnection = new ServerConnection(link, {
       clock: this.#runtime.clock,
@@ -147,7 +155,9 @@ export class IpcServer {
     return false
   }
 
-  /** Not awaited: an assertion that fails in a handler must end the process, not the call. */
+  /**
+   * The handler is not awaited, so that a failed assertion crashes the process, not just the call.
+   */
   #start(call: Call, connection: ServerConnection): void {
     this.#callsInFlight += 1
     void this.#handle(call, connection)
@@ -162,7 +172,10 @@ export class IpcServer {
     this.#wakeHeld()
   }
 
-  /** Every one that may go on, because the first of them may have nothing left to start. */
+  /**
+   * Resumes paused connections while there is capacity. Resuming only the first is not enough,
+   * because it may have no call to start.
+   */
   #wakeHeld(): void {
     for (const waiting of [...this.#held]) {
       if (this.#callsInFlight >= this.#limits.callsInFlightMax) return
@@ -217,7 +230,10 @@ export class IpcServer {
     }
   }
 
-  /** Java's `ConnectionManager.closeIdle`; the oldest first, only above the threshold. */
+  /**
+   * Closes connections whose handshake has timed out. Above the threshold, it also closes idle
+   * connections, oldest first (Java `ConnectionManager.closeIdle`).
+   */
   #closeIdle(): void {
     const now = this.#runtime.clock.now()
     const { idleThresholdCount, maxIdleMs, handshakeTimeoutMs } = this.#limits

@@ -3,45 +3,52 @@ import type { RpcSasl } from '../protocol/gen/rpc_pb.ts'
 import type { SaslMessage } from './rpc-messages.ts'
 
 /**
- * Lets a server know who we are before anything else is said on a new link, which is the login's
- * until it is done. Rejects with `IpcError` or `RemoteException`, and has ended the link then.
+ * Authenticates the client on a new connection, which nothing else may use until the login has
+ * finished. On failure, it closes the connection and rejects with `IpcError` or `RemoteException`.
  */
 export type LogIn = (link: Connection, options: LogInOptions) => Promise<LoggedIn>
 
 export interface LogInOptions {
   readonly protocol: string
   readonly callerContext: string | undefined
-  /** Of an answer, also of one that comes in protected. */
+  /** The size limit for a response, whether it is plain, signed or encrypted. */
   readonly frameBytesMax: number
   readonly signal: AbortSignal
 }
 
 export interface LoggedIn {
-  /** For all that follows; no longer the bare one where what follows is protected. */
+  /** The connection to use from now on. It wraps the original if traffic is signed or encrypted. */
   readonly link: Connection
-  /** Whom the server takes us for. */
+  /** The user as whom the client has authenticated. */
   readonly user: string
 }
 
-/** The server's side, one for each connection: finds out who the caller is. */
+/** The server side of a login, which authenticates the caller of one connection. */
 export interface ServerLogIn {
-  /** Rejects with a `ServiceException` that the caller is to read, and it is over. */
+  /**
+   * Handles a SASL message. If the login fails, it rejects with a `ServiceException` for the
+   * caller.
+   */
   answer(message: RpcSasl): Promise<ServerLogInStep>
-  /** Whatever it came to, nothing is asked of it any more. */
+  /**
+   * Frees the login's resources, whether or not it succeeded. The object is not used afterwards.
+   */
   release(): void
 }
 
 export interface ServerLogInStep {
   readonly reply: SaslMessage
-  /** Once the login is done. */
+  /** The authenticated caller. It is set only in the last step of the login. */
   readonly caller?: Caller
 }
 
 export interface Caller {
-  /** Full, as `nn/host@REALM`. */
+  /** The full principal, such as `nn/host@REALM`. */
   readonly principal: string
-  /** Its short name. */
+  /** The short name of the principal. */
   readonly user: string
-  /** The link for all that follows, where that is signed or sealed. */
+  /**
+   * Wraps the connection to sign or encrypt all further traffic. Absent if neither was negotiated.
+   */
   readonly protect?: (link: Connection, options: { readonly frameBytesMax: number }) => Connection
 }

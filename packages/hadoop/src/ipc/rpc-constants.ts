@@ -3,14 +3,16 @@
 /** "hrpc", the first four bytes of every connection. */
 export const MAGIC = new Uint8Array([0x68, 0x72, 0x70, 0x63])
 export const IPC_VERSION = 9
-/** Magic, version, service class, authentication protocol. */
+/**
+ * The header consists of the magic, the version, the service class and the authentication protocol.
+ */
 export const CONNECTION_HEADER_BYTES = 7
 
 export const AUTH_NONE = 0x00
-/** Java writes -33. */
+/** This is -33 as a signed Java byte. */
 export const AUTH_SASL = 0xdf
 
-/** Call ids below 0 mean something else than a call. */
+/** Negative call IDs identify control messages instead of calls. */
 export const CALL_AUTHORIZATION_FAILED = -1
 export const CALL_CONNECTION_CONTEXT = -3
 export const CALL_PING = -4
@@ -24,14 +26,14 @@ export const RPC_OP_NAMES = [
   'RPC_CLOSE_CONNECTION',
 ] as const
 export const RPC_KIND_PROTOBUF = 2
-/** Java's names of the other kinds, as its refusal spells them. */
+/** Java's names for the RPC kinds, which appear in its error message for an unsupported kind. */
 export const RPC_KIND_NAMES = ['RPC_BUILTIN', 'RPC_WRITABLE', 'RPC_PROTOCOL_BUFFER'] as const
 
 export const STATUS_SUCCESS = 0
 export const STATUS_ERROR = 1
 export const STATUS_FATAL = 2
 
-/** `RpcErrorCodeProto`. */
+/** The values of Hadoop's `RpcErrorCodeProto`. */
 export const ERROR_APPLICATION = 1
 export const ERROR_NO_SUCH_METHOD = 2
 export const ERROR_NO_SUCH_PROTOCOL = 3
@@ -69,15 +71,15 @@ export const CLASS_INVALID_PROTOBUF =
   'org.apache.hadoop.thirdparty.protobuf.InvalidProtocolBufferException'
 export const CLASS_AUTHORIZATION = 'org.apache.hadoop.security.authorize.AuthorizationException'
 
-/** Answer to something that looks like an HTTP request. */
+/** The response to an HTTP request on the RPC port. */
 export const HTTP_ANSWER =
   'HTTP/1.1 404 Not Found\r\nContent-type: text/plain\r\n\r\n' +
   'It looks like you are making an HTTP request to a Hadoop IPC port. ' +
   'This is not the correct port for the web interface on this daemon.\r\n'
 
-/** All that a server says of a ticket that it does not take. */
+/** The only explanation that a server gives to a client whose Kerberos ticket it rejects. */
 export const GSS_REFUSED = 'GSS initiate failed'
 
-/** Hadoop's keys for the largest frames, which errors name. */
+/** Hadoop's keys for the frame size limits. Error messages refer to them. */
 export const REQUEST_LIMIT_KEY = 'ipc.maximum.data.length'
 export const RESPONSE_LIMIT_KEY = 'ipc.maximum.response.length'

@@ -34,7 +34,7 @@ describe('the header of an answer', () => {
 })
 
 describe('a frame', () => {
-  /** Around every length at which a varint grows by a byte. */
+  /** Sizes on both sides of each boundary at which a varint grows by one byte. */
   const sizes = [0, 1, 127, 128, 16_383, 16_384, 2_097_151, 2_097_152]
 
   test.each(sizes)('of a message of %i bytes is read as it was made', size => {

@@ -1,6 +1,6 @@
 /**
- * The frames of Hadoop RPC in both directions. The client's encoders and the server's decoders
- * stand side by side, so that a change of one is seen beside the other.
+ * Encodes and decodes the frames of Hadoop RPC in both directions. The client's and the server's
+ * functions are in one file so that they are changed together.
  */
 import type { DescField, MessageInitShape } from '@bufbuild/protobuf'
 import { WireType } from '@bufbuild/protobuf/wire'
@@ -53,7 +53,9 @@ interface RequestParts extends CallIdentity {
   readonly callerContext: string | undefined
 }
 
-/** In front of every call. What is not set is no property of it. */
+/**
+ * The header of a call. Fields that are not set on the wire are not own properties of the object.
+ */
 export type CallHeader = Pick<
   RpcRequestHeader,
   'rpcKind' | 'rpcOp' | 'callId' | 'clientId' | 'retryCount'
@@ -73,14 +75,14 @@ function requestHeader(parts: RequestParts): Uint8Array {
   })
 }
 
-/** The 7 bytes every connection opens with. */
+/** Encodes the 7-byte header with which every connection starts. */
 export function encodeConnectionHeader(auth = AUTH_NONE): Uint8Array {
   return new Uint8Array([...MAGIC, IPC_VERSION, 0, auth])
 }
 
 export type SaslMessage = MessageInitShape<typeof RpcSaslSchema>
 
-/** What a client says until the server knows who it is, and around all that it says sealed. */
+/** Encodes a client's SASL frame, which carries either a login step or signed or encrypted data. */
 export function encodeSaslMessage(message: SaslMessage, callerContext?: string): Uint8Array {
   const call = { callId: CALL_SASL, clientId: new Uint8Array(0), retryCount: RETRY_INVALID }
   return encodeFrame(
@@ -89,7 +91,10 @@ export function encodeSaslMessage(message: SaslMessage, callerContext?: string):
   )
 }
 
-/** undefined: the answer to something else. Throws `RemoteException` where the server refuses. */
+/**
+ * Decodes a server's SASL frame. Returns undefined if the frame is not a SASL response, and throws
+ * `RemoteException` if it is an error response.
+ */
 export function decodeSaslAnswer(frame: Uint8Array): RpcSasl | undefined {
   const reader = new DelimitedReader(frame)
   const header = decodeResponseHeader(reader.next('response header'))
@@ -125,7 +130,7 @@ export function encodeCall(
   return encodeFrame(requestHeader(parts), methodHeader(parts), parts.request)
 }
 
-/** By protocol and method: there are a few dozen. */
+/** Caches encoded headers by protocol and method. There are only a few dozen methods. */
 const METHOD_HEADERS = new Map<string, Uint8Array>()
 
 function methodHeader(of: { readonly protocol: string; readonly methodName: string }): Uint8Array {
@@ -141,7 +146,7 @@ function methodHeader(of: { readonly protocol: string; readonly methodName: stri
   return header
 }
 
-/** A frame with a header and nothing else; the server does not answer it. */
+/** Encodes a ping, which is a frame with only a header. The server does not answer it. */
 export function encodePing(clientId: Uint8Array): Uint8Array {
   const parts = { callId: CALL_PING, clientId, retryCount: RETRY_INVALID, callerContext: undefined }
   return encodeFrame(requestHeader(parts))
@@ -168,18 +173,21 @@ export interface ErrorAnswer {
 
 const FIELD = RpcResponseHeaderSchema.field
 const tagOf = (field: DescField, type: WireType): number => (field.number << 3) | type
-/** Tags of one byte each. */
+/** The protobuf tags of the response header's fields. Each tag fits into one byte. */
 const CALL_ID = tagOf(FIELD.callId, WireType.Varint)
 const STATUS = tagOf(FIELD.status, WireType.Varint)
 const VERSION = tagOf(FIELD.serverIpcVersionNum, WireType.Varint)
 const CLIENT_ID = tagOf(FIELD.clientId, WireType.LengthDelimited)
 const RETRY_COUNT = tagOf(FIELD.retryCount, WireType.Varint)
 
-/** Written by hand into the frame, at a tenth of the cost: nearly every call is answered so. */
+/**
+ * Encodes a successful response. This is the hot path, so the header is written directly into the
+ * frame, which is ten times faster than using the protobuf library.
+ */
 export function encodeSuccess(identity: CallIdentity, response: Uint8Array): Uint8Array {
   const { clientId } = identity
   const callId = identity.callId >>> 0
-  // As `sint32` is written.
+  // A `sint32` uses ZigZag encoding.
   const retryCount = ((identity.retryCount << 1) ^ (identity.retryCount >> 31)) >>> 0
   const numbersBytes = varintBytes(callId) + varintBytes(clientId.length) + varintBytes(retryCount)
   const headerBytes = 7 + numbersBytes + clientId.length
@@ -203,7 +211,7 @@ export function encodeSuccess(identity: CallIdentity, response: Uint8Array): Uin
   return frame
 }
 
-/** `status` is ERROR or FATAL; nothing follows the header. */
+/** Encodes an error response, which has only a header. `status` is ERROR or FATAL. */
 export function encodeError(
   identity: CallIdentity,
   status: number,
@@ -212,7 +220,7 @@ export function encodeError(
   return encodeFrame(responseHeader(identity, status, error))
 }
 
-/** The whole SASL dialogue of a server without Kerberos: go on as with simple authentication. */
+/** Encodes the SASL response of a server without Kerberos: continue with simple authentication. */
 export function encodeSaslSuccess(): Uint8Array {
   return encodeSaslAnswer({ state: SASL_SUCCESS })
 }
@@ -222,7 +230,7 @@ export function encodeSaslAnswer(message: SaslMessage): Uint8Array {
   return encodeSuccess(identity, encodeMessage(RpcSaslSchema, message))
 }
 
-/** Around signed and sealed answers, with the short header that Java gives them. */
+/** Encodes a signed or encrypted response, with the same short header that Java uses. */
 export function encodeWrappedAnswer(token: Uint8Array): Uint8Array {
   const header = { callId: CALL_SASL >>> 0, status: STATUS_SUCCESS }
   return encodeFrame(
@@ -231,7 +239,7 @@ export function encodeWrappedAnswer(token: Uint8Array): Uint8Array {
   )
 }
 
-/** undefined: a request of another kind. */
+/** Decodes a client's SASL frame. Returns undefined if the frame is another kind of request. */
 export function decodeSaslRequest(frame: Uint8Array): RpcSasl | undefined {
   const reader = new DelimitedReader(frame)
   const header = decodeRequestHeader(reader.next('RPC header'))
@@ -240,7 +248,7 @@ export function decodeSaslRequest(frame: Uint8Array): RpcSasl | undefined {
 
 export function decodeRequestHeader(bytes: Uint8Array): CallHeader {
   const found = requestHeaders.decode(bytes)
-  // Absent, it has a default.
+  // If `retryCount` is absent, use the protobuf library, which fills in its default.
   return found?.retryCount === undefined ? decodeMessage(RpcRequestHeaderSchema, bytes) : found
 }
 
@@ -260,7 +268,7 @@ const answerHeaders = quickCodec<AnswerHeader>(RpcResponseHeaderSchema)
 
 export function decodeResponseHeader(bytes: Uint8Array): AnswerHeader {
   const found = answerHeaders.decode(bytes)
-  // Other fields have defaults, as one that is absent.
+  // Errors and headers without a client ID need the protobuf library, which fills in defaults.
   const isPlain = found?.status === STATUS_SUCCESS && found.clientId !== undefined
   return isPlain ? found : decodeMessage(RpcResponseHeaderSchema, bytes)
 }

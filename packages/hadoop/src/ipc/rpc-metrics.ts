@@ -1,13 +1,16 @@
 /**
- * What an RPC server counts, by the meaning of Java's `RpcMetrics`. Means are those of the last ten
- * seconds in which calls were answered.
+ * The counters of an RPC server, with the same meaning as in Java's `RpcMetrics`. Averages cover
+ * the most recent ten-second window in which calls were answered.
  */
 import type { Clock } from '@baton/runtime'
 
 const WINDOW_MS = 10_000
 
 export interface RpcTimes {
-  /** From its bytes to its handler: the server was full, or the caller read no answers. */
+  /**
+   * The mean time from a call's arrival to the start of its handler. Calls wait if the server is at
+   * capacity or the caller does not read its responses.
+   */
   readonly queueMsMean: number
   readonly processingMsMean: number
 }
@@ -17,10 +20,10 @@ export class RpcMetrics {
   receivedBytes = 0
   sentBytes = 0
   answeredCount = 0
-  /** Answered with a response, not with an error. */
+  /** The number of calls that were answered without an error. */
   successCount = 0
   #times: RpcTimes = { queueMsMean: 0, processingMsMean: 0 }
-  /** Of the window that runs. */
+  /** The totals for the current window. */
   #queueMs = 0
   #processingMs = 0
   #countBefore = 0
@@ -31,7 +34,10 @@ export class RpcMetrics {
     this.#windowEndsMs = clock.now() + WINDOW_MS
   }
 
-  /** Now. `heardMs`, `startedMs`: when its bytes were here, and when its handler began. */
+  /**
+   * Records a call that has just been answered. It arrived at `heardMs`, and its handler started at
+   * `startedMs`.
+   */
   answered(heardMs: number, startedMs: number, isSuccess: boolean): void {
     const now = this.#clock.now()
     if (now >= this.#windowEndsMs) this.#roll(now)

@@ -1,15 +1,17 @@
 /**
- * One accepted connection of Hadoop RPC (Java `Server.Connection`): header, then a context, then
- * calls; every refusal with the class, code and text of the Java server.
+ * One accepted connection of Hadoop RPC (Java `Server.Connection`). The client sends a header, then
+ * a connection context, then calls. Errors have the same class, code and text as in the Java
+ * server. The phases are:
  *
- *   header  -> context | negotiating      (by the authentication byte)
- *   negotiating -> context                (by the login; without one NEGOTIATE is answered
- *                                          SUCCESS: "go on as simple")
- *   context -> calls
- *   any     -> closed                     (FATAL answer, or silently for an impossible length)
+ *   header      -> context       if the header selects simple authentication
+ *   header      -> negotiating   if the header selects SASL
+ *   negotiating -> context       after the login; without Kerberos, NEGOTIATE is answered with
+ *                                SUCCESS, which tells the client to use simple authentication
+ *   context     -> calls
+ *   any         -> closed        after a FATAL response, or silently for an invalid frame length
  *
- * Reading stops while too many calls are being handled or answers pile up; what was read already
- * waits in the frame cutter, within its bound.
+ * Reading pauses while too many calls are being handled or responses are queued. Data that was
+ * already read waits in the `FrameCutter`.
  */
 import type { Address, Clock, Connection } from '@baton/runtime'
 import { ProtocolError } from '../protocol/message-codec.ts'
@@ -64,16 +66,20 @@ export interface ServerConnectionOptions {
   readonly limits: ServerLimits
   readonly logIn: ServerLogIn | undefined
   readonly authorize: IpcServerOptions['authorize']
-  /** Of all connections. */
+  /** The counters that all connections of the server share. */
   readonly metrics: Pick<RpcMetrics, 'receivedBytes' | 'sentBytes'>
   readonly start: (call: Call) => void
-  /** False: the server is full, and will call `proceed` when it is not. */
+  /**
+   * Returns false if the server is at capacity. The server then calls `proceed` when it has room.
+   */
   readonly mayStart: () => boolean
-  /** `reason` only where the server ended it for a fault worth a log line. */
+  /**
+   * `reason` is set only if the server closed the connection because of a fault that it should log.
+   */
   readonly onClose: (reason: string | undefined) => void
 }
 
-/** Ends the connection with a FATAL answer. */
+/** Throw this error to close the connection with a FATAL response. */
 class FatalRefusal extends Error {
   override readonly name = 'FatalRefusal'
   readonly answer: ErrorAnswer
@@ -89,11 +95,11 @@ const SIMPLE_REFUSED: ErrorAnswer = {
   detail: FATAL_UNAUTHORIZED,
 }
 const NO_CLIENT_ID = new Uint8Array(0)
-/** Of a frame before a caller has said who it is: a ticket has 64 KiB at most. */
+/** The frame size limit until the handshake is complete. A Kerberos ticket has at most 64 KiB. */
 const HANDSHAKE_FRAME_BYTES_MAX = 128 * 1024
 
 export class ServerConnection {
-  /** Another one after a login that protects what follows. */
+  /** This is replaced by a wrapper if the login negotiates signing or encryption. */
   #link: Connection
   readonly #options: ServerConnectionOptions
   readonly #frames: FrameCutter
@@ -101,11 +107,11 @@ export class ServerConnection {
   readonly openedMs: number
   #phase: 'header' | 'negotiating' | 'context' | 'calls' | 'closed' = 'header'
   #caller: Caller | undefined
-  /** Of its calls, but for what a call says itself. */
+  /** The context for this connection's calls. A call can add its own `callerContext`. */
   #context: CallContext
-  /** Protocols that the caller may use. */
+  /** The protocols for which the caller has already been authorized. */
   readonly #allowed = new Set<string>()
-  /** The login works on an answer, or a protocol is looked up: until then nothing more is read. */
+  /** True while a login step or an authorization check is running. Reading pauses meanwhile. */
   #isJudging = false
   #callsInFlight = 0
   #lastHeardMs: number
@@ -139,7 +145,7 @@ export class ServerConnection {
     return this.#lastHeardMs
   }
 
-  /** Past its context. */
+  /** True once the connection context has been received. */
   get established(): boolean {
     return this.#phase === 'calls'
   }
@@ -148,7 +154,9 @@ export class ServerConnection {
     return this.#callsInFlight === 0
   }
 
-  /** Answers may come in any order, and after the connection has gone. */
+  /**
+   * Sends the response to a call. Calls can finish in any order, even after the connection closed.
+   */
   answer(call: Call, outcome: CallOutcome): void {
     this.#callsInFlight -= 1
     if (this.#phase === 'closed') return
@@ -160,7 +168,7 @@ export class ServerConnection {
     this.proceed()
   }
 
-  /** Goes on with what was read and not yet looked at. */
+  /** Processes the buffered input, and then pauses or resumes reading as needed. */
   proceed(): void {
     if (this.#phase === 'closed') return
     this.#consume()
@@ -207,7 +215,7 @@ export class ServerConnection {
     return this.#options.mayStart()
   }
 
-  /** Handlers may end the connection while the loop runs; the compiler cannot know that. */
+  /** This is a method because TypeScript's narrowing misses that handlers can change the phase. */
   #isClosed(): boolean {
     return this.#phase === 'closed'
   }
@@ -227,8 +235,9 @@ export class ServerConnection {
   }
 
   /**
-   * Java drops the connection without an answer, which looks like an outage to the caller. So one
-   * that has said who it is gets the reason; what it still sends is not kept.
+   * Closes the connection because of an invalid frame length. Java closes it without a response,
+   * which looks like an outage to the caller. Baton reports the limit to a caller that has
+   * completed the handshake, and discards any further input.
    */
   #refuseLength({ length, message }: FrameLengthError): void {
     if (this.#phase === 'calls' && length > 0) {
@@ -245,7 +254,7 @@ export class ServerConnection {
     this.#link.destroy(message)
   }
 
-  /** False while the header is incomplete, or after it was refused. */
+  /** Reads the connection header. Returns false if it is incomplete or was rejected. */
   #readHeader(): boolean {
     const bytes = this.#frames.take(CONNECTION_HEADER_BYTES)
     if (bytes === undefined) return false
@@ -329,7 +338,7 @@ export class ServerConnection {
     if (protocol !== '') this.#allow(protocol, identity, () => {})
   }
 
-  /** Nobody may act for another one. */
+  /** Returns the user of the connection. Proxy users (impersonation) are rejected. */
   #userOf(claimed: string, realUser: string): string {
     const caller = this.#caller
     const real = caller?.principal ?? realUser
@@ -339,7 +348,9 @@ export class ServerConnection {
     throw new FatalRefusal(CLASS_AUTHORIZATION, FATAL_UNAUTHORIZED, message)
   }
 
-  /** Goes on once the caller may use the protocol; else the connection ends. */
+  /**
+   * Calls `goOn` once the caller is authorized for the protocol. Otherwise closes the connection.
+   */
   #allow(protocol: string, identity: CallIdentity, goOn: () => void): void {
     const { authorize } = this.#options
     if (authorize === undefined || this.#allowed.has(protocol)) return goOn()
@@ -369,7 +380,9 @@ export class ServerConnection {
     this.#refuse(identity, { className, message, detail: FATAL_UNAUTHORIZED })
   }
 
-  /** Not awaited: an assertion that fails must end the process. */
+  /**
+   * Runs one login step. Callers do not await it, so that a failed assertion crashes the process.
+   */
   async #logIn(logIn: ServerLogIn, message: RpcSasl): Promise<void> {
     const answer = logIn.answer(message)
     const refusal = await this.#judge(answer)
@@ -392,7 +405,9 @@ export class ServerConnection {
     if (early.length > 0) bare.onData(early)
   }
 
-  /** A SUCCESS answer ends the SASL dialogue, so a second message was "not requested". */
+  /**
+   * Handles a SASL frame. After SUCCESS has ended the negotiation, further SASL frames are errors.
+   */
   #onSasl(reader: DelimitedReader): void {
     if (this.#phase !== 'negotiating') throw invalidHeader('SASL protocol not requested by client')
     const message = decodeAs('RpcSaslProto', () => decodeSasl(reader.next('SASL message')))
@@ -446,9 +461,11 @@ function invalidHeader(message: string): FatalRefusal {
   return new FatalRefusal(CLASS_RPC_SERVER, FATAL_INVALID_RPC_HEADER, message)
 }
 
-/** In the order in which Java checks, so that the same broken header gets the same text. */
+/**
+ * Validates the header in the same order as Java, so that a bad header gets the same error text.
+ */
 function checkRequestHeader(header: CallHeader): void {
-  // Java's parser drops numbers its enumerations do not know: those fields count as absent.
+  // Java's parser drops unknown enum values, so such fields count as absent.
   const op = Object.hasOwn(header, 'rpcOp') ? RPC_OP_NAMES[header.rpcOp] : undefined
   const kind = Object.hasOwn(header, 'rpcKind') ? RPC_KIND_NAMES[header.rpcKind] : undefined
   if (op === undefined) throw invalidHeader(' IPC Server: No rpc op in rpcRequestHeader')

@@ -6,16 +6,18 @@ import { ActiveNodeInfoSchema } from './gen/ha_pb.ts'
 export interface ActiveNodeInfo {
   readonly nameserviceId: string
   readonly namenodeId: string
-  /** As Java's address object names it: an IP literal of the configuration by reverse lookup. */
+  /**
+   * The host name as Java reports it. A configured IP literal is replaced by its reverse DNS name.
+   */
   readonly hostname: string
-  /** The service RPC port where one is configured, else the RPC port. */
+  /** The service RPC port if it is configured, otherwise the RPC port. */
   readonly port: number
   readonly zkfcPort: number
-  /** Baton's own: other NameNodes that may still be active. Java ignores the field. */
+  /** Other NameNodes that may still be active. Only Baton uses this field; Java ignores it. */
   readonly unfenced?: readonly ActiveNodeInfo[]
 }
 
-/** Without `unfenced` byte-identical with Java's: all five fields, in order, and nothing else. */
+/** Encodes the znode content. Without `unfenced`, the bytes are identical to Java's. */
 export function encodeActiveNodeInfo(info: ActiveNodeInfo): Uint8Array {
   return encodeMessage(ActiveNodeInfoSchema, initOf(info))
 }
@@ -27,7 +29,7 @@ function initOf({
   return { ...info, also: unfenced.map(initOf) }
 }
 
-/** Throws `ProtocolError` where a field is missing or the bytes are no such message. */
+/** Decodes the znode content. Throws `ProtocolError` if it is malformed or a field is missing. */
 export function decodeActiveNodeInfo(bytes: Uint8Array): ActiveNodeInfo {
   return infoOf(decodeMessage(ActiveNodeInfoSchema, bytes))
 }

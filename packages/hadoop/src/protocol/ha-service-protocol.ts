@@ -21,7 +21,7 @@ export type RequestSource = (typeof REQUEST_SOURCES)[number]
 export interface ServiceStatus {
   readonly state: ServiceState
   readonly readyToBecomeActive: boolean
-  /** In the server's words; absent where it is ready. */
+  /** The NameNode's explanation of why it cannot become active. Absent if it is ready. */
   readonly notReadyReason?: string
 }
 
@@ -38,7 +38,7 @@ const transition = messageShape(
   }),
   ({ reqInfo }) => {
     const source = REQUEST_SOURCES[reqInfo?.reqSource ?? -1]
-    // Java's parser keeps an unknown enum number apart and then misses the required field.
+    // Java's parser drops an unknown enum value and then reports the required field as missing.
     if (source === undefined) {
       throw new ProtocolError('Message missing required fields: reqInfo.reqSource')
     }
@@ -67,7 +67,7 @@ function transitionMethod(name: string) {
   return defineMethod(NAME, name, transition, emptyShape(TransitionResponseSchema))
 }
 
-/** Twin of `org.apache.hadoop.ha.HAServiceProtocol`. */
+/** The methods of `org.apache.hadoop.ha.HAServiceProtocol`. */
 export const HAServiceProtocol = {
   name: NAME,
   monitorHealth: defineMethod(

@@ -1,7 +1,7 @@
 /**
- * Messages as plain values, field by field and by Java's field names: a 64-bit field is a number
- * (Java `long`, signed although the wire says unsigned), a 32-bit one likewise (Java `int`), a
- * field that is not set is absent. So -12345 and -67 are what they are, not what they travel as.
+ * Represents protobuf messages as plain objects with Java's field names. Integer fields become
+ * signed numbers, like Java's `long` and `int`, even if the wire type is unsigned. Values such as
+ * -12345 and -67 therefore keep their sign. A field that is not set is absent from the object.
  */
 import { isFieldSet, ScalarType } from '@bufbuild/protobuf'
 import type { DescField, DescMessage, MessageShape } from '@bufbuild/protobuf'
@@ -10,7 +10,10 @@ import type { Shape } from './method.ts'
 import { quickCodec } from './quick-codec.ts'
 import type { Fields } from './quick-codec.ts'
 
-/** `Value` names the fields as the schema does; the schema's tests tie the two together. */
+/**
+ * Creates the codec for a schema. `Value` must have the schema's field names, which only tests
+ * check.
+ */
 export function javaShape<Value extends object>(schema: DescMessage): Shape<Value> {
   const { encode, decode } = quickCodec<Value>(schema)
   return {
@@ -41,7 +44,7 @@ function fromWire(field: DescField, given: unknown): unknown {
   return typeof given === 'bigint' ? longOf(field.localName, given) : given
 }
 
-/** Java's `long`, whatever sign the wire gives it. */
+/** Interprets a 64-bit value as Java's signed `long`. Throws if it is not a safe integer. */
 function longOf(name: string, wire: bigint): number {
   const value = Number(BigInt.asIntN(64, wire))
   if (Number.isSafeInteger(value)) return value

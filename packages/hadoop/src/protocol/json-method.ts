@@ -1,14 +1,15 @@
 /**
- * Methods of Baton's own programs. Request and reply are one JSON text each, in one protobuf field
- * (`google.protobuf.StringValue`): what a later release adds, an earlier one reads over.
+ * RPC methods between Baton's own programs. The request and the response are each a JSON text in
+ * one protobuf field (`google.protobuf.StringValue`), so that an older release can ignore fields
+ * that a newer release adds.
  */
 import { StringValueSchema } from '@bufbuild/protobuf/wkt'
 import { ProtocolError } from './message-codec.ts'
 import { defineMethod, messageShape, type Method, type Shape } from './method.ts'
 
 /**
- * Nobody has checked what `decodeRequest` and `decodeResponse` return, beyond its being an object:
- * who reads a field that matters looks at it first.
+ * Defines a JSON method. Decoding only checks that the value is an object, so the receiver must
+ * validate the fields that it relies on.
  */
 export function defineJsonMethod<Request extends object, Response extends object>(
   protocol: string,
@@ -36,5 +37,5 @@ function parseObject(text: string): object {
   throw new ProtocolError('expected a JSON object')
 }
 
-/** What Baton's controllers speak beside ZKFCProtocol, on the same port and with the same rights. */
+/** Baton's own controller protocol. It uses the same port and the same ACL as ZKFCProtocol. */
 export const CONTROL_PROTOCOL = 'org.baton.zkfc.ControlProtocol'

@@ -1,7 +1,8 @@
 /**
- * Protobuf (proto2) through the generated schemas, with habits of the Java side added: a message
- * without a required field is refused in Java's words, and so is one whose parts do not fit into each
- * other. Unknown fields are dropped, so that what we write holds only what our own `.proto` files name.
+ * Encodes and decodes protobuf (proto2) messages with the generated schemas, and adds the checks
+ * that Java makes. A missing required field is rejected with Java's error text, and inconsistent
+ * lengths are rejected too. Unknown fields are dropped, so Baton writes only the fields that its
+ * own `.proto` files declare.
  */
 import { messageOf } from '@baton/runtime'
 import { create, fromBinary, isFieldSet, ScalarType, toBinary } from '@bufbuild/protobuf'
@@ -14,13 +15,13 @@ import {
 } from '@bufbuild/protobuf/wire'
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt'
 
-/** Bytes of a peer or of a znode that are not the message they should be. */
+/** Data from a peer or from a znode is not a valid message of the expected type. */
 export class ProtocolError extends Error {
   override readonly name: string = 'ProtocolError'
 }
 
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true })
-/** U+FEFF at the begin of a text belongs to it, as for Java; the library's own takes it away. */
+/** Keep a leading U+FEFF in strings, as Java does. The library's default decoder removes it. */
 configureTextEncoding({ ...getTextEncoding(), decodeUtf8: bytes => DECODER.decode(bytes) })
 
 const READ_OPTIONS = { readUnknownFields: false }
@@ -33,7 +34,7 @@ export function encodeMessage<Desc extends DescMessage>(
   return toBinary(schema, create(schema, init), WRITE_OPTIONS)
 }
 
-/** Throws `ProtocolError` on broken bytes and on a missing required field. */
+/** Decodes a message. Throws `ProtocolError` if it is malformed or lacks a required field. */
 export function decodeMessage<Desc extends DescMessage>(
   schema: Desc,
   bytes: Uint8Array,
@@ -54,8 +55,8 @@ export function decodeMessage<Desc extends DescMessage>(
 }
 
 /**
- * The library reads a field as its schema has it, whatever the tag in front of it says, and reads on
- * where a message ends within a field. So bytes that are none would come out as numbers.
+ * Checks the wire types and lengths of all fields. The library ignores the wire type in a tag and
+ * reads past the end of a nested message, so it would otherwise decode garbage as numbers.
  */
 function checkParts({ name, fields }: DescMessage, reader: BinaryReader, end: number): void {
   while (reader.pos < end) {
@@ -73,13 +74,13 @@ function checkParts({ name, fields }: DescMessage, reader: BinaryReader, end: nu
   if (reader.pos > end) throw new RangeError(`${name} ends in the middle of a field`)
 }
 
-/** Of the kinds that our messages have. */
+/** Returns the wire type of a field. It covers only the field types that our messages use. */
 function wireTypeOf({ message, scalar }: DescField): WireType {
   const isText = scalar === ScalarType.STRING || scalar === ScalarType.BYTES
   return isText || message !== undefined ? WireType.LengthDelimited : WireType.Varint
 }
 
-/** Paths of unset required fields, nested ones with a dot, in Java's names. */
+/** Returns Java's names of the missing required fields. Nested fields are joined with dots. */
 function missingFields(schema: DescMessage, message: MessageShape<DescMessage>): readonly string[] {
   return schema.fields.flatMap(field => {
     const name = field.localName

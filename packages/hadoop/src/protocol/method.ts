@@ -1,26 +1,26 @@
 import type { DescMessage, MessageInitShape, MessageShape } from '@bufbuild/protobuf'
 import { decodeMessage, encodeMessage } from './message-codec.ts'
 
-/** One RPC method: its names on the wire and how its two messages become bytes and back. */
+/** One RPC method: its protocol, its name, and the codecs for its request and response. */
 export interface Method<Request, Response> {
   readonly protocol: string
   readonly name: string
   encodeRequest(request: Request): Uint8Array
-  /** Throws `ProtocolError`. */
+  /** Throws `ProtocolError` if the request is malformed. */
   decodeRequest(bytes: Uint8Array): Request
   encodeResponse(response: Response): Uint8Array
-  /** Throws `ProtocolError`. */
+  /** Throws `ProtocolError` if the response is malformed. */
   decodeResponse(bytes: Uint8Array): Response
 }
 
-/** How a value of ours becomes the bytes of its message, and back. */
+/** A codec that converts between a value and its encoded protobuf message. */
 export interface Shape<Value> {
   readonly encode: (value: Value) => Uint8Array
-  /** Throws `ProtocolError`. */
+  /** Throws `ProtocolError` if the message is malformed. */
   readonly decode: (bytes: Uint8Array) => Value
 }
 
-/** By way of the library's message. */
+/** Creates a codec that converts values through the protobuf library's message objects. */
 export function messageShape<Value, Desc extends DescMessage>(
   schema: Desc,
   toMessage: (value: Value) => MessageInitShape<Desc>,
@@ -32,7 +32,7 @@ export function messageShape<Value, Desc extends DescMessage>(
   }
 }
 
-/** A message without fields, and `{}` on our side. */
+/** A message without fields, represented as `{}`. */
 export type Empty = Readonly<Record<never, never>>
 
 const NO_BYTES = new Uint8Array(0)

@@ -1,4 +1,6 @@
-/** NamenodeProtocol, version 1: of what NameNodes tell each other, the one call that we need. */
+/**
+ * NamenodeProtocol, version 1, which NameNodes use among themselves. Baton needs only one method.
+ */
 import * as pb from './gen/qjournal_pb.ts'
 import { javaShape } from './java-values.ts'
 import { defineMethod, emptyShape } from './method.ts'
@@ -6,10 +8,10 @@ import type { NamespaceInfo } from './qjournal-protocol.ts'
 
 const NAME = 'org.apache.hadoop.hdfs.server.protocol.NamenodeProtocol'
 
-/** Twin of `org.apache.hadoop.hdfs.server.protocol.NamenodeProtocol`. */
+/** The methods of `org.apache.hadoop.hdfs.server.protocol.NamenodeProtocol` that Baton calls. */
 export const NamenodeProtocol = {
   name: NAME,
-  /** Whose namespace it serves. A standby answers, too; only the superuser may ask. */
+  /** Returns the NameNode's namespace information, even on a standby. It requires the superuser. */
   versionRequest: defineMethod(
     NAME,
     'versionRequest',

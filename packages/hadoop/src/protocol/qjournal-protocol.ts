@@ -1,6 +1,7 @@
 /**
- * QJournalProtocol, version 1: what NameNodes ask of a JournalNode, and InterQJournalProtocol: what
- * JournalNodes ask of each other. Fields have Java's names; see `java-values.ts` for their types.
+ * QJournalProtocol, version 1, which NameNodes use to call JournalNodes, and InterQJournalProtocol,
+ * which JournalNodes use among themselves. Fields have Java's names. See `java-values.ts` for their
+ * types.
  */
 import type { DescMessage } from '@bufbuild/protobuf'
 import { assert } from '@baton/runtime'
@@ -9,20 +10,22 @@ import { javaShape } from './java-values.ts'
 import { defineMethod, emptyShape } from './method.ts'
 import type { Empty, Method } from './method.ts'
 
-/** Java `HdfsServerConstants.INVALID_TXID`: none. */
+/** The value that means "no txid" (Java `HdfsServerConstants.INVALID_TXID`). */
 export const INVALID_TXID = -12345
 
 export interface JournalId {
   readonly identifier: string
 }
 
-/** Of every call of a writer. */
+/** The header that a writer sends with every call. */
 export interface RequestInfo {
   readonly journalId: JournalId
   readonly epoch: number
-  /** Grows with every call of this writer to this JournalNode. */
+  /** Increases with every call from this writer to this JournalNode. */
   readonly ipcSerialNumber: number
-  /** What the writer knows to be safe; absent or `INVALID_TXID`: nothing yet. */
+  /**
+   * The highest txid that the writer knows to be committed. Absent or `INVALID_TXID` if none is.
+   */
   readonly committedTxId?: number
   readonly nameServiceId?: string | undefined
 }
@@ -30,7 +33,7 @@ export interface RequestInfo {
 export interface StorageInfo {
   /** Negative, decreasing with newer layouts: -67 in Hadoop 3.4. */
   readonly layoutVersion: number
-  /** Spelled so on the wire. */
+  /** The misspelling is part of Hadoop's protocol. */
   readonly namespceID: number
   readonly clusterID: string
   readonly cTime: number
@@ -78,9 +81,9 @@ interface OfJournal {
 
 export interface JournalRequest extends OfWriter {
   readonly firstTxnId: number
-  /** 0: only the committed txid is told. */
+  /** The number of transactions. A request with 0 only updates the committed txid. */
   readonly numTxns: number
-  /** Ops of the edit log, one after the other. */
+  /** The serialized edit log operations, concatenated. */
   readonly records: Uint8Array
   readonly segmentTxnId: number
 }
@@ -99,7 +102,7 @@ export interface PrepareRecoveryRequest extends OfWriter {
   readonly segmentTxId: number
 }
 export interface PrepareRecoveryResponse {
-  /** Absent: no segment begins there. */
+  /** Absent if the JournalNode has no segment that starts at the requested txid. */
   readonly segmentState?: SegmentState
   readonly acceptedInEpoch?: number
   readonly lastWriterEpoch: number
@@ -107,18 +110,18 @@ export interface PrepareRecoveryResponse {
 }
 export interface AcceptRecoveryRequest extends OfWriter {
   readonly stateToAccept: SegmentState
-  /** Where the segment can be had. */
+  /** The URL from which the segment can be downloaded. */
   readonly fromURL: string
 }
 export interface GetJournalStateResponse {
   readonly lastPromisedEpoch: number
   readonly httpPort: number
-  /** Scheme and port count; readers put in the host they know. */
+  /** Readers use only the scheme and port of this URL, together with the host they already know. */
   readonly fromURL?: string
 }
 export interface FormatRequest extends OfJournal {
   readonly nsInfo: NamespaceInfo
-  /** False: refused where there are files. */
+  /** If false, formatting is refused when the directory already contains files. */
   readonly force?: boolean
 }
 export interface NewEpochRequest extends OfJournal {
@@ -126,7 +129,7 @@ export interface NewEpochRequest extends OfJournal {
   readonly epoch: number
 }
 export interface NewEpochResponse {
-  /** Where the newest segment begins; absent: there is none. */
+  /** The first txid of the newest segment. Absent if there is no segment. */
   readonly lastSegmentTxId?: number
 }
 export interface GetEditLogManifestRequest extends OfJournal {
@@ -144,7 +147,7 @@ export interface GetJournaledEditsRequest extends OfJournal {
 }
 export interface GetJournaledEditsResponse {
   readonly txnCount: number
-  /** With the header of an edit log file; absent where there are none. */
+  /** The transactions, preceded by an edit log file header. Absent if there are no transactions. */
   readonly editLog?: Uint8Array
 }
 export interface DoUpgradeRequest {
@@ -156,7 +159,7 @@ export interface CanRollBackRequest extends OfJournal {
   readonly prevStorage: StorageInfo
   readonly targetLayoutVersion: number
 }
-/** Spelled in two ways on the wire. */
+/** Unlike the other requests, this one spells `nameserviceId` with a lowercase s, as in Hadoop. */
 export interface DoRollbackRequest {
   readonly jid: JournalId
   readonly nameserviceId?: string
@@ -168,7 +171,7 @@ export interface DiscardSegmentsRequest extends OfJournal {
 const NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol'
 const INTER_NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol'
 
-/** Hadoop names the two messages of a method after it. */
+/** Finds a method's request or response schema, which Hadoop names after the method. */
 function schemaOf(method: string, side: 'Request' | 'Response'): DescMessage {
   const name = `${method.charAt(0).toUpperCase()}${method.slice(1)}${side}`
   const schema = pb.file_qjournal.messages.find(message => message.name === name)
@@ -188,7 +191,7 @@ function tells<Request extends object>(name: string): Method<Request, Empty> {
   return defineMethod(NAME, name, request, emptyShape(schemaOf(name, 'Response')))
 }
 
-/** Twin of `org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol`. */
+/** The methods of `org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol`. */
 export const QJournalProtocol = {
   name: NAME,
   isFormatted: asks<OfJournal, { readonly isFormatted: boolean }>('isFormatted'),
@@ -223,8 +226,8 @@ const getStorageInfo = defineMethod(
 )
 
 /**
- * Twin of `InterQJournalProtocol`. `getStorageInfo` is of Hadoop 3.5 (HDFS-16690); Baton 0.1 knows it
- * as `getStorageInfoFromJournal`.
+ * The methods of `InterQJournalProtocol`. `getStorageInfo` was added in Hadoop 3.5 (HDFS-16690).
+ * Baton 0.1 calls it `getStorageInfoFromJournal`.
  */
 export const InterQJournalProtocol = {
   name: INTER_NAME,
@@ -237,6 +240,9 @@ export const InterQJournalProtocol = {
   getStorageInfoFromJournal: { ...getStorageInfo, name: 'getStorageInfoFromJournal' },
 } as const
 
-/** Without the length that stands in front of it in its file. `decode` throws `ProtocolError`. */
+/**
+ * The codec for a file in `paxos/`, without the file's length prefix. `decodePaxosData` throws
+ * `ProtocolError`.
+ */
 export const { encode: encodePaxosData, decode: decodePaxosData } =
   javaShape<PersistedRecoveryPaxosData>(pb.PersistedRecoveryPaxosDataSchema)

@@ -6,7 +6,7 @@ import { quickCodec } from './quick-codec.ts'
 
 const { encode, decode } = quickCodec(JournalRequestSchema)
 const long = fc.oneof(fc.nat(), fc.maxSafeInteger())
-/** Around the lengths at which the number in front of a nested message grows by a byte. */
+/** Long enough that the length prefix of a nested message sometimes needs a second byte. */
 const text = fc.string({ unit: 'grapheme', maxLength: 150 })
 
 const journalRequest = fc.record({

@@ -1,7 +1,7 @@
 /**
- * Messages straight from their bytes to the values of `java-values.ts`, and back, by a plan of each
- * schema: a JournalNode reads one for each batch of edits, and the way through the library's messages
- * takes several times as long.
+ * A fast codec that converts directly between bytes and the plain objects of `java-values.ts`,
+ * using a plan that is computed once per schema. A JournalNode decodes one message for each batch
+ * of edits, and the protobuf library takes several times as long.
  */
 import { ScalarType } from '@bufbuild/protobuf'
 import type { DescField, DescMessage } from '@bufbuild/protobuf'
@@ -15,8 +15,9 @@ export type Fields = Readonly<Record<string, unknown>>
 export interface QuickCodec<Value> {
   readonly encode: (value: Value) => Uint8Array
   /**
-   * undefined for all that is unusual: broken or incomplete, a number beyond 49 bits, a field that is
-   * unknown, comes twice or is a list. The library looks at that, and has the words for what is wrong.
+   * Returns undefined for unusual input: a malformed or incomplete message, a number above 49 bits,
+   * or a field that is unknown, duplicated or a list. The caller then falls back to the protobuf
+   * library, which decodes the message or reports the error.
    */
   readonly decode: (bytes: Uint8Array) => Value | undefined
 }
@@ -57,7 +58,7 @@ const SCALARS: Readonly<Partial<Record<ScalarType, Kind>>> = {
     read: reader => reader.varint() | 0,
     write: (writer, value: number) => writer.varint(value >>> 0),
   },
-  /** The sign is the lowest bit. */
+  /** ZigZag encoding: the lowest bit is the sign. */
   [ScalarType.SINT32]: {
     wireType: Varint,
     read: reader => {
@@ -85,16 +86,18 @@ const SCALARS: Readonly<Partial<Record<ScalarType, Kind>>> = {
 
 interface FieldPlan extends Kind {
   readonly name: string
-  /** In front of each value: number and wire type. */
+  /** The tag that precedes each value. It combines the field number and the wire type. */
   readonly tag: number
   readonly isList: boolean
   readonly isRequired: boolean
-  /** Of a value that is whole: a list is there even where the bytes have none. */
+  /**
+   * True if the decoded object must have this property. A list must be present even if it is empty.
+   */
   readonly isNeeded: boolean
 }
 
 interface Plan {
-  /** In the order in which they are written. */
+  /** The fields, in the order in which they are written. */
   readonly fields: readonly FieldPlan[]
   readonly byTag: readonly (FieldPlan | undefined)[]
 }
@@ -154,7 +157,7 @@ function readQuickly(plan: Plan, bytes: Uint8Array): Fields | undefined {
   try {
     return readFields(plan, new WireReader(bytes), bytes.length)
   } catch {
-    return undefined // The library fails too, and says why.
+    return undefined // The caller falls back to the library, which reports the error.
   }
 }
 

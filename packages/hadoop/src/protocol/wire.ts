@@ -1,15 +1,21 @@
 /**
- * The numbers, texts and bytes that protobuf messages are made of. Numbers are whole and as Java has
- * them, so a 64-bit one may be negative.
+ * Reads and writes the primitives of protobuf: varints, strings and byte arrays. Numbers are signed
+ * integers as in Java, so a 64-bit value can be negative.
  */
 import { getTextEncoding } from '@bufbuild/protobuf/wire'
 
-/** Of a number that `WireReader` reads: 49 bits. Negative ones have ten and are the library's. */
+/**
+ * `WireReader` reads varints of up to 7 bytes (49 bits). Negative numbers take 10 bytes and are
+ * left to the protobuf library.
+ */
 const READ_BYTES_MAX = 7
 const WRITTEN_BYTES_MAX = 10
 const CAPACITY_BYTES = 128
 
-/** Throws `RangeError` where the bytes end too early, or a number is too large for it. */
+/**
+ * Reads protobuf primitives. Throws `RangeError` if the input is truncated or a number is too
+ * large.
+ */
 export class WireReader {
   readonly #bytes: Uint8Array
   at = 0
@@ -35,7 +41,7 @@ export class WireReader {
     throw new RangeError('a number has more than 49 bits')
   }
 
-  /** Behind their length. */
+  /** Reads a length-prefixed byte array, without copying it. */
   bytes(): Uint8Array {
     const length = this.varint()
     const end = this.at + length
@@ -50,7 +56,7 @@ export class WireReader {
   }
 }
 
-/** Of 32 bits. Where it ends. */
+/** Writes a 32-bit varint at offset `at` and returns the next offset. */
 export function putVarint(bytes: Uint8Array, at: number, value: number): number {
   let end = at
   let left = value
@@ -65,7 +71,7 @@ export class WireWriter {
 
   varint(value: number): void {
     this.#reserve(WRITTEN_BYTES_MAX)
-    // Negative, larger, or no whole number, which BigInt refuses.
+    // Negative and large numbers take the slow path, where BigInt also rejects fractions.
     if (value >>> 0 !== value) return this.#long(BigInt.asUintN(64, BigInt(value)))
     this.#end = putVarint(this.#bytes, this.#end, value)
   }
@@ -76,7 +82,7 @@ export class WireWriter {
     this.#bytes[this.#end++] = Number(left)
   }
 
-  /** Behind their length. */
+  /** Writes a length-prefixed byte array. */
   bytes(value: Uint8Array): void {
     this.varint(value.length)
     this.#reserve(value.length)
@@ -88,7 +94,7 @@ export class WireWriter {
     this.bytes(getTextEncoding().encodeUtf8(value))
   }
 
-  /** What `write` writes, behind its length. */
+  /** Writes a nested message: the output of `write`, preceded by its length. */
   nested(write: () => void): void {
     this.#reserve(1)
     const at = this.#end++
@@ -103,7 +109,7 @@ export class WireWriter {
     this.bytes(written)
   }
 
-  /** All that was written; nothing may follow. */
+  /** Returns the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#end)
   }

@@ -1,4 +1,4 @@
-/** ZKFCProtocol, version 1: what controllers and `haadmin` ask of a controller. */
+/** ZKFCProtocol, version 1, which `haadmin` and other controllers use to call a controller. */
 import { javaShape } from './java-values.ts'
 import { defineMethod, emptyShape } from './method.ts'
 import {
@@ -9,16 +9,16 @@ import {
 } from './gen/ha_pb.ts'
 
 export interface CedeActiveRequest {
-  /** Stay out of the election this long; 0 or less ends an earlier delay at once. */
+  /** How long to stay out of the election. A value of 0 or less cancels an earlier delay. */
   readonly millisToCede: number
 }
 
 const NAME = 'org.apache.hadoop.ha.ZKFCProtocol'
 
-/** The field is uint32 and the Java value an int: -1 travels as `08 ff ff ff ff 0f`. */
+/** The field is a uint32 but Java's value is an int, so -1 is encoded as `08 ff ff ff ff 0f`. */
 const cede = javaShape<CedeActiveRequest>(CedeActiveRequestSchema)
 
-/** Twin of `org.apache.hadoop.ha.ZKFCProtocol`. */
+/** The methods of `org.apache.hadoop.ha.ZKFCProtocol`. */
 export const ZKFCProtocol = {
   name: NAME,
   cedeActive: defineMethod(NAME, 'cedeActive', cede, emptyShape(CedeActiveResponseSchema)),

@@ -4,13 +4,13 @@ const GROUPS_TIMEOUT_MS = 5000
 
 export interface GroupSource {
   readonly exec: Pick<Exec, 'run'>
-  /** Where `id -Gn` finds its programs. */
+  /** The environment. Its `PATH` is used to find the `id` program. */
   readonly env: Readonly<Record<string, string | undefined>>
 }
 
 /**
- * Users and groups, as `user1,user2 group1,group2`, or `*` (Java `AccessControlList`). Groups are
- * this host's.
+ * A list of users and groups in the form `user1,user2 group1,group2`, or `*` for everybody (Java
+ * `AccessControlList`). Group membership is looked up on the local host.
  */
 export class AccessList {
   readonly #isForAll: boolean
@@ -19,18 +19,18 @@ export class AccessList {
   readonly #source: GroupSource
 
   constructor(text: string, source: GroupSource) {
-    // The first blank divides users from groups; a value that begins with one has groups only.
+    // The first space separates users from groups. A value with a leading space has only groups.
     const divide = text.search(/\s/)
     const users = divide < 0 ? text : text.slice(0, divide)
     const groups = divide < 0 ? '' : text.slice(divide)
-    // Beside other names `*` is one more name, and lets nobody in.
+    // `*` is a wildcard only on its own. In a list with other names, it is an ordinary name.
     this.#isForAll = [users, groups].some(part => part.trim() === '*')
     this.#users = new Set(commaList(users))
     this.#groups = new Set(commaList(groups))
     this.#source = source
   }
 
-  /** `user`: the short name; whoever has none is on no list but `*`. */
+  /** True if the user with this short name is on the list. An empty name matches only `*`. */
   async has(user: string): Promise<boolean> {
     if (this.#isForAll) return true
     return user !== '' && (this.#users.has(user) || (await this.#isInGroup(user)))

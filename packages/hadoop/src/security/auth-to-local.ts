@@ -1,11 +1,11 @@
-/** Short names of Kerberos principals, by Hadoop's own keys. */
+/** Maps Kerberos principals to short user names, using Hadoop's `auth_to_local` settings. */
 import { AuthToLocal } from '@baton/security'
 import type { Configuration } from '../conf/index.ts'
 
 const RULES = 'hadoop.security.auth_to_local'
 const MECHANISM = 'hadoop.security.auth_to_local.mechanism'
 
-/** Throws `ConfigurationError`. */
+/** Creates the mapping from the configuration. Throws `ConfigurationError` for invalid rules. */
 export function authToLocal(
   conf: Configuration,
   gssapi: { principal(name: string): string },

@@ -17,7 +17,7 @@ interface Setup {
   readonly protocol?: string
   readonly gssapi?: PlayedGssapi
   readonly callerContext?: string
-  /** By what name the server was called. */
+  /** The host name by which the client addresses the server. */
   readonly host?: string
 }
 
@@ -49,7 +49,7 @@ function logIn({ conf = {}, gssapi = new PlayedGssapi(), host, ...setup }: Setup
     () => 'logged in',
     (error: Error) => error.message,
   )
-  /** What the client says to `bytes`. */
+  /** Delivers `bytes` to the client and returns its reply in hex. */
   const say = async (bytes: Uint8Array): Promise<string> => {
     link.sent.length = 0
     link.onData(bytes)
@@ -67,7 +67,7 @@ function framed(body: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** As recorded from a NameNode and a controller of Hadoop 3.4.3. */
+/** Frames recorded from a NameNode and a controller of Hadoop 3.4.3. */
 const ANSWER = '0e08dfffffff0f100018093a004001'
 const CONTROLLER = `${ANSWER}25100122210a084b45524245524f5312064753534150491a026e6e22096c6f63616c686f7374`
 const SUCCESS = `${ANSWER}021000`
@@ -76,7 +76,7 @@ function challenge(given: Uint8Array): Uint8Array {
   const message = new Uint8Array([0x10, 0x03, 0x1a, given.length, ...given])
   return encodeFrame(fromHex(ANSWER.slice(2, -2) + '01'), message)
 }
-/** Layers and longest message, signed by `PlayedContext`. */
+/** The server's offer of security layers and maximum message size, in the fake context's format. */
 const offer = (mask: number): Uint8Array => challenge(new Uint8Array([0x73, mask, 1, 0, 0]))
 
 describe('the recorded login of haadmin at a controller', () => {
@@ -103,7 +103,7 @@ describe('the recorded login of haadmin at a controller', () => {
   })
 })
 
-/** Up to where the client waits for SUCCESS. */
+/** Runs a login up to the point at which the client waits for SUCCESS. */
 async function upToLayers(mask: number, setup: Setup = {}) {
   const run = logIn(setup)
   await run.say(frame(CONTROLLER))
@@ -144,7 +144,7 @@ describe('protection', () => {
     run.link.sent.length = 0
     link.send(fromHex('0a0b'))
     expect(run.link.sentHex).toBe(`00000013${'0a08021000184122002801'}07${'10051a03650a0b'}`)
-    // The short header is that of a NameNode.
+    // A NameNode sends this short header.
     const wrapped = (hex: string): Uint8Array => frame(`0808dfffffff0f1000${hex}`)
     run.link.onData(new Uint8Array([...wrapped('0710051a0365aabb'), ...wrapped('0610051a0265cc')]))
     expect(heard).toEqual(['aabb', 'cc'])

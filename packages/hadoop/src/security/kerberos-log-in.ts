@@ -1,6 +1,6 @@
 /**
- * The login of a client of Hadoop RPC with Kerberos: carries out what `SaslClient` decides. KDCs are
- * asked on another thread, so that all else goes on meanwhile.
+ * The Kerberos login of a Hadoop RPC client. This driver carries out the effects of `SaslClient`.
+ * Requests to the KDC run on another thread, so that they do not block the event loop.
  */
 import { assert, CoreRunner, formatAddress, messageOf, unreachable } from '@baton/runtime'
 import type { Connection, GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
@@ -23,7 +23,9 @@ import { SaslError } from '@baton/security'
 import { serverPrincipal } from './server-principal.ts'
 import { webTickets } from './web-ticket.ts'
 
-/** For the whole login, with what a KDC takes: what a connect may take, too. */
+/**
+ * The timeout for the whole login, including KDC requests. It equals the default connect timeout.
+ */
 const TIMEOUT_MS = 20_000
 
 interface KerberosOptions {
@@ -34,8 +36,9 @@ interface KerberosOptions {
 }
 
 /**
- * How clients log in where the configuration has Kerberos on; undefined where it has not. Rejects
- * with a `GssError` where this host cannot do it, with a `ConfigurationError` for a wrong protection.
+ * Returns the login function for RPC clients, or undefined if Kerberos is off. Rejects with a
+ * `GssError` if this host cannot use Kerberos, and with a `ConfigurationError` if
+ * `hadoop.rpc.protection` is invalid.
  */
 export async function openKerberosLogIn(
   options: Omit<KerberosOptions, 'gssapi'>,
@@ -44,7 +47,7 @@ export async function openKerberosLogIn(
   return kerberosLogIn({ ...options, gssapi: await LibGssapi.load() })
 }
 
-/** The same for requests over HTTP. */
+/** Returns the source of SPNEGO tokens for HTTP requests, or undefined if Kerberos is off. */
 export async function openWebTickets(
   options: Omit<KerberosOptions, 'gssapi'>,
 ): Promise<GetWebTicket | undefined> {
@@ -54,8 +57,8 @@ export async function openWebTickets(
 }
 
 /**
- * How the web ports of this cluster are asked: by HTTPS where they have nothing else, with a ticket
- * where Kerberos is on. Rejects with a `ConfigurationError` where a key store cannot be used.
+ * Prepares access to the cluster's web ports. Requests use HTTPS if HTTP is disabled, and SPNEGO if
+ * Kerberos is on. Rejects with a `ConfigurationError` if a key store cannot be used.
  */
 export async function openWebAccess({
   conf,
@@ -163,7 +166,7 @@ class KerberosLogIn {
     const hostName = await canonicalHostName(this.#link.remote.host, runtime.network)
     const withRealm = gssapi.principal(advertised)
     const principal = serverPrincipal(conf, protocol, { advertised, withRealm, hostName })
-    if (this.#settle === undefined) return new Uint8Array(0) // given up meanwhile
+    if (this.#settle === undefined) return new Uint8Array(0) // the login has already ended
     this.#context = gssapi.initiate(principal, credential)
     this.#mechanism = new GssapiMechanism(this.#context, accepted)
     return this.#mechanism.evaluate().catch((error: unknown) => {
@@ -224,7 +227,7 @@ class KerberosLogIn {
     return this.#error('login', `${error.className}: ${error.message}`)
   }
 
-  /** A server does not tell an unidentified client why it refuses a ticket. */
+  /** Adds advice to a rejected ticket, because the server does not tell the client the reason. */
   #ofServer(refusal: RemoteException): RemoteException {
     const { className, shortMessage, errorDetail, fatal } = refusal
     if (shortMessage !== GSS_REFUSED) return refusal

@@ -33,7 +33,7 @@ async function kerberized(protection = 'privacy,integrity,authentication') {
   return { ...world, gssapi, callers }
 }
 
-/** What one end sends comes in at the other, in a turn of its own. */
+/** Connects two fake links, so that each receives asynchronously what the other sends. */
 function join(one: FakeLink, other: FakeLink): void {
   for (const [from, to] of [
     [one, other],

@@ -24,7 +24,7 @@ import { CLASS_ACCESS, CLASS_ARGUMENT, CLASS_SASL, SaslError } from '@baton/secu
 
 export interface ServerIdentity {
   readonly keytab: string
-  /** Full, with the host's name in the place of `_HOST`. */
+  /** The full principal, with `_HOST` replaced by the host name. */
   readonly principal: string
 }
 
@@ -35,7 +35,7 @@ interface Options {
   readonly logger: Logger
 }
 
-/** Makes one for each connection. Throws `ConfigurationError`. */
+/** Returns a factory that creates a login for each connection. Throws `ConfigurationError`. */
 export function kerberosServerLogIn(options: Options): () => ServerLogIn {
   const { conf, gssapi, identity } = options
   const names = authToLocal(conf, gssapi)
@@ -113,7 +113,7 @@ class KerberosServerLogIn implements ServerLogIn {
     const token = await mechanism.evaluate(message.token).catch((error: unknown) => {
       if (error instanceof SaslError) throw refusal(error.className, error.message)
       if (!(error instanceof GssError)) throw error
-      // The caller may be anybody, and reads no more than Java tells.
+      // The caller is not authenticated, so log the details and send only Java's generic error.
       const text = `a login with Kerberos was refused: ${error.message}`
       this.#options.logger.warn({ error: error.message }, text)
       throw refusal(CLASS_SASL, GSS_REFUSED)

@@ -1,6 +1,6 @@
 /**
- * Who a daemon is in a secured cluster (Java `SecurityUtil.login`): a principal with a keytab, which
- * serve for those it calls and for those who call it.
+ * The Kerberos identity of a daemon (Java `SecurityUtil.login`): one principal and keytab, used for
+ * both outgoing and incoming calls.
  */
 import { GssError, LibGssapi, TicketKeeper } from '@baton/security'
 import type { KeytabCredential } from '@baton/security'
@@ -17,33 +17,38 @@ import { webTickets } from './web-ticket.ts'
 export interface KerberosServiceOptions extends OwnIdentity {
   readonly conf: Configuration
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
-  /** Whom it calls, or may have to: tickets for them are there before they are needed. */
+  /** The servers that the daemon may call. Service tickets for them are fetched in advance. */
   readonly peers: readonly { readonly protocol: string; readonly address: Address }[]
-  /** False for a command, which is of no use without tickets. Absent: it waits for a KDC that is silent. */
+  /**
+   * Whether to keep waiting for a KDC that does not respond, which is the default. Commands pass
+   * false, because they cannot do anything without tickets.
+   */
   readonly isPatient?: boolean
 }
 
 export interface KerberosService {
   readonly credential: KeytabCredential
-  /** By `hadoop.security.auth_to_local`. */
+  /** The principal's short name according to `hadoop.security.auth_to_local`. */
   readonly shortName: string
-  /** To those it calls. */
+  /** Authenticates outgoing RPC connections. */
   readonly logIn: LogIn
-  /** The same over HTTP. */
+  /** Authenticates outgoing HTTP requests. */
   readonly webTicket: GetWebTicket
-  /** Of those who call it. */
+  /** Creates the authenticator for an incoming RPC connection. */
   readonly serverLogIn: () => ServerLogIn
-  /** Other principals it may have to log in to. */
+  /** Adds service principals for which tickets are fetched in advance. */
   expect(services: readonly string[]): void
-  /** Why nobody lets it in any more; undefined while it has tickets. */
+  /**
+   * Returns the reason why the daemon can no longer authenticate, or undefined if it has tickets.
+   */
   whyLockedOut(): string | undefined
-  /** Fetches no more tickets. */
+  /** Stops fetching tickets. */
   close(): void
 }
 
 /**
- * Undefined where the configuration has Kerberos off. Rejects with a `ConfigurationError` that says
- * what stands in the way of a login.
+ * Logs the daemon in from its keytab. Returns undefined if Kerberos is off. Rejects with a
+ * `ConfigurationError` that explains why the login is not possible.
  */
 export async function openKerberosService(
   options: KerberosServiceOptions,

@@ -1,13 +1,15 @@
 import { commaList, type Network } from '@baton/runtime'
 import { canonicalHostName, isIpLiteral } from '../conf/index.ts'
 
-/** Hosts by address, `10.0.0.0/8` or name, comma separated, or `*` (Java `MachineList`). */
+/**
+ * A comma-separated list of IP addresses, CIDR ranges and host names, or `*` (Java `MachineList`).
+ */
 export class MachineList {
   readonly #entries: readonly string[]
   readonly #ranges: readonly (readonly [number, number])[]
   readonly #hostNames: ReadonlySet<string>
 
-  /** Throws `RangeError` for a range that is none. */
+  /** Throws `RangeError` if the list contains an invalid CIDR range. */
   constructor(text: string) {
     const entries = commaList(text)
     this.#entries = entries
@@ -30,7 +32,7 @@ export class MachineList {
   }
 }
 
-/** First and last address. */
+/** Parses a CIDR range and returns its first and last address as numbers. */
 function rangeOf(text: string): readonly [number, number] {
   const [, ip = '', bits = ''] = /^([\d.]+)\/(\d{1,2})$/.exec(text) ?? []
   const first = numberOf(ip)
@@ -42,7 +44,7 @@ function rangeOf(text: string): readonly [number, number] {
   return [from, from + size - 1]
 }
 
-/** NaN: not of IPv4. */
+/** Converts an IPv4 address to a number. Returns NaN for any other text. */
 function numberOf(ip: string): number {
   const parts = ip.split('.').map(Number)
   const isIpv4 = parts.length === 4 && parts.every(part => part >= 0 && part < 256)

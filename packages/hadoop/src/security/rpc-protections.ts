@@ -4,7 +4,7 @@ import type { Protection } from '@baton/security'
 const PROTECTION = 'hadoop.rpc.protection'
 const PROTECTIONS: readonly Protection[] = ['authentication', 'integrity', 'privacy']
 
-/** Of `hadoop.rpc.protection`, the most wanted first. Throws `ConfigurationError`. */
+/** Reads `hadoop.rpc.protection`, in order of preference. Throws `ConfigurationError`. */
 export function rpcProtections(conf: Configuration): readonly Protection[] {
   const found = conf.getTrimmedStrings(PROTECTION).map(text => {
     const known = PROTECTIONS.find(protection => protection === text.toLowerCase())

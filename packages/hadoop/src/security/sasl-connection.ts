@@ -1,6 +1,7 @@
 /**
- * A link after a login with `integrity` or `privacy`: each piece that is sent, whole RPC frames with
- * their lengths, leaves in one signed or sealed token, and what comes in is taken out of its own.
+ * Wraps a connection after a login with `integrity` or `privacy`. Each `send`, which consists of
+ * whole RPC frames including their lengths, becomes one signed or encrypted token. Received tokens
+ * are verified and unwrapped.
  */
 import { messageOf } from '@baton/runtime'
 import type { Address, CloseCause, Connection } from '@baton/runtime'
@@ -15,13 +16,13 @@ import { FrameCutter, FrameLengthError } from '../ipc/frame-cutter.ts'
 import { REQUEST_LIMIT_KEY, RESPONSE_LIMIT_KEY, SASL_WRAP } from '../ipc/rpc-constants.ts'
 import type { SecurityContext } from '@baton/security'
 
-/** How tokens go on the wire from here, and come in. */
+/** Describes how the client or the server frames the tokens that it sends and receives. */
 interface Side {
   readonly encode: (token: Uint8Array) => Uint8Array
   readonly decode: (frame: Uint8Array) => RpcSasl | undefined
-  /** Who else is there, for messages. */
+  /** The name of the peer in error messages. */
   readonly other: string
-  /** Hadoop's key for how much may come in at once. */
+  /** Hadoop's key for the size limit of received frames. */
   readonly limitKey: string
 }
 
@@ -55,7 +56,7 @@ export class SaslConnection implements Connection {
   onDrain: () => void = () => {}
   onClose: (cause: CloseCause) => void = () => {}
 
-  /** The context is released when the link has ended. */
+  /** The security context is released when the connection closes. */
   constructor(link: Connection, context: SecurityContext, options: SaslConnectionOptions) {
     this.#link = link
     this.#context = context
@@ -122,7 +123,9 @@ export class SaslConnection implements Connection {
     }
   }
 
-  /** Nothing unprotected is taken, an error neither: anybody on the way could have written it. */
+  /**
+   * Unwraps a frame. Unprotected frames, even errors, are rejected because they could be forged.
+   */
   #unwrap(frame: Uint8Array): Uint8Array {
     const message = this.#side.decode(frame)
     const { other } = this.#side

@@ -1,6 +1,7 @@
 /**
- * Which Kerberos principal a server of Hadoop RPC must have (Java `SaslRpcClient.getServerPrincipal`).
- * The server names itself; a ticket is asked for only where the configuration expects that name.
+ * Determines the Kerberos principal that a Hadoop RPC server must have (Java
+ * `SaslRpcClient.getServerPrincipal`). The server advertises its name, and the client requests a
+ * ticket only if that name matches the configuration.
  */
 import type { Network } from '@baton/runtime'
 import { addressOf, configuredHostName, type Configuration } from '../conf/index.ts'
@@ -9,7 +10,10 @@ import { CLASS_ARGUMENT, SaslError } from '@baton/security'
 
 const NAMENODE = {
   principal: 'dfs.namenode.kerberos.principal',
-  /** Where haadmin and ZKFC copy the principal to; only the pattern is read from here. */
+  /**
+   * Hadoop's haadmin and ZKFC copy the principal to `hadoop.security.service.user.name.key`, so the
+   * pattern is read from that key's `.pattern`.
+   */
   pattern: 'hadoop.security.service.user.name.key.pattern',
 }
 const JOURNALNODE = {
@@ -21,21 +25,21 @@ const JOURNAL_PROTOCOLS: ReadonlySet<string> = new Set([
   InterQJournalProtocol.name,
 ])
 
-/** All others are spoken by a NameNode, or by its controller, which has the same principal. */
+/** Returns the keys for a protocol's server. A NameNode and its controller share one principal. */
 function keysOf(protocol: string): typeof NAMENODE {
   return JOURNAL_PROTOCOLS.has(protocol) ? JOURNALNODE : NAMENODE
 }
 
 export interface ServerNames {
-  /** What the server calls itself, without a realm: `nn/host`. */
+  /** The name that the server advertises, without a realm, such as `nn/host`. */
   readonly advertised: string
-  /** The same with the default realm of krb5.conf. */
+  /** The advertised name with the default realm of krb5.conf. */
   readonly withRealm: string
-  /** Canonical name of the address we are connected to. */
+  /** The canonical host name of the server's address. */
   readonly hostName: string
 }
 
-/** The full principal to ask a ticket for. Throws `SaslError`. */
+/** Returns the full principal to request a ticket for. Throws `SaslError` on a mismatch. */
 export function serverPrincipal(conf: Configuration, protocol: string, names: ServerNames): string {
   const keys = keysOf(protocol)
   const pattern = conf.get(keys.pattern)
@@ -53,12 +57,15 @@ export function serverPrincipal(conf: Configuration, protocol: string, names: Se
     const what = 'Kerberos principal name does NOT have the expected hostname part'
     throw new SaslError(CLASS_ARGUMENT, `${what}: ${expected}`)
   }
-  // The realm is the configuration's: the server does not say its own.
+  // The server does not advertise its realm, so the realm comes from the configuration.
   if (expected.startsWith(`${names.advertised}@`)) return expected
   throw invalid(`${names.withRealm}, expecting: ${expected}`)
 }
 
-/** Without the server's word; undefined where the configuration names none, or only a pattern. */
+/**
+ * Returns a server's principal from the configuration alone, without contacting the server. Returns
+ * undefined if no principal or only a pattern is configured.
+ */
 export function configuredPrincipal(
   conf: Configuration,
   protocol: string,
@@ -68,7 +75,7 @@ export function configuredPrincipal(
   return configured === '' ? undefined : principalAt(configured, hostName)
 }
 
-/** Of a daemon in a secured cluster: the keys that name its keytab and principal, and its host for `_HOST`. */
+/** The keys that name a daemon's keytab and principal, and the host that replaces `_HOST`. */
 export interface OwnIdentity {
   readonly keys: { readonly keytab: string; readonly principal: string }
   readonly host: string
@@ -77,8 +84,8 @@ export interface OwnIdentity {
 const NAMENODE_ADDRESS = 'dfs.namenode.rpc-address'
 
 /**
- * Of a NameNode, which its controller logs in as: the host is that of the RPC address, also where
- * there is a service RPC address. `conf` is this NameNode's view.
+ * Returns the identity of a NameNode, which its controller also uses. The host comes from the RPC
+ * address, even if a service RPC address is set. `conf` must be the result of `promoteKeys`.
  */
 export function nameNodeIdentity(conf: Configuration): OwnIdentity {
   const address = addressOf(conf, NAMENODE_ADDRESS)
@@ -87,7 +94,7 @@ export function nameNodeIdentity(conf: Configuration): OwnIdentity {
   return { keys: { keytab, principal: NAMENODE.principal }, host: address.host }
 }
 
-/** Whom a daemon logs in as; empty where no principal is configured. */
+/** Returns the principal as which a daemon logs in, or an empty string if none is configured. */
 export async function ownPrincipal(
   conf: Configuration,
   { keys, host }: OwnIdentity,
@@ -103,7 +110,9 @@ function invalid(what: string): SaslError {
   return new SaslError(CLASS_ARGUMENT, `Server has invalid Kerberos principal: ${what}`)
 }
 
-/** `nn/_HOST@REALM` for one host; every other form stays as it is. */
+/**
+ * Replaces `_HOST` in a principal of the form `nn/_HOST@REALM`. Other forms are returned unchanged.
+ */
 export function principalAt(principal: string, hostName: string): string {
   const [service, host, realm, ...more] = principal.split(/[/@]/)
   if (host !== '_HOST' || realm === undefined || more.length > 0) return principal
@@ -112,7 +121,9 @@ export function principalAt(principal: string, hostName: string): string {
 
 const GLOB_PART = /\\.|\[[!^]?\]?[^\]]*\]|\{[^{}]*\}|[^]/g
 
-/** Hadoop's `GlobPattern`: `*`, `?`, `[a-z]`, `[^a]`, `{nn,jn}`, and `\` before a plain character. */
+/**
+ * Compiles Hadoop's `GlobPattern` syntax: `*`, `?`, `[a-z]`, `[^a]`, `{nn,jn}` and `\` as escape.
+ */
 function globExpression(pattern: string): RegExp {
   return new RegExp(`^${globSource(pattern)}$`, 's')
 }

@@ -7,7 +7,7 @@ const ZKFC = 'org.apache.hadoop.ha.ZKFCProtocol'
 const QJOURNAL = 'org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol'
 const NN = 'nn/nn1.example@EXAMPLE.TEST'
 
-/** Who asks from where; the one name server knows of 10.0.0.1 is nn1.example. */
+/** Authorizes one caller. The fake DNS has a single entry: nn1.example is 10.0.0.1. */
 async function ask(
   entries: Readonly<Record<string, string>>,
   protocol: string,

@@ -1,6 +1,7 @@
 /**
- * Who may call which protocol (Java `ServiceAuthorizationManager`), by `hadoop-policy.xml`, whose keys
- * the configuration has where `hadoop.security.authorization` is on.
+ * Decides which users and hosts may call which protocol (Java `ServiceAuthorizationManager`). The
+ * ACLs come from `hadoop-policy.xml`, which is loaded into the configuration if
+ * `hadoop.security.authorization` is on.
  */
 import type { Network, Runtime } from '@baton/runtime'
 import type { Configuration } from '../conf/index.ts'
@@ -23,7 +24,7 @@ import { principalAt } from './server-principal.ts'
 
 interface Policy {
   readonly acl: string
-  /** With Kerberos the caller has to be exactly this one. */
+  /** The key that names the only principal that may call this protocol when Kerberos is on. */
   readonly client?: string
 }
 
@@ -43,7 +44,7 @@ const POLICIES: Readonly<Record<string, Policy>> = {
 }
 const DEFAULT = 'security.service.authorization.default'
 const EVERYBODY = '*'
-/** By this name Java's log has these lines, which are often kept apart. */
+/** Hadoop's logger name for these audit messages. Operators often route it to a separate file. */
 const AUDIT = 'SecurityLogger.org.apache.hadoop.security.authorize.ServiceAuthorizationManager'
 
 interface Rule {
@@ -54,7 +55,7 @@ interface Rule {
   readonly blockedHosts: MachineList
 }
 
-/** Rejects with a `ServiceException` where the caller may not use the protocol. */
+/** Rejects with a `ServiceException` if the caller may not use the protocol. */
 export type Authorize = (protocol: string, caller: CallContext) => Promise<void>
 
 interface Options extends GroupSource {
@@ -62,7 +63,10 @@ interface Options extends GroupSource {
   readonly runtime: Pick<Runtime, 'network' | 'logger'>
 }
 
-/** Undefined where it is off. Throws `ConfigurationError`. */
+/**
+ * Returns the authorization check, or undefined if authorization is off. Throws
+ * `ConfigurationError`.
+ */
 export function serviceAuthorization(options: Options): Authorize | undefined {
   const { conf, runtime } = options
   if (!conf.getBoolean('hadoop.security.authorization', false)) return undefined
@@ -141,7 +145,9 @@ async function refusalOf(
   }
 }
 
-/** A name is looked up only where it matters. */
+/**
+ * Replaces `_HOST` with the caller's host name. The DNS lookup is skipped if there is no `_HOST`.
+ */
 async function principalFrom(
   configured: string,
   ip: string,

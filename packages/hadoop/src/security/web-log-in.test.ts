@@ -18,7 +18,7 @@ type Ask = (
   isSecured?: boolean,
 ) => Promise<HttpAnswer & { readonly text: string }>
 
-/** A web port that tells everybody who he is. */
+/** Starts an authenticating web server that responds with the caller's user name and principal. */
 async function guarded(entries: Readonly<Record<string, string>> = {}): Promise<Ask> {
   vi.spyOn(LibGssapi, 'load').mockResolvedValue(new PlayedGssapi() as never)
   const runtime = { ...createNodeRuntime(), logger: silentLogger }

@@ -1,6 +1,6 @@
 /**
- * Who asks on a web port of a cluster with Kerberos (Hadoop's `AuthenticationFilter`): a ticket by
- * SPNEGO once, then a signed cookie.
+ * Authenticates requests to a web port in a cluster with Kerberos (Hadoop's
+ * `AuthenticationFilter`). A client authenticates once with SPNEGO, and then uses a signed cookie.
  */
 import { createHmac } from 'node:crypto'
 import { readFile, textAnswer } from '@baton/runtime'
@@ -14,19 +14,24 @@ import type { AuthToLocal } from '@baton/security'
 
 const PREFIX = 'hadoop.http.authentication'
 const KEYTAB = 'dfs.web.authentication.kerberos.keytab'
-/** The first that is set counts. */
+/** In both of these lists, the first key that is set is used. */
 const KEYTABS = [KEYTAB, `${PREFIX}.kerberos.keytab`]
 const PRINCIPALS = ['dfs.web.authentication.kerberos.principal', `${PREFIX}.kerberos.principal`]
-/** Every principal of the keytab. */
+/** This value accepts every principal in the keytab. */
 const ANY = '*'
 const SECRET_FILE = `${PREFIX}.signature.secret.file`
 const SECRET_BYTES_MAX = 64 * 1024
 const COOKIE = 'hadoop.auth'
 const NEGOTIATE = /^Negotiate +([A-Za-z0-9+/=]+)$/i
-/** Load balancers have no tickets, and learn no more than whether it is well. */
+/**
+ * Health checks need no authentication. Load balancers have no tickets, and learn only the status.
+ */
 const FREE = /^\/health\/(?:live|ready|active)(?:\?[^#]*)?$/
 const METHODS = ['GET', 'HEAD', 'OPTIONS']
-/** What a cookie may have (RFC 6265), but for `&`, which divides its fields: a name could bring its own. */
+/**
+ * The characters allowed in a cookie (RFC 6265), except `&`. It separates the cookie's fields, so a
+ * name that contains it could inject fields.
+ */
 const IN_COOKIE = /^[!#-%'-+\--:<-[\]-~]+$/
 
 type WebRuntime = Pick<Runtime, 'clock' | 'disk' | 'random' | 'logger'>
@@ -34,24 +39,24 @@ type WebRuntime = Pick<Runtime, 'clock' | 'disk' | 'random' | 'logger'>
 export interface WebLogInOptions {
   readonly conf: Configuration
   readonly runtime: WebRuntime
-  /** For `_HOST`. */
+  /** The host name that replaces `_HOST`. */
   readonly hostName: string
-  /** Whose keys name the keytab where those for all web ports do not. */
+  /** The daemon whose keytab and principal keys are used if the general web keys are not set. */
   readonly part: 'namenode' | 'journalnode'
   /**
-   * The key that has `?user.name=` believed, as Hadoop does where its port asks for no ticket. Absent:
-   * it never is.
+   * The key that makes the server trust `?user.name=`, as Hadoop does on a port without SPNEGO. If
+   * this is absent, `?user.name=` is never trusted.
    */
   readonly trustKey?: string
 }
 
-/** Whether Hadoop's own web ports ask for a ticket. */
+/** True if the configuration makes Hadoop's own web ports require SPNEGO. */
 export function asksForWebTicket(conf: Configuration): boolean {
   const type = conf.getTrimmed(`${PREFIX}.type`) ?? ''
   return isKerberosOn(conf) && !/^(?:simple)?$/i.test(type)
 }
 
-/** The same server, which lets in only who is known. Rejects with `ConfigurationError`. */
+/** Wraps an HTTP server so that it requires authentication. Rejects with `ConfigurationError`. */
 export async function guardHttp(start: StartHttp, options: WebLogInOptions): Promise<StartHttp> {
   const guard = await openWebLogIn(options)
   return (address, answer) =>
@@ -70,7 +75,7 @@ export async function guardHttp(start: StartHttp, options: WebLogInOptions): Pro
     )
 }
 
-/** Rejects with `ConfigurationError`. */
+/** Creates the authenticator for a web port. Rejects with `ConfigurationError`. */
 export async function openWebLogIn(options: WebLogInOptions): Promise<WebLogIn> {
   const { conf, runtime, trustKey } = options
   const gssapi = await LibGssapi.load()
@@ -85,7 +90,7 @@ export async function openWebLogIn(options: WebLogInOptions): Promise<WebLogIn> 
 
 interface WebIdentity {
   readonly keytab: string | undefined
-  /** undefined: any of the keytab. */
+  /** If undefined, any principal in the keytab is accepted. */
   readonly principal: string | undefined
 }
 
@@ -99,7 +104,10 @@ function identityOf({ conf, hostName, part }: WebLogInOptions): WebIdentity {
   return { keytab, principal: principal === ANY ? undefined : named }
 }
 
-/** Else everybody would be refused, and no NameNode could read edits from here. */
+/**
+ * Checks the keytab at startup. Without the right key, the server would reject every request, and
+ * no NameNode could read edits from it.
+ */
 async function checkIdentity(
   gssapi: Gssapi,
   { keytab = '', principal }: WebIdentity,
@@ -128,7 +136,7 @@ async function secretOf(conf: Configuration, { disk, random }: WebRuntime): Prom
 }
 
 interface Known {
-  /** undefined: anybody. */
+  /** The caller, or undefined for an anonymous request. */
   readonly caller: HttpCaller | undefined
   readonly headers: Readonly<Record<string, string>>
 }
@@ -173,7 +181,7 @@ export class WebLogIn {
       return { caller, headers: { 'WWW-Authenticate': `Negotiate${proof}`, ...cookie } }
     } catch (error) {
       if (!(error instanceof GssError) && !(error instanceof RangeError)) throw error
-      // Whoever asks may be anybody, and is told no more.
+      // The client is not authenticated, so log the details and send only a generic error.
       runtime.logger.warn(
         { error: error.message },
         `a login with Kerberos at the web port was refused: ${error.message}`,
@@ -200,8 +208,9 @@ export class WebLogIn {
   }
 
   /**
-   * As Hadoop's own, so that one login serves for all daemons with one secret. None for a name that
-   * a cookie cannot have: who has one logs in each time.
+   * Creates a cookie in Hadoop's format, so that one login works for all daemons that share the
+   * secret. A caller whose name is not valid in a cookie gets no cookie and authenticates on each
+   * request.
    */
   #cookie(
     { user, principal }: HttpCaller,
@@ -219,7 +228,7 @@ export class WebLogIn {
   #fromCookie(header: string): HttpCaller | undefined {
     const [, text = '', signature = ''] =
       /(?:^|;\s*)hadoop\.auth="?([^";]*)&s=([^";&]+)"?/.exec(header) ?? []
-    // Signed once more, so that the time it takes to compare them tells nothing.
+    // Sign both signatures again, so that the time the comparison takes reveals nothing.
     if (text === '' || this.#sign(signature) !== this.#sign(this.#sign(text))) return undefined
     const fields = new Map(text.split('&').map(field => [field[0], field.slice(2)]))
     const { runtime, trustsUserName } = this.#options

@@ -9,7 +9,9 @@ interface Options {
   readonly network: Pick<Network, 'resolve' | 'reverse'>
 }
 
-/** By SPNEGO, without waiting to be asked for it. */
+/**
+ * Returns a function that creates a SPNEGO header for a host, without waiting for a 401 challenge.
+ */
 export function webTickets({ gssapi, credential, network }: Options): GetWebTicket {
   const named = credential === 'ticketCache' ? {} : { userName: credential.principal }
   return async host => {

@@ -1,6 +1,6 @@
 import { DiskError, type Disk, type DiskFile } from '@baton/runtime'
 
-/** A disk that can only be read: path -> text. Everything else is a mistake of the test. */
+/** A read-only disk with the given files. Any operation other than reading throws. */
 export function filesDisk(files: Readonly<Record<string, string | Uint8Array | DiskError>>): Disk {
   const refuse = (): never => {
     throw new Error('this disk is for reading only')

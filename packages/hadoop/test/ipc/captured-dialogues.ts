@@ -1,6 +1,6 @@
 /**
- * Whole connections recorded between Hadoop 3.4.3 and probes of its answers: what the client sent,
- * what the server answered, and whether the server ended the connection.
+ * A complete connection to a Hadoop 3.4.3 server, as recorded: the bytes that the client sent, the
+ * server's response, and whether the server closed the connection.
  */
 export interface CapturedDialogue {
   readonly name: string
@@ -232,7 +232,7 @@ export const CAPTURED_DIALOGUES: readonly CapturedDialogue[] = [
   },
 ]
 
-/** The same, where the answer carries a Java stack trace: what it says before the trace. */
+/** A recorded error response. `message` omits the Java stack trace that followed it. */
 export interface CapturedRefusal {
   readonly name: string
   readonly client: readonly string[]

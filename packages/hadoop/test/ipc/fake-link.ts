@@ -1,6 +1,6 @@
 import type { Address, Cancel, Clock, CloseCause, Connection } from '@baton/runtime'
 
-/** A link whose other end is the test: what was sent is kept, what comes in is said by the test. */
+/** A fake connection that records the bytes sent on it. The test supplies the received bytes. */
 export class FakeLink implements Connection {
   readonly remote: Address = { host: '127.0.0.1', port: 18031 }
   readonly local: Address = { host: '127.0.0.1', port: 40001 }
@@ -10,7 +10,7 @@ export class FakeLink implements Connection {
   onClose: (cause: CloseCause) => void = () => {}
   paused = false
   closed: CloseCause | undefined
-  /** What `send` answers, and how much it says is queued. */
+  /** The return value of `send`. Tests set it and `queuedBytes` to simulate a slow reader. */
   accepts = true
   queuedBytes = 0
 
@@ -42,7 +42,7 @@ export class FakeLink implements Connection {
   }
 }
 
-/** Time that moves when the test says so. */
+/** A clock that moves only when the test calls `advance`. */
 export class ManualClock implements Clock {
   #nowMs = 1_000
   #timers = new Map<number, { dueMs: number; run: () => void }>()
@@ -98,7 +98,7 @@ export function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('hex')
 }
 
-/** Lets every promise that can settle do so. */
+/** Lets pending promise callbacks run. */
 export async function settled(): Promise<void> {
   for (let turn = 0; turn < 20; turn += 1) await Promise.resolve()
 }

@@ -6,7 +6,7 @@ import { FakeLink, ManualClock } from './fake-link.ts'
 
 const ADDRESS: Address = { host: '127.0.0.1', port: 8019 }
 
-/** A server whose connections are made by the test. */
+/** Starts an RPC server on a fake network. The test opens connections by calling `link`. */
 export async function serve(options: Partial<IpcServerOptions> = {}) {
   let accept: (link: Connection) => void = () => {}
   const network: Network = {
@@ -35,7 +35,9 @@ export async function serve(options: Partial<IpcServerOptions> = {}) {
   }
 }
 
-/** Answers as the recorded daemons did: an active NameNode, a willing controller. */
+/**
+ * Registers handlers that respond like the recorded daemons: an active NameNode and its controller.
+ */
 export function registerRecorded(server: IpcServer, protocols: readonly string[]): void {
   const ha = {
     monitorHealth: implement(HAServiceProtocol.monitorHealth, () => ({})),

@@ -1,4 +1,7 @@
-/** Calls recorded between NameNodes and JournalNodes of Hadoop 3.4.3: the two messages of each. */
+/**
+ * The request and response of a call, recorded between a NameNode and a JournalNode of Hadoop
+ * 3.4.3.
+ */
 export interface CapturedCall {
   readonly method: string
   readonly request: string

@@ -1,7 +1,7 @@
 /**
- * What a client of Hadoop RPC says until the server knows who it is (Java `SaslRpcClient`), with the
- * one method that Baton has, Kerberos. Who computes the tokens, and where the bytes go, is the
- * driver's business.
+ * The client's state machine for SASL authentication in Hadoop RPC (Java `SaslRpcClient`). Kerberos
+ * is the only supported method. The driver, `kerberos-log-in.ts`, computes the tokens and does the
+ * network I/O.
  */
 import { Effects, unreachable, type Core } from '@baton/runtime'
 import { isFieldSet } from '@bufbuild/protobuf'
@@ -21,9 +21,9 @@ import { CLASS_ACCESS, CLASS_SASL, SaslError } from '@baton/security'
 export type SaslInput =
   | { readonly kind: 'begin' }
   | { readonly kind: 'received'; readonly message: RpcSasl }
-  /** What `evaluate` came to. `isComplete`: the mechanism has no more to say. */
+  /** The result of `initiate` or `evaluate`. `isComplete` is true if the mechanism has finished. */
   | { readonly kind: 'evaluated'; readonly token: Uint8Array; readonly isComplete: boolean }
-  /** What was asked for, `initiate` or `evaluate`, cannot be done. */
+  /** The requested `initiate` or `evaluate` failed. */
   | { readonly kind: 'failed'; readonly error: Error }
   | { readonly kind: 'wake' }
 
@@ -31,11 +31,14 @@ type ServerAuth = Pick<RpcSaslAuth, 'method' | 'mechanism' | 'protocol' | 'serve
 
 export type SaslEffect =
   | { readonly kind: 'send'; readonly message: SaslMessage }
-  /** Begin the mechanism towards a server of this name, `nn/host`, which is still to be judged. */
+  /**
+   * Start the mechanism for the service that the server advertised, such as `nn/host`. The driver
+   * must first check that name against the configuration.
+   */
   | { readonly kind: 'initiate'; readonly service: string }
   | { readonly kind: 'evaluate'; readonly challenge: Uint8Array }
   | { readonly kind: 'succeed' }
-  /** `isServerSilent`: it says nothing at all, as one that hangs. */
+  /** Authentication failed. `isServerSilent` is true if the server did not respond in time. */
   | { readonly kind: 'fail'; readonly error: Error; readonly isServerSilent?: boolean }
 
 const SIMPLE_SERVER =
@@ -45,7 +48,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   readonly #effects = new Effects<SaslEffect>()
   readonly #timeoutMs: number
   readonly #adviceWithoutTicket: string
-  /** Who has to say something next. */
+  /** The party whose input is expected next. */
   #waitsFor: 'nobody' | 'server' | 'mechanism' = 'nobody'
   #auth: ServerAuth | undefined
   #offered: readonly RpcSaslAuth[] = []
@@ -121,7 +124,9 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
     this.#effects.emit({ kind: 'initiate', service: `${protocol}/${serverId}` })
   }
 
-  /** Only who went through the whole mechanism knows that it is the right server that says so. */
+  /**
+   * Accepts SUCCESS only after the mechanism has completed and thereby authenticated the server.
+   */
   #onSuccess(message: RpcSasl): void {
     if (this.#auth === undefined) return this.#fail(SIMPLE_SERVER, CLASS_ACCESS)
     if (!this.#isComplete) return this.#fail('Client is out of sync with server')
@@ -131,7 +136,8 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   }
 
   #onEvaluated(token: Uint8Array, isComplete: boolean): void {
-    if (this.#waitsFor !== 'mechanism' || this.#auth === undefined) return // it came too late
+    // the login has already ended
+    if (this.#waitsFor !== 'mechanism' || this.#auth === undefined) return
     this.#isComplete = isComplete
     if (this.#isInitiated) return this.#send({ state: SASL_RESPONSE, token })
     this.#isInitiated = true
