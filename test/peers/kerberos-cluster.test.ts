@@ -206,14 +206,14 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     [
       'a wrong realm',
       { args: ['-D', 'dfs.namenode.kerberos.principal=nn/_HOST@OTHER.TEST'] },
-      /asked for a ticket for nn\/localhost@OTHER\.TEST/,
+      /while requesting a ticket for nn\/localhost@OTHER\.TEST/,
     ],
     [
       'the principal of another service',
       { args: ['-D', `dfs.namenode.kerberos.principal=jn/_HOST@${REALM}`] },
       /invalid Kerberos principal: nn\/localhost@.*, expecting: jn\/localhost@/,
     ],
-    ['a clock that is off', { wrap: ['faketime', '-f', '+30m'] }, /refuses the ticket.*clocks/],
+    ['a clock that is off', { wrap: ['faketime', '-f', '+30m'] }, /rejected the ticket.*clocks/],
     ['a ticket that is over', { cache: 'over' }, /there is no valid Kerberos ticket/],
     ['no ticket', { cache: 'none' }, /there is no valid Kerberos ticket/],
   ])('%s: one line, and no role moves', async (_what, caller, message) => {

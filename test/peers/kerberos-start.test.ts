@@ -102,7 +102,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     const env = { LD_PRELOAD: stdout.trim(), FAKETIME: '+30m', FAKETIME_DONT_FAKE_MONOTONIC: '1' }
     const node = start('journalnode', env)
     await until('it serves', () => /serves NameNodes/.test(node.log), { watch: [node] })
-    expect(await ask(ports.journalnode)).toMatch(/refuses the ticket, and its log says why/)
+    expect(await ask(ports.journalnode)).toMatch(/rejected the ticket; see its log/)
     expect(node.log).toContain('a login with Kerberos was refused: Clock skew too great')
     await node.stop()
   })

@@ -15,22 +15,22 @@ test.each([
   ['YES', true],
   [' n ', false],
   ['No', false],
-])('"%s" is an answer', async (line, expected) => {
+])('accepts "%s" as an answer', async (line, expected) => {
   expect(await ask([line])).toEqual([expected, 'Sure? (Y or N) '])
 })
 
-test('another text is asked again', async () => {
+test('asks again after invalid input', async () => {
   expect(await ask(['x', '', 'y'])).toEqual([
     true,
     'Sure? (Y or N) Invalid input: x\nSure? (Y or N) Invalid input: \nSure? (Y or N) ',
   ])
 })
 
-test.each(['constructor', '__proto__', 'yes please'])('"%s" is no yes', async line => {
+test.each(['constructor', '__proto__', 'yes please'])('does not take "%s" as yes', async line => {
   expect((await ask([line, 'n']))[0]).toBe(false)
 })
 
-test('a closed input is a no', async () => {
+test('treats a closed standard input as no', async () => {
   expect((await ask([]))[0]).toBe(false)
   expect((await ask(['maybe']))[0]).toBe(false)
 })

@@ -42,7 +42,7 @@ async function problemsOf(files: Files): Promise<readonly string[]> {
 }
 
 describe('the order of loading', () => {
-  test('defaults, core-site, hdfs-site, then -D', async () => {
+  test('loads the defaults, core-site.xml, hdfs-site.xml and -D in that order', async () => {
     const core = property('a', 'core') + property('b', 'core') + property('c', 'core')
     const hdfs = property('b', 'hdfs') + property('c', 'hdfs')
     const { conf } = await load({
@@ -64,23 +64,23 @@ describe('the order of loading', () => {
     expect(conf.sourceOf('absent')).toBe('not set')
   })
 
-  test('an hdfs default beats core-site.xml, with a warning where to put the key', async () => {
+  test('an HDFS default overrides core-site.xml, and a warning says where to set the key', async () => {
     const { conf, warnings } = await load({ core: property('dfs.ha.zkfc.port', '9000') })
     expect(conf.getInt('dfs.ha.zkfc.port', 1)).toBe(8019)
     expect(warnings.join()).toMatch(/dfs\.ha\.zkfc\.port = "9000".*set it in hdfs-site\.xml/)
   })
 
-  test('within one file the later wins', async () => {
+  test('the later property in a file overrides the earlier one', async () => {
     const { conf } = await load({ core: property('a', '1') + property('a', '2') })
     expect(conf.get('a')).toBe('2')
   })
 
-  test('hdfs-rbf-site.xml is read last where it exists', async () => {
+  test('hdfs-rbf-site.xml overrides the other site files', async () => {
     const other = { '/c/hdfs-rbf-site.xml': configurationXml(property('a', 'rbf')) }
     expect((await load({ hdfs: property('a', 'hdfs'), other })).conf.get('a')).toBe('rbf')
   })
 
-  test('further files come after the site files and must exist', async () => {
+  test('additional files are read after the site files and must exist', async () => {
     const files = { '/x.xml': configurationXml(property('a', 'more')) }
     const disk = filesDisk(files)
     const conf = await Configuration.load({ disk, env: {}, files: ['/x.xml'] })
@@ -89,7 +89,7 @@ describe('the order of loading', () => {
     await expect(missing).rejects.toThrow('/y.xml: no such file')
   })
 
-  test('without a directory there are defaults and -D', async () => {
+  test('without a configuration directory, only the defaults and -D apply', async () => {
     const conf = await Configuration.load({ disk: filesDisk({}), env: {}, overrides: [['a', '']] })
     expect(conf.get('a')).toBe('')
     expect(conf.get('ha.zookeeper.parent-znode')).toBe('/hadoop-ha')
@@ -97,7 +97,7 @@ describe('the order of loading', () => {
 })
 
 describe('final', () => {
-  test('a final key is not overridden by a later file, with a warning', async () => {
+  test('a later file cannot override a final key, and the attempt causes a warning', async () => {
     const files = { core: property('a', '1', FINAL), hdfs: property('a', '2') }
     const { conf, warnings } = await load(files)
     expect(conf.get('a')).toBe('1')
@@ -106,7 +106,7 @@ describe('final', () => {
     ])
   })
 
-  test('the same value again is no reason for a warning', async () => {
+  test('repeating the value of a final key causes no warning', async () => {
     const files = { core: property('a', '1', FINAL), hdfs: property('a', '1') }
     expect((await load(files)).warnings).toEqual([])
   })
@@ -116,38 +116,38 @@ describe('final', () => {
     expect(conf.get('a')).toBe('cli')
   })
 
-  test('only exactly "true" makes it final', async () => {
+  test('a key is final only if <final> contains exactly "true"', async () => {
     for (const text of [' true ', 'TRUE', 'yes', '']) {
       const core = property('a', '1', `<final>${text}</final>`) + property('a', '2')
       expect((await load({ core })).conf.get('a'), text).toBe('2')
     }
   })
 
-  test('an empty value can be final: the key stays unset', async () => {
+  test('a final key with an empty value stays unset', async () => {
     const core = `<property><name>a</name><value/>${FINAL}</property>${property('a', '2')}`
     expect((await load({ core })).conf.get('a')).toBeUndefined()
   })
 })
 
 describe('properties', () => {
-  test('the name is trimmed, the value is kept raw', async () => {
+  test('the name is trimmed, but the value is not', async () => {
     const { conf } = await load({ core: property('\n a \t', '\n x \n') })
     expect(conf.get('a')).toBe('\n x \n')
     expect(conf.getTrimmed('a')).toBe('x')
   })
 
-  test('an empty value element is null: what stood before remains', async () => {
+  test('an empty <value> element keeps the previous value', async () => {
     const hdfs = '<property><name>a</name><value/></property><property><name>b</name></property>'
     const { conf } = await load({ core: property('a', '1'), hdfs })
     expect(conf.get('a')).toBe('1')
     expect(conf.get('b')).toBeUndefined()
   })
 
-  test('a blank value is a value', async () => {
+  test('a value that contains only a space is kept', async () => {
     expect((await load({ core: property('a', ' ') })).conf.get('a')).toBe(' ')
   })
 
-  test('the short form with attributes: elements beat them, empty is empty', async () => {
+  test('a property can use attributes, and child elements override them', async () => {
     const core =
       '<property name="a" value=" v "/><property name="b" value="1"><value>2</value></property>' +
       '<property name="c" value=""/><property name="d" value="1" final="true"/>'
@@ -155,7 +155,7 @@ describe('properties', () => {
     expect(['a', 'b', 'c', 'd'].map(key => conf.get(key))).toEqual([' v ', '2', '', '1'])
   })
 
-  test('description, source and tag are ignored, a missing name is warned of', async () => {
+  test('description, source and tag are ignored, and a missing name causes a warning', async () => {
     const extra = '<source>me</source><tag>x</tag><description>d &gt; e</description>'
     const core = property('a', '1', extra) + '<property><value>lost</value></property>'
     const { conf, warnings } = await load({ core })
@@ -163,7 +163,7 @@ describe('properties', () => {
     expect(warnings).toEqual(['/c/core-site.xml: a <property> without a name is ignored'])
   })
 
-  test('another top element is read, with a warning', async () => {
+  test('a file with an unexpected root element is read with a warning', async () => {
     const other = { '/c/core-site.xml': `<conf>${property('a', '1')}</conf>` }
     const { conf, warnings } = await load({ other })
     expect(conf.get('a')).toBe('1')
@@ -178,13 +178,13 @@ describe('deprecated names', () => {
     ['the old name alone', old, 'old'],
     ['the new name last', old + current, 'new'],
     ['the old name last', current + old, 'old'],
-  ])('%s', async (_, hdfs, expected) => {
+  ])('both names return the last value when the file sets %s', async (_, hdfs, expected) => {
     const { conf } = await load({ hdfs })
     expect(conf.get('dfs.nameservices')).toBe(expected)
     expect(conf.get('dfs.federation.nameservices')).toBe(expected)
   })
 
-  test('as -D, and in a copy', async () => {
+  test('a deprecated name also works as a -D override', async () => {
     const conf = Configuration.fromEntries([['dfs.federation.nameservice.id', 'x']])
     expect(conf.get('dfs.nameservice.id')).toBe('x')
     expect(conf.has('dfs.federation.nameservice.id')).toBe(true)
@@ -214,7 +214,7 @@ describe('the encoding that a file declares', () => {
     ['GB2312', [0xe4, 0xb8, 0xad], '中'],
     // Only Java knows this encoding name.
     ['ISO8859_1', [0x61], 'a'],
-  ])('%s', async (encoding, bytes, expected) => {
+  ])('reads a file that declares %s', async (encoding, bytes, expected) => {
     const text = new TextEncoder()
     const file = [...text.encode(declaring(encoding)), ...bytes, ...text.encode(end)]
     const { conf } = await load({ other: { '/c/core-site.xml': Uint8Array.from(file) } })
@@ -226,7 +226,7 @@ describe('the encoding that a file declares', () => {
     ['little', false],
     ['big', true],
     ['big', false],
-  ])('UTF-16, %s end first, mark %s', async (order, isMarked) => {
+  ])('reads UTF-16 in %s-endian order (byte-order mark: %s)', async (order, isMarked) => {
     const text = `${isMarked ? '\ufeff' : ''}${declaring('UTF-16')}中${end}`
     const file = Buffer.from(text, 'utf16le')
     if (order === 'big') file.swap16()
@@ -241,24 +241,27 @@ describe('includes', () => {
   const fallback = `<xi:fallback>${property('a', 'fallback')}</xi:fallback>`
   const inc = configurationXml(property('a', 'included') + property('i', '1'))
 
-  test('stands where it is: later properties win', async () => {
+  test('an include is expanded in place, so later properties override it', async () => {
     const core = property('a', 'before') + include('inc.xml') + property('i', 'after')
     const { conf } = await load({ core, other: { '/c/inc.xml': inc } })
     expect([conf.get('a'), conf.get('i')]).toEqual(['included', 'after'])
     expect(conf.sourceOf('a')).toBe('/c/inc.xml')
   })
 
-  test.each(['inc.xml', '/c/inc.xml', 'file:///c/inc.xml', 'file:/c/inc.xml'])('%s', async href => {
-    const { conf } = await load({ core: include(href), other: { '/c/inc.xml': inc } })
-    expect(conf.get('i')).toBe('1')
-  })
+  test.each(['inc.xml', '/c/inc.xml', 'file:///c/inc.xml', 'file:/c/inc.xml'])(
+    'resolves the href %s',
+    async href => {
+      const { conf } = await load({ core: include(href), other: { '/c/inc.xml': inc } })
+      expect(conf.get('i')).toBe('1')
+    },
+  )
 
-  test('a file that holds a property and nothing around it', async () => {
+  test('an included file can consist of a single property', async () => {
     const other = { '/c/one.xml': property('a', 'one') }
     expect((await load({ core: include('one.xml'), other })).conf.get('a')).toBe('one')
   })
 
-  test('without the prefix, inside a property, and without href', async () => {
+  test('an include works without the xi prefix or inside a property, and is ignored without href', async () => {
     const inside = '<xi:include href="two.xml"/><name>b</name><value>b</value>'
     const core = `<include href="inc.xml"/><property>${inside}</property><xi:include/>`
     const two = configurationXml(property('t', '2'))
@@ -266,7 +269,7 @@ describe('includes', () => {
     expect([conf.get('i'), conf.get('t'), conf.get('b')]).toEqual(['1', '2', 'b'])
   })
 
-  test('a nested include: in the directory first, then beside the including file', async () => {
+  test('a nested include is searched in the configuration directory, then next to its parent', async () => {
     const other = {
       '/d/one.xml': configurationXml(include('two.xml') + include('three.xml')),
       '/c/two.xml': configurationXml(property('x', 'directory')),
@@ -277,41 +280,41 @@ describe('includes', () => {
     expect([conf.get('x'), conf.get('y')]).toEqual(['directory', 'beside'])
   })
 
-  test('the fallback counts only where the file is missing', async () => {
+  test('the fallback is used only if the file is missing', async () => {
     const core = include('inc.xml', fallback)
     expect((await load({ core })).conf.get('a')).toBe('fallback')
     expect((await load({ core, other: { '/c/inc.xml': inc } })).conf.get('a')).toBe('included')
   })
 
-  test('an empty fallback makes a missing file no error', async () => {
+  test('an empty fallback allows the file to be missing', async () => {
     const { conf } = await load({
       core: include('nope.xml', '<xi:fallback/>') + property('b', '1'),
     })
     expect(conf.get('b')).toBe('1')
   })
 
-  test('errors: missing without fallback, broken in spite of one, remote, endless', async () => {
+  test('missing, malformed, remote and circular includes are errors', async () => {
     expect(await problemsOf({ core: include('nope.xml') })).toEqual([
       '/c/core-site.xml: include of "nope.xml": no such file, and no <fallback> is given',
     ])
     const broken = { core: include('b.xml', fallback), other: { '/c/b.xml': '<configuration>\n<' } }
     expect((await problemsOf(broken)).join()).toMatch(/^\/c\/b\.xml.*not well-formed XML/)
     const remote = { core: include('http://x/y.xml', fallback) }
-    expect((await problemsOf(remote)).join()).toMatch(/not on this machine/)
+    expect((await problemsOf(remote)).join()).toMatch(/not a local path/)
     const self = { other: { '/c/core-site.xml': configurationXml(include('core-site.xml')) } }
     expect((await problemsOf(self)).join()).toMatch(/include each other/)
   })
 
-  test('files that include each other many times end soon', async () => {
+  test('files that include each other repeatedly stop at the include limit', async () => {
     const twice = configurationXml(include('core-site.xml').repeat(2))
     expect((await problemsOf({ other: { '/c/core-site.xml': twice } })).join()).toMatch(
-      /256 in all/,
+      /256 included files/,
     )
   })
 })
 
 describe('problems', () => {
-  test('every broken file is named at once, with its line', async () => {
+  test('one error reports every malformed file with its line number', async () => {
     const other = {
       '/c/core-site.xml': '<configuration>\n<property>\n<name>a</nam></property></configuration>',
       '/c/hdfs-site.xml': '<configuration>\n&nope;</configuration>',
@@ -324,7 +327,7 @@ describe('problems', () => {
     expect(problems[2]).toBe('/c/hdfs-rbf-site.xml: could not be read: EACCES')
   })
 
-  test('a file in another encoding than it says, and in one that nobody knows', async () => {
+  test('reports a file with invalid bytes and a file with an unknown encoding', async () => {
     const start = '<configuration>\n<!-- '
     const strange = (text: string): Uint8Array =>
       Uint8Array.of(...new TextEncoder().encode(text), 0xd6, 0xd0)
@@ -333,11 +336,11 @@ describe('problems', () => {
       '/c/hdfs-site.xml': strange(`<?xml version="1.0" encoding="klingon"?>${start}`),
     }
     const problems = await problemsOf({ other })
-    expect(problems[0]).toMatch(/core-site\.xml, line 2: .*not utf-8: save it as UTF-8/)
-    expect(problems[1]).toMatch(/hdfs-site\.xml, line 1: .*"klingon" is not known here/)
+    expect(problems[0]).toMatch(/core-site\.xml, line 2: .*not valid utf-8: save it as UTF-8/)
+    expect(problems[1]).toMatch(/hdfs-site\.xml, line 1: .*"klingon" is not supported/)
   })
 
-  test('a directory without site files', async () => {
+  test('a directory without site files is an error', async () => {
     const loading = Configuration.load({ directory: '/nope', disk: filesDisk({}), env: {} })
     await expect(loading).rejects.toThrow(/\/nope: neither core-site\.xml nor hdfs-site\.xml/)
   })
@@ -360,7 +363,7 @@ describe('problems', () => {
     expect(collector.problems).toHaveLength(2)
   })
 
-  test('no secret stands in an error', () => {
+  test('an error message hides the value of a secret key', () => {
     const conf = Configuration.fromEntries([['ha.zookeeper.auth', 'digest:u:pw']])
     expect(conf.describe('ha.zookeeper.auth', 'bad')).not.toMatch(/pw/)
   })
@@ -379,12 +382,12 @@ test('values are substituted from environment, system properties and other keys'
   expect(() => deep.get('x')).toThrow(/^x = "\$\{y\}" \(-D\): substitution is too deep/)
 })
 
-test('a name like one of the JavaScript object is not found in the environment', () => {
+test('a variable named like an Object.prototype member is not substituted', () => {
   const conf = Configuration.fromEntries([['a', '${env.constructor}${toString}']])
   expect(conf.get('a')).toBe('${env.constructor}${toString}')
 })
 
-test('any keys and values come back from a file', async () => {
+test('arbitrary keys and values are read back unchanged from a file', async () => {
   const escape = (text: string): string =>
     text.replace(/[<>&\r]/g, found => `&#${found.charCodeAt(0)};`)
   const name = fc.stringMatching(/^[a-z][a-z0-9.-]{0,12}$/)
@@ -402,7 +405,7 @@ test('any keys and values come back from a file', async () => {
 describe('indirection', () => {
   const disk = filesDisk({ '/s': ' digest:u:p\n', '/no': new DiskError('EACCES', '/no') })
 
-  test('@/path stands for the trimmed content of the file', async () => {
+  test('@/path is replaced by the trimmed content of the file', async () => {
     expect(await resolveIndirection('@/s', disk)).toBe('digest:u:p')
     expect(await resolveIndirection('plain', disk)).toBe('plain')
     const conf = Configuration.fromEntries([['ha.zookeeper.auth', ' @/s ']])
@@ -410,7 +413,7 @@ describe('indirection', () => {
     expect(await getIndirect(conf, 'absent', disk)).toBeUndefined()
   })
 
-  test('a missing or unreadable file is a problem naming key and file', async () => {
+  test('the error for a missing or unreadable file names the key and the file', async () => {
     const read = (value: string): Promise<unknown> =>
       getIndirect(Configuration.fromEntries([['k', value]]), 'k', disk)
     await expect(read('@/nope')).rejects.toThrow('k (-D) = "@/nope": the file /nope does not exist')

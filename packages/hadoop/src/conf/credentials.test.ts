@@ -23,33 +23,33 @@ function load(entries, env = {}) {
   return Configuration.load({ disk, env, overrides })
 }
 
-test('a password of the store beats the one in the site files', async () => {
+test('a password in the credential store overrides the password in the site files', async () => {
   const conf = await load({ 'zk.pass': 'in the file', other: '@/nowhere' })
   expect(await getPassword(conf, 'zk.pass', disk)).toBe('digest:hdfs-zkfcs:sécret')
   expect(await getIndirectPassword(conf, 'zk.pass', disk)).toBe('digest:hdfs-zkfcs:sécret')
   expect(await getPassword(conf, 'other', disk)).toBe('@/nowhere')
 })
 
-test('without the clear-text fallback the site files have none', async () => {
+test('passwords in the site files are ignored if the clear-text fallback is off', async () => {
   const conf = await load({ other: 'x', 'hadoop.security.credential.clear-text-fallback': 'false' })
   expect(await getPassword(conf, 'other', disk)).toBeUndefined()
 })
 
-test('the password of the store comes from the environment, or from the file that a key names', async () => {
+test("the store's password comes from the environment or from the configured password file", async () => {
   const key = 'hadoop.security.credstore.java-keystore-provider.password-file'
   const file = join(directory, 'password')
   writeFileSync(file, 'none\n')
   expect(await getPassword(await load({ [key]: file }), 'zk.pass', disk)).toContain('digest')
   const wrong = await load({ [key]: file }, { HADOOP_CREDSTORE_PASSWORD: 'wrong' })
   await expect(getPassword(wrong, 'zk.pass', disk)).rejects.toThrow(
-    /provider\.path.*the password does not fit: HADOOP_CREDSTORE_PASSWORD or/,
+    /provider\.path.*the password does not fit: set the store's password with HADOOP_CREDSTORE_PASSWORD or/,
   )
 })
 
 test.each([
-  ['jceks://hdfs@nn1/a.jceks', 'only a store in a file of this machine is read'],
-  ['bcfks://file/a', 'only jceks and localjceks are read'],
-])('%s is refused', async (provider, text) => {
+  ['jceks://hdfs@nn1/a.jceks', 'only local credential stores are supported'],
+  ['bcfks://file/a', 'only jceks and localjceks providers are supported'],
+])('the provider %s is rejected', async (provider, text) => {
   const conf = await load({ [PATH]: provider })
   await expect(getPassword(conf, 'zk.pass', disk)).rejects.toThrow(text)
 })

@@ -24,13 +24,13 @@ export async function getPassword(
   disk: Disk,
 ): Promise<string | undefined> {
   for (const provider of conf.getTrimmedStrings(PATH)) {
-    const found = await findIn(conf, provider, key, disk)
+    const found = await findInProvider(conf, provider, key, disk)
     if (found !== undefined) return found
   }
   return conf.read(COMMON_KEYS.takesClearPasswords) ? conf.get(key) : undefined
 }
 
-async function findIn(
+async function findInProvider(
   conf: Configuration,
   provider: string,
   key: string,
@@ -40,33 +40,33 @@ async function findIn(
   if (provider.startsWith('user:')) return undefined
   const [, nested, path = ''] = /^(?:local)?jceks:\/\/([^/]*)(\/.*)$/.exec(provider) ?? []
   const refuse = (text: string): ConfigurationError => conf.problem(PATH, `${provider}: ${text}`)
-  if (nested === undefined) throw refuse('only jceks and localjceks are read')
+  if (nested === undefined) throw refuse('only jceks and localjceks providers are supported')
   if (nested !== 'file') {
-    throw refuse('only a store in a file of this machine is read: jceks://file/path')
+    throw refuse('only local credential stores are supported: use jceks://file/path')
   }
   try {
     const bytes = await readFile(disk, decodeURI(path), BYTES_MAX)
     if (bytes === undefined) {
-      conf.warn(PATH, `${path} does not exist, so no password is found there`)
+      conf.warn(PATH, `the credential store ${path} does not exist and is skipped`)
       return undefined
     }
     const { secrets } = await readKeyStore(bytes, { store: await storePassword(conf, disk) })
     return secrets.get(key.toLowerCase())?.().toString('utf8')
   } catch (error) {
     if (error instanceof KeyStoreError) {
-      const where = `${PASSWORD_VARIABLE} or ${PASSWORD_FILE} has it`
+      const advice = `set the store's password with ${PASSWORD_VARIABLE} or ${PASSWORD_FILE}`
       throw refuse(
-        error.message.includes('password') ? `${error.message}: ${where}` : error.message,
+        error.message.includes('password') ? `${error.message}: ${advice}` : error.message,
       )
     }
-    if (error instanceof DiskError) throw refuse(`it cannot be read (${error.code})`)
+    if (error instanceof DiskError) throw refuse(`the file cannot be read (${error.code})`)
     throw error
   }
 }
 
 /**
  * Returns the password of the credential stores. A relative password file is looked up in the
- * directory of the site files, where Java's class path begins.
+ * directory of the site files, advice Java's class path begins.
  */
 async function storePassword(conf: Configuration, disk: Disk): Promise<string> {
   const given = conf.environment(PASSWORD_VARIABLE)

@@ -51,14 +51,14 @@ const NAMES: Readonly<Record<string, string>> = {
 const network = { resolve, reverse: async (ip: string) => NAMES[ip] ?? ip }
 
 describe('nameservices and NameNodes', () => {
-  test('ids are trimmed and counted once', () => {
+  test('IDs are trimmed and deduplicated', () => {
     const found = conf({ 'dfs.nameservices': ' a ,b,,a' })
     expect(getNameServiceIds(found)).toEqual(['a', 'b'])
     expect(getNameNodeIds(conf(), 'c1')).toEqual(['nn1', 'nn2'])
     expect(getNameNodeIds(conf(), 'other')).toEqual([])
   })
 
-  test('without -ns the sole nameservice, else an error that names the option', () => {
+  test('selects the only nameservice, and asks for -ns if there are several', () => {
     expect(onlyNameServiceId(conf())).toBe('c1')
     const two = conf({ 'dfs.nameservices': 'c1,c2' })
     expect(() => onlyNameServiceId(two)).toThrow(
@@ -71,13 +71,13 @@ describe('nameservices and NameNodes', () => {
 })
 
 describe('addresses', () => {
-  test('the service RPC address beats the RPC address', () => {
+  test('the service RPC address takes precedence over the RPC address', () => {
     expect(serviceRpcAddress(conf(), 'c1', 'nn1')).toEqual({ host: 'host1', port: 8020 })
     const service = conf({ 'dfs.namenode.servicerpc-address.c1.nn1': 'host1:8040' })
     expect(serviceRpcAddress(service, 'c1', 'nn1').port).toBe(8040)
   })
 
-  test('the port is 8020 where none is given', () => {
+  test('the port defaults to 8020', () => {
     for (const text of ['h', 'h:', ' h ', 'hdfs://h/']) {
       const found = conf({ 'dfs.namenode.rpc-address.c1.nn1': text })
       expect(serviceRpcAddress(found, 'c1', 'nn1'), text).toEqual({ host: 'h', port: 8020 })
@@ -91,14 +91,17 @@ describe('addresses', () => {
     ['a_b:1', /not a host name/],
     ['::1:5', /not a valid host:port/],
     ['', /not a valid host:port/],
-  ])('"%s" is refused, naming the key and where it stands', (text, message) => {
-    const key = 'dfs.namenode.rpc-address.c1.nn1'
-    const read = (): unknown => serviceRpcAddress(conf({ [key]: text }), 'c1', 'nn1')
-    expect(read).toThrow(message)
-    expect(read).toThrow(`${key} = "${text}" (-D)`)
-  })
+  ])(
+    'the address "%s" is rejected with an error that names the key and its source',
+    (text, message) => {
+      const key = 'dfs.namenode.rpc-address.c1.nn1'
+      const read = (): unknown => serviceRpcAddress(conf({ [key]: text }), 'c1', 'nn1')
+      expect(read).toThrow(message)
+      expect(read).toThrow(`${key} = "${text}" (-D)`)
+    },
+  )
 
-  test('an unknown NameNode', () => {
+  test('the error for an unknown NameNode lists the configured IDs', () => {
     const text = "Unable to determine service address for namenode 'nn9'"
     expect(() => serviceRpcAddress(conf(), 'c1', 'nn9')).toThrow(
       `${text}\nKnown: nn1, nn2 (dfs.ha.namenodes.c1)`,
@@ -108,7 +111,7 @@ describe('addresses', () => {
     )
   })
 
-  test('the lifeline counts only with the full suffix', () => {
+  test('the lifeline address is read only from the fully suffixed key', () => {
     const key = 'dfs.namenode.lifeline.rpc-address'
     const short = conf({ [key]: 'h:1', [`${key}.c1`]: 'h:2' })
     expect(lifelineRpcAddress(short, 'c1', 'nn1')).toBeUndefined()
@@ -116,7 +119,7 @@ describe('addresses', () => {
     expect(lifelineRpcAddress(full, 'c1', 'nn1')).toEqual({ host: 'h', port: 3 })
   })
 
-  test('the controller: host of its NameNode, port by the most specific key', () => {
+  test("a controller has its NameNode's host and the port from the most specific key", () => {
     const port = 'dfs.ha.zkfc.port'
     expect(zkfcAddress(conf(), 'c1', 'nn1')).toEqual({ host: 'host1', port: 8019 })
     const all = conf({ [port]: '1', [`${port}.c1`]: '2', [`${port}.c1.nn1`]: '3' })
@@ -126,7 +129,7 @@ describe('addresses', () => {
     expect(() => zkfcAddress(conf({ [port]: '-1' }), 'c1', 'nn1')).toThrow(/from 0 to 65535/)
   })
 
-  test('it binds to the bind host of the service RPC, of the RPC, or to the host itself', () => {
+  test("a controller binds to the service RPC bind host, the RPC bind host or the NameNode's host", () => {
     expect(zkfcBindAddress(conf(), 'c1', 'nn1')).toEqual({ host: 'host1', port: 8019 })
     const rpc = { 'dfs.namenode.rpc-bind-host.c1.nn1': '10.0.0.9' }
     expect(zkfcBindAddress(conf(rpc), 'c1', 'nn1').host).toBe('10.0.0.9')
@@ -134,7 +137,7 @@ describe('addresses', () => {
     expect(zkfcBindAddress(conf(service), 'c1', 'nn1').host).toBe('0.0.0.0')
   })
 
-  test('a wildcard web address is reached at the NameNode host', () => {
+  test("a wildcard host in the web address is replaced by the NameNode's host", () => {
     expect(httpAddress(conf(), 'c1', 'nn1')).toEqual({ host: 'host1', port: 9870 })
     const own = conf({ 'dfs.namenode.http-address.c1.nn1': 'web:99' })
     expect(httpAddress(own, 'c1', 'nn1')).toEqual({ host: 'web', port: 99 })
@@ -160,11 +163,11 @@ describe('promotion of suffixed keys', () => {
     [{ [key]: 'all', [`${key}.c1.nn2`]: 'nn' }, 'all'],
     [{ [key]: 'all', [`${key}.nn1`]: 'nn' }, 'all'],
     [{ [key]: 'all', [`${key}.c1.nn1`]: '' }, ''],
-  ])('%j gives %s', (entries, expected) => {
+  ])('the entries %j give the plain key the value %s', (entries, expected) => {
     expect(promoteKeys(conf(entries), 'c1', 'nn1').get(key)).toBe(expected)
   })
 
-  test('identity and default file system follow, and the source names the key', () => {
+  test('promotion sets the IDs and fs.defaultFS, and records the source key', () => {
     const promoted = promoteKeys(conf({ 'ha.zookeeper.quorum.c1': 'z:1' }), 'c1', 'nn1')
     expect(promoted.get('dfs.nameservice.id')).toBe('c1')
     expect(promoted.get('dfs.ha.namenode.id')).toBe('nn1')
@@ -180,16 +183,16 @@ describe('promotion of suffixed keys', () => {
   })
 })
 
-describe('which NameNode this machine is', () => {
+describe('identifying the local NameNode', () => {
   const identity = (entries: Entries, local: readonly string[]): Promise<unknown> =>
     localIdentity(conf(entries), local, resolve)
 
-  test('by the local address', async () => {
+  test('finds the NameNode by a local IP address', async () => {
     const found = await identity({}, ['10.0.0.2', '127.0.0.1'])
     expect(found).toEqual({ nameserviceId: 'c1', namenodeId: 'nn2' })
   })
 
-  test('by dfs.ha.namenode.id, no name is looked up', async () => {
+  test('uses dfs.ha.namenode.id without any DNS lookup', async () => {
     const broken = { 'dfs.ha.namenode.id': 'nn1', 'dfs.namenode.rpc-address.c1.nn1': 'nope:1' }
     expect(await identity(broken, [])).toEqual({ nameserviceId: 'c1', namenodeId: 'nn1' })
   })
@@ -200,7 +203,7 @@ describe('which NameNode this machine is', () => {
     'dfs.namenode.rpc-address.c2.nn1': 'host2:1',
     'dfs.namenode.rpc-address.c2.nn3': 'host2:2',
   }
-  test('with two nameservices: by address, by NameNode id and address, by both ids', async () => {
+  test('with two nameservices, finds the NameNode by address, by ID and address, or by both IDs', async () => {
     expect(await identity(two, ['10.0.0.1'])).toEqual({ nameserviceId: 'c1', namenodeId: 'nn1' })
     const byId = { ...two, 'dfs.ha.namenode.id': 'nn3' }
     expect(await identity(byId, ['10.0.0.2'])).toEqual({ nameserviceId: 'c2', namenodeId: 'nn3' })
@@ -208,7 +211,7 @@ describe('which NameNode this machine is', () => {
     expect(await identity(both, [])).toEqual({ nameserviceId: 'c2', namenodeId: 'nn3' })
   })
 
-  test('several local addresses ask for both ids', async () => {
+  test('asks for both IDs if several NameNodes have a local address', async () => {
     const same = { 'dfs.namenode.rpc-address.c1.nn1': 'host2:1' }
     const expected =
       /Configuration has multiple addresses that match local node's address.*dfs\.ha\.namenode\.id/
@@ -220,7 +223,7 @@ describe('which NameNode this machine is', () => {
     await expect(identity(loopback, [])).rejects.toThrow(expected)
   })
 
-  test('a nameservice that is misspelt in one place', async () => {
+  test('points out a nameservice that is spelled differently in two keys', async () => {
     const text =
       'dfs.nameservices names "c11", but the files have dfs.ha.namenodes.c1:' +
       ' one of the two is misspelt'
@@ -231,7 +234,7 @@ describe('which NameNode this machine is', () => {
     expect(() => serviceRpcAddress(conf(misspelt), 'c11', 'nn1')).toThrow(`'nn1'\n${text}`)
   })
 
-  test('an address whose key is misspelt is named as missing', async () => {
+  test('reports an RPC address as not set if its key is misspelled', async () => {
     const { 'dfs.namenode.rpc-address.c1.nn2': address = '', ...rest } = BASE
     const entries = { ...rest, 'dfs.namenode.rpc-adress.c1.nn2': address }
     const misspelt = Configuration.fromEntries(Object.entries(entries))
@@ -240,7 +243,7 @@ describe('which NameNode this machine is', () => {
     )
   })
 
-  test('no local address, unknown ids, no HA, no nameservice', async () => {
+  test('fails if no address is local, an ID is unknown, HA is off or no nameservice is set', async () => {
     await expect(identity({}, ['10.9.9.9'])).rejects.toThrow(
       /You may run zkfc on the node other than namenode/,
     )
@@ -258,7 +261,7 @@ describe('which NameNode this machine is', () => {
 })
 
 describe('Java host names and address texts', () => {
-  test('an IP literal becomes its reverse lookup name, a name stays', async () => {
+  test('an IP literal is replaced by its reverse DNS name, and a host name is kept', async () => {
     expect(await configuredHostName({ host: '127.0.0.1' }, network)).toBe('localhost')
     const keeps = { getBoolean: () => false }
     expect(await nameNodeHostName(keeps, { host: '127.0.0.1' }, network)).toBe('127.0.0.1')
@@ -269,7 +272,7 @@ describe('Java host names and address texts', () => {
   })
 
   test.each(['10.0.0.8', '10.0.0.9'])(
-    '%s, whose name resolves elsewhere or nowhere, stays a literal as in Java',
+    '%s stays an IP literal, as in Java, because its name does not resolve back to it',
     async host => {
       expect(await configuredHostName({ host }, network)).toBe(host)
       const address = { host, port: 8020 }
@@ -286,11 +289,11 @@ describe('Java host names and address texts', () => {
     [undefined, '::1', '/[0:0:0:0:0:0:0:1]:8020'],
     ['v6', 'fe80::a:0:1%eth0', 'v6/[fe80:0:0:0:0:a:0:1]:8020'],
     [undefined, '::ffff:1.2.3.4', '/[0:0:0:0:0:ffff:102:304]:8020'],
-  ])('%s and %s print as %s', (name, ip, expected) => {
+  ])('the host %s with the address %s is printed as %s', (name, ip, expected) => {
     expect(javaAddressText(name, ip, 8020)).toBe(expected)
   })
 
-  test('a configured address before and after Java asked for its name', async () => {
+  test('formats an address as Java does before and after the name lookup', async () => {
     const text = (host: string, named: boolean): Promise<string> =>
       resolveJavaAddressText({ host, port: 1 }, network, { named })
     expect(await text('127.0.0.1', false)).toBe('/127.0.0.1:1')

@@ -98,7 +98,7 @@ function localNameServiceId(conf: Configuration, local: readonly Identity[]): st
   }
   const [first] = ids
   if (first === undefined) {
-    throw conf.problem(NAMESERVICES, 'names no nameservice; set it in hdfs-site.xml')
+    throw conf.problem(NAMESERVICES, 'no nameservice is configured; set this key in hdfs-site.xml')
   }
   if (ids.length === 1) return first
   const namenodeId = conf.getTrimmed('dfs.ha.namenode.id')
@@ -128,7 +128,7 @@ async function localNameNodes(
   localAddresses: readonly string[],
   resolve: (host: string) => Promise<readonly string[]>,
 ): Promise<readonly Identity[]> {
-  if (isSet(conf, 'dfs.ha.namenode.id') && oneNameServiceIsClear(conf)) return []
+  if (isSet(conf, 'dfs.ha.namenode.id') && isNameServiceUnambiguous(conf)) return []
   const local = new Set(localAddresses)
   const found: Identity[] = []
   for (const nameserviceId of getNameServiceIds(conf)) {
@@ -149,7 +149,7 @@ function isSet(conf: Configuration, key: string): boolean {
   return (conf.getTrimmed(key) ?? '') !== ''
 }
 
-function oneNameServiceIsClear(conf: Configuration): boolean {
+function isNameServiceUnambiguous(conf: Configuration): boolean {
   return isSet(conf, 'dfs.nameservice.id') || getNameServiceIds(conf).length === 1
 }
 
@@ -196,14 +196,14 @@ export function serviceRpcAddress(
     if (address !== undefined) return address
   }
   const text = `Unable to determine service address for namenode '${namenodeId}'`
-  throw new ConfigurationError([`${text}\n${whatIsKnown(conf, nameserviceId, namenodeId)}`])
+  throw new ConfigurationError([`${text}\n${describeKnownIds(conf, nameserviceId, namenodeId)}`])
 }
 
-function whatIsKnown(conf: Configuration, nameserviceId: string, namenodeId: string): string {
+function describeKnownIds(conf: Configuration, nameserviceId: string, namenodeId: string): string {
   const nameservices = getNameServiceIds(conf)
   const ids = getNameNodeIds(conf, nameserviceId)
   if (ids.includes(namenodeId)) {
-    return `Known: it is listed, but ${suffixed(RPC_ADDRESS, nameserviceId, namenodeId)} is not set`
+    return `The NameNode is listed, but ${suffixed(RPC_ADDRESS, nameserviceId, namenodeId)} is not set`
   }
   if (ids.length > 0) return `Known: ${ids.join(', ')} (dfs.ha.namenodes.${nameserviceId})`
   const misspelt = misspeltNameService(conf, nameserviceId)

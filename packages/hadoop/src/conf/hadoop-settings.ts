@@ -12,7 +12,7 @@ import { parseDurationMs } from './value-parsers.ts'
 
 function hadoop<T>(key: string, type: ValueType<T>, since = '0.1'): Setting<T> {
   const usual = hadoopDefault(key)
-  assert(usual !== undefined, `Hadoop has a default of ${key}`)
+  assert(usual !== undefined, `Hadoop has a default value for ${key}`)
   return row(key, type, usual, { since })
 }
 
@@ -39,7 +39,7 @@ const byteRate: ValueType<number | undefined> = {
     const [, digits, unit = ''] = /^(-?\d+)([kmgtpe]?)$/i.exec(text) ?? []
     const value = Number(digits) * 1024 ** ' kmgtpe'.indexOf(unit.toLowerCase() || ' ')
     if (Number.isSafeInteger(value)) return value > 0 ? value : undefined
-    throw new RangeError('expected bytes a second, as 52428800 or 50m')
+    throw new RangeError('expected bytes per second, such as 52428800 or 50m')
   },
 }
 
@@ -47,7 +47,7 @@ const permissions: ValueType<number> = {
   unit: 'octal',
   read(text) {
     if (/^[0-7]{3,4}$/.test(text)) return Number.parseInt(text, 8)
-    throw new RangeError('expected permission bits in octal, as 700 or 750')
+    throw new RangeError('expected permission bits in octal, such as 700 or 750')
   },
 }
 
@@ -248,12 +248,14 @@ export const HADOOP_SETTINGS = [...GROUPS.flatMap(rows => Object.values(rows)), 
  * because the load order is core-default, core-site, hdfs-default, hdfs-site. A `dfs.*` default
  * therefore overrides a value in `core-site.xml`.
  */
-const thoseRead = (table: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+const selectUsedDefaults = (
+  table: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> =>
   Object.fromEntries(
     HADOOP_SETTINGS.filter(
       one => Object.hasOwn(table, one.key) && one.default === table[one.key],
     ).map(({ key }) => [key, table[key] ?? '']),
   )
 
-export const CORE_DEFAULTS = thoseRead(CORE)
-export const HDFS_DEFAULTS = thoseRead(HDFS)
+export const CORE_DEFAULTS = selectUsedDefaults(CORE)
+export const HDFS_DEFAULTS = selectUsedDefaults(HDFS)

@@ -50,34 +50,34 @@ const POLICY_FILE = 'hadoop-policy.xml'
 export async function loadEntries(
   request: LoadRequest,
 ): Promise<ReadonlyMap<string, ConfigurationEntry>> {
-  const loading = new Loading(request)
+  const loader = new ConfigurationLoader(request)
   let foundCount = 0
   for (const [name, defaults] of FILES) {
-    loading.addDefaults(defaults)
+    loader.addDefaults(defaults)
     if (request.directory === undefined) continue
-    if (await loading.addFile(joinPath(request.directory, name))) foundCount += 1
+    if (await loader.addFile(joinPath(request.directory, name))) foundCount += 1
   }
   if (request.directory !== undefined && foundCount === 0) {
-    loading.problems.add(
+    loader.problems.add(
       `configuration directory ${request.directory}: neither core-site.xml nor hdfs-site.xml` +
-        ' is in it; name the right one with --conf DIR or HADOOP_CONF_DIR',
+        ' exists there; specify the correct directory with --conf DIR or HADOOP_CONF_DIR',
     )
   }
   for (const path of request.files ?? []) {
-    if (!(await loading.addFile(path))) loading.problems.add(`${path}: no such file`)
+    if (!(await loader.addFile(path))) loader.problems.add(`${path}: no such file`)
   }
-  if (request.directory !== undefined && loading.isAuthorizationOn()) {
-    await loading.addFile(joinPath(request.directory, POLICY_FILE))
+  if (request.directory !== undefined && loader.isAuthorizationOn()) {
+    await loader.addFile(joinPath(request.directory, POLICY_FILE))
   }
-  if (request.directory !== undefined && loading.isHttpsOn()) {
-    for (const name of loading.tlsFiles()) await loading.addFile(joinPath(request.directory, name))
+  if (request.directory !== undefined && loader.isHttpsOn()) {
+    for (const name of loader.tlsFiles()) await loader.addFile(joinPath(request.directory, name))
   }
-  loading.addOverrides(request.overrides ?? [])
-  loading.problems.throwIfAny()
-  return loading.entries
+  loader.addOverrides(request.overrides ?? [])
+  loader.problems.throwIfAny()
+  return loader.entries
 }
 
-class Loading {
+class ConfigurationLoader {
   readonly entries = new Map<string, ConfigurationEntry>()
   readonly problems = new ProblemCollector()
   readonly #finals = new Map<string, string>()
@@ -151,7 +151,7 @@ class Loading {
     }
   }
 
-  async #walk(elements: readonly XmlElement[], at: Place): Promise<void> {
+  async #walk(elements: readonly XmlElement[], at: IncludePosition): Promise<void> {
     for (const element of elements) {
       if (element.name === 'property') {
         await this.#walk(element.children, at) // a property can contain an include
@@ -161,7 +161,7 @@ class Loading {
     }
   }
 
-  #addProperty(element: XmlElement, at: Place): void {
+  #addProperty(element: XmlElement, at: IncludePosition): void {
     const property = readProperty(element)
     if (property === undefined) {
       this.#request.warn(`${at.path}: a <property> without a name is ignored`)
@@ -173,14 +173,14 @@ class Loading {
     if (property.isFinal && final === undefined) this.#finals.set(key, at.path)
   }
 
-  #set(key: string, value: string, final: string | undefined, at: Place): void {
+  #set(key: string, value: string, final: string | undefined, at: IncludePosition): void {
     if (final === undefined) this.entries.set(key, { value, source: at.path })
     else if (this.entries.get(key)?.value !== value) {
       this.#request.warn(`${key} (${at.path}): ignored, since ${final} marks the key as final`)
     }
   }
 
-  async #include(element: XmlElement, at: Place): Promise<void> {
+  async #include(element: XmlElement, at: IncludePosition): Promise<void> {
     const href = element.attributes.get('href')
     if (href === undefined) return
     let path: string
@@ -194,15 +194,15 @@ class Loading {
     this.#includedCount += 1
     if (at.depth >= INCLUDE_DEPTH_MAX || this.#includedCount > INCLUDED_FILES_MAX) {
       this.problems.add(
-        `${at.path}: include of "${href}": more than ${INCLUDE_DEPTH_MAX} deep or` +
-          ` ${INCLUDED_FILES_MAX} in all; do the files include each other?`,
+        `${at.path}: include of "${href}": more than ${INCLUDE_DEPTH_MAX} levels or` +
+          ` ${INCLUDED_FILES_MAX} included files; check whether the files include each other`,
       )
       return
     }
     await this.#includeFirst(path, element, at)
   }
 
-  async #includeFirst(named: string, element: XmlElement, at: Place): Promise<void> {
+  async #includeFirst(named: string, element: XmlElement, at: IncludePosition): Promise<void> {
     for (const path of this.#candidates(named, at)) {
       const root = await this.#read(path)
       if (root === 'broken') return
@@ -213,7 +213,7 @@ class Loading {
     this.problems.add(`${at.path}: include of "${named}": no such file, and no <fallback> is given`)
   }
 
-  #candidates(named: string, at: Place): readonly string[] {
+  #candidates(named: string, at: IncludePosition): readonly string[] {
     if (named.startsWith('/')) return [named]
     const beside = joinPath(parentDirectory(at.path), named)
     const { directory } = this.#request
@@ -222,7 +222,7 @@ class Loading {
   }
 }
 
-interface Place {
+interface IncludePosition {
   readonly path: string
   readonly depth: number
 }

@@ -8,7 +8,7 @@ const OTHER_SCHEME = /^[a-z][a-z0-9+.-]*:\/\//i
 export function localPath(value: string): string {
   if (!/^file:/i.test(value)) {
     if (!OTHER_SCHEME.test(value)) return value
-    throw new RangeError('not on this machine: give a path, /dir or file:///dir')
+    throw new RangeError('not a local path: use /dir or file:///dir')
   }
   const [, host = '', path] = FILE_URI.exec(value) ?? []
   if (path === undefined) {
@@ -16,9 +16,7 @@ export function localPath(value: string): string {
   }
   if (host !== '' && host.toLowerCase() !== 'localhost') {
     const missing = `is a slash missing (file:///${host}${path})?`
-    throw new RangeError(
-      `names the host "${host}", and only this machine's files are used: ${missing}`,
-    )
+    throw new RangeError(`names the host "${host}", but only local files are supported: ${missing}`)
   }
   try {
     return decodeURIComponent(path)

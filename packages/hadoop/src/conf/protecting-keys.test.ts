@@ -40,9 +40,9 @@ test.each<[Surface, Entries, RegExp]>([
   [
     'rpc',
     { ...KERBEROS, 'hadoop.security.saslproperties.resolver.class': 'org.example.Resolver' },
-    /warned.*hadoop\.rpc\.protection alone counts/,
+    /warned.*only hadoop\.rpc\.protection applies/,
   ],
-  ['standIn', { 'hadoop.security.authorization': 'true' }, /refused.*everybody may call/],
+  ['standIn', { 'hadoop.security.authorization': 'true' }, /refused.*has no ACLs/],
   ['rpcServer', { 'hadoop.security.authorization': 'ture' }, /refused.*expected true or false/],
   [
     'rpcServer',
@@ -55,21 +55,21 @@ test.each<[Surface, Entries, RegExp]>([
       'hadoop.security.group.mapping': 'org.apache.hadoop.security.LdapGroupsMapping',
       'dfs.cluster.administrators': 'hdfs admins',
     },
-    /warned.*groups.*of this host/,
+    /warned.*groups.*on this host/,
   ],
   ['webServer', { ...SPNEGO, ...AUTHENTICATED }, /refused.*read the edit log/],
-  ['webServer', SPNEGO, /warned.*no effect without.*in Hadoop too/],
+  ['webServer', SPNEGO, /warned.*no effect without.*as in Hadoop/],
   [
     'webServer',
     { 'hadoop.http.authentication.simple.anonymous.allowed': 'false' },
-    /warned.*a name is not asked for/,
+    /warned.*still allows anonymous requests/,
   ],
   [
     'webServer',
     { 'hadoop.http.filter.initializers': 'org.apache.hadoop.http.lib.X, com.example.Login' },
     /refused.*com\.example\.Login is a Java class/,
   ],
-])('%s, %j', async (surface, entries, message) => {
+])('a program of type %s reports the unsupported setting %j', async (surface, entries, message) => {
   const [said = '', ...more] = await judge([surface], entries)
   expect(said).toMatch(message)
   expect(more).toEqual([])
@@ -82,21 +82,21 @@ test.each<[Entries]>([
   [{ 'hadoop.security.authentication': ' SIMPLE ', 'hadoop.rpc.protection': 'authentication' }],
   [{ 'hadoop.http.authentication.type': 'simple', 'hadoop.security.authorization': 'false' }],
   [{ 'hadoop.http.filter.initializers': 'org.apache.hadoop.http.lib.StaticUserWebFilter' }],
-])('nothing is said of %j', async entries => {
+])('accepts %j without an error or warning', async entries => {
   expect(await judge(ALL, entries)).toEqual([])
 })
 
-test('Kerberos is offered, with each protection, and at the web port', async () => {
+test('accepts Kerberos with RPC privacy and SPNEGO', async () => {
   const entries = { ...KERBEROS, ...SPNEGO, ...AUTHENTICATED, 'hadoop.rpc.protection': 'privacy' }
   expect(await judge(['rpc', 'rpcServer', 'webServer'], entries)).toEqual([])
 })
 
-test('all that is refused is told at once', async () => {
+test('reports all unsupported settings at once', async () => {
   const entries = { 'hadoop.rpc.protection': 'x', 'hadoop.security.authentication': 'kerberos' }
   expect(await judge(ALL, entries)).toHaveLength(2)
 })
 
-test('a secret stands in no message, nor what the operator calls one', () => {
+test('messages hide built-in secret keys and keys that the operator marks as sensitive', () => {
   const conf = Configuration.fromEntries([
     ['hadoop.security.sensitive-config-keys', 'secret$, ^my\\.pin'],
     ['my.pin.code', '1234'],
@@ -129,7 +129,7 @@ function textsOf(file: string): readonly RegExp[] {
     .map(parts => new RegExp(`^${parts.join('[\\w.-]+')}$`))
 }
 
-test('each key that has no type is read somewhere', () => {
+test('every key in NAMED_SETTINGS is read by some source file', () => {
   const packages = fileURLToPath(new URL('../../..', import.meta.url))
   const lists = /[/](?:gen[/].*|dist[/].*|hadoop-settings|protecting-keys|[^/]*\.test)\.ts$/
   const texts = readdirSync(packages, { recursive: true, encoding: 'utf8' })

@@ -42,7 +42,7 @@ export const SWITCHES: readonly Switch[] = [
     judge: value =>
       value.toLowerCase() === 'simple'
         ? undefined
-        : { refuse: 'only "simple" is offered by a stand-in' },
+        : { refuse: 'the reference NameNode supports only "simple"' },
   },
   {
     key: 'hadoop.security.authentication',
@@ -62,13 +62,13 @@ export const SWITCHES: readonly Switch[] = [
     judge: (value, conf) =>
       value === '' || !isKerberosOn(conf)
         ? undefined
-        : { warn: 'a Java class cannot be run here, so hadoop.rpc.protection alone counts' },
+        : { warn: 'Baton cannot load Java classes, so only hadoop.rpc.protection applies' },
   },
   {
     key: AUTHORIZATION,
     surface: 'standIn',
     judge: value =>
-      onlyOff(value, `everybody may call this one: start it with -D ${AUTHORIZATION}=false`),
+      onlyOff(value, `the reference NameNode has no ACLs: start it with -D ${AUTHORIZATION}=false`),
   },
   {
     key: AUTHORIZATION,
@@ -82,7 +82,9 @@ export const SWITCHES: readonly Switch[] = [
     judge: (_value, conf) =>
       conf.getBoolean(AUTHORIZATION, false)
         ? undefined
-        : { warn: `has no effect without ${AUTHORIZATION}, in Hadoop too: it keeps nobody out` },
+        : {
+            warn: `has no effect without ${AUTHORIZATION}, as in Hadoop, so access is not restricted`,
+          },
   },
   {
     key: 'hadoop.security.group.mapping',
@@ -91,7 +93,7 @@ export const SWITCHES: readonly Switch[] = [
       const lists = [...conf.keys()].filter(key => /^dfs.cluster.administrators$|\.acl\b/.test(key))
       const withGroups = lists.find(key => /\S\s+\S|^\s+\S/.test(conf.get(key) ?? ''))
       if (withGroups === undefined || /(?:Jni|Shell)BasedUnixGroupsMapping/.test(value)) return
-      return { warn: `the groups in ${withGroups} are those of this host (id -Gn)` }
+      return { warn: `the groups in ${withGroups} are looked up on this host (id -Gn) instead` }
     },
   },
   {
@@ -100,10 +102,15 @@ export const SWITCHES: readonly Switch[] = [
     judge: (value, conf) => {
       if (value === '' || value.toLowerCase() === 'simple' || isKerberosOn(conf)) return undefined
       if (/Auth\w*FilterInitializer/.test(conf.get(FILTERS) ?? '')) {
-        return { refuse: everybodyReads('only "simple" is supported by this version', 'simple') }
+        return {
+          refuse: describeUnprotectedWebPort(
+            'only "simple" is supported by this version',
+            'simple',
+          ),
+        }
       }
       const without = `has no effect without an AuthenticationFilterInitializer in ${FILTERS}`
-      return { warn: `${without}, in Hadoop too: everybody may read at the web port` }
+      return { warn: `${without}, as in Hadoop, so anyone can read from the web port` }
     },
   },
   {
@@ -111,7 +118,9 @@ export const SWITCHES: readonly Switch[] = [
     surface: 'webServer',
     judge: (value, conf) =>
       value.toLowerCase() === 'false' && !isKerberosOn(conf)
-        ? { warn: 'a name is not asked for at the web port (where Hadoop asks, any name will do)' }
+        ? {
+            warn: 'the web port still allows anonymous requests (Hadoop would accept any user name)',
+          }
         : undefined,
   },
   {
@@ -120,17 +129,20 @@ export const SWITCHES: readonly Switch[] = [
     judge: (value, conf) =>
       value === '' || value === hadoopDefault(KEY_STORES) || !httpPolicy(conf).https
         ? undefined
-        : { warn: 'a Java class cannot be run here, so the stores of ssl-client.xml count' },
+        : { warn: 'Baton cannot load Java classes, so the stores in ssl-client.xml are used' },
   },
   {
     key: FILTERS,
     surface: 'webServer',
     judge: (value, conf) => {
-      const strange = value.split(',').find(name => !/^\s*(org\.apache\.hadoop\.|$)/.test(name))
-      if (strange === undefined) return undefined
-      const what = `the filter ${strange.trim()} is a Java class, which cannot be run here`
-      if (isKerberosOn(conf)) return { warn: `${what}: whoever has a ticket may read` }
-      return { refuse: everybodyReads(what, '') }
+      const customFilter = value
+        .split(',')
+        .find(name => !/^\s*(org\.apache\.hadoop\.|$)/.test(name))
+      if (customFilter === undefined) return undefined
+      const what = `the filter ${customFilter.trim()} is a Java class, which Baton cannot load`
+      if (isKerberosOn(conf))
+        return { warn: `${what}, so anyone with a Kerberos ticket can read from the web port` }
+      return { refuse: describeUnprotectedWebPort(what, '') }
     },
   },
 ]
@@ -177,14 +189,14 @@ function judgeRpcProtection(text: string): Verdict {
   const known = asked.every(value => PROTECTIONS.has(value))
   return {
     refuse: known
-      ? 'integrity and privacy need Kerberos, which is not on or not supported here'
+      ? 'integrity and privacy need Kerberos, which is disabled or not supported by this program'
       : 'expected authentication, integrity or privacy',
   }
 }
 
-function everybodyReads(what: string, instead: string): string {
+function describeUnprotectedWebPort(what: string, instead: string): string {
   return (
-    `${what}, so everybody who reaches the web port could read the edit log. Close it to others ` +
-    `by a firewall, then set the key to "${instead}" for this program, with -D`
+    `${what}, so anyone who can reach the web port could read the edit log. Restrict the port ` +
+    `with a firewall, then use -D to set the key to "${instead}" for this program`
   )
 }

@@ -31,14 +31,14 @@ export function isSecretKey(key: string, conf: Keys): boolean {
 
 /** Returns a predicate like `isSecretKey` that compiles the patterns only once. */
 export function secretKeys(conf: Keys): (key: string) => boolean {
-  const added = splitTrimmed(conf.getRaw(SENSITIVE) ?? '').map(patternOf)
+  const added = splitTrimmed(conf.getRaw(SENSITIVE) ?? '').map(compilePattern)
   return key => [...PATTERNS, ...added].some(pattern => pattern.test(key))
 }
 
 /**
  * Compiles a pattern. A pattern that is not valid in JavaScript is matched as a plain substring.
  */
-function patternOf(text: string): { test(key: string): boolean } {
+function compilePattern(text: string): { test(key: string): boolean } {
   try {
     return new RegExp(text)
   } catch (error) {

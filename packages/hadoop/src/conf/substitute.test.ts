@@ -48,21 +48,21 @@ const MEASURED: readonly (readonly [string, Readonly<Record<string, string>>, st
 ]
 
 describe('substitution as Hadoop does it', () => {
-  test.each(MEASURED)('%s with %j is %s', (expression, raw, expected) => {
+  test.each(MEASURED)('substituting %s with %j gives %s', (expression, raw, expected) => {
     expect(substitute(expression, source(raw))).toBe(expected)
   })
 
-  test('nineteen variables are replaced, the twentieth is too deep', () => {
+  test('19 variables are substituted, but 20 exceed the depth limit', () => {
     const one = source({ a: '1' })
     expect(substitute('${a}'.repeat(19), one)).toBe('1'.repeat(19))
     expect(() => substitute('${a}'.repeat(20), one)).toThrow(/too deep/)
   })
 
-  test('a loop of two variables is too deep', () => {
+  test('two variables that refer to each other exceed the depth limit', () => {
     expect(() => substitute('${a}', source({ a: '${b}', b: '${a}' }))).toThrow(/too deep/)
   })
 
-  test('a value that doubles with each round ends at the length limit', () => {
+  test('rejects a result that exceeds the length limit', () => {
     const big = 'x'.repeat(600_000)
     expect(() => substitute('${a}${a}', source({ a: big }))).toThrow(/longer than/)
   })
@@ -77,7 +77,7 @@ test('a text without "${" is never changed', () => {
   )
 })
 
-test('any expression ends in a text or a RangeError', () => {
+test('any expression yields a string or a RangeError', () => {
   const piece = fc.constantFrom('${', '}', 'a', 'b', 'env.', '-', ':', '$', ' ', '{')
   const text = fc.array(piece, { maxLength: 12 }).map(pieces => pieces.join(''))
   fc.assert(
@@ -91,7 +91,7 @@ test('any expression ends in a text or a RangeError', () => {
   )
 })
 
-test('a chain of bound variables gives the value at its end', () => {
+test('a chain of variables resolves to the last value', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 18 }),

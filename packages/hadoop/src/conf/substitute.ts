@@ -30,12 +30,14 @@ export function substitute(expression: string, source: SubstitutionSource): stri
     const found = VARIABLE.exec(text)
     const name = found?.[1]
     if (found === null || name === undefined) return text
-    const value = valueOf(name, source)
+    const value = lookUpVariable(name, source)
     if (value === undefined) return text
     if (value.includes(found[0])) return expression
     text = text.slice(0, found.index) + value + text.slice(found.index + found[0].length)
     if (text.length > SUBSTITUTED_LENGTH_MAX) {
-      throw new RangeError(`substitution makes it longer than ${SUBSTITUTED_LENGTH_MAX} characters`)
+      throw new RangeError(
+        `substitution makes the value longer than ${SUBSTITUTED_LENGTH_MAX} characters`,
+      )
     }
   }
   throw new RangeError(
@@ -44,7 +46,7 @@ export function substitute(expression: string, source: SubstitutionSource): stri
   )
 }
 
-function valueOf(name: string, source: SubstitutionSource): string | undefined {
+function lookUpVariable(name: string, source: SubstitutionSource): string | undefined {
   const special = name.startsWith('env.') && name.length > 4
   const value = special ? fromEnvironment(name.slice(4), source) : source.systemProperty(name)
   return value ?? source.raw(name)

@@ -44,19 +44,22 @@ const NUMBERS: readonly (readonly [string, Outcome, Outcome, Outcome])[] = [
 describe('numbers and durations', () => {
   const long = row('k', whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), 7)
 
-  test.each(NUMBERS)('"%s"', (text, asInt, asLong, milliseconds) => {
-    const conf = Configuration.fromEntries([['k', text]])
-    expect(outcome(() => conf.getInt('k', 7))).toBe(asInt)
-    expect(outcome(() => conf.read(long))).toBe(asLong)
-    expect(outcome(() => parseDurationMs(text.trim()))).toBe(milliseconds)
-  })
+  test.each(NUMBERS)(
+    'parses "%s" as an int, a long and a duration like Hadoop',
+    (text, asInt, asLong, milliseconds) => {
+      const conf = Configuration.fromEntries([['k', text]])
+      expect(outcome(() => conf.getInt('k', 7))).toBe(asInt)
+      expect(outcome(() => conf.read(long))).toBe(asLong)
+      expect(outcome(() => parseDurationMs(text.trim()))).toBe(milliseconds)
+    },
+  )
 
-  test('a number beyond what JavaScript holds exactly is refused, not rounded', () => {
+  test('a number that JavaScript cannot represent exactly is rejected instead of rounded', () => {
     const conf = Configuration.fromEntries([['k', '9007199254740993']])
     expect(() => conf.read(long)).toThrow(/9007199254740991/)
   })
 
-  test('the default is used only where the key is absent', () => {
+  test('the default is used if the key is not set', () => {
     const conf = Configuration.fromEntries([])
     expect(conf.getInt('k', 7)).toBe(7)
   })
@@ -68,8 +71,8 @@ describe('numbers and durations', () => {
   })
 })
 
-describe('truth and lists', () => {
-  test('true and false in any case, anything else is the default', () => {
+describe('booleans and lists', () => {
+  test('true and false are case-insensitive, and any other value yields the default', () => {
     const read = (text: string): readonly boolean[] => {
       const conf = Configuration.fromEntries([['k', text]])
       return [conf.getBoolean('k', true), conf.getBoolean('k', false)]
@@ -79,13 +82,13 @@ describe('truth and lists', () => {
     for (const text of ['', 'yes', '1', '0']) expect(read(text)).toEqual([true, false])
   })
 
-  test('lists are cut at commas and newlines, trimmed, without empty entries', () => {
+  test('lists are split at commas and newlines, trimmed, and have no empty entries', () => {
     const conf = Configuration.fromEntries([['k', ' a, b c ,,d\n e,']])
     expect(conf.getTrimmedStrings('k')).toEqual(['a', 'b c', 'd', 'e'])
     expect(conf.getTrimmedStrings('absent')).toEqual([])
   })
 
-  test('trimming takes what Java takes: everything up to the space, no other white space', () => {
+  test('trimming removes only characters up to U+0020, as in Java', () => {
     expect(javaTrim('\u0000\t x \u00a0\n')).toBe('x \u00a0')
   })
 })

@@ -19,20 +19,23 @@ test.each([
   ['TLSv1.2', 'TLSv1.2 TLSv1.3'],
   ['TLSv1.3', 'TLSv1.3 TLSv1.3'],
   ['TLSv1,TLSv1.1, TLSv1.2', 'TLSv1.2 TLSv1.2'],
-])('hadoop.ssl.enabled.protocols=%s, as Hadoop takes it', async (value, range) => {
-  const conf = Configuration.fromEntries([...STORE, ['hadoop.ssl.enabled.protocols', value]])
-  const { minVersion, maxVersion } = (await openWebServerTls(conf, runtime))()
-  expect(`${minVersion} ${maxVersion}`).toBe(range)
-})
+])(
+  'hadoop.ssl.enabled.protocols=%s enables the same TLS versions as in Hadoop',
+  async (value, range) => {
+    const conf = Configuration.fromEntries([...STORE, ['hadoop.ssl.enabled.protocols', value]])
+    const { minVersion, maxVersion } = (await openWebServerTls(conf, runtime))()
+    expect(`${minVersion} ${maxVersion}`).toBe(range)
+  },
+)
 
-test('a port that has only older versions than are offered does not open', async () => {
+test('HTTPS fails to start if only unsupported TLS versions are enabled', async () => {
   const conf = Configuration.fromEntries([...STORE, ['hadoop.ssl.enabled.protocols', 'TLSv1.1']])
   await expect(openWebServerTls(conf, runtime)).rejects.toThrow(
-    /TLSv1\.1.*name TLSv1\.2 or TLSv1\.3/,
+    /TLSv1\.1.*use TLSv1\.2 or TLSv1\.3/,
   )
 })
 
-test('a port that asks for certificates trusts its own store alone where it has no other', async () => {
+test("without a trust store, client certificates are checked against the server's key store", async () => {
   const conf = Configuration.fromEntries([
     // This is the deprecated name of dfs.client.https.need-auth.
     ['dfs.https.need.client.auth', 'true'],

@@ -40,20 +40,20 @@ export async function openWebServerTls(
   conf: Configuration,
   runtime: TlsRuntime,
 ): Promise<TlsSource> {
-  const keyStore = await storeOf(conf, 'server.keystore', runtime.disk)
+  const keyStore = await readStoreSettings(conf, 'server.keystore', runtime.disk)
   if (keyStore === undefined) {
-    const text = 'HTTPS needs it, in ssl-server.xml'
+    const text = 'HTTPS requires a key store; set this key in ssl-server.xml'
     throw conf.problem('ssl.server.keystore.location', text)
   }
   const needsClient = conf.read(COMMON_KEYS.needsClientCertificate)
-  const trustStore = await storeOf(conf, 'server.truststore', runtime.disk)
+  const trustStore = await readStoreSettings(conf, 'server.truststore', runtime.disk)
   return openTls(runtime, {
     keyStore,
     // As in Hadoop, without a trust store the server trusts only the certificates in its own key
     // store, not the public CAs.
     trustStore: trustStore ?? keyStore,
-    versions: versionsOf(conf),
-    ciphers: ciphersOf(conf),
+    versions: readTlsVersions(conf),
+    ciphers: readCipherList(conf),
     clientAuth: needsClient ? 'need' : 'none',
   })
 }
@@ -74,8 +74,8 @@ export async function openWebClientTls(
 ): Promise<TlsSource> {
   const verifier = conf.getTrimmed('hadoop.ssl.hostname.verifier') ?? 'DEFAULT'
   return openTls(runtime, {
-    keyStore: await storeOf(conf, 'client.keystore', runtime.disk),
-    trustStore: await storeOf(conf, 'client.truststore', runtime.disk),
+    keyStore: await readStoreSettings(conf, 'client.keystore', runtime.disk),
+    trustStore: await readStoreSettings(conf, 'client.truststore', runtime.disk),
     checksServerName: verifier.toUpperCase() !== 'ALLOW_ALL',
   })
 }
@@ -94,7 +94,7 @@ export async function openTls(
   }
 }
 
-async function storeOf(
+async function readStoreSettings(
   conf: Configuration,
   kind: string,
   disk: Runtime['disk'],
@@ -113,16 +113,19 @@ async function storeOf(
  * Returns the enabled TLS versions, or undefined for all supported versions. As in Hadoop, the
  * default value excludes no version, and any other value enables only the versions that it lists.
  */
-function versionsOf(conf: Configuration): readonly TlsVersion[] | undefined {
+function readTlsVersions(conf: Configuration): readonly TlsVersion[] | undefined {
   const asked = conf.getTrimmedStrings(PROTOCOLS)
   if (asked.length === 0 || asked.join() === hadoopDefault(PROTOCOLS)) return undefined
   const found = TLS_VERSIONS.filter(version => asked.includes(version))
   if (found.length > 0) return found
-  throw conf.problem(PROTOCOLS, `older ones are not offered: name ${TLS_VERSIONS.join(' or ')}`)
+  throw conf.problem(
+    PROTOCOLS,
+    `older TLS versions are not supported: use ${TLS_VERSIONS.join(' or ')}`,
+  )
 }
 
 /** Converts the included and excluded cipher suites from Java's names to an OpenSSL cipher list. */
-function ciphersOf(conf: Configuration): readonly string[] | undefined {
+function readCipherList(conf: Configuration): readonly string[] | undefined {
   const wanted = conf.getTrimmedStrings('ssl.server.include.cipher.list').map(opensslCipher)
   const unwanted = conf.getTrimmedStrings('ssl.server.exclude.cipher.list').map(opensslCipher)
   if (wanted.length + unwanted.length === 0) return undefined

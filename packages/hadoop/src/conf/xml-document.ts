@@ -58,7 +58,8 @@ export function parseXml(text: string): XmlElement {
   parser.on('text', addText)
   parser.on('cdata', addText)
   parser.on('opentag', ({ name, attributes }) => {
-    if (open.length === NESTED_ELEMENTS_MAX) refuse(`more than ${open.length} elements in another`)
+    if (open.length === NESTED_ELEMENTS_MAX)
+      refuse(`elements are nested more than ${open.length} levels deep`)
     open.push({
       name: localName(name),
       attributes: new Map(Object.entries(attributes)),
@@ -75,7 +76,7 @@ export function parseXml(text: string): XmlElement {
     addText(element.text)
   })
   parser.write(text).close()
-  return root ?? refuse('it holds no element')
+  return root ?? refuse('the file has no root element')
 }
 
 /**
@@ -116,10 +117,10 @@ function declareEntities(
   for (const [, parameter, name, external, double, single] of doctype.matchAll(DECLARATION)) {
     if (name === undefined || Object.hasOwn(entities, name)) continue
     if (parameter !== undefined || external !== undefined) {
-      refuse(`the entity "${name}" is external: only texts in place are read`)
+      refuse(`the entity "${name}" is external; only internal entities are supported`)
     }
     const value = double ?? single ?? ''
-    if (value.includes('<')) refuse(`the entity "${name}" holds markup`)
+    if (value.includes('<')) refuse(`the entity "${name}" contains markup, which is not supported`)
     const expand = (): string => {
       left -= value.length + 1
       depth += 1

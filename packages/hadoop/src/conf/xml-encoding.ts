@@ -24,19 +24,19 @@ export function decodeXml(bytes: Uint8Array): string {
   const encoding = marked ?? declaredEncoding(bytes)
   const text = decode(bytes, encoding) ?? decode(bytes, 'utf-8')
   if (text !== undefined) return text
-  const lossy = decoderOf(encoding, false)?.decode(bytes)
+  const lossy = createDecoder(encoding, false)?.decode(bytes)
   if (lossy === undefined) {
-    throw new XmlError(`its encoding "${encoding}" is not known here: save it as UTF-8`, 1)
+    throw new XmlError(`the encoding "${encoding}" is not supported: save the file as UTF-8`, 1)
   }
   const line = lossy.slice(0, lossy.indexOf('\ufffd')).split('\n').length
-  const remedy = 'save it as UTF-8, or name its encoding in the first line'
-  throw new XmlError(`its bytes are not ${encoding}: ${remedy}`, line)
+  const remedy = 'save it as UTF-8, or declare its encoding in the first line'
+  throw new XmlError(`the file is not valid ${encoding}: ${remedy}`, line)
 }
 
 /** Returns undefined if the encoding is unknown or the bytes are not valid in it. */
 function decode(bytes: Uint8Array, encoding: string): string | undefined {
   try {
-    const text = decoderOf(encoding, true)?.decode(bytes)
+    const text = createDecoder(encoding, true)?.decode(bytes)
     return /^(windows-|cp)1252$/.test(encoding) ? text && fromLatin1(text) : text
   } catch (error) {
     if (error instanceof TypeError) return undefined
@@ -61,7 +61,10 @@ function declaredEncoding(bytes: Uint8Array): string {
   return declared.startsWith('utf-16') ? 'utf-8' : declared
 }
 
-function decoderOf(encoding: string, fatal: boolean): InstanceType<typeof TextDecoder> | undefined {
+function createDecoder(
+  encoding: string,
+  fatal: boolean,
+): InstanceType<typeof TextDecoder> | undefined {
   try {
     return new TextDecoder(encoding, { fatal })
   } catch (error) {

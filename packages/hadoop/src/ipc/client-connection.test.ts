@@ -47,7 +47,7 @@ const identity = (callId: number): CallIdentity => ({
 const OK = fromHex('08021001')
 
 describe('a client sends what a recorded Java client sent', () => {
-  test('health monitor: header, context and first call in one write', async () => {
+  test('sends the header, the context and the first call in one write', async () => {
     const { link, connection } = connect()
     const first = connection.call(STATUS, {}, NONE)
     await settled()
@@ -74,7 +74,7 @@ describe('a client sends what a recorded Java client sent', () => {
     expect(await second).toEqual({})
   })
 
-  test('controller to controller: caller context, call ids with gaps, cedeActive(-1)', async () => {
+  test('encodes cedeActive(-1) with a caller context and a nonzero first call ID', async () => {
     const clientId = fromHex('7e17f611d3c54a80bee232a990910a58')
     const setup = { protocol: ZKFCProtocol.name, clientId, callerContext: 'CLI', firstCallId: 36 }
     const { link, connection } = connect(setup)
@@ -92,7 +92,7 @@ describe('a client sends what a recorded Java client sent', () => {
     expect(await cede).toEqual({})
   })
 
-  test('a ping, when a call has heard nothing for the interval', async () => {
+  test('sends a ping if no data arrives for the ping interval while a call is pending', async () => {
     const { link, clock, connection } = connect({ pingIntervalMs: 1_000 })
     const call = connection.call(STATUS, {}, NONE)
     await settled()
@@ -113,8 +113,8 @@ describe('a client sends what a recorded Java client sent', () => {
   })
 })
 
-describe('answers', () => {
-  test('come in any order and in any pieces', async () => {
+describe('responses', () => {
+  test('responses can arrive in any order and be split at any byte', async () => {
     const whole = Buffer.concat([2, 0, 1].map(id => encodeSuccess(identity(id), OK)))
     for (let cut = 0; cut <= whole.length; cut += 1) {
       const { link, connection } = connect()
@@ -127,7 +127,7 @@ describe('answers', () => {
     }
   })
 
-  test('an error fails its own call, a FATAL one all of them, and the connection', async () => {
+  test('an ERROR response fails one call, and a FATAL response fails all calls and the connection', async () => {
     const { link, connection } = connect()
     const error = { className: 'java.io.IOException', message: 'why\n\tat a.b.c', detail: 1 }
     const calls = [0, 1, 2].map(() => connection.call(STATUS, {}, NONE).catch((e: unknown) => e))
@@ -156,7 +156,7 @@ describe('answers', () => {
       encodeError(identity(0), 1, { className: 'x', message: 'y', detail: 1 }),
       1,
     ],
-  ])('%s are refused', async (_, frame, extra) => {
+  ])('rejects a response with %s', async (_, frame, extra) => {
     const { link, connection } = connect()
     const call = connection.call(STATUS, {}, NONE)
     call.catch(() => {})
@@ -169,22 +169,22 @@ describe('answers', () => {
   })
 
   test.each([
-    ['nobody asked for', encodeSuccess(identity(7), OK), 'protocol'],
+    ['to a call that was never made', encodeSuccess(identity(7), OK), 'protocol'],
     [
       'to another client',
       encodeSuccess({ ...identity(0), clientId: new Uint8Array(16) }, OK),
       'protocol',
     ],
     [
-      'with a status no version has',
+      'with an unknown status',
       encodeError(identity(0), 5, { className: 'x', message: '', detail: 1 }),
       'protocol',
     ],
-    ['of a negative length', fromHex('ffffffff'), 'protocol'],
-    ['of no length', fromHex('00000000'), 'protocol'],
+    ['with a negative length', fromHex('ffffffff'), 'protocol'],
+    ['with a length of zero', fromHex('00000000'), 'protocol'],
     ['larger than the limit', fromHex('000f4241'), 'tooLarge'],
     ['in HTTP', new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'), 'tooLarge'],
-  ])('an answer %s ends the connection', async (_, frame, code) => {
+  ])('a response %s closes the connection', async (_, frame, code) => {
     const { link, connection } = connect()
     const call = connection.call(STATUS, {}, NONE)
     call.catch(() => {})
@@ -194,7 +194,7 @@ describe('answers', () => {
     expect(link.closed).toBeDefined()
   })
 
-  test('an answer beyond the limit names it', async () => {
+  test('the error for an oversized response names the limit', async () => {
     const { link, connection } = connect({ responseBytesMax: 1_000 })
     const call = connection.call(STATUS, {}, NONE)
     call.catch(() => {})
@@ -205,7 +205,7 @@ describe('answers', () => {
     )
   })
 
-  test('a request beyond the limit fails alone, unsent, and names it', async () => {
+  test('an oversized request fails without being sent, and the connection stays usable', async () => {
     const { link, connection } = connect({ requestBytesMax: 100 })
     const call = connection.call(STATUS, {}, { ...NONE, callerContext: 'x'.repeat(100) })
     await expect(call).rejects.toMatchObject({
@@ -221,7 +221,7 @@ describe('answers', () => {
     expect(await next).toMatchObject({ state: 'standby' })
   })
 
-  test('a broken message fails its call only', async () => {
+  test('a malformed response message fails only its own call', async () => {
     const { link, connection } = connect()
     const call = connection.call(STATUS, {}, NONE)
     await settled()
@@ -230,7 +230,7 @@ describe('answers', () => {
     expect(link.closed).toBeUndefined()
   })
 
-  test('any bytes: the calls end, nothing is thrown', async () => {
+  test('arbitrary bytes from the server settle all calls without an uncaught error', async () => {
     const honest = encodeSuccess(identity(0), OK)
     const run = fc.asyncProperty(
       fc.nat(honest.length),
@@ -250,8 +250,8 @@ describe('answers', () => {
   })
 })
 
-describe('silence and endings', () => {
-  test('a call without answer fails alone, and its late answer is dropped', async () => {
+describe('timeouts and disconnects', () => {
+  test('a timeout fails only that call, and its late response is dropped', async () => {
     const { link, clock, connection } = connect()
     const slow = connection.call(STATUS, {}, { rpcTimeoutMs: 500 })
     slow.catch(() => {})
@@ -268,21 +268,24 @@ describe('silence and endings', () => {
   test.each([
     ['end', 'closed'],
     ['reset', 'reset'],
-  ] as const)('the peer’s %s fails every call and is told at once', async (kind, code) => {
-    const { link, clock, connection } = connect()
-    const seen: string[] = []
-    connection.onClose = cause => seen.push(cause.kind)
-    const call = connection.call(STATUS, {}, { rpcTimeoutMs: 500 })
-    call.catch(() => {})
-    await settled()
-    link.end({ kind })
-    expect(seen).toEqual([kind])
-    await expect(call).rejects.toMatchObject({ code })
-    await expect(connection.call(STATUS, {}, NONE)).rejects.toMatchObject({ code: 'closed' })
-    expect(clock.timerCount).toBe(0)
-  })
+  ] as const)(
+    'a disconnect by the peer (%s) fails every call and runs onClose immediately',
+    async (kind, code) => {
+      const { link, clock, connection } = connect()
+      const seen: string[] = []
+      connection.onClose = cause => seen.push(cause.kind)
+      const call = connection.call(STATUS, {}, { rpcTimeoutMs: 500 })
+      call.catch(() => {})
+      await settled()
+      link.end({ kind })
+      expect(seen).toEqual([kind])
+      await expect(call).rejects.toMatchObject({ code })
+      await expect(connection.call(STATUS, {}, NONE)).rejects.toMatchObject({ code: 'closed' })
+      expect(clock.timerCount).toBe(0)
+    },
+  )
 
-  test('an end before anybody listened is told as soon as somebody does', () => {
+  test('an onClose handler that is set after the disconnect runs immediately', () => {
     const { link, connection } = connect()
     link.end({ kind: 'reset' })
     const seen: string[] = []
@@ -290,7 +293,7 @@ describe('silence and endings', () => {
     expect(seen).toEqual(['reset'])
   })
 
-  test('an aborted call ends at once; one aborted before is never sent', async () => {
+  test('an aborted call fails immediately, and is not sent if it was aborted beforehand', async () => {
     const { link, connection } = connect()
     const controller = new AbortController()
     const call = connection.call(STATUS, {}, { ...NONE, signal: controller.signal })

@@ -143,7 +143,7 @@ export class ClientConnection implements IpcConnection {
     if (this.ended) throw this.#failure ?? this.#closedError('the connection is closed')
     if (options.signal?.aborted === true) throw this.#error('aborted', 'the call was aborted')
     if (this.#pending.size + this.#abandoned.size >= CALLS_PENDING_MAX) {
-      throw this.#error('protocol', `${CALLS_PENDING_MAX} calls wait for an answer already`)
+      throw this.#error('protocol', `too many pending calls: the limit is ${CALLS_PENDING_MAX}`)
     }
     const callId = this.#options.nextCallId()
     const body = await this.#exchange(callId, method, method.encodeRequest(request), options)
@@ -151,7 +151,11 @@ export class ClientConnection implements IpcConnection {
       return method.decodeResponse(body)
     } catch (cause) {
       const reason = messageOf(cause)
-      throw ipcError('protocol', this.remote, `the answer to ${method.name} is broken: ${reason}`)
+      throw ipcError(
+        'protocol',
+        this.remote,
+        `the answer to ${method.name} is malformed: ${reason}`,
+      )
     }
   }
 
@@ -278,14 +282,14 @@ export class ClientConnection implements IpcConnection {
     const callId = header.callId | 0
     const success = header.status === STATUS_SUCCESS
     const body = success ? reader.next('response') : undefined
-    if (!reader.atEnd) throw new RangeError(`bytes follow the answer to call ${callId}`)
+    if (!reader.atEnd) throw new RangeError(`unexpected bytes follow the answer to call ${callId}`)
     if (header.status === STATUS_FATAL) return this.#fail(remoteException(header))
     if (!success && header.status !== STATUS_ERROR) {
       throw new RangeError(`the answer to call ${callId} has the unknown status ${header.status}`)
     }
     if (this.#abandoned.delete(callId)) return
     const call = this.#settle(callId)
-    if (call === undefined) throw new RangeError(`an answer to call ${callId}, which nobody made`)
+    if (call === undefined) throw new RangeError(`received an answer to the unknown call ${callId}`)
     if (body === undefined) call.reject(remoteException(header))
     else call.accept(body)
   }

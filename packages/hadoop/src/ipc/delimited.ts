@@ -48,7 +48,7 @@ export class DelimitedReader {
     try {
       return this.#reader.bytes()
     } catch (cause) {
-      throw new ProtocolError(`the frame ends before or within the ${what}`, { cause })
+      throw new ProtocolError(`the ${what} is missing or truncated`, { cause })
     }
   }
 }

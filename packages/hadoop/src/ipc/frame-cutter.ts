@@ -68,13 +68,13 @@ export class FrameCutter {
     for (let at = 0; at < LENGTH_BYTES; at += 1) {
       length = (length << 8) | (this.#buffer[this.#start + at] ?? 0)
     }
-    this.#judge(length)
+    this.#checkLength(length)
     if (this.heldBytes < LENGTH_BYTES + length) return undefined
     this.#start += LENGTH_BYTES
     return this.take(length)
   }
 
-  #judge(length: number): void {
+  #checkLength(length: number): void {
     if (length < 0) throw new FrameLengthError(length, `a frame length of ${length} is negative`)
     if (length > this.frameBytesMax) {
       const message = `a frame of ${length} bytes is larger than the limit of ${this.frameBytesMax}`

@@ -32,7 +32,7 @@ function client(): IpcClient {
 }
 
 describe('client and server of Hadoop RPC over real sockets', () => {
-  test('a call gets its answer, an error keeps its Java class', async () => {
+  test('a call returns its response, and an error keeps its Java class name', async () => {
     const address = await server()
     const caller = client()
     const options = { rpcTimeoutMs: 60_000 }
@@ -50,7 +50,7 @@ describe('client and server of Hadoop RPC over real sockets', () => {
     })
   })
 
-  test('a request beyond what the server takes is told its limit, however much there is of it', async () => {
+  test("a request far above the server's size limit gets an error that names the limit", async () => {
     const address = await server()
     const caller = client()
     const { getServiceStatus } = HAServiceProtocol
@@ -65,7 +65,7 @@ describe('client and server of Hadoop RPC over real sockets', () => {
     })
   })
 
-  test('the end of a link is known at once, and fails the call that waits', async () => {
+  test('a disconnect is noticed immediately and fails the pending call', async () => {
     const links: Connection[] = []
     const listener = await runtime.network.listen({ host: '127.0.0.1', port: 0 }, link => {
       link.onData = () => {}
@@ -92,7 +92,7 @@ describe('client and server of Hadoop RPC over real sockets', () => {
     }
   })
 
-  test('an address where nothing listens is refused at once', async () => {
+  test('a call to a closed port fails immediately with the code "refused"', async () => {
     const probe = await runtime.network.listen({ host: '127.0.0.1', port: 0 }, () => {})
     await probe.close()
     await expect(

@@ -67,7 +67,7 @@ describe('connecting', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('a connect that timed out is tried again as often as asked, after a wait', async () => {
+  test('retries after a connect timeout the requested number of times, one second apart', async () => {
     const { client, clock, connects } = world(Array.from({ length: 5 }, () => 'ETIMEDOUT'))
     const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 4, connectTimeoutMs: 77 }
     const call = client.call(ADDRESS, STATUS, {}, options).catch(code)
@@ -83,14 +83,14 @@ describe('connecting', () => {
     expect(connects.map(({ timeoutMs }) => timeoutMs)).toEqual([77, 77, 77, 77, 77])
   })
 
-  test('an unknown host is not tried again', async () => {
+  test('does not retry if the host is unknown', async () => {
     const { client, connects } = world(['ENOTFOUND'])
     const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 5 }
     expect(await client.call(ADDRESS, STATUS, {}, options).catch(code)).toBe('unknownHost')
     expect(connects.length).toBe(1)
   })
 
-  test('calls at one time share one connect, and the last that gives up ends it', async () => {
+  test('concurrent calls share one connection attempt, which ends when the last call is aborted', async () => {
     const { client, connects } = world(['never'])
     const aborts = [new AbortController(), new AbortController()]
     const calls = aborts.map(({ signal }) =>
@@ -107,7 +107,7 @@ describe('connecting', () => {
     expect(connects[0]?.signal?.aborted).toBe(true)
   })
 
-  test('an abort ends the wait between two tries', async () => {
+  test('aborting a call cancels the delay before the next retry', async () => {
     const { client, clock, connects } = world(['ETIMEDOUT'])
     const { signal, abort } = abortable()
     const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 9, signal }
@@ -127,7 +127,7 @@ function abortable() {
 }
 
 describe('the pool', () => {
-  test('one connection serves call after call, until it idles too long', async () => {
+  test('calls reuse one connection until it has been idle for too long', async () => {
     const { client, clock, links } = world([], { maxIdleMs: 1_000 })
     for (let callId = 0; callId < 3; callId += 1) {
       const call = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 5_000 })
@@ -146,7 +146,7 @@ describe('the pool', () => {
     expect((await again).state).toBe('standby')
   })
 
-  test('a waiting call keeps its connection however long it takes', async () => {
+  test('a connection with a pending call is never closed as idle', async () => {
     const { client, clock, links } = world([], { maxIdleMs: 1_000 })
     const call = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 0 })
     await settled()
@@ -155,7 +155,7 @@ describe('the pool', () => {
     expect((await call).state).toBe('standby')
   })
 
-  test('a connection that ended is replaced at the next call', async () => {
+  test('a closed connection is replaced on the next call', async () => {
     const { client, links } = world([])
     const first = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 0 }).catch(code)
     await settled()
@@ -167,7 +167,7 @@ describe('the pool', () => {
     expect((await second).state).toBe('standby')
   })
 
-  test('after a time-out new calls get a new link, older ones may still be answered', async () => {
+  test('after a timeout, new calls use a new connection while older calls can still complete', async () => {
     const { client, clock, links } = world([])
     const patient = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 60_000 })
     const hasty = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 100 }).catch(code)
@@ -185,7 +185,7 @@ describe('the pool', () => {
     expect(links[1]?.closed).toBeUndefined()
   })
 
-  test('a dedicated connection is never closed for idling, and tells its end', async () => {
+  test('a dedicated connection is never closed as idle, and reports a disconnect', async () => {
     const { client, clock, links } = world([], { maxIdleMs: 10 })
     const connection = await client.open(ADDRESS, HAServiceProtocol.name, {
       connectTimeoutMs: 1_000,
@@ -199,7 +199,7 @@ describe('the pool', () => {
     expect(seen).toEqual(['end'])
   })
 
-  test('close ends links, waiting calls and connects; nothing is left running', async () => {
+  test('close ends all connections, pending calls, connection attempts and timers', async () => {
     const { client, clock, links, connects } = world(['link', 'link', 'never'])
     const dedicated = await client.open(ADDRESS, HAServiceProtocol.name, { connectTimeoutMs: 1 })
     const pooled = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 5_000 }).catch(code)

@@ -102,7 +102,7 @@ export class IpcClient {
       if (silent && this.#pool.get(key) === pooled) this.#pool.delete(key)
       throw error
     } finally {
-      this.#rest(key, pooled)
+      this.#closeWhenIdle(key, pooled)
     }
   }
 
@@ -167,7 +167,7 @@ export class IpcClient {
       if (this.#pool.get(key) === pooled) this.#pool.delete(key)
     }
     // Start the idle timer now, because the caller may have given up in the meantime.
-    this.#rest(key, pooled)
+    this.#closeWhenIdle(key, pooled)
     return pooled
   }
 
@@ -276,7 +276,7 @@ export class IpcClient {
    * Closes a connection without pending calls: after the idle timeout if it is still in the pool,
    * otherwise immediately.
    */
-  #rest(key: string, pooled: Pooled): void {
+  #closeWhenIdle(key: string, pooled: Pooled): void {
     const { connection } = pooled
     if (connection.pendingCount > 0 || connection.ended) return
     if (this.#pool.get(key) !== pooled) return this.#end(pooled)

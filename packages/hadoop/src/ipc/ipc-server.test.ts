@@ -26,7 +26,7 @@ function errorOf(link: FakeLink) {
 
 describe('a server answers recorded clients byte for byte', () => {
   for (const { name, client, server: expected, serverEnds } of CAPTURED_DIALOGUES) {
-    test(name, async () => {
+    test(`responds like Hadoop to ${name}`, async () => {
       const { server, link: connect } = await serve()
       registerRecorded(server, BOTH)
       const link = connect()
@@ -36,7 +36,7 @@ describe('a server answers recorded clients byte for byte', () => {
       expect(link.closed !== undefined).toBe(serverEnds)
     })
 
-    test(`${name}, a byte at a time`, async () => {
+    test(`responds like Hadoop to ${name}, received byte by byte`, async () => {
       const { server, link: connect } = await serve()
       registerRecorded(server, BOTH)
       const link = connect()
@@ -47,9 +47,9 @@ describe('a server answers recorded clients byte for byte', () => {
   }
 })
 
-describe('a server refuses in Java’s words', () => {
+describe('a server returns the same errors as Java', () => {
   for (const refusal of CAPTURED_REFUSALS) {
-    test(refusal.name, async () => {
+    test(`rejects ${refusal.name} with Hadoop's error`, async () => {
       const { server, link: connect } = await serve()
       const ofNameNode = refusal.name.endsWith('NameNode')
       registerRecorded(server, [ofNameNode ? HAServiceProtocol.name : ZKFCProtocol.name])
@@ -85,7 +85,7 @@ describe('a server refuses in Java’s words', () => {
   test.each([
     ['an unknown state', '021000', 'Client sent unsupported state SUCCESS'],
     ['INITIATE', '021002', 'Client mechanism is malformed'],
-  ])('SASL with %s is refused as by a Java controller', async (_, body, message) => {
+  ])('rejects a first SASL message with %s, like a Java controller', async (_, body, message) => {
     const { link: connect } = await serve()
     const link = connect()
     link.onData(fromHex('687270630900df'))
@@ -104,7 +104,7 @@ describe('a server refuses in Java’s words', () => {
     ['an empty frame', '00000000', ANSWERED_13],
     ['a header without client id', '000000080608021000180a00', ANSWERED_13],
     [
-      'an out of band call nobody knows',
+      'an unknown out-of-band call',
       '0000001b1a08021000180d2210000102030405060708090a0b0c0d0e0f2800',
       { errorDetail: 12, errorMsg: 'Unknown out of band call #-7' },
     ],
@@ -117,11 +117,11 @@ describe('a server refuses in Java’s words', () => {
       },
     ],
     [
-      'a kind that no version had',
+      'an unknown RPC kind',
       '0000001b1a08091000180a2210000102030405060708090a0b0c0d0e0f2800',
       { errorDetail: 12, errorMsg: ' IPC Server: No rpc kind in rpcRequestHeader' },
     ],
-  ])('%s is answered FATAL and ends the connection', async (_, frame, expected) => {
+  ])('%s gets a FATAL response and closes the connection', async (_, frame, expected) => {
     const { link: connect } = await serve()
     const link = connect()
     link.onData(dialogue('a ping, then a call').subarray(0, 87))
@@ -130,7 +130,7 @@ describe('a server refuses in Java’s words', () => {
     expect(link.closed).toBeDefined()
   })
 
-  test('versions 3 to 8 get the old answer, 2 the oldest, others none', async () => {
+  test('IPC versions 2 to 8 get an error in their own format, and older versions get no response', async () => {
     const heads = new Map<number, string>()
     for (const version of [8, 3, 2, 1, 0, 0x80]) {
       const { link: connect } = await serve()
@@ -150,7 +150,7 @@ describe('a server refuses in Java’s words', () => {
   })
 })
 
-describe('a server keeps its bounds', () => {
+describe('a server enforces its limits', () => {
   const opening = dialogue('a ping, then a call').subarray(0, 87)
   const clientId = new Uint8Array(16)
   const call = (callId: number, methodName = 'monitorHealth'): Uint8Array =>
@@ -164,7 +164,7 @@ describe('a server keeps its bounds', () => {
       request: new Uint8Array(0),
     })
 
-  test('a request beyond the limit is told it before a byte is kept, and ends the connection', async () => {
+  test('rejects an oversized request based on its length prefix, and closes the connection', async () => {
     const { link: connect } = await serve({ requestBytesMax: 100 })
     const link = connect()
     link.onData(opening)
@@ -174,7 +174,7 @@ describe('a server keeps its bounds', () => {
     expect(Buffer.concat(link.sent).toString('latin1')).toContain(text)
   })
 
-  test('calls beyond the bound wait, and run when others are done', async () => {
+  test('calls above the concurrency limit wait until other calls finish', async () => {
     const started: (() => void)[] = []
     const { server, link: connect } = await serve({ callsInFlightMax: 3, callsPerConnectionMax: 2 })
     server.register(HAServiceProtocol.name, {
@@ -200,7 +200,7 @@ describe('a server keeps its bounds', () => {
     expect(links.map(link => link.paused)).toEqual([false, false])
   })
 
-  test('calls are counted, with how long they waited and how long they took', async () => {
+  test('metrics count the calls and their queue and processing times', async () => {
     const ends: (() => void)[] = []
     const { server, clock, link: connect } = await serve({ callsInFlightMax: 1 })
     server.register(HAServiceProtocol.name, {
@@ -238,7 +238,7 @@ describe('a server keeps its bounds', () => {
     expect(metrics).toMatchObject({ answeredCount: 3, successCount: 2 })
   })
 
-  test('answers leave in the order in which the calls end', async () => {
+  test('responses are sent in the order in which the calls finish', async () => {
     const ends: (() => void)[] = []
     const { server, link: connect } = await serve()
     server.register(HAServiceProtocol.name, {
@@ -262,7 +262,7 @@ describe('a server keeps its bounds', () => {
     expect(ids).toEqual([8, 7])
   })
 
-  test('a peer that does not read is read no more, and reset beyond the bound', async () => {
+  test('stops reading from a peer that does not read its responses, and resets it at the limit', async () => {
     const { server, link: connect } = await serve({ answerBytesMax: 1_000 })
     registerRecorded(server, BOTH)
     const link = connect()
@@ -280,7 +280,7 @@ describe('a server keeps its bounds', () => {
     expect(link.closed?.reason).toContain('does not read')
   })
 
-  test('a mute connection ends; an idle one only above the threshold', async () => {
+  test('closes a connection without a handshake, and idle connections only above the threshold', async () => {
     const options = { maxIdleMs: 20_000, idleThresholdCount: 1, handshakeTimeoutMs: 5_000 }
     const { server, clock, link: connect } = await serve(options)
     const mute = connect()
@@ -302,7 +302,7 @@ describe('a server keeps its bounds', () => {
 })
 
 describe('garbage never crashes a server', () => {
-  test('any bytes, after any part of an honest opening', async () => {
+  test('survives arbitrary bytes after any prefix of a valid conversation', async () => {
     const honest = dialogue('a ping, then a call')
     const { server, link: connect } = await serve({ requestBytesMax: 64 * 1024 })
     registerRecorded(server, BOTH)
@@ -321,7 +321,7 @@ describe('garbage never crashes a server', () => {
     expect(server.connectionCount).toBe(0)
   })
 
-  test('an honest conversation with one byte changed', async () => {
+  test('survives a valid conversation with any one byte changed', async () => {
     const honest = dialogue('a ping, then a call')
     for (let at = 0; at < honest.length; at += 1) {
       const { server, link: connect } = await serve()

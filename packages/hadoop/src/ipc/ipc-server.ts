@@ -111,7 +111,7 @@ export class IpcServer {
     this.#cancelScan?.()
     const listener = this.#listener
     await listener?.close()
-    for (const connection of [...this.#connections]) connection.close('the server stops')
+    for (const connection of [...this.#connections]) connection.close('the server is shutting down')
   }
 
   get connectionCount(): number {
@@ -188,7 +188,7 @@ export class IpcServer {
     const found = this.#find(call)
     if ('className' in found) return { kind: 'error', error: found }
     try {
-      if (call.request === undefined) throw new ProtocolError('the call ends before its request')
+      if (call.request === undefined) throw new ProtocolError('the call has no request message')
       return { kind: 'response', response: await found.run(call.request, call.context) }
     } catch (error) {
       return { kind: 'error', error: this.#describe(error, call) }

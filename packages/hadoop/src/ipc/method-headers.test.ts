@@ -10,20 +10,20 @@ function header(methodName: string): Uint8Array {
 }
 
 describe('the method headers of a connection', () => {
-  test('are decoded once where they are the same bytes', () => {
+  test('identical headers are decoded only once', () => {
     const headers = new MethodHeaders()
     const first = headers.decode(header('journal'))
     expect(first.methodName).toBe('journal')
     expect(headers.decode(header('journal'))).toBe(first)
   })
 
-  test('are told apart, also where their lengths are equal', () => {
+  test('different headers of the same length are not confused', () => {
     const headers = new MethodHeaders()
     const names = ['journal', 'journey', 'journal', 'heartbeat', 'journal']
     expect(names.map(name => headers.decode(header(name)).methodName)).toEqual(names)
   })
 
-  test('are not taken from a buffer that has other bytes by now', () => {
+  test('the cache is not affected when the caller reuses its buffer', () => {
     const headers = new MethodHeaders()
     const bytes = header('journal')
     headers.decode(bytes)
@@ -31,7 +31,7 @@ describe('the method headers of a connection', () => {
     expect(headers.decode(bytes).methodName).toBe('journey')
   })
 
-  test('that are broken are refused, and the one before holds', () => {
+  test('a malformed header is rejected without corrupting the cache', () => {
     const headers = new MethodHeaders()
     headers.decode(header('journal'))
     expect(() => headers.decode(new Uint8Array(0))).toThrow(ProtocolError)
@@ -39,7 +39,7 @@ describe('the method headers of a connection', () => {
     expect(headers.decode(header('journal')).methodName).toBe('journal')
   })
 
-  test('longer than any real one are decoded and not kept', () => {
+  test('an unusually long header is decoded but not cached', () => {
     const headers = new MethodHeaders()
     const long = header('x'.repeat(10_000))
     expect(headers.decode(long)).not.toBe(headers.decode(long))

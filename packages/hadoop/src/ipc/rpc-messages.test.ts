@@ -14,8 +14,8 @@ const anyIdentity = fc.record({
   retryCount: fc.integer(),
 })
 
-describe('the header of an answer', () => {
-  test('has the bytes that its schema gives it', () => {
+describe('the response header', () => {
+  test('the hand-written encoder produces the same bytes as the protobuf library', () => {
     fc.assert(
       fc.property(anyIdentity, identity => {
         const frame = encodeSuccess(identity, new Uint8Array(0))
@@ -37,7 +37,7 @@ describe('a frame', () => {
   /** Sizes on both sides of each boundary at which a varint grows by one byte. */
   const sizes = [0, 1, 127, 128, 16_383, 16_384, 2_097_151, 2_097_152]
 
-  test.each(sizes)('of a message of %i bytes is read as it was made', size => {
+  test.each(sizes)('a frame with a message of %i bytes is read back unchanged', size => {
     const messages = [new Uint8Array([1, 2, 3]), new Uint8Array(size).fill(7), new Uint8Array(0)]
     const frames = new FrameCutter({ frameBytesMax: 4 * 1024 * 1024 })
     frames.push(encodeFrame(...messages))
@@ -50,7 +50,7 @@ describe('a frame', () => {
     expect(reader.atEnd).toBe(true)
   })
 
-  test('that was taken stays in memory only for who took it', async () => {
+  test('the FrameCutter keeps no reference to a frame that it has returned', async () => {
     setFlagsFromString('--expose-gc')
     const collect = runInNewContext('gc')
     const frames = new FrameCutter({ frameBytesMax: 1_000 })

@@ -101,7 +101,7 @@ export function decodeSaslAnswer(frame: Uint8Array): RpcSasl | undefined {
   if (header.status !== STATUS_SUCCESS) throw remoteException(header)
   if ((header.callId | 0) !== CALL_SASL) return undefined
   const message = decodeSasl(reader.next('SASL message'))
-  if (!reader.atEnd) throw new RangeError('bytes follow the SASL message')
+  if (!reader.atEnd) throw new RangeError('unexpected bytes follow the SASL message')
   return message
 }
 

@@ -112,7 +112,7 @@ export class ServerConnection {
   /** The protocols for which the caller has already been authorized. */
   readonly #allowed = new Set<string>()
   /** True while a login step or an authorization check is running. Reading pauses meanwhile. */
-  #isJudging = false
+  #isCheckPending = false
   #callsInFlight = 0
   #lastHeardMs: number
   #reading = true
@@ -210,7 +210,7 @@ export class ServerConnection {
   }
 
   #mayConsume(): boolean {
-    if (this.#draining || this.#isJudging) return false
+    if (this.#draining || this.#isCheckPending) return false
     if (this.#callsInFlight >= this.#options.limits.callsPerConnectionMax) return false
     return this.#options.mayStart()
   }
@@ -302,7 +302,7 @@ export class ServerConnection {
       if (header.callId < 0) this.#onOutOfBand(header, reader)
       else this.#onCall(header, reader)
     } catch (error) {
-      this.#refuse(identity, refusalOf(error))
+      this.#refuse(identity, toErrorAnswer(error))
     }
   }
 
@@ -328,7 +328,7 @@ export class ServerConnection {
       decodeConnectionContext(reader.next('connection context')),
     )
     this.#context = {
-      user: this.#userOf(userInfo?.effectiveUser ?? '', userInfo?.realUser ?? ''),
+      user: this.#resolveUser(userInfo?.effectiveUser ?? '', userInfo?.realUser ?? ''),
       ...(this.#caller && { principal: this.#caller.principal }),
       remote: this.#link.remote,
       callerContext: undefined,
@@ -339,7 +339,7 @@ export class ServerConnection {
   }
 
   /** Returns the user of the connection. Proxy users (impersonation) are rejected. */
-  #userOf(claimed: string, realUser: string): string {
+  #resolveUser(claimed: string, realUser: string): string {
     const caller = this.#caller
     const real = caller?.principal ?? realUser
     const isItself = caller === undefined ? realUser === '' : ['', real].includes(claimed)
@@ -354,7 +354,7 @@ export class ServerConnection {
   #allow(protocol: string, identity: CallIdentity, goOn: () => void): void {
     const { authorize } = this.#options
     if (authorize === undefined || this.#allowed.has(protocol)) return goOn()
-    void this.#judge(authorize(protocol, this.#context)).then(refusal => {
+    void this.#awaitCheck(authorize(protocol, this.#context)).then(refusal => {
       if (this.#isClosed()) return
       if (refusal !== undefined) return this.#refuseWith(refusal, identity)
       this.#allowed.add(protocol)
@@ -363,8 +363,8 @@ export class ServerConnection {
     })
   }
 
-  async #judge(verdict: Promise<unknown>): Promise<ServiceException | undefined> {
-    this.#isJudging = true
+  async #awaitCheck(verdict: Promise<unknown>): Promise<ServiceException | undefined> {
+    this.#isCheckPending = true
     try {
       await verdict
       return undefined
@@ -372,7 +372,7 @@ export class ServerConnection {
       if (error instanceof ServiceException) return error
       throw error
     } finally {
-      this.#isJudging = false
+      this.#isCheckPending = false
     }
   }
 
@@ -385,7 +385,7 @@ export class ServerConnection {
    */
   async #logIn(logIn: ServerLogIn, message: RpcSasl): Promise<void> {
     const answer = logIn.answer(message)
-    const refusal = await this.#judge(answer)
+    const refusal = await this.#awaitCheck(answer)
     if (this.#isClosed()) return
     if (refusal !== undefined) return this.#refuseWith(refusal, outOfBand(CALL_SASL))
     const { reply, caller } = await answer
@@ -447,7 +447,7 @@ export class ServerConnection {
     this.#draining = true
     const { answerBytesMax } = this.#options.limits
     if (this.#link.queuedBytes <= answerBytesMax) return
-    this.#reason = `the peer does not read its answers (${answerBytesMax} bytes wait)`
+    this.#reason = `the peer does not read its answers (${answerBytesMax} bytes are queued)`
     this.#phase = 'closed'
     this.#link.destroy(this.#reason)
   }
@@ -496,7 +496,7 @@ function decodeAs<Message>(javaName: string, decode: () => Message): Message {
   }
 }
 
-function refusalOf(error: unknown): ErrorAnswer {
+function toErrorAnswer(error: unknown): ErrorAnswer {
   if (error instanceof FatalRefusal) return error.answer
   if (!(error instanceof ProtocolError)) throw error
   const detail = FATAL_DESERIALIZING_REQUEST

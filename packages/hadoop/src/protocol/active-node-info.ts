@@ -19,23 +19,23 @@ export interface ActiveNodeInfo {
 
 /** Encodes the znode content. Without `unfenced`, the bytes are identical to Java's. */
 export function encodeActiveNodeInfo(info: ActiveNodeInfo): Uint8Array {
-  return encodeMessage(ActiveNodeInfoSchema, initOf(info))
+  return encodeMessage(ActiveNodeInfoSchema, toMessage(info))
 }
 
-function initOf({
+function toMessage({
   unfenced = [],
   ...info
 }: ActiveNodeInfo): MessageInitShape<typeof ActiveNodeInfoSchema> {
-  return { ...info, also: unfenced.map(initOf) }
+  return { ...info, also: unfenced.map(toMessage) }
 }
 
 /** Decodes the znode content. Throws `ProtocolError` if it is malformed or a field is missing. */
 export function decodeActiveNodeInfo(bytes: Uint8Array): ActiveNodeInfo {
-  return infoOf(decodeMessage(ActiveNodeInfoSchema, bytes))
+  return fromMessage(decodeMessage(ActiveNodeInfoSchema, bytes))
 }
 
-function infoOf(message: MessageShape<typeof ActiveNodeInfoSchema>): ActiveNodeInfo {
+function fromMessage(message: MessageShape<typeof ActiveNodeInfoSchema>): ActiveNodeInfo {
   const { nameserviceId, namenodeId, hostname, port, zkfcPort } = message
   const info = { nameserviceId, namenodeId, hostname, port, zkfcPort }
-  return message.also.length === 0 ? info : { ...info, unfenced: message.also.map(infoOf) }
+  return message.also.length === 0 ? info : { ...info, unfenced: message.also.map(fromMessage) }
 }

@@ -41,12 +41,12 @@ function fromWire(field: DescField, given: unknown): unknown {
     return all.map(one => fromMessage(field.message, one))
   }
   if (field.scalar === ScalarType.UINT32) return (given as number) | 0
-  return typeof given === 'bigint' ? longOf(field.localName, given) : given
+  return typeof given === 'bigint' ? toJavaLong(field.localName, given) : given
 }
 
 /** Interprets a 64-bit value as Java's signed `long`. Throws if it is not a safe integer. */
-function longOf(name: string, wire: bigint): number {
+function toJavaLong(name: string, wire: bigint): number {
   const value = Number(BigInt.asIntN(64, wire))
   if (Number.isSafeInteger(value)) return value
-  throw new ProtocolError(`${name} is ${wire}; numbers up to 2^53 are understood`)
+  throw new ProtocolError(`${name} is ${wire}, but only numbers up to 2^53 are supported`)
 }

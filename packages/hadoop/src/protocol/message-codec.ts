@@ -42,7 +42,7 @@ export function decodeMessage<Desc extends DescMessage>(
   let message: MessageShape<Desc>
   try {
     message = fromBinary(schema, bytes, READ_OPTIONS)
-    checkParts(schema, new BinaryReader(bytes), bytes.length)
+    checkFields(schema, new BinaryReader(bytes), bytes.length)
   } catch (cause) {
     const reason = messageOf(cause)
     throw new ProtocolError(`not a valid ${schema.name} message: ${reason}`, { cause })
@@ -58,17 +58,17 @@ export function decodeMessage<Desc extends DescMessage>(
  * Checks the wire types and lengths of all fields. The library ignores the wire type in a tag and
  * reads past the end of a nested message, so it would otherwise decode garbage as numbers.
  */
-function checkParts({ name, fields }: DescMessage, reader: BinaryReader, end: number): void {
+function checkFields({ name, fields }: DescMessage, reader: BinaryReader, end: number): void {
   while (reader.pos < end) {
     const [number, wireType] = reader.tag()
     const field = fields.find(one => one.number === number)
     if (field !== undefined && wireType !== wireTypeOf(field)) {
-      throw new RangeError(`${field.localName} is of wire type ${wireType}`)
+      throw new RangeError(`${field.localName} has the unexpected wire type ${wireType}`)
     }
     if (field?.message === undefined) reader.skip(wireType, number)
     else {
       const length = reader.uint32()
-      checkParts(field.message, reader, reader.pos + length)
+      checkFields(field.message, reader, reader.pos + length)
     }
   }
   if (reader.pos > end) throw new RangeError(`${name} ends in the middle of a field`)

@@ -39,23 +39,23 @@ const ZNODES = [
 ] as const
 
 describe('ActiveNodeInfo', () => {
-  test.each(ZNODES)('has the bytes Java writes for $info.hostname', ({ content, info }) => {
+  test.each(ZNODES)('encodes the same bytes as Java for $info.hostname', ({ content, info }) => {
     expect(hex(encodeActiveNodeInfo(info))).toBe(content)
     expect(decodeActiveNodeInfo(bytes(content))).toEqual(info)
   })
 
-  test('keeps fields with the default value, as Java does for required ones', () => {
+  test('writes required fields even if they have the default value, as Java does', () => {
     const info = { nameserviceId: '', namenodeId: '', hostname: '', port: 0, zkfcPort: 0 }
     expect(hex(encodeActiveNodeInfo(info))).toBe('0a0012001a0020002800')
   })
 
-  test('tolerates fields it does not know and drops them', () => {
+  test('ignores unknown fields', () => {
     for (const { content, info } of ZNODES) {
       expect(decodeActiveNodeInfo(bytes(`${content}3203616263`))).toEqual(info)
     }
   })
 
-  test('names others in a field that Java passes over', () => {
+  test('stores unfenced NameNodes in an extra field that Java ignores', () => {
     const [{ info, content }] = ZNODES
     const named = { ...info, unfenced: [{ ...info, namenodeId: 'nn2' }] }
     const bytesOfBoth = encodeActiveNodeInfo(named)
@@ -69,7 +69,7 @@ describe('ActiveNodeInfo', () => {
     )
   })
 
-  test('comes back as it was, for any values', () => {
+  test('arbitrary values survive encoding and decoding', () => {
     const port = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 })
     const text = fc.string({ unit: 'grapheme' })
     const infos = fc.record({
@@ -86,12 +86,12 @@ describe('ActiveNodeInfo', () => {
     )
   })
 
-  test('a name keeps U+FEFF at its begin', () => {
+  test('a name keeps a leading U+FEFF', () => {
     const info = { ...ZNODES[0].info, namenodeId: '\ufeffnn1' }
     expect(decodeActiveNodeInfo(encodeActiveNodeInfo(info))).toEqual(info)
   })
 
-  test('any bytes give a value or a ProtocolError', () => {
+  test('decoding arbitrary bytes yields a value or a ProtocolError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), garbage => {
         try {
@@ -110,7 +110,7 @@ describe('cedeActive carries a Java int in an unsigned field', () => {
     [10_000, '08904e'],
     [0, '0800'],
     [-(2 ** 31), '088080808008'],
-  ])('%i', (millisToCede, content) => {
+  ])('encodes and decodes millisToCede = %i', (millisToCede, content) => {
     const { encodeRequest, decodeRequest } = ZKFCProtocol.cedeActive
     expect(hex(encodeRequest({ millisToCede }))).toBe(content)
     expect(decodeRequest(bytes(content))).toEqual({ millisToCede })
@@ -119,7 +119,7 @@ describe('cedeActive carries a Java int in an unsigned field', () => {
 
 describe('HAServiceProtocol', () => {
   test.each(REQUEST_SOURCES.map((source, number) => [source, number] as const))(
-    'a transition asked for by %s',
+    'encodes and decodes a transition requested by %s',
     (source, number) => {
       const { encodeRequest, decodeRequest } = HAServiceProtocol.transitionToActive
       expect(hex(encodeRequest({ source }))).toBe(`0a02080${number}`)
@@ -127,7 +127,7 @@ describe('HAServiceProtocol', () => {
     },
   )
 
-  test('an unknown source or state is a missing field, as for Java’s parser', () => {
+  test("reports an unknown source or state as a missing field, like Java's parser", () => {
     expect(() => HAServiceProtocol.transitionToActive.decodeRequest(bytes('0a020807'))).toThrow(
       'Message missing required fields: reqInfo.reqSource',
     )
@@ -139,7 +139,7 @@ describe('HAServiceProtocol', () => {
     )
   })
 
-  test('status: ready, and not ready with the reason', () => {
+  test('encodes and decodes the service status, including the reason for not being ready', () => {
     const { encodeResponse, decodeResponse } = HAServiceProtocol.getServiceStatus
     expect(decodeResponse(bytes('08021001'))).toEqual({
       state: 'standby',

@@ -27,8 +27,8 @@ function methodOf(name: string): Method<object, object> {
   return method
 }
 
-describe('what NameNodes and JournalNodes of Hadoop said to each other', () => {
-  test.each(CAPTURED_CALLS)('$method is read, and written with the same bytes', call => {
+describe('calls recorded between Hadoop NameNodes and JournalNodes', () => {
+  test.each(CAPTURED_CALLS)('$method is decoded and encoded back to the same bytes', call => {
     const method = methodOf(call.method)
     const request = method.decodeRequest(bytes(call.request))
     const response = method.decodeResponse(bytes(call.response))
@@ -36,22 +36,22 @@ describe('what NameNodes and JournalNodes of Hadoop said to each other', () => {
     expect(hex(method.encodeResponse(response))).toBe(call.response)
   })
 
-  test.each(CAPTURED_CALLS)('$method is read alike with a field that is not known', call => {
+  test.each(CAPTURED_CALLS)('decoding $method ignores an unknown field', call => {
     const { decodeRequest } = methodOf(call.method)
     expect(decodeRequest(bytes(`${call.request}fa0700`))).toEqual(
       decodeRequest(bytes(call.request)),
     )
   })
 
-  test('covers every call but discardSegments and that of Hadoop 3.5', () => {
+  test('the recordings cover every method except discardSegments and getStorageInfo', () => {
     const recorded = new Set(CAPTURED_CALLS.map(({ method }) => method))
     const missing = [...METHODS.keys()].filter(name => !recorded.has(name))
     expect(missing).toEqual(['discardSegments', 'getStorageInfo', 'getStorageInfoFromJournal'])
   })
 })
 
-describe('numbers are what Java has, not what they travel as', () => {
-  test('no committed txid is -12345, ten bytes on the wire', () => {
+describe('fields have the same values as in Java', () => {
+  test('the invalid txid -12345 is encoded in ten bytes and decoded as a negative number', () => {
     const request = QJournalProtocol.heartbeat.encodeRequest({
       reqInfo: {
         journalId: { identifier: 'j' },
@@ -64,7 +64,7 @@ describe('numbers are what Java has, not what they travel as', () => {
     expect(QJournalProtocol.heartbeat.decodeRequest(request).reqInfo.committedTxId).toBe(-12345)
   })
 
-  test('a layout version is negative in both its forms', () => {
+  test('a negative layout version survives encoding as uint32 and as sint32', () => {
     const storage = { layoutVersion: -67, namespceID: 7, clusterID: 'c', cTime: 0 }
     const { getStorageInfoFromJournal } = InterQJournalProtocol
     const response = getStorageInfoFromJournal.encodeResponse(storage)
@@ -77,25 +77,25 @@ describe('numbers are what Java has, not what they travel as', () => {
     expect(startLogSegment.decodeRequest(start).layoutVersion).toBe(-67)
   })
 
-  test('what is not set is absent', () => {
+  test('a field that is not set is absent from the decoded object', () => {
     expect(QJournalProtocol.newEpoch.decodeResponse(bytes(''))).toEqual({})
     expect(QJournalProtocol.newEpoch.decodeResponse(bytes('0801'))).toEqual({ lastSegmentTxId: 1 })
   })
 
-  test('a number beyond 2^53 is refused by its field name', () => {
+  test('a number above 2^53 is rejected with an error that names the field', () => {
     const request = bytes('0a110a030a016a10ffffffffffffffff7f1800')
     const read = (): unknown => QJournalProtocol.heartbeat.decodeRequest(request)
     expect(read).toThrow(ProtocolError)
     expect(read).toThrow(/epoch is 9223372036854775807/)
   })
 
-  test('a missing field is named in Java’s words', () => {
+  test("a missing field is reported with Java's error text", () => {
     const read = (): unknown => QJournalProtocol.heartbeat.decodeRequest(bytes('0a021005'))
     const text = 'reqInfo.journalId, reqInfo.ipcSerialNumber'
     expect(read).toThrow(new ProtocolError(`Message missing required fields: ${text}`))
   })
 
-  test('also within a list', () => {
+  test('a missing field inside a list is reported with its index', () => {
     const { decodeResponse } = QJournalProtocol.getEditLogManifest
     const read = (): unknown => decodeResponse(bytes('0a0a0a0408011002' + '0a020803' + '1005'))
     const text = 'Message missing required fields: manifest.logs[1].endTxId'
@@ -104,18 +104,22 @@ describe('numbers are what Java has, not what they travel as', () => {
 
   test.each([
     ['a message that ends in the middle of a field', '0a080a030a016a10051801', /RequestInfo ends/],
-    ['a number that is told to be a text', '0a090a030a016a12021801', /epoch is of wire type 2/],
-  ])('%s is refused, as by Java', (_, request, why) => {
+    [
+      'a number field with the wire type of a string',
+      '0a090a030a016a12021801',
+      /epoch has the unexpected wire type 2/,
+    ],
+  ])('rejects %s, as Java does', (_, request, why) => {
     expect(() => QJournalProtocol.heartbeat.decodeRequest(bytes(request))).toThrow(why)
   })
 
-  test.each([NaN, 1.5, 1000.5])('%d is no txid, and is not sent as another one', startTxId => {
+  test.each([NaN, 1.5, 1000.5])('refuses to encode %d as a txid', startTxId => {
     const { encodeRequest } = QJournalProtocol.discardSegments
     expect(() => encodeRequest({ jid: { identifier: 'j' }, startTxId })).toThrow(RangeError)
   })
 })
 
-test('a recovery decision comes back from its bytes', () => {
+test('the stored Paxos data of a recovery survives encoding and decoding', () => {
   const segmentState = { startTxId: 4, endTxId: 9, isInProgress: true }
   const data = { segmentState, acceptedInEpoch: 3 }
   expect(hex(encodePaxosData(data))).toBe('0a06080410091801' + '1003')

@@ -71,15 +71,15 @@ export interface RemoteEditLogManifest {
   readonly committedTxnId?: number
 }
 
-interface OfWriter {
+interface WriterRequestBase {
   readonly reqInfo: RequestInfo
 }
-interface OfJournal {
+interface JournalRequestBase {
   readonly jid: JournalId
   readonly nameServiceId?: string | undefined
 }
 
-export interface JournalRequest extends OfWriter {
+export interface JournalRequest extends WriterRequestBase {
   readonly firstTxnId: number
   /** The number of transactions. A request with 0 only updates the committed txid. */
   readonly numTxns: number
@@ -87,18 +87,18 @@ export interface JournalRequest extends OfWriter {
   readonly records: Uint8Array
   readonly segmentTxnId: number
 }
-export interface StartLogSegmentRequest extends OfWriter {
+export interface StartLogSegmentRequest extends WriterRequestBase {
   readonly txid: number
   readonly layoutVersion?: number
 }
-export interface FinalizeLogSegmentRequest extends OfWriter {
+export interface FinalizeLogSegmentRequest extends WriterRequestBase {
   readonly startTxId: number
   readonly endTxId: number
 }
-export interface PurgeLogsRequest extends OfWriter {
+export interface PurgeLogsRequest extends WriterRequestBase {
   readonly minTxIdToKeep: number
 }
-export interface PrepareRecoveryRequest extends OfWriter {
+export interface PrepareRecoveryRequest extends WriterRequestBase {
   readonly segmentTxId: number
 }
 export interface PrepareRecoveryResponse {
@@ -108,7 +108,7 @@ export interface PrepareRecoveryResponse {
   readonly lastWriterEpoch: number
   readonly lastCommittedTxId?: number
 }
-export interface AcceptRecoveryRequest extends OfWriter {
+export interface AcceptRecoveryRequest extends WriterRequestBase {
   readonly stateToAccept: SegmentState
   /** The URL from which the segment can be downloaded. */
   readonly fromURL: string
@@ -119,12 +119,12 @@ export interface GetJournalStateResponse {
   /** Readers use only the scheme and port of this URL, together with the host they already know. */
   readonly fromURL?: string
 }
-export interface FormatRequest extends OfJournal {
+export interface FormatRequest extends JournalRequestBase {
   readonly nsInfo: NamespaceInfo
   /** If false, formatting is refused when the directory already contains files. */
   readonly force?: boolean
 }
-export interface NewEpochRequest extends OfJournal {
+export interface NewEpochRequest extends JournalRequestBase {
   readonly nsInfo: NamespaceInfo
   readonly epoch: number
 }
@@ -132,7 +132,7 @@ export interface NewEpochResponse {
   /** The first txid of the newest segment. Absent if there is no segment. */
   readonly lastSegmentTxId?: number
 }
-export interface GetEditLogManifestRequest extends OfJournal {
+export interface GetEditLogManifestRequest extends JournalRequestBase {
   readonly sinceTxId: number
   readonly inProgressOk?: boolean
 }
@@ -141,7 +141,7 @@ export interface GetEditLogManifestResponse {
   readonly httpPort: number
   readonly fromURL?: string
 }
-export interface GetJournaledEditsRequest extends OfJournal {
+export interface GetJournaledEditsRequest extends JournalRequestBase {
   readonly sinceTxId: number
   readonly maxTxns: number
 }
@@ -154,7 +154,7 @@ export interface DoUpgradeRequest {
   readonly jid: JournalId
   readonly sInfo: StorageInfo
 }
-export interface CanRollBackRequest extends OfJournal {
+export interface CanRollBackRequest extends JournalRequestBase {
   readonly storage: StorageInfo
   readonly prevStorage: StorageInfo
   readonly targetLayoutVersion: number
@@ -164,7 +164,7 @@ export interface DoRollbackRequest {
   readonly jid: JournalId
   readonly nameserviceId?: string
 }
-export interface DiscardSegmentsRequest extends OfJournal {
+export interface DiscardSegmentsRequest extends JournalRequestBase {
   readonly startTxId: number
 }
 
@@ -172,56 +172,68 @@ const NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol'
 const INTER_NAME = 'org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol'
 
 /** Finds a method's request or response schema, which Hadoop names after the method. */
-function schemaOf(method: string, side: 'Request' | 'Response'): DescMessage {
+function findSchema(method: string, side: 'Request' | 'Response'): DescMessage {
   const name = `${method.charAt(0).toUpperCase()}${method.slice(1)}${side}`
   const schema = pb.file_qjournal.messages.find(message => message.name === name)
   assert(schema !== undefined, `there is a message ${name}`)
   return schema
 }
 
-function asks<Request extends object, Response extends object>(
+function methodWithResponse<Request extends object, Response extends object>(
   name: string,
 ): Method<Request, Response> {
-  const request = javaShape<Request>(schemaOf(name, 'Request'))
-  return defineMethod(NAME, name, request, javaShape<Response>(schemaOf(name, 'Response')))
+  const request = javaShape<Request>(findSchema(name, 'Request'))
+  return defineMethod(NAME, name, request, javaShape<Response>(findSchema(name, 'Response')))
 }
 
-function tells<Request extends object>(name: string): Method<Request, Empty> {
-  const request = javaShape<Request>(schemaOf(name, 'Request'))
-  return defineMethod(NAME, name, request, emptyShape(schemaOf(name, 'Response')))
+function methodWithoutResponse<Request extends object>(name: string): Method<Request, Empty> {
+  const request = javaShape<Request>(findSchema(name, 'Request'))
+  return defineMethod(NAME, name, request, emptyShape(findSchema(name, 'Response')))
 }
 
 /** The methods of `org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol`. */
 export const QJournalProtocol = {
   name: NAME,
-  isFormatted: asks<OfJournal, { readonly isFormatted: boolean }>('isFormatted'),
-  getJournalCTime: asks<OfJournal, { readonly resultCTime: number }>('getJournalCTime'),
-  doPreUpgrade: tells<{ readonly jid: JournalId }>('doPreUpgrade'),
-  doUpgrade: tells<DoUpgradeRequest>('doUpgrade'),
-  doFinalize: tells<OfJournal>('doFinalize'),
-  canRollBack: asks<CanRollBackRequest, { readonly canRollBack: boolean }>('canRollBack'),
-  doRollback: tells<DoRollbackRequest>('doRollback'),
-  discardSegments: tells<DiscardSegmentsRequest>('discardSegments'),
-  getJournalState: asks<OfJournal, GetJournalStateResponse>('getJournalState'),
-  format: tells<FormatRequest>('format'),
-  newEpoch: asks<NewEpochRequest, NewEpochResponse>('newEpoch'),
-  journal: tells<JournalRequest>('journal'),
-  heartbeat: tells<OfWriter>('heartbeat'),
-  startLogSegment: tells<StartLogSegmentRequest>('startLogSegment'),
-  finalizeLogSegment: tells<FinalizeLogSegmentRequest>('finalizeLogSegment'),
-  purgeLogs: tells<PurgeLogsRequest>('purgeLogs'),
-  getEditLogManifest: asks<GetEditLogManifestRequest, GetEditLogManifestResponse>(
+  isFormatted: methodWithResponse<JournalRequestBase, { readonly isFormatted: boolean }>(
+    'isFormatted',
+  ),
+  getJournalCTime: methodWithResponse<JournalRequestBase, { readonly resultCTime: number }>(
+    'getJournalCTime',
+  ),
+  doPreUpgrade: methodWithoutResponse<{ readonly jid: JournalId }>('doPreUpgrade'),
+  doUpgrade: methodWithoutResponse<DoUpgradeRequest>('doUpgrade'),
+  doFinalize: methodWithoutResponse<JournalRequestBase>('doFinalize'),
+  canRollBack: methodWithResponse<CanRollBackRequest, { readonly canRollBack: boolean }>(
+    'canRollBack',
+  ),
+  doRollback: methodWithoutResponse<DoRollbackRequest>('doRollback'),
+  discardSegments: methodWithoutResponse<DiscardSegmentsRequest>('discardSegments'),
+  getJournalState: methodWithResponse<JournalRequestBase, GetJournalStateResponse>(
+    'getJournalState',
+  ),
+  format: methodWithoutResponse<FormatRequest>('format'),
+  newEpoch: methodWithResponse<NewEpochRequest, NewEpochResponse>('newEpoch'),
+  journal: methodWithoutResponse<JournalRequest>('journal'),
+  heartbeat: methodWithoutResponse<WriterRequestBase>('heartbeat'),
+  startLogSegment: methodWithoutResponse<StartLogSegmentRequest>('startLogSegment'),
+  finalizeLogSegment: methodWithoutResponse<FinalizeLogSegmentRequest>('finalizeLogSegment'),
+  purgeLogs: methodWithoutResponse<PurgeLogsRequest>('purgeLogs'),
+  getEditLogManifest: methodWithResponse<GetEditLogManifestRequest, GetEditLogManifestResponse>(
     'getEditLogManifest',
   ),
-  getJournaledEdits: asks<GetJournaledEditsRequest, GetJournaledEditsResponse>('getJournaledEdits'),
-  prepareRecovery: asks<PrepareRecoveryRequest, PrepareRecoveryResponse>('prepareRecovery'),
-  acceptRecovery: tells<AcceptRecoveryRequest>('acceptRecovery'),
+  getJournaledEdits: methodWithResponse<GetJournaledEditsRequest, GetJournaledEditsResponse>(
+    'getJournaledEdits',
+  ),
+  prepareRecovery: methodWithResponse<PrepareRecoveryRequest, PrepareRecoveryResponse>(
+    'prepareRecovery',
+  ),
+  acceptRecovery: methodWithoutResponse<AcceptRecoveryRequest>('acceptRecovery'),
 } as const
 
 const getStorageInfo = defineMethod(
   INTER_NAME,
   'getStorageInfo',
-  javaShape<OfJournal>(pb.GetStorageInfoRequestSchema),
+  javaShape<JournalRequestBase>(pb.GetStorageInfoRequestSchema),
   javaShape<StorageInfo>(pb.StorageInfoSchema),
 )
 

@@ -26,7 +26,7 @@ const journalRequest = fc.record({
   segmentTxnId: long,
 })
 
-test('a message has the bytes that the library gives it, and is read as it was or left to it', () => {
+test('encodes like the protobuf library, and decodes every message whose numbers fit in 49 bits', () => {
   fc.assert(
     fc.property(journalRequest, request => {
       const { reqInfo } = request

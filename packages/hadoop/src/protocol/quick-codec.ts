@@ -24,7 +24,7 @@ export interface QuickCodec<Value> {
 
 export function quickCodec<Value extends object>(schema: DescMessage): QuickCodec<Value> {
   let made: Plan | undefined
-  const plan = (): Plan => (made ??= planOf(schema))
+  const plan = (): Plan => (made ??= buildPlan(schema))
   return {
     encode: value => {
       const writer = new WireWriter()
@@ -102,9 +102,9 @@ interface Plan {
   readonly byTag: readonly (FieldPlan | undefined)[]
 }
 
-function planOf({ fields }: DescMessage): Plan {
+function buildPlan({ fields }: DescMessage): Plan {
   const plans = fields.map(field => {
-    const kind = kindOf(field)
+    const kind = selectKind(field)
     const isList = field.fieldKind === 'list'
     const isRequired = field.presence === FeatureSet_FieldPresence.LEGACY_REQUIRED
     return {
@@ -121,10 +121,10 @@ function planOf({ fields }: DescMessage): Plan {
   return { fields: plans, byTag }
 }
 
-function kindOf(field: DescField): Kind {
-  if (field.message !== undefined) return messageKind(planOf(field.message))
+function selectKind(field: DescField): Kind {
+  if (field.message !== undefined) return messageKind(buildPlan(field.message))
   const kind = field.scalar === undefined ? undefined : SCALARS[field.scalar]
-  assert(kind !== undefined, `${field.name} is of a kind that Java's values have`)
+  assert(kind !== undefined, `${field.name} has a supported field type`)
   return kind
 }
 
@@ -143,7 +143,7 @@ function writeFields({ fields }: Plan, writer: WireWriter, values: Fields): void
   for (const { name, tag, write, isList, isRequired } of fields) {
     const value = values[name]
     if (value === undefined) {
-      assert(!isRequired, `${name} is given, which is required`)
+      assert(!isRequired, `the required field ${name} is set`)
       continue
     }
     for (const one of isList ? (value as readonly unknown[]) : [value]) {

@@ -33,7 +33,7 @@ export class WireReader {
     let factor = 1
     for (let count = 0; count < READ_BYTES_MAX; count += 1) {
       const byte = this.#bytes[this.at++]
-      if (byte === undefined) throw new RangeError('the bytes end within a number')
+      if (byte === undefined) throw new RangeError('the data ends in the middle of a varint')
       value += (byte & 0x7f) * factor
       if (byte < 0x80) return value
       factor *= 0x80
@@ -45,7 +45,7 @@ export class WireReader {
   bytes(): Uint8Array {
     const length = this.varint()
     const end = this.at + length
-    if (end > this.#bytes.length) throw new RangeError(`the bytes end before ${length} more`)
+    if (end > this.#bytes.length) throw new RangeError(`a field of ${length} bytes is truncated`)
     const found = this.#bytes.subarray(this.at, end)
     this.at = end
     return found

@@ -24,11 +24,11 @@ test.each([
   ['RULE:[1:$1]s/a/b/g', 'anna@OTHER', 'bnnb'],
   ['RULE:[1:$1]/L', 'Alice@OTHER', 'alice'],
   ['RULE:[1:$1@$0](.*@OTHER)s/@.*///L', 'Alice@OTHER', 'alice'],
-])('%j makes of %s %s', (rules, principal, expected) => {
+])('the rules %j map %s to %s', (rules, principal, expected) => {
   expect(shortName(rules, principal)).toBe(expected)
 })
 
-test('what no rule fits has no short name, but by the rules of MIT', () => {
+test('a principal that no rule matches is rejected, except with the MIT mechanism', () => {
   expect(() => shortName('DEFAULT', 'alice@OTHER')).toThrow('No rules applied to alice@OTHER')
   expect(() => shortName('RULE:[1:$1@$0]', 'alice@OTHER')).toThrow(
     'Non-simple name alice@OTHER after auth_to_local rule RULE:[1:$1@$0]',
@@ -37,7 +37,7 @@ test('what no rule fits has no short name, but by the rules of MIT', () => {
   expect(shortName('RULE:[1:$1@$0]', 'alice@OTHER', 'mit')).toBe('alice@OTHER')
 })
 
-test('a broken rule is told with its key', () => {
+test('the error for an invalid rule names the key', () => {
   expect(() => shortName('DEFAULT RULE:[x]', 'a@B')).toThrow(
     /auth_to_local = .*: Invalid rule: +RULE:\[x\]/,
   )

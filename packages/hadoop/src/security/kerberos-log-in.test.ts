@@ -80,7 +80,7 @@ function challenge(given: Uint8Array): Uint8Array {
 const offer = (mask: number): Uint8Array => challenge(new Uint8Array([0x73, mask, 1, 0, 0]))
 
 describe('the recorded login of haadmin at a controller', () => {
-  test('says the same, byte for byte', async () => {
+  test('the client sends exactly the recorded bytes', async () => {
     const { link, result, say, gssapi } = logIn({ callerContext: 'CLI' })
     expect(link.sentHex).toBe(
       '687270630900df' + '00000015' + '11080210001841220028013a050a03434c49021001',
@@ -118,12 +118,15 @@ describe('protection', () => {
     [' Privacy , integrity', 0x06, '04'],
     ['integrity,privacy', 0x06, '02'],
     ['privacy,authentication', 0x03, '01'],
-  ])('of %j, with mask %i, the first that the server has', async (wanted, mask, layer) => {
-    const { chosen } = await upToLayers(mask, { conf: { 'hadoop.rpc.protection': wanted } })
-    expect(chosen).toContain(`1a0573${layer}`)
-  })
+  ])(
+    'with %j and the server mask %i, picks the first protection that the server offers',
+    async (wanted, mask, layer) => {
+      const { chosen } = await upToLayers(mask, { conf: { 'hadoop.rpc.protection': wanted } })
+      expect(chosen).toContain(`1a0573${layer}`)
+    },
+  )
 
-  test('none in common', async () => {
+  test('the login fails if client and server have no protection in common', async () => {
     const { failure, link } = await upToLayers(0x01, {
       conf: { 'hadoop.rpc.protection': 'privacy' },
     })
@@ -133,7 +136,7 @@ describe('protection', () => {
     expect(link.closed).toBeDefined()
   })
 
-  test('sealed: whole frames in one token each way, and nothing else is taken', async () => {
+  test('with privacy, frames are encrypted in both directions and unencrypted data is rejected', async () => {
     const run = await upToLayers(0x04, { conf: { 'hadoop.rpc.protection': 'privacy' } })
     await run.say(frame(SUCCESS))
     const { link } = await run.result
@@ -153,7 +156,7 @@ describe('protection', () => {
     expect([heard.length, run.gssapi.contexts[0]?.isReleased]).toEqual([2, true])
   })
 
-  test('a plain answer ends a protected link', async () => {
+  test('an unprotected response closes a protected connection', async () => {
     const run = await upToLayers(0x02, { conf: { 'hadoop.rpc.protection': 'integrity' } })
     await run.say(frame(SUCCESS))
     const { link } = await run.result
@@ -163,30 +166,46 @@ describe('protection', () => {
   })
 })
 
-describe('which server it may be', () => {
+describe('checking the server principal', () => {
   const JOURNAL = { protocol: QJournalProtocol.name }
   const ANY = 'hadoop.security.service.user.name.key.pattern'
   test.each<[string, Setup, RegExp | string]>([
-    ['_HOST', { protocol: ZKFCProtocol.name }, 'nn/localhost@EXAMPLE.TEST'],
-    ['_HOST under an alias', { host: 'nn-alias' }, 'nn/localhost@EXAMPLE.TEST'],
     [
-      'another name',
+      "replaces _HOST with the server's host name",
+      { protocol: ZKFCProtocol.name },
+      'nn/localhost@EXAMPLE.TEST',
+    ],
+    [
+      'replaces _HOST with the canonical name if the server is addressed by an alias',
+      { host: 'nn-alias' },
+      'nn/localhost@EXAMPLE.TEST',
+    ],
+    [
+      'rejects a server with a different principal',
       { conf: { 'dfs.namenode.kerberos.principal': 'xx/_HOST@EXAMPLE.TEST' } },
       /IllegalArgumentException: Server has invalid Kerberos principal: nn\/localhost@EXAMPLE\.TEST, expecting: xx\/localhost@EXAMPLE\.TEST/,
     ],
     [
-      'no name',
+      'fails if no principal is configured',
       { conf: { 'dfs.namenode.kerberos.principal': '' } },
       /Failed to specify server's Kerberos principal name: dfs\.namenode\.kerberos\.principal/,
     ],
     [
-      'no host',
+      'fails if the configured principal has no host part',
       { conf: { 'dfs.namenode.kerberos.principal': 'hdfs@EXAMPLE.TEST' } },
       /does NOT have the expected hostname part: hdfs@EXAMPLE\.TEST/,
     ],
-    ['a NameNode in the place of a JournalNode', JOURNAL, /expecting: jn\/localhost/],
-    ['a pattern', { conf: { [ANY]: '{jn,n?}/*@EXAMPLE.[T]EST' } }, 'nn/localhost@EXAMPLE.TEST'],
-    ['a pattern that is not met', { conf: { [ANY]: 'nn/*.org' } }, /doesn't match the pattern: nn/],
+    ['rejects a NameNode where a JournalNode is expected', JOURNAL, /expecting: jn\/localhost/],
+    [
+      'accepts a principal that matches the pattern',
+      { conf: { [ANY]: '{jn,n?}/*@EXAMPLE.[T]EST' } },
+      'nn/localhost@EXAMPLE.TEST',
+    ],
+    [
+      'rejects a principal that does not match the pattern',
+      { conf: { [ANY]: 'nn/*.org' } },
+      /doesn't match the pattern: nn/,
+    ],
   ])('%s', async (_name, setup, expected) => {
     const { gssapi, say, failure } = logIn(setup)
     await say(frame(CONTROLLER))
@@ -196,36 +215,40 @@ describe('which server it may be', () => {
   })
 })
 
-describe('no login', () => {
-  test('what the server refuses, in its words', async () => {
+describe('failed logins', () => {
+  test('reports the error text of a server that rejects the login', async () => {
     const { say, failure } = logIn()
     await say(frame(`1008dfffffff0f1002180922014e2a0142300f`))
     expect(await failure).toBe('B')
   })
 
-  test('a ticket that the server does not take: which server, and where to look', async () => {
+  test('the error for a rejected ticket names the server and suggests what to check', async () => {
     const { say, failure } = logIn()
     await say(
       frame('2408dfffffff0f1002180922014e2a' + '1347535320696e697469617465206661696c6564300f'),
     )
-    expect(await failure).toMatch(/^GSS initiate failed: \S+:\d+ refuses the ticket.*log.*clocks/)
+    expect(await failure).toMatch(/^GSS initiate failed: \S+:\d+ rejected the ticket.*log.*clocks/)
   })
 
   test.each([
-    ['of simple authentication', SUCCESS, /Server asks us to fall back to SIMPLE auth/],
+    ['that uses simple authentication', SUCCESS, /Server asks us to fall back to SIMPLE auth/],
     [
-      'that has tokens alone',
+      'that offers only token authentication',
       `${ANSWER}17100122130a05544f4b454e120a4449474553542d4d4435`,
       /Client cannot authenticate via:\[TOKEN\]/,
     ],
-    ['that asks first', `${ANSWER}0410031a00`, /Server sent unsolicited challenge/],
-  ])('at a server %s', async (_name, hex, expected) => {
+    [
+      'that sends an unsolicited challenge',
+      `${ANSWER}0410031a00`,
+      /Server sent unsolicited challenge/,
+    ],
+  ])('the login fails with a server %s', async (_name, hex, expected) => {
     const { say, failure } = logIn()
     await say(frame(hex))
     expect(await failure).toMatch(expected)
   })
 
-  test('success before it is due', async () => {
+  test('rejects SUCCESS before the mechanism has completed', async () => {
     const { say, failure } = logIn()
     await say(frame(CONTROLLER))
     await say(frame(SUCCESS))
@@ -239,9 +262,9 @@ describe('no login', () => {
     ],
     [
       new GssError('Cannot contact any KDC', false),
-      /SaslException: GSS initiate failed: Cannot contact any KDC, asked .* nn\/localhost@EXAMPLE\.TEST/,
+      /SaslException: GSS initiate failed: Cannot contact any KDC \(while requesting .* nn\/localhost@EXAMPLE\.TEST/,
     ],
-  ])('%s', async (error, expected) => {
+  ])('explains the failure to get a ticket: %s', async (error, expected) => {
     const gssapi = new PlayedGssapi()
     gssapi.firstStep = () => Promise.reject(error)
     const { say, failure } = logIn({ gssapi })
@@ -250,19 +273,19 @@ describe('no login', () => {
     expect(gssapi.contexts[0]?.isReleased).toBe(true)
   })
 
-  test('a KDC and a server that say nothing, each by its name', async () => {
+  test('a timeout says whether the KDC or the server did not respond', async () => {
     const silent = logIn()
     silent.clock.advance(20_000)
-    expect(await silent.failure).toMatch(/no answer of the server within 20000 ms/)
+    expect(await silent.failure).toMatch(/no answer from the server within 20000 ms/)
     const gssapi = new PlayedGssapi()
     gssapi.firstStep = () => new Promise(() => {})
     const { clock, say, failure } = logIn({ gssapi })
     await say(frame(CONTROLLER))
     clock.advance(20_000)
-    expect(await failure).toMatch(/no answer of the KDC/)
+    expect(await failure).toMatch(/no answer from the KDC/)
   })
 
-  test('given up, and a link that ends', async () => {
+  test('the login fails if it is aborted or the connection closes', async () => {
     const { over, failure, link } = logIn()
     over.abort()
     expect(await failure).toMatch(/aborted/)

@@ -132,8 +132,8 @@ class KerberosLogIn {
         this.#run.step({ kind: 'received', message })
       }
     } catch (cause) {
-      if (cause instanceof RemoteException) this.#fail(this.#ofServer(cause))
-      else this.#fail(this.#error('protocol', `no login by SASL: ${messageOf(cause)}`))
+      if (cause instanceof RemoteException) this.#fail(this.#explainServerError(cause))
+      else this.#fail(this.#error('protocol', `SASL authentication failed: ${messageOf(cause)}`))
     }
   }
 
@@ -148,7 +148,7 @@ class KerberosLogIn {
       case 'succeed':
         return this.#succeed()
       case 'fail':
-        return this.#fail(this.#ofLogin(effect))
+        return this.#fail(this.#toLoginError(effect))
       default:
         return unreachable(effect)
     }
@@ -171,7 +171,7 @@ class KerberosLogIn {
     this.#mechanism = new GssapiMechanism(this.#context, accepted)
     return this.#mechanism.evaluate().catch((error: unknown) => {
       if (!(error instanceof GssError) || error.lacksCredential) throw error
-      const what = `${error.message}, asked for a ticket for ${principal}`
+      const what = `${error.message} (while requesting a ticket for ${principal})`
       throw new GssError(what, false, error.isKdcSilent)
     })
   }
@@ -189,9 +189,12 @@ class KerberosLogIn {
   #succeed(): void {
     const context = this.#context
     const protection = this.#mechanism?.protection
-    assert(context !== undefined && protection !== undefined, 'a login ends with its mechanism')
+    assert(
+      context !== undefined && protection !== undefined,
+      'a login succeeds only after its mechanism has completed',
+    )
     if (this.#frames.heldBytes > 0) {
-      return this.#fail(this.#error('protocol', 'the server spoke before it was asked'))
+      return this.#fail(this.#error('protocol', 'the server sent unexpected data after the login'))
     }
     const user = context.initiator
     const settle = this.#end()
@@ -221,19 +224,19 @@ class KerberosLogIn {
     return settle
   }
 
-  #ofLogin({ error, isServerSilent }: Extract<SaslEffect, { kind: 'fail' }>): Error {
+  #toLoginError({ error, isServerSilent }: Extract<SaslEffect, { kind: 'fail' }>): Error {
     if (!(error instanceof SaslError)) return error
     if (isServerSilent === true) return this.#error('connectTimeout', error.message)
     return this.#error('login', `${error.className}: ${error.message}`)
   }
 
   /** Adds advice to a rejected ticket, because the server does not tell the client the reason. */
-  #ofServer(refusal: RemoteException): RemoteException {
+  #explainServerError(refusal: RemoteException): RemoteException {
     const { className, shortMessage, errorDetail, fatal } = refusal
     if (shortMessage !== GSS_REFUSED) return refusal
     const what =
-      `${shortMessage}: ${formatAddress(this.#link.remote)} refuses the ticket, and its log says why. ` +
-      'Are the clocks of both hosts right, and is its keytab the newest?'
+      `${shortMessage}: ${formatAddress(this.#link.remote)} rejected the ticket; see its log for the reason. ` +
+      'Check the clocks of both hosts, and that the keytab of the server is current.'
     return new RemoteException(className, what, { errorDetail, fatal })
   }
 

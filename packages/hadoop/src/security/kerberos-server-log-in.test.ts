@@ -48,7 +48,7 @@ function join(one: FakeLink, other: FakeLink): void {
 }
 
 test.each(['authentication', 'integrity', 'privacy'])(
-  'a client of ours is known by its short name: %s',
+  'the server identifies a Baton client by its short name with the protection %s',
   async protection => {
     const { link, callers, gssapi } = await kerberized()
     const near = new FakeLink()
@@ -106,12 +106,12 @@ test.each([
     /AccessControlException.*Client already attempted negotiation/,
   ],
   [
-    'rubbish for a ticket',
+    'an invalid ticket',
     `${HEADER}000000340a080210001841220028012810021a01002221` +
       '0a084b45524245524f5312064753534150491a026e6e22096c6f63616c686f7374',
     /javax\.security\.sasl\.SaslException.*GSS initiate failed/,
   ],
-])('%s is refused, and the connection ends', async (_name, hex, expected) => {
+])('the server rejects %s and closes the connection', async (_name, hex, expected) => {
   const { link, callers } = await kerberized()
   const near = link()
   near.onData(fromHex(hex))
@@ -121,7 +121,7 @@ test.each([
   expect(callers).toEqual([])
 })
 
-test('before the login nobody sends more than a ticket may take', async () => {
+test('before the login, the server rejects frames larger than 128 KiB', async () => {
   const { link } = await kerberized()
   const near = link()
   near.onData(fromHex(`${HEADER}00020001`))

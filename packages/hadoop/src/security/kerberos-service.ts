@@ -56,8 +56,8 @@ export async function openKerberosService(
   const { conf, runtime, keys } = options
   if (!isKerberosOn(conf)) return undefined
   try {
-    const keytab = required(conf, keys.keytab, 'the file with the key of this daemon')
-    required(conf, keys.principal, 'as nn/_HOST@EXAMPLE.COM')
+    const keytab = required(conf, keys.keytab, 'set it to the keytab file of this daemon')
+    required(conf, keys.principal, 'set it to a principal such as nn/_HOST@EXAMPLE.COM')
     const principal = await ownPrincipal(conf, options, runtime.network)
     const gssapi = await LibGssapi.load()
     const credential = { keytab, principal: gssapi.principal(principal) }
@@ -74,12 +74,13 @@ export async function openKerberosService(
       whyLockedOut: () => keeper.whyLockedOut(),
       close: () => keeper.stop(),
     }
-    await keeper.start(await servicesOf(options), options.isPatient)
+    await keeper.start(await resolvePeerPrincipals(options), options.isPatient)
     return service
   } catch (error) {
     if (error instanceof RangeError) {
-      const why = 'hadoop.security.auth_to_local makes no user name of it, and its DEFAULT is for'
-      const text = `${error.message}: ${why} the default realm of krb5.conf alone`
+      const why =
+        'hadoop.security.auth_to_local maps this principal to no user name; DEFAULT covers'
+      const text = `${error.message}: ${why} only the default realm of krb5.conf`
       throw conf.problem(keys.principal, text)
     }
     if (error instanceof GssError) throw new ConfigurationError([error.message])
@@ -90,10 +91,10 @@ export async function openKerberosService(
 function required(conf: Configuration, key: string, what: string): string {
   const value = conf.getTrimmed(key) ?? ''
   if (value !== '') return value
-  throw conf.problem(key, `hadoop.security.authentication is kerberos, which needs it: ${what}`)
+  throw conf.problem(key, `required because hadoop.security.authentication is kerberos; ${what}`)
 }
 
-async function servicesOf({
+async function resolvePeerPrincipals({
   conf,
   runtime,
   peers,

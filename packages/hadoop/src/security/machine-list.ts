@@ -13,14 +13,14 @@ export class MachineList {
   constructor(text: string) {
     const entries = commaList(text)
     this.#entries = entries
-    this.#ranges = entries.filter(entry => entry.includes('/')).map(rangeOf)
+    this.#ranges = entries.filter(entry => entry.includes('/')).map(parseRange)
     this.#hostNames = new Set(entries.filter(entry => !entry.includes('/') && !isIpLiteral(entry)))
   }
 
   async has(ip: string, network: Pick<Network, 'resolve' | 'reverse'>): Promise<boolean> {
     const entries = this.#entries
     if ((entries.length === 1 && entries[0] === '*') || entries.includes(ip)) return true
-    const number = numberOf(ip)
+    const number = ipv4ToNumber(ip)
     if (this.#ranges.some(([from, to]) => number >= from && number <= to)) return true
     if (this.#hostNames.size === 0) return false
     if (this.#hostNames.has(await canonicalHostName(ip, network))) return true
@@ -33,11 +33,11 @@ export class MachineList {
 }
 
 /** Parses a CIDR range and returns its first and last address as numbers. */
-function rangeOf(text: string): readonly [number, number] {
+function parseRange(text: string): readonly [number, number] {
   const [, ip = '', bits = ''] = /^([\d.]+)\/(\d{1,2})$/.exec(text) ?? []
-  const first = numberOf(ip)
+  const first = ipv4ToNumber(ip)
   if (Number.isNaN(first) || Number(bits) > 32) {
-    throw new RangeError(`"${text}" is no range of addresses as 10.0.0.0/8`)
+    throw new RangeError(`"${text}" is not a CIDR range such as 10.0.0.0/8`)
   }
   const size = 2 ** (32 - Number(bits))
   const from = first - (first % size)
@@ -45,7 +45,7 @@ function rangeOf(text: string): readonly [number, number] {
 }
 
 /** Converts an IPv4 address to a number. Returns NaN for any other text. */
-function numberOf(ip: string): number {
+function ipv4ToNumber(ip: string): number {
   const parts = ip.split('.').map(Number)
   const isIpv4 = parts.length === 4 && parts.every(part => part >= 0 && part < 256)
   return isIpv4 ? parts.reduce((sum, part) => sum * 256 + part, 0) : Number.NaN

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Configuration, nameNodeIdentity, ownPrincipal, promoteKeys } from '../index.ts'
 
-test('a NameNode and its controller are who the RPC address says, whatever the service RPC address', async () => {
+test("_HOST in a NameNode's principal comes from the RPC address, not the service RPC address", async () => {
   const conf = Configuration.fromEntries([
     ['dfs.namenode.rpc-address.ns.nn1', 'Host1.example.com:8020'],
     ['dfs.namenode.servicerpc-address.ns.nn1', 'host1-internal.example.com:8022'],

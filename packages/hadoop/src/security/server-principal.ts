@@ -26,7 +26,7 @@ const JOURNAL_PROTOCOLS: ReadonlySet<string> = new Set([
 ])
 
 /** Returns the keys for a protocol's server. A NameNode and its controller share one principal. */
-function keysOf(protocol: string): typeof NAMENODE {
+function principalKeys(protocol: string): typeof NAMENODE {
   return JOURNAL_PROTOCOLS.has(protocol) ? JOURNALNODE : NAMENODE
 }
 
@@ -41,7 +41,7 @@ export interface ServerNames {
 
 /** Returns the full principal to request a ticket for. Throws `SaslError` on a mismatch. */
 export function serverPrincipal(conf: Configuration, protocol: string, names: ServerNames): string {
-  const keys = keysOf(protocol)
+  const keys = principalKeys(protocol)
   const pattern = conf.get(keys.pattern)
   if (pattern !== undefined && pattern !== '') {
     if (globExpression(pattern).test(names.withRealm)) return names.withRealm
@@ -71,7 +71,7 @@ export function configuredPrincipal(
   protocol: string,
   hostName: string,
 ): string | undefined {
-  const configured = conf.getTrimmed(keysOf(protocol).principal) ?? ''
+  const configured = conf.getTrimmed(principalKeys(protocol).principal) ?? ''
   return configured === '' ? undefined : principalAt(configured, hostName)
 }
 
@@ -89,7 +89,7 @@ const NAMENODE_ADDRESS = 'dfs.namenode.rpc-address'
  */
 export function nameNodeIdentity(conf: Configuration): OwnIdentity {
   const address = addressOf(conf, NAMENODE_ADDRESS)
-  if (address === undefined) throw conf.problem(NAMENODE_ADDRESS, 'a login by Kerberos needs it')
+  if (address === undefined) throw conf.problem(NAMENODE_ADDRESS, 'required for the Kerberos login')
   const keytab = 'dfs.namenode.keytab.file'
   return { keys: { keytab, principal: NAMENODE.principal }, host: address.host }
 }

@@ -40,7 +40,7 @@ async function ask(
   return { told, audit }
 }
 
-test('it is off by default', () => {
+test('service authorization is off by default', () => {
   const conf = Configuration.fromEntries([])
   expect(serviceAuthorization({ conf } as never)).toBeUndefined()
 })
@@ -53,7 +53,7 @@ describe('by ACL, with simple authentication', () => {
     ['gina', true],
     ['alice', false],
     ['', false],
-  ])('%s', async (user, isAllowed) => {
+  ])('checks the user "%s" against the ACL and audits the result', async (user, isAllowed) => {
     const { told, audit } = await ask(acl, ZKFC, { user })
     const who = `${user} (auth:SIMPLE)`
     if (isAllowed) {
@@ -78,21 +78,21 @@ describe('by ACL, with simple authentication', () => {
     [{ 'security.zkfc.protocol.hosts': '10.0.0.2, nn1.example' }, undefined],
     [{ 'security.zkfc.protocol.hosts': '10.0.1.0/24' }, /^Host 10.0.0.1 is not authorized for/],
     [{ 'security.zkfc.protocol.hosts.blocked': '10.0.0.1' }, /^Host 10.0.0.1 is not authorized/],
-  ])('%j', async (entries, message) => {
+  ])('allows or denies a caller according to the policy %j', async (entries, message) => {
     const { told } = await ask(entries, ZKFC, { user: 'alice' })
     if (message === undefined) expect(told).toBeUndefined()
     else expect(told).toMatch(message)
   })
 
-  test('a range that is none is told at the start', async () => {
+  test('an invalid CIDR range is reported at startup', async () => {
     const wrong = { 'security.zkfc.protocol.hosts': '10.0.0.0/33' }
     await expect(ask(wrong, ZKFC, { user: 'a' })).rejects.toThrow(
-      /hosts = "10.0.0.0\/33".*no range/,
+      /hosts = "10.0.0.0\/33".*not a CIDR range/,
     )
   })
 })
 
-test('with Kerberos a JournalNode lets in the NameNode of the host that calls', async () => {
+test('with Kerberos, a JournalNode accepts only the NameNode principal of the calling host', async () => {
   const kerberos = {
     'hadoop.security.authentication': 'kerberos',
     'dfs.namenode.kerberos.principal': 'nn/_HOST@EXAMPLE.TEST',

@@ -71,23 +71,23 @@ export function serviceAuthorization(options: Options): Authorize | undefined {
   const { conf, runtime } = options
   if (!conf.getBoolean('hadoop.security.authorization', false)) return undefined
   const rules = new Map(
-    Object.entries(POLICIES).map(([protocol, policy]) => [protocol, ruleOf(policy, options)]),
+    Object.entries(POLICIES).map(([protocol, policy]) => [protocol, readRule(policy, options)]),
   )
   const audit = runtime.logger.child({ logger: AUDIT })
   return async (protocol, caller) => {
     const who = callerName(caller)
-    const refusal = await refusalOf(rules.get(protocol), protocol, caller, runtime.network)
+    const refusal = await checkCaller(rules.get(protocol), protocol, caller, runtime.network)
     const fields = { user: who, protocol, host: caller.remote.host }
     if (refusal === undefined) {
       const text = `Authorization successful for ${who} for protocol=interface ${protocol}`
       return audit.info(fields, text)
     }
     audit.warn(fields, `Authorization failed for ${refusal.audited}`)
-    throw new ServiceException(CLASS_AUTHORIZATION, refusal.told)
+    throw new ServiceException(CLASS_AUTHORIZATION, refusal.message)
   }
 }
 
-function ruleOf({ acl, client }: Policy, { conf, exec, env }: Options): Rule {
+function readRule({ acl, client }: Policy, { conf, exec, env }: Options): Rule {
   const list = (key: string, otherwise: string, fallback: string): AccessList =>
     new AccessList(conf.get(key) ?? conf.get(otherwise) ?? fallback, { exec, env })
   const machines = (suffix: string, fallback: string): MachineList => {
@@ -106,11 +106,11 @@ function ruleOf({ acl, client }: Policy, { conf, exec, env }: Options): Rule {
 }
 
 interface Refusal {
-  readonly told: string
+  readonly message: string
   readonly audited: string
 }
 
-async function refusalOf(
+async function checkCaller(
   rule: Rule | undefined,
   protocol: string,
   caller: CallContext,
@@ -118,7 +118,7 @@ async function refusalOf(
 ): Promise<Refusal | undefined> {
   const what = `interface ${protocol}`
   if (rule === undefined) {
-    return { told: `Protocol ${what} is not known.`, audited: `an unknown protocol=${what}` }
+    return { message: `Protocol ${what} is not known.`, audited: `an unknown protocol=${what}` }
   }
   const { host } = caller.remote
   const client = rule.client && (await principalFrom(rule.client, host, network))
@@ -132,7 +132,7 @@ async function refusalOf(
         : `this service is only accessible by ${client}`
     const who = callerName(caller)
     return {
-      told: `User ${who} is not authorized for protocol ${what}: ${cause}`,
+      message: `User ${who} is not authorized for protocol ${what}: ${cause}`,
       audited: `${who} for protocol=${what}: ${cause}`,
     }
   }
@@ -140,7 +140,7 @@ async function refusalOf(
     return undefined
   }
   return {
-    told: `Host ${host} is not authorized for protocol ${what}`,
+    message: `Host ${host} is not authorized for protocol ${what}`,
     audited: ` for protocol=${what} from host = ${host}`,
   }
 }

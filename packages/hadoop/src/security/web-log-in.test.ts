@@ -40,7 +40,7 @@ async function guarded(entries: Readonly<Record<string, string>> = {}): Promise<
   }
 }
 
-test("as Hadoop's clients ask: a question, a ticket, and a cookie from then on", async () => {
+test('a client gets a 401 challenge, sends its ticket, and then uses the signed cookie', async () => {
   const ask = await guarded()
   const asked = await ask('OPTIONS')
   expect([asked.status, asked.headers['WWW-Authenticate']]).toEqual([401, 'Negotiate'])
@@ -54,7 +54,7 @@ test("as Hadoop's clients ask: a question, a ticket, and a cookie from then on",
   expect(await ask('GET', { cookie: forged })).toMatchObject({ status: 401 })
 })
 
-test('a name alone opens nothing, unless it is trusted', async () => {
+test('?user.name= is accepted only if the server is configured to trust it', async () => {
   const target = `/jmx?user.name=${encodeURIComponent(NN)}`
   expect((await (await guarded())('GET', {}, target)).status).toBe(401)
   const trusting = await guarded({ [TRUST]: 'true' })
@@ -62,7 +62,7 @@ test('a name alone opens nothing, unless it is trusted', async () => {
   expect((await trusting('GET')).text).toBe('undefined undefined')
 })
 
-test('a load balancer learns whether it is well, and no more', async () => {
+test('only the health check paths are accessible without authentication', async () => {
   const ask = await guarded()
   expect((await ask('GET', {}, '/health/ready?from=lb')).status).toBe(200)
   for (const target of ['/health/../getJournal', '/health/live/', '/health/live#/../jmx', '/']) {
@@ -71,7 +71,7 @@ test('a load balancer learns whether it is well, and no more', async () => {
 })
 
 test.each(['joe&u=hdfs', 'joe\r\nX: y', 'joe"; u=hdfs', '王'])(
-  'a name that would break a cookie gets none: %j',
+  'sets no cookie for the name %j, which is not valid in a cookie',
   async name => {
     const ask = await guarded({ [TRUST]: 'true' })
     const found = await ask('GET', {}, `/jmx?user.name=${encodeURIComponent(name)}`)
@@ -79,12 +79,12 @@ test.each(['joe&u=hdfs', 'joe\r\nX: y', 'joe"; u=hdfs', '王'])(
   },
 )
 
-test('a cookie that came by HTTPS goes nowhere else', async () => {
+test('a cookie that is set over HTTPS has the Secure attribute', async () => {
   const { headers } = await (await guarded())('GET', { authorization: TICKET }, '/jmx', true)
   expect(headers['Set-Cookie']).toMatch(/"; Path=\/; Secure; HttpOnly$/)
 })
 
-test('a bad ticket is refused, and no reason is given', async () => {
+test('an invalid ticket is rejected without revealing the reason', async () => {
   const ask = await guarded()
   expect(await ask('GET', { authorization: 'Negotiate QUJD' })).toMatchObject({
     status: 403,

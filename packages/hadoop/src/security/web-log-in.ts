@@ -26,7 +26,7 @@ const NEGOTIATE = /^Negotiate +([A-Za-z0-9+/=]+)$/i
 /**
  * Health checks need no authentication. Load balancers have no tickets, and learn only the status.
  */
-const FREE = /^\/health\/(?:live|ready|active)(?:\?[^#]*)?$/
+const UNAUTHENTICATED_PATHS = /^\/health\/(?:live|ready|active)(?:\?[^#]*)?$/
 const METHODS = ['GET', 'HEAD', 'OPTIONS']
 /**
  * The characters allowed in a cookie (RFC 6265), except `&`. It separates the cookie's fields, so a
@@ -63,12 +63,12 @@ export async function guardHttp(start: StartHttp, options: WebLogInOptions): Pro
     start(
       address,
       async (target, request) => {
-        if (FREE.test(target)) return answer(target, request)
+        if (UNAUTHENTICATED_PATHS.test(target)) return answer(target, request)
         const found = await guard.identify(target, request)
         if ('status' in found) return found
         const known = { ...request, ...(found.caller && { caller: found.caller }) }
-        const isQuestion = request.method === 'OPTIONS'
-        const own = isQuestion ? textAnswer(200, '') : await answer(target, known)
+        const isOptions = request.method === 'OPTIONS'
+        const own = isOptions ? textAnswer(200, '') : await answer(target, known)
         return { ...own, headers: { ...own.headers, ...found.headers } }
       },
       METHODS,
@@ -80,9 +80,9 @@ export async function openWebLogIn(options: WebLogInOptions): Promise<WebLogIn> 
   const { conf, runtime, trustKey } = options
   const gssapi = await LibGssapi.load()
   const trustsUserName = trustKey !== undefined && conf.getBoolean(trustKey, false)
-  const identity = identityOf(options)
+  const identity = readWebIdentity(options)
   if (!trustsUserName) await checkIdentity(gssapi, identity, options)
-  const secret = await secretOf(conf, runtime)
+  const secret = await loadCookieSecret(conf, runtime)
   const names = authToLocal(conf, gssapi)
   const lifeMs = conf.getInt(`${PREFIX}.token.validity`, 36_000) * 1_000
   return new WebLogIn({ runtime, trustsUserName, identity, gssapi, names, secret, lifeMs })
@@ -94,7 +94,7 @@ interface WebIdentity {
   readonly principal: string | undefined
 }
 
-function identityOf({ conf, hostName, part }: WebLogInOptions): WebIdentity {
+function readWebIdentity({ conf, hostName, part }: WebLogInOptions): WebIdentity {
   const first = (keys: readonly string[]): string | undefined =>
     keys.map(key => conf.getTrimmed(key) ?? '').find(value => value !== '')
   const ownPrincipal = `dfs.${part}.kerberos.internal.spnego.principal`
@@ -118,21 +118,24 @@ async function checkIdentity(
   } catch (error) {
     if (!(error instanceof GssError)) throw error
     const what =
-      `with Kerberos on, the web port asks for tickets, and ${error.message}. Name the keytab that ` +
-      'has the key of HTTP/'
+      `with Kerberos on, the web port requires SPNEGO, but ${error.message}. Set this key to ` +
+      'the keytab that contains the HTTP/ principal'
     const otherwise =
-      '. Hadoop lets in whoever writes ?user.name= where its port asks for no ticket; ' +
-      `${trustKey}=true does the same`
+      '. Alternatively, to trust ?user.name= as Hadoop does without SPNEGO, set ' +
+      `${trustKey}=true`
     throw conf.problem(KEYTAB, trustKey === undefined ? what : what + otherwise)
   }
 }
 
-async function secretOf(conf: Configuration, { disk, random }: WebRuntime): Promise<Uint8Array> {
+async function loadCookieSecret(
+  conf: Configuration,
+  { disk, random }: WebRuntime,
+): Promise<Uint8Array> {
   const file = conf.getPath(SECRET_FILE)
   if (file === undefined) return random.bytes(32)
   const secret = await readFile(disk, file, SECRET_BYTES_MAX)
   if (secret !== undefined && secret.length > 0) return secret
-  throw conf.problem(SECRET_FILE, 'there is no such file, or it is empty')
+  throw conf.problem(SECRET_FILE, 'the file does not exist or is empty')
 }
 
 interface Known {

@@ -172,7 +172,7 @@ export const CAPTURED_DIALOGUES: readonly CapturedDialogue[] = [
     serverEnds: false,
   },
   {
-    name: 'a user who speaks for another',
+    name: 'a user who impersonates another user',
     client: [
       '687270630900000000004f1a0802100018052210c1106fcf26f648e4c8759712e5b9246f28013312090a',
       '04686466731201781a266f72672e6170616368652e6861646f6f702e68612e4841536572766963655072',
@@ -281,7 +281,7 @@ export const CAPTURED_REFUSALS: readonly CapturedRefusal[] = [
     detail: 3,
   },
   {
-    name: 'a missing field of a NameNode',
+    name: 'a request with a missing field at a NameNode',
     client: [
       '687270630900000000004c1a0802100018052210200fe3ba9754ac1caf52e82db4f9f79f28013012060a',
       '04686466731a266f72672e6170616368652e6861646f6f702e68612e48415365727669636550726f746f',
@@ -294,7 +294,7 @@ export const CAPTURED_REFUSALS: readonly CapturedRefusal[] = [
     detail: 1,
   },
   {
-    name: 'another version of a NameNode',
+    name: 'an unsupported protocol version at a NameNode',
     client: [
       '687270630900000000004c1a0802100018052210c1106fcf26f648e4c8759712e5b9246f28013012060a',
       '04686466731a266f72672e6170616368652e6861646f6f702e68612e48415365727669636550726f746f',
@@ -333,7 +333,7 @@ export const CAPTURED_REFUSALS: readonly CapturedRefusal[] = [
     detail: 3,
   },
   {
-    name: 'a missing field of a controller',
+    name: 'a request with a missing field at a controller',
     client: [
       '68727063090000000000471a0802100018052210439d2e039bdf2e6f9d073e3478b3730d28012b12060a',
       '04686466731a216f72672e6170616368652e6861646f6f702e68612e5a4b464350726f746f636f6c0000',

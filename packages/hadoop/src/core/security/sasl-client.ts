@@ -87,7 +87,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   }
 
   #onMessage(message: RpcSasl): void {
-    if (this.#waitsFor !== 'server') return this.#fail('the server spoke before it was asked')
+    if (this.#waitsFor !== 'server') return this.#fail('the server sent an unexpected SASL message')
     switch (message.state) {
       case SASL_NEGOTIATE:
         return this.#onNegotiate(message.auths)
@@ -108,7 +108,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   }
 
   #onNegotiate(auths: readonly RpcSaslAuth[]): void {
-    if (this.#auth !== undefined) return this.#fail('the server began the negotiation anew')
+    if (this.#auth !== undefined) return this.#fail('the server restarted the SASL negotiation')
     const kerberos = auths.find(
       ({ method, mechanism }) => method === 'KERBEROS' && mechanism === 'GSSAPI',
     )
@@ -154,8 +154,8 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
 
   #timeOut(): void {
     const isServerSilent = this.#waitsFor === 'server'
-    const whom = isServerSilent ? 'server' : 'KDC (see krb5.conf)'
-    const text = `no answer of the ${whom} within ${this.#timeoutMs} ms`
+    const party = isServerSilent ? 'server' : 'KDC (see krb5.conf)'
+    const text = `no answer from the ${party} within ${this.#timeoutMs} ms`
     this.#end()
     this.#effects.emit({ kind: 'fail', error: new SaslError(CLASS_SASL, text), isServerSilent })
   }

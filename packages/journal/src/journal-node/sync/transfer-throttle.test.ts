@@ -86,5 +86,5 @@ test.each([
 
 test.each(['fast', '1.5m', '50 m', '9999999e'])('a rate of "%s" is refused', text => {
   const conf = Configuration.fromEntries([['dfs.image.transfer.bandwidthPerSec', text]])
-  expect(() => readJournalNodeConfig(conf)).toThrow(/bandwidthPerSec.*bytes a second/)
+  expect(() => readJournalNodeConfig(conf)).toThrow(/bandwidthPerSec.*bytes per second/)
 })
