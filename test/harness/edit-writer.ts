@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from './child.ts'
 import type { NameNodeProbe } from './name-node-probe.ts'
 
 /** How many questions about paths are under way at once. */
@@ -26,6 +27,8 @@ export class EditWriter {
   #lastAt = performance.now()
   #longestGapMs = 0
   #refusedCount = 0
+  #isReadOnly = false
+  #pendingEdits = 0
 
   /** Its paths are `/<prefix>-<thread>-<number>`. */
   constructor(
@@ -58,13 +61,38 @@ export class EditWriter {
     return this.#refusedCount
   }
 
+  /** The time since the last acknowledged request, in milliseconds. */
+  get waitingMs(): number {
+    return performance.now() - this.#lastAt
+  }
+
+  /** Runs `action` while no edit is under way. The threads read instead, so pauses still count. */
+  async whileReading(action: () => Promise<unknown>): Promise<void> {
+    this.#isReadOnly = true
+    try {
+      await until('no edit is under way', () => this.#pendingEdits === 0)
+      await action()
+    } finally {
+      this.#isReadOnly = false
+    }
+  }
+
+  /** Returns whether the NameNode acknowledged the request. */
+  async #request(id: string, path: string): Promise<boolean> {
+    if (this.#isReadOnly) return this.#probe.exists(id, '/').catch(() => false)
+    this.#pendingEdits += 1
+    const isAcknowledged = await this.#probe[this.#edit](id, path)
+    this.#pendingEdits -= 1
+    if (isAcknowledged) this.acknowledged.push(path)
+    return isAcknowledged
+  }
+
   async #run(prefix: string): Promise<void> {
     let target = 0
     for (let count = 0; this.#running; count++) {
       const path = `${prefix}-${count}`
       const id = this.#ids[target] ?? ''
-      if (await this.#probe[this.#edit](id, path)) {
-        this.acknowledged.push(path)
+      if (await this.#request(id, path)) {
         const now = performance.now()
         this.#longestGapMs = Math.max(this.#longestGapMs, now - this.#lastAt)
         this.#lastAt = now

@@ -1,5 +1,6 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { Configuration, openKerberosLogIn } from '@baton/hadoop'
 import type { LogIn } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -17,6 +18,7 @@ import type { CoordinationKind } from './zookeeper.ts'
 
 export type NameNodeId = 'nn1' | 'nn2'
 export type ControllerKind = 'baton' | 'java'
+type DaemonName = NameNodeId | `zkfc-${NameNodeId}`
 
 const MAIN = {
   nn: 'org.apache.hadoop.hdfs.server.namenode.NameNode',
@@ -63,7 +65,15 @@ export interface ClusterOptions {
    * JournalNode alone on the third. Absent: all on loopback.
    */
   readonly fabric?: Fabric
-  /** A Java source file whose `main` runs a NameNode; absent: Hadoop's own. */
+  /** Other hosts for the three JournalNodes than those of `fabric`. */
+  readonly journalFabric?: Fabric
+  /** The result of `HadoopCluster.createTemplate`. Copying it is faster than formatting. */
+  readonly template?: string
+  /** Returns words to put before the command of a NameNode or controller, such as `setpriv …`. */
+  readonly launcher?: (name: DaemonName, cluster: HadoopCluster) => readonly string[]
+  /** More folders of Java classes. */
+  readonly classPath?: readonly string[]
+  /** A Java class or source file whose `main` runs a NameNode; absent: Hadoop's own. */
   readonly nameNodeProgram?: string
   /** One for each of the three; absent: Java's; empty: none, `hdfs` names a folder of edits. */
   readonly journalNodes?: readonly JournalNodeKind[]
@@ -127,6 +137,33 @@ export class HadoopCluster {
 
   /** JournalNodes running, namespace formatted, both NameNodes up; no controller yet. */
   static async start(options: ClusterOptions): Promise<HadoopCluster> {
+    const cluster = await HadoopCluster.#create(options)
+    if (options.template !== undefined) {
+      cluster.#copyTemplate(options.template)
+      await cluster.#startJournalNodes()
+      await Promise.all(IDS.map(id => cluster.startNameNode(id)))
+      return cluster
+    }
+    await cluster.#format()
+    await cluster.startNameNode('nn1')
+    // It listens before it answers.
+    await cluster.untilStandby('nn1')
+    await cluster.java('nn', 'nn2', ['-bootstrapStandby', '-nonInteractive'])
+    await cluster.startNameNode('nn2')
+    return cluster
+  }
+
+  /** Formats a namespace on Baton's JournalNodes, and returns the folder for the option `template`. */
+  static async createTemplate(teardown: Teardown): Promise<string> {
+    const journalNodes = ['baton', 'baton', 'baton'] as const
+    const cluster = await HadoopCluster.#create({ teardown, journalNodes, connectString: '' })
+    await cluster.#format()
+    await Promise.all([...cluster.journalNodes.values()].map(node => node.stop()))
+    return cluster.directory
+  }
+
+  /** Writes the configuration, and starts only the coordination server, if the cluster needs one. */
+  static async #create(options: ClusterOptions): Promise<HadoopCluster> {
     const { teardown, coordination = 'baton' } = options
     const { path: directory, remove } = temporaryDirectory('hadoop')
     teardown.add(remove)
@@ -141,24 +178,38 @@ export class HadoopCluster {
       await nameNodeLogIn(options),
     )
     const indexes = options.journalNodes?.length === 0 ? [] : [0, 1, 2]
+    const fabric = options.journalFabric ?? options.fabric
     for (const index of indexes) {
       const own = {
         directory: join(directory, `jn${index + 1}`),
         teardown,
-        host: cluster.#host(index + 1),
-        wrap: (command: readonly string[]) => cluster.#command(index + 1, command),
+        host: fabric?.clientAddress(index + 1).host ?? '127.0.0.1',
+        wrap: (command: readonly string[]) => fabric?.command(index + 1, command) ?? command,
       }
       cluster.journalNodes.set(index, await JournalNodeProcess.create(own))
     }
     cluster.configure()
-    await Promise.all(indexes.map(index => cluster.startJournalNode(index)))
-    await cluster.java('nn', 'nn1', ['-format', '-nonInteractive', '-clusterId', 'c1'])
-    await cluster.startNameNode('nn1')
-    // It listens before it answers.
-    await cluster.untilStandby('nn1')
-    await cluster.java('nn', 'nn2', ['-bootstrapStandby', '-nonInteractive'])
-    await cluster.startNameNode('nn2')
     return cluster
+  }
+
+  async #startJournalNodes(): Promise<void> {
+    await Promise.all([...this.journalNodes.keys()].map(index => this.startJournalNode(index)))
+  }
+
+  async #format(): Promise<void> {
+    await this.#startJournalNodes()
+    await this.java('nn', 'nn1', ['-format', '-nonInteractive', '-clusterId', 'c1'])
+  }
+
+  #copyTemplate(template: string): void {
+    for (const [index, node] of this.journalNodes) {
+      cpSync(join(template, `jn${index + 1}`, 'edits'), node.edits, { recursive: true })
+    }
+    for (const id of IDS) {
+      const url = this.#options.hdfs?.[`dfs.namenode.name.dir.${NAMESERVICE}.${id}`]
+      const target = url === undefined ? join(this.directory, 'data', id) : fileURLToPath(url)
+      cpSync(join(template, 'data', 'nn1'), target, { recursive: true })
+    }
   }
 
   /** Both controllers on a new election znode: nn1 is active, and that of nn2 watches the lock. */
@@ -348,10 +399,13 @@ export class HadoopCluster {
       ...(this.#options.javaFlags ?? QUICK_JAVA),
       `-Dhadoop.log.dir=${this.directory}`,
     ]
-    const { nameNodeProgram = MAIN.nn, release } = this.#options
+    const { nameNodeProgram = MAIN.nn, release, classPath = [] } = this.#options
     const peer = release === undefined ? 'hadoop' : (`hadoop@${release}` as const)
     const main = kind === 'nn' ? nameNodeProgram : MAIN[kind]
-    const command = javaCommand(peer, main, { flags, classPath: [this.configuration] })
+    const command = javaCommand(peer, main, {
+      flags,
+      classPath: [this.configuration, ...classPath],
+    })
     return [...command, ...(isTool ? [] : ['-D', `dfs.ha.namenode.id=${id}`]), ...args]
   }
 
@@ -381,12 +435,13 @@ export class HadoopCluster {
     return node
   }
 
-  #spawn(name: string, id: NameNodeId, command: readonly string[]): Child {
+  #spawn(name: DaemonName, id: NameNodeId, command: readonly string[]): Child {
     mkdirSync(join(this.directory, 'logs'), { recursive: true })
     this.#starts += 1
+    const launcher = this.#options.launcher?.(name, this) ?? []
     return this.#options.teardown.start({
       name,
-      command: this.#command(IDS.indexOf(id) + 1, command),
+      command: this.#command(IDS.indexOf(id) + 1, [...launcher, ...command]),
       logFile: join(this.directory, 'logs', `${name}.${this.#starts}.log`),
       env: this.#environment(),
       cwd: this.directory,

@@ -13,7 +13,6 @@ import { NamespaceFabric } from './namespace-fabric.ts'
 import { temporaryDirectory } from './paths.ts'
 
 const HOST: Readonly<Record<NameNodeId, number>> = { nn1: 1, nn2: 2 }
-const HOSTS = [1, 2, 3]
 const IDS = ['nn1', 'nn2'] as const
 const TAKE_OVER_MS_MAX = 180_000
 
@@ -27,6 +26,14 @@ export interface Takeover {
   readonly steps: string
 }
 
+export interface HostClusterOptions extends Pick<
+  ClusterOptions,
+  'hdfs' | 'core' | 'files' | 'nameNodeProgram' | 'classPath' | 'template' | 'launcher'
+> {
+  /** Puts the coordination servers and JournalNodes on hosts 3 to 5, away from the NameNodes. */
+  readonly hasServerHosts?: boolean
+}
+
 /**
  * Three hosts, each in a network of its own: on each a coordination server and a JournalNode, on the
  * first two a NameNode, its controller and an ssh server. All keys have their defaults, and `sshfence`
@@ -36,17 +43,20 @@ export class HostCluster {
   readonly fabric: NamespaceFabric
   readonly ensemble: Ensemble
   readonly hadoop: HadoopCluster
+  /** The numbers of all hosts. */
+  readonly hosts: readonly number[]
   readonly #ssh: SshServers
   #controllers: ControllerKind
 
   private constructor(
-    parts: Pick<HostCluster, 'fabric' | 'ensemble' | 'hadoop'>,
+    parts: Pick<HostCluster, 'fabric' | 'ensemble' | 'hadoop' | 'hosts'>,
     ssh: SshServers,
     controllers: ControllerKind,
   ) {
     this.fabric = parts.fabric
     this.ensemble = parts.ensemble
     this.hadoop = parts.hadoop
+    this.hosts = parts.hosts
     this.#ssh = ssh
     this.#controllers = controllers
   }
@@ -55,21 +65,27 @@ export class HostCluster {
   static async start(
     teardown: Teardown,
     controllers: ControllerKind,
-    options: Pick<ClusterOptions, 'hdfs' | 'core' | 'nameNodeProgram'> = {},
+    { hasServerHosts = false, ...options }: HostClusterOptions = {},
   ): Promise<HostCluster> {
     const { path: directory, remove } = temporaryDirectory('hosts')
     teardown.add(remove)
-    const fabric = await NamespaceFabric.create(HOSTS.length)
+    const hosts = hasServerHosts ? [1, 2, 3, 4, 5] : [1, 2, 3]
+    const fabric = await NamespaceFabric.create(hosts.length)
     teardown.add(() => fabric.close())
-    const hosts = withNames(fabric, directory)
+    const named = withNames(fabric, hosts, directory)
+    const serverFabric = hasServerHosts ? shifted(named, IDS.length) : named
     const ensemble = await Ensemble.start({
-      ...{ servers: serversOf('bbb'), teardown, fabric: hosts },
+      servers: serversOf('bbb'),
+      teardown,
+      fabric: serverFabric,
       directory: join(directory, 'ensemble'),
     })
     const ssh = await SshServers.create(teardown, fabric, directory)
     for (const id of IDS) await ssh.start(id)
     const hadoop = await HadoopCluster.start({
-      ...{ teardown, fabric: hosts },
+      teardown,
+      fabric: named,
+      journalFabric: serverFabric,
       connectString: ensemble.connectString,
       ...options,
       hdfs: {
@@ -78,10 +94,12 @@ export class HostCluster {
         'baton.fencing.ssh.rehearsal': undefined,
         ...options.hdfs,
       },
-      journalNodes: HOSTS.map(() => 'baton'),
+      journalNodes: ['baton', 'baton', 'baton'],
     })
+    const cluster = new HostCluster({ fabric, ensemble, hadoop, hosts }, ssh, controllers)
+    await cluster.haveLeader('nn1', false)
     await hadoop.startControllers({ nn1: controllers, nn2: controllers })
-    return new HostCluster({ fabric, ensemble, hadoop }, ssh, controllers)
+    return cluster
   }
 
   /** In the place of Hadoop's, beside the same NameNodes; nn1 is active afterwards. */
@@ -96,6 +114,11 @@ export class HostCluster {
     await hadoop.untilActive('nn1')
     hadoop.startController('baton', 'nn2')
     await hadoop.untilWatches('nn2')
+  }
+
+  /** Whether each NameNode has a coordination server and a JournalNode on its host. */
+  get #sharesHosts(): boolean {
+    return this.hosts.length === this.ensemble.servers.length
   }
 
   hostOf(id: NameNodeId): number {
@@ -123,8 +146,9 @@ export class HostCluster {
     await Promise.all([
       this.hadoop.nameNodes.get(id)?.kill(),
       this.hadoop.controllers.get(id)?.kill(),
-      this.hadoop.journalNodes.get(host - 1)?.kill(),
-      this.ensemble.server(host).kill(),
+      ...(this.#sharesHosts
+        ? [this.hadoop.journalNodes.get(host - 1)?.kill(), this.ensemble.server(host).kill()]
+        : []),
       this.#ssh.kill(id),
     ])
   }
@@ -134,8 +158,10 @@ export class HostCluster {
     const host = HOST[id]
     this.fabric.heal()
     await this.#ssh.start(id)
-    this.ensemble.server(host).start()
-    await this.hadoop.startJournalNode(host - 1)
+    if (this.#sharesHosts) {
+      this.ensemble.server(host).start()
+      await this.hadoop.startJournalNode(host - 1)
+    }
     await this.startNameNode(id)
     this.hadoop.startController(this.#controllers, id)
     await this.ensemble.serving()
@@ -149,7 +175,7 @@ export class HostCluster {
 
   /** From the other hosts; the tests reach it and them, as a client that stands between both does. */
   async cutOff(id: NameNodeId): Promise<void> {
-    for (const other of HOSTS.filter(host => host !== HOST[id])) {
+    for (const other of this.hosts.filter(host => host !== HOST[id])) {
       this.fabric.cut(HOST[id], other)
       this.fabric.cut(other, HOST[id])
     }
@@ -203,8 +229,8 @@ export class HostCluster {
  * Each host knows the names of all. There is no way to a name server from there, and Hadoop asks for
  * names again and again, for seconds each time.
  */
-function withNames(fabric: NamespaceFabric, directory: string): Fabric {
-  const names = HOSTS.map(host => `${fabric.clientAddress(host).host} host${host}`)
+function withNames(fabric: NamespaceFabric, hosts: readonly number[], directory: string): Fabric {
+  const names = hosts.map(host => `${fabric.clientAddress(host).host} host${host}`)
   const files = {
     hosts: [`127.0.0.1 localhost ${hostname()}`, ...names],
     'resolv.conf': ['nameserver 127.0.0.1'],
@@ -218,6 +244,15 @@ function withNames(fabric: NamespaceFabric, directory: string): Fabric {
     clientAddress: host => fabric.clientAddress(host),
     peerAddress: (viewer, host) => fabric.peerAddress(viewer, host),
     command: (host, command) => fabric.command(host, [...prefix, ...command]),
+  }
+}
+
+/** Returns a view of `fabric` in which server n is on host n + `offset`. */
+function shifted(fabric: Fabric, offset: number): Fabric {
+  return {
+    clientAddress: sid => fabric.clientAddress(sid + offset),
+    peerAddress: (viewer, sid) => fabric.peerAddress(viewer + offset, sid + offset),
+    command: (sid, command) => fabric.command(sid + offset, command),
   }
 }
 

@@ -44,6 +44,17 @@ const getFileInfo = clientCall<{ readonly path: string }>('getFileInfo', ({ path
   field(1, Buffer.from(path)),
 ])
 
+/** SetSafeModeRequestProto {action = 1}, where 1 leaves safe mode and 2 enters it. */
+const setSafeMode = clientCall<'enter' | 'leave'>('setSafeMode', action => [
+  Buffer.from([1 << 3, action === 'enter' ? 2 : 1]),
+])
+
+const saveNamespace = clientCall<undefined>('saveNamespace', () => [])
+const rollEdits = clientCall<undefined>('rollEdits', () => [])
+
+/** For an administrator's requests, which may have much to do. */
+const ADMIN_MS_MAX = 120_000
+
 interface ClientPath {
   readonly path: string
   readonly clientName: string
@@ -146,8 +157,35 @@ export class NameNodeProbe {
     return reply.byteLength > 0
   }
 
-  #ask<Request>(id: string, method: Method<Request, Uint8Array>, request: Request) {
-    const options = { rpcTimeoutMs: 5_000, connectTimeoutMs: 1_000 }
+  async setSafeMode(id: string, action: 'enter' | 'leave'): Promise<void> {
+    await this.#ask(id, setSafeMode, action, ADMIN_MS_MAX)
+  }
+
+  async saveNamespace(id: string): Promise<void> {
+    await this.#ask(id, saveNamespace, undefined, ADMIN_MS_MAX)
+  }
+
+  async rollEdits(id: string): Promise<void> {
+    await this.#ask(id, rollEdits, undefined, ADMIN_MS_MAX)
+  }
+
+  /** Does what `haadmin -transitionToActive --forcemanual` does. */
+  async forceActive(id: string): Promise<void> {
+    await this.#ask(
+      id,
+      HAServiceProtocol.transitionToActive,
+      { source: 'userForced' },
+      ADMIN_MS_MAX,
+    )
+  }
+
+  #ask<Request, Response>(
+    id: string,
+    method: Method<Request, Response>,
+    request: Request,
+    rpcTimeoutMs = 5_000,
+  ) {
+    const options = { rpcTimeoutMs, connectTimeoutMs: 1_000 }
     return this.#client.call(this.#address(id), method, request, options)
   }
 

@@ -23,7 +23,7 @@ const TESTS = 254
 export class NamespaceFabric implements CuttableFabric {
   readonly name = 'namespaces'
   /** 10.213.#net.0/24 is the whole; server n is at .n, the tests at .254. */
-  readonly #net = 1 + randomInt(250)
+  #net = 0
   readonly #hub: Namespace
   /** By server id, from 1 on. */
   readonly #homes: readonly Namespace[]
@@ -71,8 +71,9 @@ export class NamespaceFabric implements CuttableFabric {
     return this.#homes[sid - 1]?.command(command) ?? command
   }
 
-  cut(from: number, to: number): void {
-    const rule = this.#rule(from, to)
+  /** With `port`, only the packets for that TCP port are lost. */
+  cut(from: number, to: number, port?: number): void {
+    const rule = this.#rule(from, to, port)
     if (this.#cuts.has(rule)) return
     this.#cuts.add(rule)
     this.#route(`rule add ${rule}`)
@@ -126,8 +127,9 @@ export class NamespaceFabric implements CuttableFabric {
     return `10.213.${this.#net}.${last}`
   }
 
-  #rule(from: number, to: number): string {
-    return `from ${this.#host(from)} to ${this.#host(to)} blackhole`
+  #rule(from: number, to: number, port?: number): string {
+    const only = port === undefined ? '' : ` ipproto tcp dport ${port}`
+    return `from ${this.#host(from)} to ${this.#host(to)}${only} blackhole`
   }
 
   #route(line: string): void {
@@ -140,12 +142,26 @@ export class NamespaceFabric implements CuttableFabric {
   }
 
   async #joinTests(): Promise<void> {
-    const link = `bt${this.#net}x`
-    await this.#link(TESTS, link)
+    const link = await this.#claimNetwork()
     const here = this.#host(TESTS)
     await ip(`addr add ${here}/32 dev ${link}`)
     await ip(`link set ${link} up`)
     await ip(`route add 10.213.${this.#net}.0/24 dev ${link} src ${here}`)
+  }
+
+  /** Picks a network that no other fabric uses, and returns the name of the tests' link to it. */
+  async #claimNetwork(): Promise<string> {
+    for (;;) {
+      this.#net = 1 + randomInt(250)
+      const link = `bt${this.#net}x`
+      try {
+        await this.#link(TESTS, link)
+        return link
+      } catch (error) {
+        // The kernel refuses a second link with the same name.
+        if (!String(error).includes('File exists')) throw error
+      }
+    }
   }
 
   async #joinServer(sid: number, home: Namespace): Promise<void> {

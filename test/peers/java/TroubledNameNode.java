@@ -1,13 +1,24 @@
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.hadoop.hdfs.server.namenode.FSEditLogLoader;
 import org.apache.hadoop.hdfs.server.namenode.FSNamesystem;
 import org.apache.hadoop.hdfs.server.namenode.NameNode;
+import org.apache.hadoop.io.compress.CompressionOutputStream;
+import org.apache.hadoop.io.compress.DefaultCodec;
+import org.apache.log4j.Level;
+import org.apache.log4j.Logger;
+import org.apache.log4j.spi.LoggingEvent;
+import org.apache.log4j.varia.NullAppender;
 
 /**
  * A NameNode that gets into trouble when told to: by a file `trouble-<its id>` in the folder of its logs,
- * which holds what to do and for how many seconds. It is deleted once that has begun.
+ * which holds what to do and for how many seconds (`replay`: milliseconds for each edit). It is deleted
+ * once that has begun.
  */
 public class TroubledNameNode {
   private static final Object OTHER_LOCK = new Object();
@@ -32,6 +43,8 @@ public class TroubledNameNode {
         case "deadlock" -> deadlock(namesystem);
         case "work" -> start(() -> work(namesystem, endNanos));
         case "collect" -> start(() -> collect(endNanos));
+        case "save" -> SlowCodec.endNanos = endNanos;
+        case "replay" -> replaySlowly(Long.parseLong(told[1]));
         default -> throw new IllegalArgumentException(told[0]);
       }
       Files.delete(file);
@@ -75,6 +88,39 @@ public class TroubledNameNode {
     }
     while (System.nanoTime() < endNanos) System.gc();
     kept.clear();
+  }
+
+  /** As `dfs.image.compression.codec`, makes `saveNamespace` last as it does for a large namespace. */
+  public static class SlowCodec extends DefaultCodec {
+    static volatile long endNanos = System.nanoTime();
+
+    @Override
+    public CompressionOutputStream createOutputStream(OutputStream out) throws IOException {
+      computeUntil(endNanos);
+      return super.createOutputStream(out);
+    }
+  }
+
+  /** Makes a few hundred edits take as long as a million. The loader traces each edit that it applies. */
+  private static void replaySlowly(long millisPerEdit) {
+    Logger logger = Logger.getLogger(FSEditLogLoader.class);
+    logger.setLevel(Level.TRACE);
+    logger.addAppender(new NullAppender() {
+      @Override
+      public void doAppend(LoggingEvent event) {
+        if (!event.getRenderedMessage().startsWith("replaying edit log")) return;
+        computeUntil(System.nanoTime() + millisPerEdit * 1_000_000L);
+      }
+    });
+  }
+
+  /** Uses a fifth of a processor, because other clusters run on the same machine. */
+  private static void computeUntil(long endNanos) {
+    while (System.nanoTime() < endNanos) {
+      long restNanos = System.nanoTime() + 2_000_000L;
+      while (System.nanoTime() < restNanos) Thread.onSpinWait();
+      LockSupport.parkNanos(8_000_000L);
+    }
   }
 
   private interface Act {

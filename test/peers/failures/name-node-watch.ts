@@ -1,0 +1,160 @@
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BY_SIGNAL } from '../../harness/child.ts'
+import type { Child, Teardown } from '../../harness/child.ts'
+import type { NameNodeId } from '../../harness/hadoop-cluster.ts'
+import type { HostCluster } from '../../harness/host-cluster.ts'
+import { NameNodeProbe } from '../../harness/name-node-probe.ts'
+
+const POLL_MS = 200
+const ANSWER_MS_MAX = 2_000
+const ACTIVATION = /^(\S+) (\S+),(\d+) .*Starting services required for active state/gm
+
+/** A program that passes each connection from a Unix socket on to a TCP address. */
+const RELAY = `
+const [path, host, port] = process.argv.slice(1)
+net.createServer(client => {
+  stream.pipeline(client, net.connect({ host, port, noDelay: true }), client, () => {})
+}).listen(path)`
+
+/** `silent` runs but does not answer. A signal has ended `killed`, and `exited` has ended itself. */
+type NameNodeState = 'active' | 'standby' | 'silent' | 'frozen' | 'killed' | 'exited'
+
+/** A time in which every poll found the same state. Both ends are wall times. */
+interface Period {
+  readonly state: NameNodeState
+  readonly from: number
+  to: number
+}
+
+/**
+ * Polls the process and the HA state of one NameNode. The requests come from the NameNode's own
+ * host, so no cut stops them, and the controller does not take them for clients that are stuck.
+ */
+export class NameNodeWatch {
+  readonly periods: Period[] = []
+  readonly #id: NameNodeId
+  readonly #child: Child
+  readonly #probe: NameNodeProbe
+  #isRunning = true
+  #done: Promise<void> | undefined
+
+  private constructor(id: NameNodeId, child: Child, probe: NameNodeProbe) {
+    this.#id = id
+    this.#child = child
+    this.#probe = probe
+  }
+
+  static async start(
+    teardown: Teardown,
+    cluster: HostCluster,
+    id: NameNodeId,
+  ): Promise<NameNodeWatch> {
+    const child = cluster.hadoop.nameNodes.get(id)
+    if (child === undefined) throw new Error(`${id} was never started`)
+    const probe = new NameNodeProbe({ [id]: { rpc: await startRelay(teardown, cluster, id) } })
+    teardown.add(() => probe.close())
+    const watch = new NameNodeWatch(id, child, probe)
+    watch.#done = watch.#run()
+    teardown.add(() => watch.stop())
+    return watch
+  }
+
+  get state(): NameNodeState {
+    return this.periods.at(-1)?.state ?? 'silent'
+  }
+
+  /** The wall times at which the NameNode began to become active, from its log. */
+  get activations(): readonly number[] {
+    const lines = [...this.#child.log.matchAll(ACTIVATION)]
+    return lines.map(([, day, time, ms]) => Date.parse(`${day}T${time}.${ms}`))
+  }
+
+  async stop(): Promise<void> {
+    this.#isRunning = false
+    await this.#done
+  }
+
+  async #run(): Promise<void> {
+    while (this.#isRunning) {
+      const askedAt = Date.now()
+      const state = await this.#poll()
+      // A period runs from its first answer to its last request, so the state held all that time.
+      const last = this.periods.at(-1)
+      if (last?.state === state) last.to = askedAt
+      else this.periods.push({ state, from: Date.now(), to: Date.now() })
+      await sleep(POLL_MS)
+    }
+  }
+
+  async #poll(): Promise<NameNodeState> {
+    const { exitCode, pid } = this.#child
+    if (exitCode !== undefined) return exitCode === BY_SIGNAL ? 'killed' : 'exited'
+    if (isStopped(pid)) return 'frozen'
+    const answer = await this.#probe.state(this.#id, ANSWER_MS_MAX)
+    return answer === 'active' || answer === 'standby' ? answer : 'silent'
+  }
+}
+
+/** Returns for how long both NameNodes answered that they were active. */
+export function bothActiveMs(first: NameNodeWatch, second: NameNodeWatch): number {
+  const active = (watch: NameNodeWatch): Period[] =>
+    watch.periods.filter(({ state }) => state === 'active')
+  const overlaps = active(first).flatMap(a =>
+    active(second).map(b => Math.min(a.to, b.to) - Math.max(a.from, b.from)),
+  )
+  return overlaps.reduce((sum, ms) => sum + Math.max(ms, 0), 0)
+}
+
+/** Returns the process that `unshare --fork` has started, or `pid` if that is another program. */
+export function innerPid(pid: number): number {
+  if (readProc(`${pid}/comm`) !== 'unshare\n') return pid
+  return Number.parseInt(readProc(`${pid}/task/${pid}/children`), 10)
+}
+
+function isStopped(pid: number): boolean {
+  return /^State:\s+T/m.test(readProc(`${innerPid(pid)}/status`))
+}
+
+/** Returns an empty text if the process has just ended. */
+function readProc(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, 'utf8')
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT' || code === 'ESRCH') return ''
+    throw error
+  }
+}
+
+/** Returns a loopback port that leads to the NameNode. Unix sockets cross network namespaces. */
+async function startRelay(
+  teardown: Teardown,
+  cluster: HostCluster,
+  id: NameNodeId,
+): Promise<number> {
+  const { hadoop, fabric } = cluster
+  const path = join(hadoop.directory, `${id}.sock`)
+  const { host, rpc } = hadoop.ports[id]
+  const command = fabric.command(cluster.hostOf(id), [
+    process.execPath,
+    '-e',
+    RELAY,
+    path,
+    host,
+    `${rpc}`,
+  ])
+  teardown.start({ name: `relay-${id}`, command, logFile: `${path}.log` })
+  // A broken connection reaches the probe as a missing answer.
+  const server = createServer({ noDelay: true }, client =>
+    pipeline(client, connect(path), client, () => {}),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  teardown.add(() => server.close())
+  return (server.address() as AddressInfo).port
+}

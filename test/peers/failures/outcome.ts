@@ -1,0 +1,120 @@
+import { loadavg } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { otherThan } from '../../harness/hadoop-cluster.ts'
+import type { NameNodeId } from '../../harness/hadoop-cluster.ts'
+import { seconds } from '../../harness/host-cluster.ts'
+import { bothActiveMs } from './name-node-watch.ts'
+import type { Row } from './rows.ts'
+import { IDS } from './trial.ts'
+import type { Trial } from './trial.ts'
+
+/** The cluster has recovered once it has served for so long without a change. It outlasts a session. */
+const QUIET_MS = 15_000
+/** A client that has waited longer is not being served. */
+const SERVED_MS = 3_000
+const WATCH_MS = 45_000
+/** The successor of a NameNode that was killed must begin to take over within this time. */
+const REPLACED_MS = 10_000
+
+/** A NameNode that has ended although the row did not kill it. */
+interface Loss {
+  readonly id: NameNodeId
+  readonly how: 'killed' | 'exited'
+  /** Whether it ended as a part of a failover that was completed. */
+  readonly isReplaced: boolean
+}
+
+/** What a failure did, as seen from outside the controllers. */
+export interface Outcome {
+  readonly lostWrites: readonly string[]
+  readonly longestPauseMs: number
+  /** Whether clients are served at the end. */
+  readonly isServing: boolean
+  readonly bothActiveMs: number
+  readonly losses: readonly Loss[]
+  /** The NameNodes that are frozen at the end, although clients reach them. */
+  readonly leftFrozen: readonly NameNodeId[]
+  /** The time from the fault until a NameNode began to become active, if it is active at the end. */
+  readonly failoverMs: number | undefined
+  /** How often a NameNode began to become active after the fault. */
+  readonly activations: number
+  /** Every change of a NameNode's state, the machine's load, and where the logs are. */
+  readonly course: string
+}
+
+/** Causes the failure of a row, and watches until the cluster has recovered or the time is over. */
+export async function observe(trial: Trial, row: Row): Promise<Outcome> {
+  const { writer, watches } = trial
+  await trial.untilWritten()
+  writer.takeLongestGapMs()
+  const startedAt = Date.now()
+  trial.faultAt = startedAt
+  await row.fail(trial)
+  const isServing = await waitForRecovery(trial, row.watchMs ?? WATCH_MS)
+  const longestPauseMs = writer.takeLongestGapMs()
+  await Promise.all([writer.stop(), watches.nn1.stop(), watches.nn2.stop()])
+
+  const active = IDS.filter(id => watches[id].state === 'active')
+  const sinceFault = (id: NameNodeId): number[] =>
+    watches[id].activations.map(at => at - trial.faultAt).filter(ms => ms > 0)
+  const isReachable = (id: NameNodeId): boolean => !trial.unplugged.has(trial.cluster.hostOf(id))
+  return {
+    longestPauseMs,
+    isServing,
+    bothActiveMs: bothActiveMs(watches.nn1, watches.nn2),
+    losses: IDS.flatMap(id => lossOf(trial, id) ?? []),
+    leftFrozen: IDS.filter(id => watches[id].state === 'frozen' && isReachable(id)),
+    failoverMs: active.flatMap(sinceFault).at(-1),
+    activations: IDS.flatMap(sinceFault).length,
+    course: courseOf(trial, startedAt),
+    // This comes last, because it may change the cluster.
+    lostWrites: await writer.missingOn(
+      (isServing ? active.findLast(isReachable) : undefined) ?? (await recoverByHand(trial)),
+    ),
+  }
+}
+
+/** Returns whether clients are served at the end. A recovery that has begun in time may finish. */
+async function waitForRecovery({ writer, watches }: Trial, watchMs: number): Promise<boolean> {
+  const deadline = Date.now() + watchMs
+  let disturbedAt = Date.now()
+  for (;;) {
+    const isServing = writer.waitingMs < SERVED_MS
+    if (!isServing) disturbedAt = Date.now()
+    const changes = IDS.map(id => watches[id].periods.at(-1)?.from ?? 0)
+    if (Date.now() > Math.max(disturbedAt, ...changes) + QUIET_MS) return true
+    if (Date.now() > deadline + (isServing ? QUIET_MS : 0)) return isServing
+    await sleep(100)
+  }
+}
+
+function lossOf({ watches, victims }: Trial, id: NameNodeId): Loss | undefined {
+  const last = watches[id].periods.at(-1)
+  if (victims.has(id) || (last?.state !== 'killed' && last?.state !== 'exited')) return undefined
+  const successor = watches[otherThan(id)]
+  const beganAt = successor.activations.at(-1) ?? Infinity
+  const isReplaced = successor.state === 'active' && beganAt < last.from + REPLACED_MS
+  return { id, how: last.state, isReplaced }
+}
+
+function courseOf({ watches, hadoop }: Trial, startedAt: number): string {
+  const changes = IDS.flatMap(id => watches[id].periods.map(period => ({ id, ...period })))
+    .filter(({ from }) => from > startedAt)
+    .toSorted((a, b) => a.from - b.from)
+    .map(({ id, state, from }) => `${seconds(from - startedAt)} ${id} ${state}`)
+  const start = `start ${new Date(startedAt).toISOString()}`
+  return [start, ...changes, `load ${loadavg()[0]?.toFixed(1)}`, hadoop.directory].join(', ')
+}
+
+/** Makes a NameNode active without the controllers, so that the test can look for lost writes. */
+async function recoverByHand(trial: Trial): Promise<NameNodeId> {
+  const { hadoop, watches } = trial
+  for (const id of IDS) await trial.controller(id).kill()
+  const standby = IDS.find(id => watches[id].state === 'standby')
+  for (const id of IDS) if (id !== standby) await trial.nameNode(id).kill()
+  trial.plugIn()
+  const id = standby ?? 'nn2'
+  if (standby === undefined) await trial.cluster.startNameNode(id)
+  await hadoop.probe.forceActive(id)
+  return id
+}

@@ -1,0 +1,202 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '../../harness/child.ts'
+import type { Child, Teardown } from '../../harness/child.ts'
+import { EditWriter } from '../../harness/edit-writer.ts'
+import { FrozenDisk } from '../../harness/frozen-disk.ts'
+import type { ControllerKind, HadoopCluster, NameNodeId } from '../../harness/hadoop-cluster.ts'
+import { HostCluster } from '../../harness/host-cluster.ts'
+import type { HostClusterOptions } from '../../harness/host-cluster.ts'
+import { temporaryDirectory } from '../../harness/paths.ts'
+import { innerPid, NameNodeWatch } from './name-node-watch.ts'
+
+export const IDS = ['nn1', 'nn2'] as const
+const WRITER_PAUSE_MS = 200
+/** The cluster serves this many writes of each client before anything fails: about 5 s. */
+const FIRST_WRITES = 25
+
+/** How the cluster of a row differs from the usual one. */
+export interface Setup extends Omit<HostClusterOptions, 'template' | 'launcher'> {
+  /** File systems to mount at `<scratch>/<name>/disk`. */
+  readonly disks?: readonly string[]
+  /** The number of clients. Default 1. */
+  readonly clients?: number
+  /** Words before the command of nn1. */
+  readonly nameNodeLauncher?: readonly string[]
+  /** Returns words before the command of each controller. */
+  readonly controllerLauncher?: (id: NameNodeId, nn1Pid: number) => readonly string[]
+}
+
+/** What all clusters of a run share. */
+export interface Shared {
+  readonly template: string
+  /** The folder with the compiled `TroubledNameNode`. */
+  readonly classes: string
+}
+
+/** A cluster in which nn1 is active and a client writes, with the steps that the rows are made of. */
+export class Trial {
+  readonly kind: ControllerKind
+  readonly cluster: HostCluster
+  readonly writer: EditWriter
+  readonly watches: Readonly<Record<NameNodeId, NameNodeWatch>>
+  readonly disks: ReadonlyMap<string, FrozenDisk>
+  /** A folder for the files of the row. */
+  readonly scratch: string
+  /** The NameNodes that the row itself has killed. */
+  readonly victims = new Set<NameNodeId>()
+  /** The hosts that clients cannot reach now. */
+  readonly unplugged = new Set<number>()
+  /** The wall time of the last fault that may lead to a failover. */
+  faultAt = Date.now()
+
+  private constructor(
+    parts: Pick<Trial, 'kind' | 'cluster' | 'writer' | 'watches' | 'disks' | 'scratch'>,
+  ) {
+    this.kind = parts.kind
+    this.cluster = parts.cluster
+    this.writer = parts.writer
+    this.watches = parts.watches
+    this.disks = parts.disks
+    this.scratch = parts.scratch
+  }
+
+  static async start(
+    teardown: Teardown,
+    kind: ControllerKind,
+    shared: Shared,
+    setup: (scratch: string) => Setup = () => ({}),
+  ): Promise<Trial> {
+    const { path: scratch, remove } = temporaryDirectory('failure')
+    teardown.add(remove)
+    const { disks: names = [], clients = 1, ...rest } = setup(scratch)
+    const { nameNodeLauncher = [], controllerLauncher = () => [], ...options } = rest
+    const disks = new Map<string, FrozenDisk>()
+    for (const name of names) disks.set(name, await mountDisk(teardown, join(scratch, name)))
+    const cluster = await HostCluster.start(teardown, kind, {
+      ...options,
+      template: shared.template,
+      nameNodeProgram: 'TroubledNameNode',
+      classPath: [shared.classes],
+      launcher: (name, { nameNodes }) => {
+        if (name === 'nn1') return nameNodeLauncher
+        if (name === 'nn2') return []
+        const id = name === 'zkfc-nn1' ? 'nn1' : 'nn2'
+        return controllerLauncher(id, innerPid(nameNodes.get('nn1')?.pid ?? 0))
+      },
+    })
+    // A process that waits for a frozen disk cannot be killed.
+    for (const disk of disks.values()) teardown.add(() => disk.thaw())
+    const watches = {
+      nn1: await NameNodeWatch.start(teardown, cluster, 'nn1'),
+      nn2: await NameNodeWatch.start(teardown, cluster, 'nn2'),
+    }
+    const pace = { threads: clients, pauseMs: WRITER_PAUSE_MS }
+    const writer = new EditWriter(cluster.hadoop.probe, IDS, 'edits', pace)
+    teardown.add(() => writer.stop())
+    return new Trial({ kind, cluster, writer, watches, disks, scratch })
+  }
+
+  get hadoop(): HadoopCluster {
+    return this.cluster.hadoop
+  }
+
+  nameNode(id: NameNodeId): Child {
+    return started(this.hadoop.nameNodes.get(id))
+  }
+
+  controller(id: NameNodeId): Child {
+    return started(this.hadoop.controllers.get(id))
+  }
+
+  async untilWritten(count = FIRST_WRITES): Promise<void> {
+    const target = this.writer.acknowledged.length + count
+    await until(`${count} more writes`, () => this.writer.acknowledged.length >= target)
+  }
+
+  /** Waits until the NameNode is active, but only for `withinMs`: Hadoop may never get there. */
+  async waitForActive(id: NameNodeId, withinMs = 40_000): Promise<void> {
+    const deadline = Date.now() + withinMs
+    while (this.watches[id].state !== 'active' && Date.now() < deadline) await sleep(10)
+  }
+
+  /**
+   * Cuts the hosts off from each other, from all other hosts and from the clients. That happens
+   * between two writes: a NameNode exits by itself if a write waits for the JournalNodes for 20 s.
+   */
+  async unplug(hosts: readonly number[]): Promise<void> {
+    await this.writer.whileReading(async () => {
+      this.faultAt = Date.now()
+      for (const host of hosts) this.cluster.fabric.isolate(host)
+      await this.cluster.fabric.untilCut()
+    })
+    for (const host of hosts) this.unplugged.add(host)
+  }
+
+  plugIn(): void {
+    this.cluster.fabric.heal()
+    this.unplugged.clear()
+  }
+
+  async outage(hosts: readonly number[], forMs: number): Promise<void> {
+    await this.unplug(hosts)
+    await sleep(forMs)
+    this.plugIn()
+  }
+
+  async powerOff(id: NameNodeId): Promise<void> {
+    this.victims.add(id)
+    this.faultAt = Date.now()
+    await this.cluster.powerOff(id)
+  }
+
+  async killNameNode(id: NameNodeId): Promise<void> {
+    this.victims.add(id)
+    this.faultAt = Date.now()
+    await this.nameNode(id).kill()
+  }
+
+  /** Gives an order to `TroubledNameNode`, and waits until it has begun. */
+  async trouble(id: NameNodeId, order: string): Promise<void> {
+    const file = join(this.hadoop.directory, `trouble-${id}`)
+    writeFileSync(file, order)
+    await until(`${id} has begun: ${order}`, () => !existsSync(file))
+    this.faultAt = Date.now()
+  }
+
+  startController(id: NameNodeId): void {
+    this.hadoop.startController(this.kind, id)
+  }
+
+  /** Stops a controller as `systemctl stop` does: Baton's unit sends SIGUSR2. */
+  async stopController(id: NameNodeId): Promise<void> {
+    this.controller(id).signal(this.kind === 'baton' ? 'SIGUSR2' : 'SIGTERM')
+    await this.controller(id).exited
+  }
+
+  /** Moves the role to nn2 and back, so that nn1 writes with a newer epoch. */
+  async failOverAndBack(): Promise<void> {
+    await this.hadoop.failOver('baton', 'nn2')
+    await this.hadoop.failOver('baton', 'nn1')
+  }
+
+  /** Runs a command of Baton's that has to succeed. */
+  async baton(command: string, args: readonly string[]): Promise<void> {
+    const { exitCode, text } = await this.hadoop.baton(command, args)
+    if (exitCode !== 0) throw new Error(`baton ${command} exited with ${exitCode}: ${text}`)
+  }
+}
+
+async function mountDisk(teardown: Teardown, directory: string): Promise<FrozenDisk> {
+  mkdirSync(directory)
+  const disk = await FrozenDisk.create(directory)
+  if (disk === undefined) throw new Error(`cannot mount a disk in ${directory}: run as root`)
+  teardown.add(() => disk.close())
+  return disk
+}
+
+function started(child: Child | undefined): Child {
+  if (child === undefined) throw new Error('the process was never started')
+  return child
+}
