@@ -1,0 +1,156 @@
+import { join, relative } from 'node:path'
+import ts from 'typescript'
+import { DOORS } from '../../packages/cli/bundle/doors.mjs'
+import { ROOT } from '../harness/paths.ts'
+
+/*
+ * Reads the library's exports and the fields of Baton's JSON from the types of the sources. A run
+ * of the program would show an optional field only in the rare situation that sets it.
+ */
+
+/** The files below `packages` that print JSON for users, by the name of that JSON in the list. */
+const JSON_SOURCES = {
+  check: 'cli/src/check/check',
+  demo: 'cli/src/demo/demo-report',
+  ensemble: 'cli/src/membership/',
+  haadmin: 'cli/src/haadmin/',
+  'history,explain': 'cli/src/history/',
+  journal: 'cli/src/journal/',
+  'pause,resume,retry': 'cli/src/acts/',
+  server: 'cli/src/stored-state/server-data',
+  snapshot: 'cli/src/stored-state/snapshot',
+  status: 'cli/src/status/',
+  switchover: 'cli/src/switchover/',
+  txnlog: 'cli/src/stored-state/txnlog',
+  zkcli: 'cli/src/zkcli/',
+  event: 'zkfc/src/history/event-file',
+  notification: 'console/src/notify/',
+}
+
+/** The folders whose rules produce findings, by the command that prints them. */
+const RULE_SOURCES = {
+  check: 'cli/src/core/check/',
+  status: 'console/src/core/status/',
+  switchover: 'cli/src/core/switchover/',
+}
+
+const VAGUE_RETURN_TYPE = '): object {'
+
+export class DeclaredTypes {
+  #program
+  #checker
+
+  constructor() {
+    const { config } = ts.readConfigFile(
+      join(ROOT, 'test/config/tsconfig.base.json'),
+      ts.sys.readFile,
+    )
+    const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT)
+    const entryPoints = ['packages/cli/src/bin.ts', ...Object.values(DOORS)]
+    const host = ts.createCompilerHost(options)
+    // Without a vague return type, the compiler infers the fields that a function really returns.
+    host.readFile = file =>
+      file.includes('/packages/cli/src/')
+        ? ts.sys.readFile(file)?.replaceAll(VAGUE_RETURN_TYPE, ') {')
+        : ts.sys.readFile(file)
+    const roots = entryPoints.map(file => join(ROOT, file))
+    const typeRoots = [join(ROOT, 'node_modules/@types')]
+    this.#program = ts.createProgram(roots, { ...options, typeRoots }, host)
+    this.#checker = this.#program.getTypeChecker()
+  }
+
+  /** Lists the exported values and types of the libraries, and their public members. */
+  libraryExports() {
+    const checker = this.#checker
+    return Object.entries(DOORS).flatMap(([library, file]) => {
+      const module = checker.getSymbolAtLocation(this.#program.getSourceFile(join(ROOT, file)))
+      return checker.getExportsOfModule(module).flatMap(exported => {
+        const isAlias = exported.flags & ts.SymbolFlags.Alias
+        const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported
+        const types = [checker.getDeclaredTypeOfSymbol(symbol)]
+        const isTypeOnly = exported.declarations.some(ts.isTypeOnlyExportDeclaration)
+        if (!isTypeOnly) types.push(checker.getTypeOfSymbol(symbol))
+        const members = types.flatMap(type => this.#publicProperties(type))
+        const entry = `export baton-ha/${library} ${exported.name}`
+        return [entry, ...members.map(({ name }) => `${entry}.${name}`)]
+      })
+    })
+  }
+
+  /** Lists each field by its path in `jq`, and each value of a field that has a fixed set of them. */
+  jsonFields() {
+    return Object.entries(JSON_SOURCES).flatMap(([name, prefix]) =>
+      this.#sourcesBelow(prefix)
+        .flatMap(file => this.#printedTypes(file))
+        .flatMap(type => this.#paths(type, '', []))
+        .map(path => `json ${name} ${path}`),
+    )
+  }
+
+  /** Lists the values of `rule` in findings. Their type is only `string`. */
+  findingCodes() {
+    return Object.entries(RULE_SOURCES).flatMap(([command, prefix]) =>
+      this.#sourcesBelow(prefix)
+        .flatMap(({ text }) => text.match(/(?<=\b(?:name|rule): ')[a-z-]+(?=')/g) ?? [])
+        .map(code => `finding ${command} ${code}`),
+    )
+  }
+
+  #sourcesBelow(prefix) {
+    return this.#program
+      .getSourceFiles()
+      .filter(({ fileName }) => relative(join(ROOT, 'packages'), fileName).startsWith(prefix))
+  }
+
+  #printedTypes(node) {
+    const found = []
+    const printed = printedValue(node)
+    if (printed !== undefined) found.push(this.#checker.getTypeAtLocation(printed))
+    ts.forEachChild(node, child => void found.push(...this.#printedTypes(child)))
+    return found
+  }
+
+  #paths(type, path, parents) {
+    const checker = this.#checker
+    if (type.isUnion()) return type.types.flatMap(one => this.#paths(one, path, parents))
+    if (type.isStringLiteral()) return [`${path} = ${type.value}`]
+    const hasFields = type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection)
+    if (!hasFields || parents.includes(type)) return []
+    const below = (child, step) => this.#paths(child, path + step, [...parents, type])
+    const elements = type.getNumberIndexType() ?? type.getStringIndexType()
+    if (elements !== undefined) return below(elements, '[]')
+    return this.#publicProperties(type).flatMap(property => {
+      const step = `.${property.name}`
+      return [path + step, ...below(checker.getTypeOfSymbol(property), step)]
+    })
+  }
+
+  /** Leaves out private and `@internal` members, and those that JavaScript or Node declares. */
+  #publicProperties(type) {
+    const hidden = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
+    const isPublic = declaration =>
+      !declaration.getSourceFile().isDeclarationFile &&
+      !ts.getJSDocTags(declaration).some(({ tagName }) => tagName.text === 'internal') &&
+      !(ts.getCombinedModifierFlags(declaration) & hidden)
+    return this.#checker
+      .getPropertiesOfType(type)
+      .filter(({ name }) => !/^(#|__|prototype$)/.test(name))
+      .filter(({ declarations = [] }) => declarations.every(isPublic))
+  }
+}
+
+/** Returns the expression that `node` prints as JSON, if it does. */
+function printedValue(node) {
+  // A command of zkcli returns `{ text, data }`, and its shell prints `data`.
+  if (ts.isObjectLiteralExpression(node) && node.getSourceFile().fileName.includes('/zkcli/')) {
+    const property = wanted => node.properties.find(({ name }) => name?.getText() === wanted)
+    return property('text') && property('data')?.name
+  }
+  if (!ts.isCallExpression(node)) return undefined
+  const callee = node.expression.getText()
+  if (callee === 'printJson') return node.arguments[1]
+  // Output gets a line end first. Text that is returned as it is serves only for a comparison.
+  const [value] = node.arguments
+  const isOutput = callee === 'JSON.stringify' && !ts.isReturnStatement(node.parent)
+  return isOutput ? value : undefined
+}
