@@ -6,7 +6,7 @@ import { ErrorCode } from '@baton/jute'
 import { isCode, orAbsent, ZooKeeperError } from './zookeeper-error.ts'
 import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
-import { CALL_OPTIONS, optionsProblem } from './options.ts'
+import { CALL_OPTIONS, optionsProblem, sharedDeadline } from './options.ts'
 
 /** What a call takes, and how many requests may be under way at one time; absent: 1000. */
 export interface DeleteRecursiveOptions extends CallOptions {
@@ -40,13 +40,8 @@ export async function deleteRecursive(
   if (detail !== undefined) {
     throw new ZooKeeperError(ErrorCode.badArguments, { operation: 'deleteRecursive', path, detail })
   }
-  const { signal, timeoutMs, batchMax = BATCH_MAX } = options
-  const { clock } = zk.runtime
-  const dueAt = timeoutMs === undefined ? undefined : clock.now() + timeoutMs
-  const call = (): CallOptions => ({
-    signal,
-    timeoutMs: dueAt === undefined ? undefined : Math.max(0, dueAt - clock.now()),
-  })
+  const { batchMax = BATCH_MAX } = options
+  const call = sharedDeadline(zk.runtime.clock, options)
   const tree: Tree = {
     batchMax,
     getChildren: at => zk.getChildren(at, call()),

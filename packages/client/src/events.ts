@@ -1,23 +1,25 @@
 /** Watch events as a stream. */
 import { ErrorCode, EventType } from '@baton/jute'
+import type { Clock } from '@baton/runtime'
 import type { SessionState } from './core/inputs-and-effects.ts'
 import type { CallOptions, WatchMode } from './operation.ts'
 import type { Watch, WatchedEvent } from './core/watch-manager.ts'
 import { onAbort } from './on-abort.ts'
-import { optionsProblem } from './options.ts'
+import { CALL_OPTIONS, optionsProblem, sharedDeadline } from './options.ts'
 import type { OptionNames } from './options.ts'
 import { AbortError, isCode, ZooKeeperError } from './zookeeper-error.ts'
 
-export interface EventsOptions {
-  /** What is below the znode, too. */
+/** `signal` ends the stream at any time. `timeoutMs` limits only the wait for the first event. */
+export interface EventsOptions extends CallOptions {
+  /** Also reports changes of the znode's descendants. */
   readonly recursive?: boolean
-  readonly signal?: AbortSignal
 }
 
-const EVENTS_OPTIONS: OptionNames<EventsOptions> = { recursive: true, signal: true }
+const EVENTS_OPTIONS: OptionNames<EventsOptions> = { ...CALL_OPTIONS, recursive: true }
 
 /** What `eventsOf` needs of the client. */
 interface Session {
+  readonly runtime: { readonly clock: Clock }
   readonly state: SessionState
   readonly isOver: boolean
   onState(listener: (state: SessionState) => void): () => void
@@ -51,7 +53,7 @@ export async function* eventsOf(
     signal === undefined ? () => {} : onAbort(signal, () => wake()),
   ]
   try {
-    await arm(zk, path, recursive ? 'persistentRecursive' : 'persistent', add, signal)
+    await arm(zk, path, recursive ? 'persistentRecursive' : 'persistent', add, options)
     waiting = [look]
     while (!zk.isOver) {
       if (signal?.aborted === true) throw abortError(path, signal)
@@ -76,11 +78,12 @@ async function arm(
   path: string,
   mode: WatchMode,
   watch: (event: WatchedEvent) => void,
-  signal: AbortSignal | undefined,
+  options: CallOptions,
 ): Promise<void> {
+  const remaining = sharedDeadline(zk.runtime.clock, options)
   for (;;) {
     try {
-      return await zk.addWatch(path, mode, watch, { signal })
+      return await zk.addWatch(path, mode, watch, remaining())
     } catch (error) {
       if (!isCode(error, 'connectionLoss') || zk.isOver) throw error
     }

@@ -2,6 +2,7 @@
  * Programs in plain JavaScript have no types to tell them of an option that does not exist. One that was
  * passed over would be believed: a lock made with `{ ephemeral: true }` would stay for ever.
  */
+import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
 
 /** The names of all options in `T`, checked by the compiler. */
@@ -32,4 +33,14 @@ export function checkOptions<T extends object>(
 ): void {
   const problem = optionsProblem(options, known)
   if (problem !== undefined) throw new RangeError(`${subject}: ${problem}`)
+}
+
+/** Lets several requests share one timeout. The result returns the options for the next request. */
+export function sharedDeadline(
+  clock: Pick<Clock, 'now'>,
+  { signal, timeoutMs }: CallOptions,
+): () => CallOptions {
+  if (timeoutMs === undefined) return () => ({ signal })
+  const dueAt = clock.now() + timeoutMs
+  return () => ({ signal, timeoutMs: Math.max(0, dueAt - clock.now()) })
 }

@@ -108,3 +108,30 @@ test('events come as a stream, which says when to look at it all', () =>
     const next = zk.events('/a', { signal: stop.signal }).next()
     await expect(next).rejects.toMatchObject({ name: 'AbortError', code: ErrorCode.requestTimeout })
   }))
+
+test('timeoutMs of events limits the wait for the first event, not the stream', () =>
+  run(1, async ({ zk, servers: [server] }) => {
+    const events = zk.events('/a', { timeoutMs: 100 })
+    expect((await events.next()).value.type).toBe(EventType.none)
+    await new Promise(resolve => zk.runtime.clock.after(200, resolve))
+    for (const link of server.links) link.send(event(EventType.nodeDeleted, '/a'))
+    expect((await events.next()).value.type).toBe(EventType.nodeDeleted)
+    // The server cuts every connection, so the client keeps trying to set the watch.
+    server.onRequest = () => server.cut()
+    const unanswered = zk.events('/b', { timeoutMs: 3_000 }).next()
+    await expect(unanswered).rejects.toMatchObject({ code: ErrorCode.requestTimeout })
+  }))
+
+test.each([
+  ['timeoutMs', () => ({ timeoutMs: 100 })],
+  ['signal', () => ({ signal: AbortSignal.abort() })],
+])('close stops waiting for a silent server after %s', (_, options) =>
+  run(1, async ({ zk, servers: [server], sim }) => {
+    server.onRequest = () => {}
+    server.answersClose = false
+    const startedMs = sim.now
+    await zk.close(options())
+    expect(sim.now - startedMs).toBeLessThan(200)
+    expect([zk.state, zk.closeAcknowledged]).toEqual(['closed', false])
+  }),
+)

@@ -423,10 +423,16 @@ export class ZooKeeper {
 
   /**
    * Ends the session and waits for the server's reply, at most `closeTimeoutMs`; never rejects.
-   * `closeAcknowledged` then tells whether the session is known to be gone.
+   * `closeAcknowledged` then tells whether the session is known to be gone. After `signal` or
+   * `timeoutMs`, the client stops trying and the servers let the session expire.
    */
-  close(): Promise<void> {
-    return this.#promise<undefined>(reply => this.#driver.fromUser({ kind: 'close', reply }))
+  close(options?: CallOptions): Promise<void> {
+    const closed = this.#promise<undefined>(reply =>
+      this.#driver.fromUser({ kind: 'close', reply }),
+    )
+    const { signal, timeoutMs } = options ?? NO_OPTIONS
+    if (signal === undefined && timeoutMs === undefined) return closed
+    return closed.finally(this.#onGiveUp(signal, timeoutMs, () => void this.detach()))
   }
 
   /** Leaves the server without ending the session, and gives what takes it up again. */
@@ -456,16 +462,17 @@ export class ZooKeeper {
       run(reply)
       const { signal, timeoutMs } = options ?? NO_OPTIONS
       if (signal === undefined && timeoutMs === undefined) return
-      release = this.#giveUpOn(reply as Reply<unknown>, signal, timeoutMs)
+      release = this.#onGiveUp(signal, timeoutMs, why =>
+        this.#driver.fromUser({ kind: 'giveUp', reply: reply as Reply<unknown>, why }),
+      )
     })
   }
 
-  #giveUpOn(
-    reply: Reply<unknown>,
+  #onGiveUp(
     signal: AbortSignal | undefined,
     timeoutMs: number | undefined,
+    give: (why: GiveUp) => void,
   ): Cancel {
-    const give = (why: GiveUp): void => this.#driver.fromUser({ kind: 'giveUp', reply, why })
     const forget =
       signal === undefined
         ? undefined

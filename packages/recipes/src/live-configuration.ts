@@ -46,8 +46,8 @@ export class LiveConfiguration<T> {
   }
 
   /** Resolves when the znode has been read, or is known to be absent. */
-  start(): Promise<void> {
-    return this.#cache.start()
+  start(options?: CallOptions): Promise<void> {
+    return this.#cache.start(options)
   }
 
   get value(): T {

@@ -1,5 +1,5 @@
 /** One znode's data, kept equal to the tree (Curator `NodeCache`); with what `TreeCache` guarantees. */
-import type { ZooKeeper } from '@baton/client'
+import type { CallOptions, ZooKeeper } from '@baton/client'
 import { checkListener } from './report.ts'
 import type { Listener } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
@@ -16,12 +16,12 @@ export class NodeCache {
   }
 
   /** Resolves when the znode has been read, or is known to be absent. */
-  start(): Promise<void> {
-    return this.#tree.start()
+  start(options?: CallOptions): Promise<void> {
+    return this.#tree.start(options)
   }
 
-  settled(): Promise<void> {
-    return this.#tree.settled()
+  settled(options?: CallOptions): Promise<void> {
+    return this.#tree.settled(options)
   }
 
   /** undefined: there is no such znode. */

@@ -9,8 +9,11 @@ import {
   LeaderSelector,
   LiveConfiguration,
   NodeCache,
+  PathChildrenCache,
   PersistentNode,
   ServiceDiscovery,
+  SharedCount,
+  SharedValue,
   TreeCache,
 } from './index.ts'
 
@@ -41,6 +44,28 @@ test('a recipe refuses an option that it does not know, by name', async () => {
     await expect(asked).rejects.toThrow('acquire /a: there is no option "timeout"')
     const registered = new ServiceDiscovery(zk, '/s').register({ name: 'search', host: '10.0.0.7' })
     await expect(registered).rejects.toThrow('the instance of search: there is no option "host"')
+  })
+  await world.end()
+})
+
+test('the first read of a recipe ends after timeoutMs or signal while no server answers', async () => {
+  const world = new World()
+  world.run('a', async zk => {
+    world.killServers(['zk'])
+    const calls = [
+      options => new TreeCache(zk, '/a').start(options),
+      options => new NodeCache(zk, '/a').start(options),
+      options => new PathChildrenCache(zk, '/a').start(options),
+      options => new LiveConfiguration(zk, '/a', { initial: 1 }).start(options),
+      options => new SharedValue(zk, '/a', null).start(options),
+      options => new SharedCount(zk, '/a', 1).start(options),
+      options => new ServiceDiscovery(zk, '/s').find('search', undefined, options),
+    ]
+    for (const call of calls) {
+      await expect(call({ timeoutMs: 50 })).rejects.toMatchObject({ codeName: 'requestTimeout' })
+      const signal = AbortSignal.abort()
+      await expect(call({ signal })).rejects.toMatchObject({ name: 'AbortError' })
+    }
   })
   await world.end()
 })

@@ -2,7 +2,7 @@
  * The children of a znode with their data, kept equal to the tree (Curator `PathChildrenCache`); with
  * what `TreeCache` guarantees.
  */
-import type { ZooKeeper } from '@baton/client'
+import type { CallOptions, ZooKeeper } from '@baton/client'
 import { checkListener } from './report.ts'
 import type { Listener } from './report.ts'
 import { TreeCache } from './tree-cache.ts'
@@ -19,12 +19,12 @@ export class PathChildrenCache {
   }
 
   /** Resolves when all children have been read once. */
-  start(): Promise<void> {
-    return this.#tree.start()
+  start(options?: CallOptions): Promise<void> {
+    return this.#tree.start(options)
   }
 
-  settled(): Promise<void> {
-    return this.#tree.settled()
+  settled(options?: CallOptions): Promise<void> {
+    return this.#tree.settled(options)
   }
 
   /** By their names. */

@@ -101,10 +101,16 @@ export class ServiceDiscovery<T = unknown> {
   async find(
     name: string,
     onChange?: Listener<[readonly FoundInstance<T>[]]>,
+    options?: CallOptions,
   ): Promise<ServiceCache<T>> {
     const cache = new ServiceCache<T>(this.#zk, join(this.#path, name), onChange)
-    await cache.start()
-    return cache
+    try {
+      await cache.start(options)
+      return cache
+    } catch (error) {
+      cache.close()
+      throw error
+    }
   }
 
   /** Takes back all that was registered here. */
@@ -134,8 +140,8 @@ export class ServiceCache<T = unknown> {
   }
 
   /** @internal */
-  start(): Promise<void> {
-    return this.#cache.start()
+  start(options?: CallOptions): Promise<void> {
+    return this.#cache.start(options)
   }
 
   get instances(): readonly FoundInstance<T>[] {

@@ -13,8 +13,8 @@ export class SharedCount {
     if (onChange !== undefined) this.onChange(onChange)
   }
 
-  start(): Promise<void> {
-    return this.#value.start()
+  start(options?: CallOptions): Promise<void> {
+    return this.#value.start(options)
   }
 
   get count(): number {

@@ -6,6 +6,7 @@
  */
 import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
+import { withCallOptions } from './call-options.ts'
 import { NodeCache } from './node-cache.ts'
 import { createIfAbsent, createWithParents, NO_DATA } from './own-znode.ts'
 import { checkListener } from './report.ts'
@@ -35,9 +36,12 @@ export class SharedValue {
   }
 
   /** Resolves when the value is known. */
-  async start(): Promise<void> {
-    await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent)
-    await this.#cache.start()
+  start(options: CallOptions = {}): Promise<void> {
+    const subject = { operation: 'start', path: this.#path, isWrite: true }
+    return withCallOptions(this.#zk, subject, options, async signal => {
+      await createIfAbsent(this.#zk, this.#path, this.#seed, CreateMode.persistent, { signal })
+      await this.#cache.start({ signal })
+    })
   }
 
   get value(): Data {

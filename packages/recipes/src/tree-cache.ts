@@ -9,7 +9,8 @@
  * is read again, and once only however many fired meanwhile.
  */
 import { checkOptions, isCode } from '@baton/client'
-import type { Data, Stat, WatchedEvent, ZooKeeper } from '@baton/client'
+import type { CallOptions, Data, Stat, WatchedEvent, ZooKeeper } from '@baton/client'
+import { orAbort, withCallOptions } from './call-options.ts'
 import { ifThere, keepTrying } from './keep-trying.ts'
 import { join, nameOf, parentOf } from './own-znode.ts'
 import { Listeners, report, wasClosed } from './report.ts'
@@ -79,16 +80,23 @@ export class TreeCache {
   /**
    * Resolves when the whole tree has been read once; the listeners have been told of it all. Rejects
    * where a part of it cannot be read, such as a list above the client's `responseBytesMax`.
+   * `signal` and `timeoutMs` end only the wait: the cache keeps reading until it is closed.
    */
-  start(): Promise<void> {
+  start(options?: CallOptions): Promise<void> {
     if (this.#hasStarted) throw new Error(`${this.#name} was started already`)
     this.#hasStarted = true
     this.#mark(this.#root)
-    return this.settled()
+    return this.settled(options)
   }
 
   /** Resolves when every change that the client has been told of is in the cache. */
-  settled(): Promise<void> {
+  settled(options?: CallOptions): Promise<void> {
+    if (options === undefined) return this.#whenSettled()
+    const subject = { operation: 'read into the cache', path: this.#root }
+    return withCallOptions(this.#zk, subject, options, ends => orAbort(ends, this.#whenSettled()))
+  }
+
+  #whenSettled(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject })
       if (this.#isSettled || this.#failure !== undefined) this.#answerWaiting()
