@@ -77,3 +77,13 @@ test('what has come by then can be had where a body does not end', async () => {
   await expect(asked).rejects.toThrow(HttpError)
   expect(text).toBe('some')
 })
+
+test.each([
+  ['ops:secret', 'ops:secret'],
+  ['token', 'token:'],
+  ['o%40ps:pä%2Fss%', 'o@ps:pä/ss%'],
+])('the login %s in a URL is sent as Basic authentication', async (login, decoded) => {
+  const { text } = await askHttp(runtime, `${web.replace('//', `//${login}@`)}/said`, LIMITS)
+  const authorization = `Basic ${Buffer.from(decoded).toString('base64')}`
+  expect(JSON.parse(text)).toMatchObject({ url: '/said', authorization })
+})

@@ -85,8 +85,8 @@ export async function requestHttp<T>(
   read: (reply: HttpReply) => Promise<T>,
 ): Promise<T> {
   const { clock } = access
-  const { address, target, network } = placeOf(access, url)
-  const ticket = (await access.ticketFor?.(address.host)) ?? {}
+  const { address, target, network, login } = placeOf(access, url)
+  const ticket = { ...login, ...(await access.ticketFor?.(address.host)) }
   const { withinMs, signal } = question
   const timeoutMs = Math.min(withinMs ?? CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS)
   const startedMs = clock.now()
@@ -139,6 +139,7 @@ interface Place {
   readonly address: Address
   readonly target: string
   readonly network: Pick<Network, 'connect'>
+  readonly login: WebTicket
 }
 
 function placeOf({ network, httpsNetwork }: HttpAccess, url: string): Place {
@@ -152,7 +153,17 @@ function placeOf({ network, httpsNetwork }: HttpAccess, url: string): Place {
   const host = parsed.hostname.replace(/^\[|\]$/g, '')
   const port = parsed.port === '' ? defaultPort : Number(parsed.port)
   const target = `${parsed.pathname}${parsed.search}`
-  return { address: { host, port }, target, network: wanted }
+  return { address: { host, port }, target, network: wanted, login: basicLogin(parsed) }
+}
+
+/** Turns `user:password@` of a URL into Basic authentication (RFC 7617), as curl does. */
+function basicLogin({ username, password }: URL): WebTicket {
+  if (username === '' && password === '') return {}
+  // `btoa` takes one character per byte. A `%` that starts no escape stays as it is.
+  const bytes = `${username}:${password}`.replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  )
+  return { authorization: `Basic ${btoa(bytes)}` }
 }
 
 function requestBytes(

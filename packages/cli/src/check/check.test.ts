@@ -237,6 +237,7 @@ test('on this host it sees who may read passwords', async () => {
     ['ssl.server.keystore.password', 'x'],
     ['ssl.client.truststore.password', 'x'],
     ['baton.events.redis.url', 'redis://redis.example.com'],
+    ['baton.zkfc.notify', 'mail admins@example.com'],
   ].map(([key, value]) => `<property><name>${key}</name><value>${value}</value></property>`)
   const file = 'nn1/core-site.xml'
   edit(file, '</configuration>', `${properties.join('')}</configuration>`)

@@ -44,6 +44,12 @@ export async function guardedBy({ sites, servers }: Files): Promise<readonly Gua
   )
 }
 
+function holdsPassword(key: string, value: string): boolean {
+  // This key may also hold a command, or a URL without a login.
+  if (key.startsWith('baton.zkfc.notify')) return /^https?:\/\/[^/]*@/i.test(value)
+  return !NO_PASSWORD.test(`${key}=${value}`)
+}
+
 function ofSite({ conf }: Site): readonly Named[] {
   const own = nameNodesOf(conf)[0]?.conf
   if (own === undefined) return []
@@ -55,7 +61,7 @@ function ofSite({ conf }: Site): readonly Named[] {
   const keys = isBySsh ? own.getTrimmedStrings(KEY_FILES) : []
   const storePassword = own.getTrimmed(STORE_PASSWORD) ?? ''
   const passwords = [...conf.keys()]
-    .filter(key => isSecretKey(key, conf) && !NO_PASSWORD.test(`${key}=${conf.getTrimmed(key)}`))
+    .filter(key => isSecretKey(key, conf) && holdsPassword(key, conf.getTrimmed(key) ?? ''))
     .map(key => {
       const value = conf.getTrimmed(key) ?? ''
       const what = key.startsWith(AUTH) ? 'password of the znodes' : `password ${key}`

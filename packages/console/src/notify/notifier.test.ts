@@ -121,7 +121,10 @@ test('an address gets it as JSON; what is told of a failure has no secret of the
   })
   await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
   const { port } = server.address() as { port: number }
-  const deliver = byHttp(createNodeRuntime(), new URL(`http://127.0.0.1:${port}/hook/secret`))
+  const deliver = byHttp(
+    createNodeRuntime(),
+    new URL(`http://ops:secret@127.0.0.1:${port}/hook/secret`),
+  )
   expect(await deliver(NEWS)).toBeUndefined()
   expect(JSON.parse(bodies[0] ?? '')).toEqual(NEWS)
   expect(await deliver(NEWS)).toBe(`127.0.0.1:${port} (baton.zkfc.notify) answers 403`)

@@ -101,9 +101,15 @@ test('messages hide built-in secret keys and keys that the operator marks as sen
     ['hadoop.security.sensitive-config-keys', 'secret$, ^my\\.pin'],
     ['my.pin.code', '1234'],
     ['baton.events.redis.url', 'redis://u:1234@h'],
+    ['baton.zkfc.notify', 'https://u:1234@h/hook'],
     ['ha.zookeeper.auth', 'digest:u:1234'],
   ])
-  for (const key of ['my.pin.code', 'baton.events.redis.url', 'ha.zookeeper.auth']) {
+  for (const key of [
+    'my.pin.code',
+    'baton.zkfc.notify',
+    'baton.events.redis.url',
+    'ha.zookeeper.auth',
+  ]) {
     expect(conf.describe(key, 'bad')).toContain('(hidden)')
   }
 })

@@ -19,6 +19,7 @@ const PATTERNS: readonly RegExp[] = [
   /\.token$/i,
   /^(?:ha|hadoop)\.(?:zookeeper|zk)\.auth(?:\.|$)/,
   /^baton\.events\.redis\.url(?:\.|$)/,
+  /^baton\.zkfc\.notify(?:\.|$)/,
 ]
 
 interface Keys {
