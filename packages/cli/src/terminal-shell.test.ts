@@ -11,7 +11,7 @@ function makeShell() {
   const kept: string[] = []
   const options = {
     complete: async (line: string) =>
-      [['ls', 'get'].filter(arg => arg.startsWith(line)), line] as const,
+      [['ls', 'get', 'x\u202ey'].filter(arg => arg.startsWith(line)), line] as const,
     onInterrupt: () => interrupts++,
     isSecret: (line: string) => line.startsWith('addauth'),
   }
@@ -87,5 +87,17 @@ test('news stand above the line that is being typed', async () => {
   input.write('/\r')
   expect(await line).toBe('ls /')
   expect(shown()).toMatch(/> .*ls .*news\n.*> ls /s)
+  shell.close()
+})
+
+test('completion does not offer a name that would reorder the text on the terminal', async () => {
+  const { input, shell, shown } = makeShell()
+  const line = shell.ask(() => '> ')
+  input.write('x')
+  input.write('\t')
+  await new Promise(resolve => setImmediate(resolve))
+  input.write('\n')
+  expect(await line).toBe('x')
+  expect(shown()).not.toContain('\u202e')
   shell.close()
 })

@@ -1,4 +1,5 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline'
+import { visibleText } from '@baton/runtime'
 import type { Shell, ShellOptions } from './cli-io.ts'
 import type { LineMemory } from './line-memory.ts'
 
@@ -20,7 +21,9 @@ export function terminalShell(
     removeHistoryDuplicates: true,
     history: [...memory.lines],
     completer: (line: string, done: (error: null, found: [string[], string]) => void) => {
-      void complete(line).then(([found, end]) => done(null, [[...found], end]))
+      // Readline prints completions unescaped, so names with control characters are left out.
+      const isHarmless = (text: string): boolean => visibleText(text) === text
+      void complete(line).then(([found, end]) => done(null, [found.filter(isHarmless), end]))
     },
   })
   const early: string[] = []

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { pageOf, paint, plain, shownText, wrap } from './text-page.ts'
+import { pageOf, paint, shownText, wrap } from './text-page.ts'
 
 const TEXT = 'ERROR fencing of nn1: sshfence was refused by nn1.example.com'
 
@@ -23,5 +23,11 @@ test('on its way out a text has no colours but those of the program', () => {
   const text = `${paint('NO', 'red', page)} \x1b[2Jnn1 \u202emoved\n`
   expect(shownText(text, true)).toBe('\x1b[1;31mNO\x1b[0m \\x1b[2Jnn1 \\u202emoved\n')
   expect(shownText(paint('NO', 'red', { ...page, hasColours: false }), false)).toBe('NO')
-  expect(shownText(plain(paint('x', 'red', page)), true)).toBe('\\ufdd0x\\ufdd5')
+  expect(shownText(paint('NO', 'red', page), false)).toBe('NO')
+})
+
+test("no character in a user's text becomes an escape sequence on a terminal", () => {
+  const all = Array.from({ length: 0x10000 }, (_, code) => String.fromCharCode(code)).join('')
+  expect(shownText(all, true)).not.toContain('\x1b')
+  expect(shownText('/a\ufdd0red\ufdd5', true)).toBe('/a\\ufdd0red\\ufdd5')
 })

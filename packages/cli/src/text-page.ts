@@ -8,18 +8,15 @@ export interface Page {
   readonly hasColours: boolean
 }
 
-/** Each has a character of its own up to the terminal, so that no text of others makes colours. */
-const COLOURS = {
-  red: { mark: '\ufdd0', code: '\x1b[1;31m' },
-  yellow: { mark: '\ufdd1', code: '\x1b[33m' },
-  green: { mark: '\ufdd2', code: '\x1b[1;32m' },
-  dim: { mark: '\ufdd3', code: '\x1b[2m' },
-} as const
-const END = { mark: '\ufdd5', code: '\x1b[0m' } as const
+/** The SGR parameters of each colour. */
+const COLOURS = { red: '1;31', yellow: '33', green: '1;32', dim: '2' } as const
 export type Colour = keyof typeof COLOURS
-const CODES: ReadonlyMap<string, string> = new Map(
-  [...Object.values(COLOURS), END].map(({ mark, code }) => [mark, code]),
-)
+
+/**
+ * Stands for the start of an escape sequence between `paint` and `shownText`. It is random and is
+ * never printed, so a znode name or other text from users cannot contain it.
+ */
+const COLOUR_MARK = `\ufdd0${Math.random().toString(36)}${Math.random().toString(36)}\ufdd0`
 
 /** What a terminal says where it knows no width: a serial console, `ssh -tt` from a script. */
 const COLUMNS_UNKNOWN = 80
@@ -79,7 +76,8 @@ export function tableLines(rows: readonly (readonly string[])[]): readonly strin
 }
 
 export function paint(text: string, colour: Colour, { hasColours }: Page): string {
-  return hasColours && text !== '' ? COLOURS[colour].mark + text + END.mark : text
+  if (!hasColours || text === '') return text
+  return `${COLOUR_MARK}${COLOURS[colour]}m${text}${COLOUR_MARK}0m`
 }
 
 /** The first word of `head` is its severity, and gets the colour; `details` stand below it. */
@@ -99,5 +97,7 @@ export function findingLines(
 
 /** All that a command writes passes here on its way out. Only a terminal gets colours. */
 export function shownText(text: string, isTerminal: boolean): string {
-  return visibleText(text, isTerminal ? CODES : undefined)
+  const [first = '', ...painted] = text.split(COLOUR_MARK).map(part => visibleText(part))
+  const rest = painted.map(part => (isTerminal ? `\x1b[${part}` : part.replace(/^[\d;]+m/, '')))
+  return first + rest.join('')
 }
