@@ -1,10 +1,11 @@
 /**
- * Brings znodes of a backup back into a service that runs, by ordinary writes of a client. Ephemeral
- * znodes are left out: their sessions are gone. What the backup does not have stays.
+ * Restores znodes from a backup into a running service, with ordinary client writes. Ephemeral
+ * znodes are skipped because their sessions are gone. Znodes that are not in the backup stay.
  *
- * A sequential znode is named by how many children its parent ever had. A parent that is made again
- * would begin at zero, and meet the names that came back. So it gets as many children as it had, and
- * loses them at once.
+ * A sequential znode is numbered by its parent's sequence counter, which counts all children that
+ * were ever created. A recreated parent starts at zero, so new names would collide with restored
+ * ones. The only way for a client to advance the counter is to create and delete children. That
+ * work grows with the counter and not with the backup, so the caller decides whether to do it.
  */
 import { orAbsent } from '@baton/client'
 import type { MultiOp, ZooKeeper } from '@baton/client'
@@ -12,27 +13,42 @@ import { CreateMode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import type { DataTree } from '@baton/server'
 import { below, isOwn, type Znode } from './znodes.ts'
 
-export interface Brought {
+export interface RestoreCounts {
   created: number
   changed: number
-  /** With other data than in the backup, and left so. */
+  /** Znodes whose data differs from the backup and was not replaced. */
   left: number
 }
+
+/** A parent of sequential znodes whose sequence counter is lower than in the backup. */
+export interface CounterGap {
+  readonly path: string
+  /** The counter in the backup. */
+  readonly wanted: number
+  /** The number of children that must still be created to reach `wanted`. */
+  readonly missing: number
+}
+
+type Entry = readonly [path: string, node: Znode]
 
 const BATCH_COUNT = 200
 const SEQUENTIAL = /\d{10}$/
 const PLACEHOLDER = 'baton-restore'
 const TTL_BITS = 40
 
-export async function restoreRunning(
-  zk: ZooKeeper,
-  tree: DataTree,
-  { path: top, replaces }: { readonly path: string; readonly replaces: boolean },
-): Promise<Brought> {
-  const brought: Brought = { created: 0, changed: 0, left: 0 }
-  const nodes = [...above(tree, top), ...below(tree, top)].filter(
+/** Lists the znodes to restore for the subtree `top`, each after its parent. */
+export function selectZnodes(tree: DataTree, top: string): readonly Entry[] {
+  return [...above(tree, top), ...below(tree, top)].filter(
     ([path, node]) => path !== '/' && !isOwn(path) && node.kind !== 'ephemeral',
   )
+}
+
+export async function restoreZnodes(
+  zk: ZooKeeper,
+  nodes: readonly Entry[],
+  { path: top, replaces }: { readonly path: string; readonly replaces: boolean },
+): Promise<RestoreCounts> {
+  const counts: RestoreCounts = { created: 0, changed: 0, left: 0 }
   for (let at = 0; at < nodes.length; at += BATCH_COUNT) {
     const batch = nodes.slice(at, at + BATCH_COUNT)
     const found = await Promise.all(batch.map(([path]) => orAbsent(zk.getData(path))))
@@ -40,25 +56,22 @@ export async function restoreRunning(
     const writes = batch.map(([path, node], index) => {
       const there = found[index]
       if (there === undefined) {
-        brought.created++
+        counts.created++
         return zk.create(path, node.data, { acl: node.acl.list, ...modeOf(node) })
       }
       const isSame = Buffer.compare(there.data ?? Buffer.of(), node.data ?? Buffer.of()) === 0
       // A znode above `top` is only made where it is missing.
       if (isSame || path.length < top.length) return undefined
-      brought[replaces ? 'changed' : 'left']++
+      counts[replaces ? 'changed' : 'left']++
       return replaces ? zk.setData(path, node.data) : undefined
     })
     await Promise.all(writes)
   }
-  for (const [path, node] of nodes) {
-    if ([...node.childNames()].some(name => SEQUENTIAL.test(name))) await countOn(zk, path, node)
-  }
-  return brought
+  return counts
 }
 
 /** The znodes above `top`, from the root down. */
-function above(tree: DataTree, top: string): (readonly [path: string, node: Znode])[] {
+function above(tree: DataTree, top: string): Entry[] {
   const ends = [...top.matchAll(/\//g)].map(({ index }) => index).filter(index => index > 0)
   return ends.flatMap(end => {
     const path = top.slice(0, end)
@@ -74,19 +87,32 @@ function modeOf({ kind, ephemeralOwner }: Znode) {
   return { mode: CreateMode.persistentWithTtl, ttlMs }
 }
 
-async function countOn(zk: ZooKeeper, path: string, { cversion }: Znode): Promise<void> {
-  const stat = await zk.exists(path)
-  if (stat === undefined) return
-  // What clients see is creates and deletes together.
-  let missing = cversion - (stat.cversion + stat.numChildren) / 2
+/** Compares the sequence counters of the service with those of the backup. Changes nothing. */
+export async function findCounterGaps(
+  zk: ZooKeeper,
+  nodes: readonly Entry[],
+): Promise<readonly CounterGap[]> {
+  const gaps: CounterGap[] = []
+  for (const [path, node] of nodes) {
+    if (![...node.childNames()].some(name => SEQUENTIAL.test(name))) continue
+    const stat = await zk.exists(path)
+    // Clients see a `cversion` that counts creates and deletes, and that wraps at 32 bits.
+    const current = stat === undefined ? 0 : ((stat.cversion + stat.numChildren) >>> 0) / 2
+    const wanted = node.cversion
+    if (current < wanted) gaps.push({ path, wanted, missing: wanted - current })
+  }
+  return gaps
+}
+
+/** Advances a sequence counter by creating and deleting a placeholder child. */
+export async function advanceCounter(zk: ZooKeeper, { path, missing }: CounterGap): Promise<void> {
   const child = `${path}/${PLACEHOLDER}`
   const body = { path: child, data: null, acl: OPEN_ACL_UNSAFE, flags: 0 }
   const pair: readonly MultiOp[] = [
     { type: OpCode.create, body },
     { type: OpCode.delete, body: { path: child, version: -1 } },
   ]
-  for (; missing > 0; missing -= BATCH_COUNT) {
-    const count = Math.min(missing, BATCH_COUNT)
-    await zk.multi(Array.from({ length: count }, () => pair).flat())
+  for (let left = missing; left > 0; left -= BATCH_COUNT) {
+    await zk.multi(Array.from({ length: Math.min(left, BATCH_COUNT) }, () => pair).flat())
   }
 }

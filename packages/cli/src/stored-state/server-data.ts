@@ -1,8 +1,10 @@
 /** `baton server backup`, `baton server restore`, `baton server check`. */
 import { stat } from 'node:fs/promises'
+import { confirm } from '@baton/hadoop'
 import { DataThereError, formatZxid, listDataFiles, PersistenceError } from '@baton/server'
 import { restore, writeBackup } from '@baton/server'
 import type { HistoryPoint, SnapshotCompression } from '@baton/server'
+import type { CliIo } from '../cli-io.ts'
 import { EXIT } from '../exit-codes.ts'
 import { InputError, oneOf, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
@@ -11,7 +13,8 @@ import { withSession } from '../zkcli/client-session.ts'
 import { counted, stateFacts, stateText, warnOf, storedCommand } from './command.ts'
 import { txnsOf, type BadPart } from './logged-txns.ts'
 import { withProgress } from './progress.ts'
-import { restoreRunning } from './restore-running.ts'
+import { advanceCounter, findCounterGaps, restoreZnodes, selectZnodes } from './restore-running.ts'
+import type { CounterGap } from './restore-running.ts'
 import { pointOf, readState, sourceOf } from './source.ts'
 import { pathOf } from './znodes.ts'
 
@@ -27,6 +30,7 @@ interface RestoreOptions {
   readonly path?: string
   readonly clientConfiguration?: string
   readonly auth?: string
+  readonly counters?: 'advance' | 'skip'
   readonly json?: true
 }
 
@@ -70,7 +74,7 @@ const RESTORE = storedCommand<RestoreOptions>({
   usage:
     '<zoo.cfg> <backup> [--at <zxid or time>] [--replace] [--json]\n' +
     '       baton server restore <host:port,...> <backup> [--path <znode>] [--auth <file>]\n' +
-    '                                 [--client-configuration <file>] [...]',
+    '                                 [--client-configuration <file>] [--counters advance|skip] [...]',
   help: `
 Restores a backup into the data directory of a stopped server, or into a running service. The backup
 may come from another ensemble. <backup> is a file made by baton server backup, a snapshot of
@@ -94,6 +98,10 @@ A running service: missing znodes are created, and nothing is deleted. With --re
 get the data of the backup, too. --auth <file> has lines such as digest:user:password, and
 --client-configuration <file> is the same as for zkCli.sh.
 
+A parent of sequential znodes gets its sequence counter back, which takes two writes for every child
+that it ever had. If that is far more work than the backup itself, the command asks first.
+--counters advance does the work without asking. --counters skip restores only the znodes.
+
 Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo.cfg.`,
   readers: { at: pointOf, path: pathOf },
   run: async run => {
@@ -101,7 +109,7 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
     const [file = '', from = ''] = args
     const isThere = (await runtime.disk.stat(file)) !== undefined
     if (!isThere && CONNECT_STRING.test(file)) return restoreIntoRunning(run)
-    const stray = ['path', 'auth', 'clientConfiguration'].find(name => name in options)
+    const stray = ['path', 'auth', 'clientConfiguration', 'counters'].find(name => name in options)
     if (stray !== undefined) {
       throw new InputError(`--${stray} is for a service that runs: name its servers, as zk1:2181`)
     }
@@ -151,16 +159,60 @@ async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
   warnOf(io, state.problems)
   if (state.tree.get(path) === undefined) throw new InputError(`${from} has no ${path}`)
   const request = { io, overrides, server, authFile: auth, clientConfiguration }
-  const brought = await withSession(request, zk =>
-    restoreRunning(zk, state.tree, { path, replaces }),
-  )
-  const { created, changed, left } = brought
-  if (options.json) printJson(io, { from: stateFacts(state), path, ...brought })
+  const nodes = selectZnodes(state.tree, path)
+  const counts = await withSession(request, async zk => {
+    if (options.counters === undefined) {
+      await confirmCounterWork(io, await findCounterGaps(zk, nodes), nodes.length)
+    }
+    const restored = await restoreZnodes(zk, nodes, { path, replaces })
+    // Restoring the children has advanced the counters, so they are read again.
+    for (const gap of await findCounterGaps(zk, nodes)) {
+      if (options.counters === 'skip') warnOf(io, [skippedCounterText(gap)])
+      else await advanceCounter(zk, gap)
+    }
+    return restored
+  })
+  const { created, changed, left } = counts
+  if (options.json) printJson(io, { from: stateFacts(state), path, ...counts })
   else {
     io.stdout(`${path}: ${counted(created, 'znode')} created, ${changed} changed\n`)
     if (left > 0) io.stdout(`${left} have other data than the backup; --replace changes them\n`)
   }
   return EXIT.ok
+}
+
+/** Counters are advanced by this many steps, plus one per restored znode, without asking. */
+const COUNTER_STEPS_UNASKED = 4_000
+const GAPS_SHOWN_MAX = 5
+
+/** Asks before work that is out of proportion to the backup. Throws `InputError` on a no. */
+async function confirmCounterWork(
+  io: CliIo,
+  gaps: readonly CounterGap[],
+  znodeCount: number,
+): Promise<void> {
+  const steps = gaps.reduce((sum, { missing }) => sum + missing, 0)
+  if (steps <= znodeCount + COUNTER_STEPS_UNASKED) return
+  const largest = gaps.toSorted((a, b) => b.missing - a.missing).slice(0, GAPS_SHOWN_MAX)
+  for (const { path, wanted, missing } of largest) {
+    io.stderr(`${path}: the sequence counter is ${wanted - missing}; the backup has ${wanted}\n`)
+  }
+  io.stderr(
+    `The restore covers ${counted(znodeCount, 'znode')}, but advancing the sequence counters takes ` +
+      `up to ${2 * steps} writes, which trigger the watches on these znodes.\n`,
+  )
+  if (await confirm(io, 'Restore the znodes and advance the counters?')) return
+  throw new InputError(
+    'nothing was restored. Add --counters advance to accept these writes, or --counters skip to ' +
+      'restore only the znodes',
+  )
+}
+
+function skippedCounterText({ path, wanted, missing }: CounterGap): string {
+  return (
+    `${path}: the sequence counter is ${wanted - missing}, but the backup has ${wanted}. New ` +
+    'sequential znodes may sort before the restored ones, and their names may collide'
+  )
 }
 
 /** Root may write there, and leaves files that the server cannot read. */
