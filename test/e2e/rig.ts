@@ -50,6 +50,8 @@ export class Rig {
   readonly #journalNode: { readonly rpc: number; readonly http: number }
   readonly #teardown = new Teardown()
   #server: Child | undefined
+  /** Set once the JournalNode has been started. */
+  journalNode!: Child
 
   private constructor(
     { path: directory, remove }: ReturnType<typeof temporaryDirectory>,
@@ -125,6 +127,7 @@ export class Rig {
 
   async #startJournalNode(): Promise<void> {
     const child = this.#child('journalnode', [...BATON, 'journalnode'])
+    this.journalNode = child
     const { rpc } = this.#journalNode
     await until('the JournalNode listens', () => canConnect('127.0.0.1', rpc), { watch: [child] })
   }

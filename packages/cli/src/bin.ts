@@ -4,10 +4,14 @@ import { nodeIo } from './node-io.ts'
 
 const END_CHECK_MS = 200
 
-process.exitCode = await main(process.argv.slice(2), nodeIo())
-// A timer or an idle link that a command left behind must not keep it alive: a controller whose process
-// ends late is restarted late, and loses its role. What was written to a pipe has to get there first.
+let wasSignalled = false
+const io = nodeIo(() => (wasSignalled = true))
+process.exitCode = await main(process.argv.slice(2), io)
+// A leftover timer or connection must not keep the process alive: a controller that exits late is
+// restarted late and loses the active role. Pending output is written first, unless a signal has
+// stopped the command: its reader may never read again.
 setInterval(() => {
-  if (process.stdout.writableLength + process.stderr.writableLength === 0) process.exit()
+  const pendingBytes = process.stdout.writableLength + process.stderr.writableLength
+  if (pendingBytes === 0 || wasSignalled) process.exit()
 }, END_CHECK_MS).unref()
 process.stdin.unref?.()

@@ -11,6 +11,14 @@ export interface CliIo {
   /** What others wrote in it steers no terminal, unless it is said to be `raw`. */
   readonly stdout: (text: string, how?: 'raw') => void
   readonly stderr: (text: string) => void
+  /** Writes a progress message to standard error if that is a terminal, so cron sends no mail. */
+  readonly progress: (text: string) => void
+  /**
+   * Waits until the readers of both streams have caught up, or until `signal` aborts. A command
+   * that prints in a loop calls this in every round, which bounds its memory. Resolves with false
+   * if the reader of standard output has exited (`| head`).
+   */
+  readonly waitForReader: (signal?: AbortSignal) => Promise<boolean>
   /** The next line of standard input without its end; undefined once it is closed. */
   readonly readLine: () => Promise<string | undefined>
   /** How wide the terminal is that shows standard output; undefined where none does. */
@@ -36,6 +44,11 @@ export interface CliIo {
   readonly runtime: (logger?: Logger) => Promise<Runtime>
   /** Runs at each of these signals, which then no longer end the process. */
   readonly onSignal: (names: readonly Signal[], run: (name: Signal) => void) => Cancel
+  /**
+   * Replaces the default handler of SIGQUIT, which prints one line about the process. `report`
+   * receives that line. SIGQUIT never ends the process.
+   */
+  readonly onQuit: (report: (processSummary: string) => void) => void
 }
 
 /** This process among those of its machine. */

@@ -16,6 +16,7 @@ import type { GenericOptions } from './generic-options.ts'
 import { hintWhereNoneWasRead, loadConfiguration } from './load-configuration.ts'
 import { LOG_LEVEL } from './known-keys.ts'
 import { EXIT } from './exit-codes.ts'
+import { logStateOnQuit } from './state-report.ts'
 
 const EDITS_DIR = 'dfs.journalnode.edits.dir'
 
@@ -60,6 +61,7 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     level: conf.read(LOG_LEVEL),
     fields: { component: 'journalnode' },
   })
+  const describeState = await logStateOnQuit(io, 'journalnode')
   const config = readJournalNodeConfig(conf, text => io.stderr(`WARN: ${text}\n`))
   const runtime = { ...(await io.runtime(logger)), disk: new NodeDisk(config.editsModes) }
   await loadExec()
@@ -91,6 +93,7 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     version: BUILD.version,
     processFigures: nodeFigures(),
   })
+  describeState(() => describeJournalNode(node))
   try {
     await node.start()
     const signal = await untilSignal(io, ['SIGTERM', 'SIGINT'])
@@ -100,4 +103,12 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
     secured.kerberos?.close()
   }
   return EXIT.ok
+}
+
+function describeJournalNode(node: JournalNode): object {
+  const journals = [...node.journals].map(([id, { state, outOfUse }]) => {
+    const { promisedEpoch, writerEpoch, highestWrittenTxid, committedTxid } = state
+    return { id, promisedEpoch, writerEpoch, highestWrittenTxid, committedTxid, outOfUse }
+  })
+  return { serving: node.isServing, journals }
 }

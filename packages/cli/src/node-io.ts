@@ -1,9 +1,10 @@
 import { hostname, networkInterfaces, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
-import type { CliIo } from './cli-io.ts'
+import type { CliIo, Signal } from './cli-io.ts'
 import { lineMemory, type LineMemory } from './line-memory.ts'
 import { lineReader } from './line-reader.ts'
+import { Output } from './output.ts'
 import { terminalShell } from './terminal-shell.ts'
 import { shownText, widthOf } from './text-page.ts'
 
@@ -11,20 +12,32 @@ import { shownText, widthOf } from './text-page.ts'
 const DEFAULT_CONF_DIRECTORY = '/etc/hadoop/conf'
 /** Where this package's unit for the coordination service reads it. */
 const DEFAULT_ZOO_CFG = '/etc/baton/zoo.cfg'
+const MIB = 1024 * 1024
 
-/** The process itself. */
-export function nodeIo(): CliIo {
+/** Creates the `CliIo` of the real process. `onStopSignal` runs when a command handles a signal. */
+export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
   process.stdout.on('error', onOutputError)
-  // Nobody is left to be told: what was to be said there is lost, and the work goes on.
-  process.stderr.on('error', () => {})
+  const output = new Output(process.stdout)
+  // A failure of standard error cannot be reported anywhere, so the command continues.
+  const errors = new Output(process.stderr)
+  const stderr = (text: string): void => errors.writeOrDrop(shownText(text, process.stderr.isTTY))
+  // Operators send SIGQUIT to a JVM to get a thread dump, and expect the process to continue.
+  let reportState = (summary: string): void => stderr(`state report (SIGQUIT): ${summary}\n`)
+  process.on('SIGQUIT', () => reportState(summarizeProcess()))
   const canHangUp = hasTerminal()
   if (!canHangUp) process.on('SIGHUP', () => {})
   const readLine = lineReader(() => process.stdin)
   return {
     env: process.env,
     stdout: (text, how) =>
-      void process.stdout.write(how === 'raw' ? text : shownText(text, process.stdout.isTTY)),
-    stderr: text => void process.stderr.write(shownText(text, process.stderr.isTTY)),
+      output.write(how === 'raw' ? text : shownText(text, process.stdout.isTTY)),
+    stderr,
+    progress: text => (process.stderr.isTTY ? stderr(text) : undefined),
+    waitForReader: async signal => {
+      await output.drained(signal)
+      await errors.drained(signal)
+      return !output.hasFailed
+    },
     readLine,
     columns: () => (process.stdout.isTTY ? widthOf(process.stdout.columns) : undefined),
     // A terminal that does not know its size says 0.
@@ -52,12 +65,27 @@ export function nodeIo(): CliIo {
     },
     onSignal: (names, run) => {
       const heeded = names.filter(name => canHangUp || name !== 'SIGHUP')
-      for (const name of heeded) process.on(name, run)
+      const handle = (name: Signal): void => {
+        onStopSignal()
+        run(name)
+      }
+      for (const name of heeded) process.on(name, handle)
       return () => {
-        for (const name of heeded) process.off(name, run)
+        for (const name of heeded) process.off(name, handle)
       }
     },
+    onQuit: report => void (reportState = report),
   }
+}
+
+function summarizeProcess(): string {
+  const { rss, heapUsed } = process.memoryUsage()
+  const { user, system } = process.cpuUsage()
+  return (
+    `process ${process.pid} has run for ${Math.round(process.uptime())} s, ` +
+    `has used ${((user + system) / 1e6).toFixed(1)} s of CPU time, ` +
+    `and occupies ${Math.round(rss / MIB)} MiB (heap: ${Math.round(heapUsed / MIB)} MiB)`
+  )
 }
 
 function memoryOf(name: string): LineMemory {

@@ -2,7 +2,7 @@ import { formatAddress, messageOf } from '@baton/runtime'
 import type { Logger } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
 import { answerWeb, ConfigError, readZooCfg, startServer, waitForOwnName } from '@baton/server'
-import type { ServerConfig } from '@baton/server'
+import type { RunningServer, ServerConfig } from '@baton/server'
 import type { CliIo } from './cli-io.ts'
 import { EXIT } from './exit-codes.ts'
 import type { GenericOptions } from './generic-options.ts'
@@ -10,6 +10,7 @@ import { RestorableServer } from './restorable-server.ts'
 import { serveAdmin } from './server-admin.ts'
 import { startFailure, tellingError } from './server-errors.ts'
 import { parseServerArguments, SERVER_USAGE, type OneServerArguments } from './server-arguments.ts'
+import { logStateOnQuit } from './state-report.ts'
 import { tryAddresses } from './try-addresses.ts'
 
 /** `baton server`: runs until SIGTERM or SIGINT, or until the server cannot go on. */
@@ -36,6 +37,7 @@ async function runOne(
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const logger = await createLogger({ level: given.level, fields: { component: 'server' } })
   const runtime = await io.runtime(logger)
+  const describeState = await logStateOnQuit(io, 'server')
   let server: RestorableServer
   let stopMetrics: () => Promise<void>
   let stopAdmin: () => Promise<void>
@@ -53,6 +55,7 @@ async function runOne(
     io.stderr(`The server could not start: ${cause}\n`)
     return EXIT.problem
   }
+  describeState(() => describeServer(server.current))
   const stop = async (fields: object, why: string): Promise<void> => {
     logger.info(fields, why)
     await server.stop().catch((error: unknown) => {
@@ -70,6 +73,19 @@ async function runOne(
   if (error === undefined) return EXIT.ok
   io.stderr(`The server ended: ${error.message}\n`)
   return EXIT.problem
+}
+
+function describeServer(server: RunningServer): object {
+  const status = server.status()
+  return {
+    role: status.serverState,
+    serving: status.isServing,
+    // The tree holds the root under two names.
+    znodes: status.tree.nodeCount - 1,
+    sessions: status.sessionCount,
+    connections: status.connectionCount,
+    outstandingRequests: status.outstandingCount,
+  }
 }
 
 /** Returns what ends it. */

@@ -9,6 +9,7 @@ import { UsageError, type GenericOptions } from './generic-options.ts'
 import { hintWhereNoneWasRead, loadConfiguration, readConfiguration } from './load-configuration.ts'
 import { LOG_LEVEL } from './known-keys.ts'
 import { createNotifier } from './notify.ts'
+import { logStateOnQuit } from './state-report.ts'
 
 const EXIT_FAILED = 1
 const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
@@ -35,6 +36,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const { own, nameservice } = await ownView(conf, io)
   const logger = await createLogger({ level: own.read(LOG_LEVEL), fields: { component: 'zkfc' } })
   const runtime = await io.runtime(logger)
+  const describeState = await logStateOnQuit(io, 'zkfc')
   await loadExec()
   // The client of the shared history is loaded only where it is asked for.
   const sink =
@@ -60,6 +62,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
       stderr: io.stderr,
       readLine: io.readLine,
       onSignal: io.onSignal,
+      onController: controller => describeState(() => controller.status()),
       startHttp: nodeHttp(logger),
       openJournal: (own, nameserviceId) => JournalEpochs.open(own, nameserviceId, runtime.network),
       listeners,

@@ -30,6 +30,8 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
     stderr: text => {
       stderr += text
     },
+    progress: () => {},
+    waitForReader: async () => true,
     readLine,
     columns: () => undefined,
     rows: () => undefined,
@@ -43,6 +45,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
     localAddresses: () => [],
     runtime: async logger => createNodeRuntime(logger === undefined ? {} : { logger }),
     onSignal: () => () => {},
+    onQuit: () => {},
     ...options.io,
   }
   const rc = await main(argv, io)

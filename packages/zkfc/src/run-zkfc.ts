@@ -48,6 +48,8 @@ export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | '
   /** The next line of standard input; undefined once it is closed. */
   readonly readLine: () => Promise<string | undefined>
   readonly onSignal: (names: readonly StopSignal[], run: (name: StopSignal) => void) => Cancel
+  /** Receives the controller before it starts, so that the caller can report its state. */
+  readonly onController?: (controller: Pick<Zkfc, 'status'>) => void
 }
 
 const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
@@ -130,6 +132,7 @@ async function runController(identity: Identity, options: RunZkfcOptions): Promi
     if (value !== undefined) env[name] = value
   }
   const zkfc = new Zkfc({ ...options, identity, env })
+  options.onController?.(zkfc)
   // SIGUSR2 hands over whatever the key says: `systemctl stop` and a shutdown of the host send it.
   const cancel = options.onSignal(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'], name => {
     runtime.logger.info({ signal: name }, `RECEIVED SIGNAL: ${name}`)

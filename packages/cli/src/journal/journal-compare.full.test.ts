@@ -157,10 +157,10 @@ describe.concurrent('baton journal compare', () => {
     const said = `PROBLEM: ${nameOf(2)}: segment 5- ends with txid 5, but 6 is committed\n`
     expect(before.stdout).toMatch(new RegExp(`${said}.*hdfs dfsadmin -rollEdits`))
     let writing: Promise<void> | undefined
-    const stderr = (text: string): void => {
+    const progress = (text: string): void => {
       if (text.includes('looking again')) writing = writers[2]?.journal(6, 1, op(6))
     }
-    const after = await compare(uriOf(id), { io: { stderr } })
+    const after = await compare(uriOf(id), { io: { progress } })
     await writing
     writers.forEach(writer => writer.close())
     expect(writing).toBeDefined()
@@ -170,10 +170,10 @@ describe.concurrent('baton journal compare', () => {
   test('a segment that ends while it looks is no difference', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, ['1-4', '5-']])
     let ending: Promise<void> | undefined
-    const stderr = (text: string): void => {
+    const progress = (text: string): void => {
       if (text.includes('looking again')) ending = writers[2]?.finalizeLogSegment(5, 7)
     }
-    const { rc, stdout } = await compare(uriOf(id), { io: { stderr } })
+    const { rc, stdout } = await compare(uriOf(id), { io: { progress } })
     await ending
     writers.forEach(writer => writer.close())
     expect(ending).toBeDefined()

@@ -33,7 +33,7 @@ export async function compare(run: JournalRun): Promise<number> {
     const { ranges, problems: missing } = await look(run, tools, peers)
     const compared: Compared[] = []
     for (const range of ranges) {
-      if (!options.json) io.stderr(`reading ${range.firstTxid}-${range.lastTxid}\n`)
+      if (!options.json) io.progress(`reading ${range.firstTxid}-${range.lastTxid}\n`)
       compared.push(await compareRange(tools, peers, range))
     }
     const differences = differencesOf(compared, peers.all.length)
@@ -51,7 +51,7 @@ export async function compare(run: JournalRun): Promise<number> {
 async function look(run: JournalRun, tools: PeerTools, peers: JournalPeers): Promise<Overview> {
   const first = await lookOnce(tools, peers)
   if (first.problems.every(({ segment }) => segment === undefined)) return first
-  run.io.stderr('segments differ: looking again, one may have begun or ended just now\n')
+  run.io.progress('segments differ: looking again, one may have begun or ended just now\n')
   await sleep(run.runtime.clock, SECOND_LOOK_MS)
   return lookOnce(tools, peers, first.committedTxid)
 }

@@ -1,4 +1,4 @@
-import { opcodeName, qjournalOptions, QuorumJournal, readOp } from '@baton/journal'
+import { opcodeName, qjournalOptions, QuorumError, QuorumJournal, readOp } from '@baton/journal'
 import type { PeerJournal } from '@baton/journal'
 import { sleep } from '@baton/runtime'
 import { userName } from '../cli-io.ts'
@@ -10,6 +10,7 @@ import type { JournalRun } from './journal-run.ts'
 
 const INTERVAL_MS = 500
 const LAST_TXNS = 10
+const READ_OPTIONS = { inProgressOk: true, onlyDurable: false }
 
 /** `baton journal tail`: ops as they come, read from a majority as a standby reads them. */
 export async function tail(run: JournalRun): Promise<number> {
@@ -32,22 +33,48 @@ export async function tail(run: JournalRun): Promise<number> {
     transfer: fetch,
     opBytesMax: qjournalOptions(run.conf).opBytesMax,
   })
-  let isOver = false
-  const cancel = io.onSignal(['SIGINT', 'SIGTERM'], () => (isOver = true))
+  const stop = new AbortController()
+  const cancel = io.onSignal(['SIGINT', 'SIGTERM'], () => stop.abort())
   try {
     let next = options.from ?? Math.max(1, newest(told) - LAST_TXNS + 1)
     do {
-      const ask = { inProgressOk: true, onlyDurable: false }
-      const last = await journal.readEdits(next, ask, ({ records }) => {
-        io.stdout(linesOf(records, options.json === true))
-      })
-      next = last + 1
-      if (options.follow) await sleep(runtime.clock, INTERVAL_MS)
-    } while (options.follow && !isOver)
+      next = await printEdits(run, journal, next, stop)
+      if (options.follow) await sleep(runtime.clock, INTERVAL_MS, stop.signal)
+    } while (options.follow && !stop.signal.aborted)
     return EXIT.ok
   } finally {
     cancel()
     journal.close()
+  }
+}
+
+/**
+ * Prints the edits that exist now, from `firstTxid` on, and returns the next txid. Aborts `stop` if
+ * the reader of the output exits, and returns early once `stop` is aborted.
+ */
+async function printEdits(
+  { io, options }: JournalRun,
+  journal: QuorumJournal,
+  firstTxid: number,
+  stop: AbortController,
+): Promise<number> {
+  let next = firstTxid
+  for (;;) {
+    const from = next
+    try {
+      const last = await journal.readEdits(from, READ_OPTIONS, async ({ records, lastTxid }) => {
+        io.stdout(linesOf(records, options.json === true))
+        next = lastTxid + 1
+        if (!(await io.waitForReader(stop.signal))) stop.abort()
+        stop.signal.throwIfAborted()
+      })
+      return last + 1
+    } catch (error) {
+      if (stop.signal.aborted && error === stop.signal.reason) return next
+      // JournalNodes close a download that waits too long for our reader, so it is resumed.
+      const canResume = error instanceof QuorumError && error.kind === 'noQuorum' && next > from
+      if (!canResume) throw error
+    }
   }
 }
 

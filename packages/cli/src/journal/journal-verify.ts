@@ -15,7 +15,7 @@ export async function verify(run: JournalRun): Promise<number> {
   const verified: VerifiedJournal[] = []
   for (const directory of directories) {
     const found = await verifyJournal(runtime.disk, directory, name => {
-      if (!options.json) io.stderr(`reading ${directory}/current/${name}\n`)
+      if (!options.json) io.progress(`reading ${directory}/current/${name}\n`)
     })
     verified.push(found)
     if (!options.json) io.stdout(describe(found))

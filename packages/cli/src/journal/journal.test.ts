@@ -166,6 +166,12 @@ describe('baton journal', () => {
     writer.close()
   })
 
+  test('tail --follow waits for its reader, and ends when the reader has exited', async () => {
+    const argv = ['-D', `dfs.namenode.shared.edits.dir=${shared}`, 'journal', 'tail', '--follow']
+    const { rc, stdout } = await run(argv, { io: { waitForReader: async () => false } })
+    expect([rc, stdout]).toEqual([0, expect.stringMatching(/^1\t/)])
+  })
+
   test('recover --dry-run says what the next writer would do; without it is refused', async () => {
     const { rc, stdout } = await baton('recover', '--dry-run')
     expect(rc).toBe(0)

@@ -262,7 +262,7 @@ async function untilInSync(
           `line and those of the present servers (${idsOf(list)}), then run this again; nothing was changed`,
       )
     }
-    if (state !== said) io.stderr(`Waiting for server ${server.sid}: ${state}\n`)
+    if (state !== said) io.progress(`Waiting for server ${server.sid}: ${state}\n`)
     said = state
     await sleep(clock, LOOK_AGAIN_MS)
   }

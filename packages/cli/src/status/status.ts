@@ -88,6 +88,7 @@ async function watch(
       } else if (told !== (told = gistOf(found))) {
         io.stdout(`${footOf(found)}\n${textOf(io, found)}\n`)
       }
+      if (!(await io.waitForReader(over.signal))) break
       await sleep(clock, LOOK_EVERY_MS, over.signal)
     }
   } finally {

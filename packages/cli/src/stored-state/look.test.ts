@@ -2,6 +2,7 @@
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
 
@@ -139,4 +140,30 @@ test('damage and gaps in logs that a start would not read are told, too', async 
     { zxid: '0x18', problems: [expect.stringMatching(/log\.1, offset \d+: .* damaged/)] },
     { problems: [expect.stringContaining('not a whole snapshot')] },
   ])
+})
+
+test.each(['txnlog show', 'snapshot show', 'snapshot summary'])(
+  '%s waits for its reader after each line, and stops when the reader has exited',
+  async command => {
+    let waits = 0
+    const io = { waitForReader: async () => ++waits < 2 }
+    const { rc, stdout } = await run([...command.split(' '), directory], { io })
+    expect([rc, stdout.trimEnd().split('\n').length]).toEqual([0, 2])
+  },
+)
+
+test('a slow backup reports progress only through the channel for terminals', async () => {
+  const real = createNodeRuntime()
+  // Every interval has passed at once.
+  const every = (_: number, tick: () => void) => {
+    tick()
+    return () => {}
+  }
+  let shown = ''
+  const io = {
+    runtime: async () => ({ ...real, clock: { every } }),
+    progress: (text: string) => void (shown += text),
+  }
+  const { rc, stderr } = await run(['server', 'backup', directory, `${directory}/copy`], { io })
+  expect([rc, stderr, shown]).toEqual([0, '', expect.stringContaining('MiB read')])
 })

@@ -18,7 +18,7 @@ export async function withProgress<T>(
     const [read = 0, written = 0] = countedBytes().map((bytes, at) =>
       Math.round((bytes - (before[at] ?? 0)) / MIB),
     )
-    io.stderr(`… ${read} MiB read${written === 0 ? '' : `, ${written} MiB written`}\n`)
+    io.progress(`… ${read} MiB read${written === 0 ? '' : `, ${written} MiB written`}\n`)
   })
   try {
     return await task()

@@ -60,22 +60,22 @@ Examples:
 
 Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wrong arguments.`,
   readers: READERS,
-  run: run =>
-    withProgress(run, async () => {
-      const { io, options } = run
-      const { at, path: top = '/', data = false, json } = options
-      const state = await readState(run, run.args[0] ?? '', at)
-      warnOf(io, state.problems)
-      let count = 0
-      for (const [path, node] of below(state.tree, top)) {
-        count++
-        const facts = { path, ...znodeFacts(node, data) }
-        io.stdout(`${json ? JSON.stringify(facts) : factsText(facts)}\n`)
-      }
-      if (count > 0) return EXIT.ok
-      io.stderr(`${top} is not there, at ${formatZxid(state.lastZxid)}\n`)
-      return EXIT.problem
-    }),
+  run: async run => {
+    const { io, options } = run
+    const { at, path: top = '/', data = false, json } = options
+    const state = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
+    warnOf(io, state.problems)
+    let count = 0
+    for (const [path, node] of below(state.tree, top)) {
+      count++
+      const facts = { path, ...znodeFacts(node, data) }
+      io.stdout(`${json ? JSON.stringify(facts) : factsText(facts)}\n`)
+      if (!(await io.waitForReader())) break
+    }
+    if (count > 0) return EXIT.ok
+    io.stderr(`${top} is not there, at ${formatZxid(state.lastZxid)}\n`)
+    return EXIT.problem
+  },
 })
 
 interface Sum {
@@ -103,22 +103,22 @@ Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wro
       throw new InvalidArgumentError('Expected a whole number.')
     },
   },
-  run: run =>
-    withProgress(run, async () => {
-      const { io, options } = run
-      const { at, path: top = '/', depth = 1, json } = options
-      const { tree, problems } = await readState(run, run.args[0] ?? '', at)
-      warnOf(io, problems)
-      if (tree.get(top) === undefined) throw new InputError(`${top} is not there`)
-      const sums = sumsOf(tree, top, depth)
-      if (json) printJson(io, sums)
-      else {
-        for (const { path, znodes, dataBytes } of sums) {
-          io.stdout(`${path}  ${counted(znodes, 'znode')}, ${counted(dataBytes, 'byte')}\n`)
-        }
+  run: async run => {
+    const { io, options } = run
+    const { at, path: top = '/', depth = 1, json } = options
+    const { tree, problems } = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
+    warnOf(io, problems)
+    if (tree.get(top) === undefined) throw new InputError(`${top} is not there`)
+    const sums = sumsOf(tree, top, depth)
+    if (json) printJson(io, sums)
+    else {
+      for (const { path, znodes, dataBytes } of sums) {
+        io.stdout(`${path}  ${counted(znodes, 'znode')}, ${counted(dataBytes, 'byte')}\n`)
+        if (!(await io.waitForReader())) break
       }
-      return EXIT.ok
-    }),
+    }
+    return EXIT.ok
+  },
 })
 
 function sumsOf(tree: DataTree, top: string, depth: number): readonly Sum[] {

@@ -77,6 +77,7 @@ Exit code: 0; 1 where a file is damaged or cannot be read; 2 for wrong arguments
       const all = { time, zxid: shownZxid, session, cxid: header.cxid, ...facts }
       if (json) io.stdout(`${JSON.stringify(all)}\n`)
       else io.stdout(`${time} ${shownZxid} session ${session} ${factsText(facts)}\n`)
+      if (!(await io.waitForReader())) break
     }
     return isDamaged ? EXIT.problem : EXIT.ok
   },

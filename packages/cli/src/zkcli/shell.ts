@@ -8,6 +8,7 @@ import {
 } from '@baton/client'
 import type { Runtime } from '@baton/runtime'
 import type { CliIo } from '../cli-io.ts'
+import { BACKLOG_BYTES_MAX } from '../output.ts'
 import { CommandError, type CommandContext } from './command.ts'
 import { LOCAL_COMMANDS, readCommand } from './commands/index.ts'
 import { errorText } from './error-text.ts'
@@ -31,6 +32,9 @@ export class ZkShell implements CommandContext {
   readonly #aside: (print: () => void) => void
   #interrupt = new AbortController()
   #wantsData = false
+  /** The length of the watch events that were printed since the reader last caught up. */
+  #unreadEventBytes = 0
+  #droppedEventCount = 0
 
   constructor(
     io: CliIo,
@@ -69,8 +73,24 @@ export class ZkShell implements CommandContext {
   readonly #watchAsText = (event: WatchedEvent): void => this.#printEvent(event, eventText)
   readonly #watchAsData = (event: WatchedEvent): void => this.#printEvent(event, eventLine)
 
+  /**
+   * Prints a watch event. A session cannot pause its events, so they are dropped and counted while
+   * the reader is too far behind.
+   */
   #printEvent(event: WatchedEvent, format: (event: WatchedEvent) => string): void {
-    if (this.printsWatches) this.#aside(() => this.#io.stdout(format(event)))
+    if (!this.printsWatches) return
+    if (this.#unreadEventBytes >= BACKLOG_BYTES_MAX) return void this.#droppedEventCount++
+    const text = format(event)
+    this.#aside(() => this.#io.stdout(text))
+    if (this.#unreadEventBytes === 0) void this.#io.waitForReader().then(() => this.#onCaughtUp())
+    this.#unreadEventBytes += text.length
+  }
+
+  #onCaughtUp(): void {
+    const count = this.#droppedEventCount
+    if (count > 0) this.note(`WARN: ${count} watch events were dropped: the reader was too slow`)
+    this.#unreadEventBytes = 0
+    this.#droppedEventCount = 0
   }
 
   connect(connectString?: string): Promise<void> {
@@ -132,6 +152,8 @@ export class ZkShell implements CommandContext {
     if (answer === undefined || signal.aborted) return
     if (parsed.flags.has('json')) this.#io.stdout(`${JSON.stringify(answer.data)}\n`)
     else this.#io.stdout(answer.text, answer.isRaw === true ? 'raw' : undefined)
+    // The remaining commands of a script run even if the reader has exited: they may be writes.
+    await this.#io.waitForReader(signal)
   }
 }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startServer, type RunningServer } from '../../test/running-server.ts'
 import { run, type Ran } from '../../test/test-io.ts'
+import { ZkShell } from './shell.ts'
 
 let server: RunningServer
 beforeAll(async () => {
@@ -208,4 +209,29 @@ describe('the shell', () => {
     expect(found.stdout).toMatch(/deleteall path/)
     expect(found.stdout).toMatch(/x y\n$/)
   })
+})
+
+test('a script waits for the reader of each answer, and goes on if the reader has exited', async () => {
+  const steps: string[] = []
+  const io = {
+    stdout: (text: string) => void steps.push(text),
+    waitForReader: async () => steps.push('wait') < 0,
+  }
+  await run(['zkcli', '-server', server.address], { stdin: ['create /p1', 'create /p2'], io })
+  expect(steps).toEqual(['Created /p1\n', 'wait', 'Created /p2\n', 'wait'])
+})
+
+test('watch events for a stalled reader are dropped at a limit, and counted', async () => {
+  let [printedBytes, notes] = [0, '']
+  let catchUp = (): void => {}
+  const io = {
+    stdout: (text: string) => void (printedBytes += text.length),
+    stderr: (text: string) => void (notes += text),
+    waitForReader: () => new Promise<void>(resolve => (catchUp = resolve)),
+  }
+  const { watch } = new ZkShell(io, {}, {}, print => print())
+  for (let zxid = 0; zxid < 100; zxid++) watch({ type: 3, path: '/'.padEnd(100_000, 'a'), zxid })
+  expect(printedBytes).toBeLessThan(4_300_000)
+  catchUp()
+  await expect.poll(() => notes).toContain('58 watch events were dropped')
 })

@@ -1,0 +1,32 @@
+import { PassThrough } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import { BACKLOG_BYTES_MAX, Output } from './output.ts'
+
+const MIB = 'x'.repeat(1024 * 1024)
+
+test.each([
+  ['the reader reads', ({ stream }) => stream.resume(), false],
+  ['the reader exits', ({ stream }) => stream.destroy(new Error('EPIPE')), true],
+  ['the signal aborts', ({ stop }) => stop.abort(), false],
+])('a writer waits at a full pipe until %s', async (_, release, hasFailed) => {
+  const stream = new PassThrough()
+  const stop = new AbortController()
+  const output = new Output(stream)
+  output.write(MIB)
+  const waiting = output.drained(stop.signal).then(() => 'released')
+  expect(await Promise.race([waiting, nextTurn('waiting')])).toBe('waiting')
+  release({ stream, stop })
+  expect(await waiting).toBe('released')
+  expect(output.hasFailed).toBe(hasFailed)
+})
+
+test('messages for a stalled reader are dropped at the limit, and the reader gets the count', async () => {
+  const stream = new PassThrough({ encoding: 'utf8' })
+  const output = new Output(stream)
+  for (let count = 0; count < 10; count++) output.writeOrDrop(MIB)
+  expect(stream.writableLength).toBe(BACKLOG_BYTES_MAX)
+  let last = ''
+  stream.on('data', text => (last = text))
+  await expect.poll(() => last.slice(0, 80)).toMatch(/^WARN: 6 messages were dropped/)
+})
