@@ -130,7 +130,7 @@ function textsOf(file: string): readonly RegExp[] {
     (plain ?? template ?? '').replace(/\$\{(\w+)\}/g, (all, name) => constants.get(name) ?? all),
   )
   return texts
-    .filter(text => /^[a-z]+\./.test(text))
+    .filter(text => /^[a-z]+\.(?! )/.test(text))
     .map(text => text.split(/\$\{.*?\}/).map(part => part.replaceAll('.', '\\.')))
     .map(parts => new RegExp(`^${parts.join('[\\w.-]+')}$`))
 }
