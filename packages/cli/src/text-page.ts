@@ -14,9 +14,10 @@ export type Colour = keyof typeof COLOURS
 
 /**
  * Stands for the start of an escape sequence between `paint` and `shownText`. It is random and is
- * never printed, so a znode name or other text from users cannot contain it.
+ * never printed, so a znode name or other text from users cannot contain it. It is created on
+ * first use because loading `crypto` would slow down commands without colours.
  */
-const COLOUR_MARK = `\ufdd0${Math.random().toString(36)}${Math.random().toString(36)}\ufdd0`
+let colourMark: string | undefined
 
 /** What a terminal says where it knows no width: a serial console, `ssh -tt` from a script. */
 const COLUMNS_UNKNOWN = 80
@@ -77,7 +78,8 @@ export function tableLines(rows: readonly (readonly string[])[]): readonly strin
 
 export function paint(text: string, colour: Colour, { hasColours }: Page): string {
   if (!hasColours || text === '') return text
-  return `${COLOUR_MARK}${COLOURS[colour]}m${text}${COLOUR_MARK}0m`
+  colourMark ??= crypto.randomUUID()
+  return `${colourMark}${COLOURS[colour]}m${text}${colourMark}0m`
 }
 
 /** The first word of `head` is its severity, and gets the colour; `details` stand below it. */
@@ -97,7 +99,8 @@ export function findingLines(
 
 /** All that a command writes passes here on its way out. Only a terminal gets colours. */
 export function shownText(text: string, isTerminal: boolean): string {
-  const [first = '', ...painted] = text.split(COLOUR_MARK).map(part => visibleText(part))
+  if (colourMark === undefined) return visibleText(text)
+  const [first = '', ...painted] = text.split(colourMark).map(part => visibleText(part))
   const rest = painted.map(part => (isTerminal ? `\x1b[${part}` : part.replace(/^[\d;]+m/, '')))
   return first + rest.join('')
 }
