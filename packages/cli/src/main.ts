@@ -137,7 +137,7 @@ Examples:
   baton drill isolate                      its host is cut off from the others
   baton drill power-off                    its host loses its power, and no fencing method reaches it
   baton drill switchover                   another NameNode is made active in an orderly way
-  baton drill kill --json                  the result as JSON; progress only on a terminal
+  baton drill kill --json                  the result as JSON; the steps on standard error
   sudo -u hdfs baton drill hang -ns mycluster
                                            on your own cluster, after you have confirmed it
 
@@ -425,7 +425,7 @@ Exit code: 0 after SIGTERM, SIGINT or a format; 1 if it ended itself, could not 
 Examples:
   baton demo                               in a temporary directory, on loopback
   baton demo --keep                        keeps the cluster running, and prints commands to try
-  baton demo --json > result.json          the result as JSON; progress only on a terminal
+  baton demo --json > result.json          the result as JSON; the steps on standard error
 
 Exit code: 0 everything worked as promised; 1 it did not; 130 interrupted, also with --keep.`,
     run: async (...given) => (await import('./demo/demo.ts')).runDemoCommand(...given),

@@ -73,9 +73,7 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   const { signal } = over
   // For good: npm passes on the Ctrl-C that the terminal has sent already, and that may come late.
   io.onSignal(INTERRUPTS, () => over.abort())
-  // With --keep, the story includes the commands to try, which are more than progress.
-  const besideJson = options.keep ? io.stderr : io.progress
-  const story = new Story(options.json ? besideJson : io.stdout)
+  const story = new Story(options.json ? io.stderr : io.stdout)
   const onEvent = (event: ControllerEvent): void => story.event(event)
   const runtime = await io.runtime()
   const { program } = io

@@ -54,11 +54,9 @@ export async function drillCluster(
   json: boolean,
 ): Promise<number> {
   const { io } = tools
-  const say = (text: string): void => (json ? io.progress : io.stdout)(`${text}\n`)
-  // The preflight checks explain a refusal, so they are printed without a terminal too.
-  const printCheck = (text: string): void => (json ? io.stderr : io.stdout)(`${text}\n`)
+  const say = (text: string): void => (json ? io.stderr : io.stdout)(`${text}\n`)
   try {
-    const first = await lookFirst(tools, printCheck)
+    const first = await lookFirst(tools, say)
     const scene = { tools, kind, plan: first, say }
     const victims = await victimsOf(scene)
     const namespace = await openNamespace(tools, first.from.id)

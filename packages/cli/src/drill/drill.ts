@@ -62,7 +62,7 @@ async function drillThere(
   kind: DrillKind,
   json: boolean,
 ): Promise<number> {
-  const result = await askDoor(door, kind, json ? io.progress : io.stdout)
+  const result = await askDoor(door, kind, json ? io.stderr : io.stdout)
   if (typeof result === 'string') {
     io.stderr(`the cluster that baton demo --keep keeps could not be used: ${result}\n`)
     return EXIT.problem
