@@ -1,26 +1,31 @@
 /**
- * The short name of a Kerberos principal (Java `KerberosName`, the same in Hadoop and ZooKeeper).
- * Rules are tried in order; each is DEFAULT, for principals of the default realm, or
+ * Maps a Kerberos principal to a short name (Java `KerberosName`, which Hadoop and ZooKeeper both
+ * use). The rules are tried in order. A rule is either DEFAULT, which matches the principals of the
+ * default realm, or has this form:
  *
- *     RULE:[components:format](whole match)s/from/to/g /L
+ *     RULE:[components:format](whole match)s/from/to/g/L
  *
- * with all behind the brackets optional. In the format, `$0` is the realm and `$1` the first part.
+ * Everything after the square brackets is optional. In the format, `$0` is the realm and `$1` is
+ * the first component of the principal.
  */
 const RULE =
   /\s*(?:(?<isDefault>DEFAULT)|RULE:\[(?<count>\d*):(?<format>[^\]]*)\](?:\((?<match>[^)]*)\))?(?:s\/(?<from>[^/]*)\/(?<to>[^/]*)\/(?<all>g)?)?)\/?(?<lower>L)?/y
 const PRINCIPAL = /^([^/@]+)(?:\/([^/@]+))?@([^/@]+)$/
 
 interface Rule {
-  /** As it is written. */
+  /** The rule as written in the configuration. */
   readonly text: string
-  /** undefined: it is not for this one. `parts`: the realm, then what stands before it. */
+  /**
+   * Returns the short name, or undefined if the rule does not match. `parts` has the realm,
+   * followed by the components of the principal.
+   */
   apply(parts: readonly string[]): string | undefined
 }
 
 export interface AuthToLocalOptions {
   readonly rules: string
   readonly defaultRealm: string
-  /** Off: a short name may have `/` and `@`, and the full one is taken last. */
+  /** If false, a short name may contain `/` and `@`, and an unmatched principal is its own name. */
   readonly isStrict: boolean
 }
 
@@ -28,13 +33,15 @@ export class AuthToLocal {
   readonly #rules: readonly Rule[]
   readonly #isStrict: boolean
 
-  /** Throws a `RangeError` or a `SyntaxError` for a broken rule. */
+  /** Throws a `RangeError` or a `SyntaxError` if a rule is invalid. */
   constructor({ rules, defaultRealm, isStrict }: AuthToLocalOptions) {
     this.#rules = parseRules(rules, defaultRealm)
     this.#isStrict = isStrict
   }
 
-  /** Throws `RangeError`, in Java's words, where no rule gives a short name. */
+  /**
+   * Returns the short name. Throws a `RangeError` with Java's error text if no rule yields a name.
+   */
   shortName(principal: string): string {
     const [, first, host, realm] = PRINCIPAL.exec(principal) ?? []
     if (first === undefined || realm === undefined) {

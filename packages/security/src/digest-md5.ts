@@ -1,6 +1,6 @@
 /**
- * The SASL mechanism DIGEST-MD5 (RFC 2831) as Java speaks it with ZooKeeper: authentication alone.
- * Both sides know the password, and neither shows it.
+ * The SASL mechanism DIGEST-MD5 (RFC 2831) as ZooKeeper uses it, which is for authentication only.
+ * Both sides prove that they know the password without sending it.
  */
 import { createHash } from 'node:crypto'
 import type { SaslAcceptance } from './sasl-acceptance.ts'
@@ -13,14 +13,17 @@ export interface DigestIdentity {
 }
 
 export interface DigestOptions {
-  /** What the login is for: `zookeeper/zk-sasl-md5` is service and server, and the latter the realm. */
+  /**
+   * `service` and `server` form the digest URI, such as `zookeeper/zk-sasl-md5`. `server` is also
+   * the realm.
+   */
   readonly service: string
   readonly server: string
   readonly randomBytes: (count: number) => Uint8Array
 }
 
 const NONCE_BYTES = 30
-/** A peer speaks once in a conversation. */
+/** The nonce count. It is always 1, because each nonce is used only once. */
 const COUNT = '00000001'
 
 type Directives = ReadonlyMap<string, string>
@@ -36,7 +39,7 @@ export class DigestMd5Login implements SaslLogin {
   }
 
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
-    // The server speaks first, once it is asked to.
+    // DIGEST-MD5 has no initial response. An empty token makes the server send its challenge.
     if (challenge === undefined) return new Uint8Array(0)
     if (challenge.length === 0) throw noLoginThere()
     const given = readDirectives(challenge)
@@ -130,7 +133,7 @@ export class DigestMd5Acceptance implements SaslAcceptance {
       said.uri.toLowerCase() === `${service}/${server}` &&
       (given.get('qop') ?? 'auth') === 'auth'
     const password = this.#passwords.get(username)
-    // As much work for a name that nobody has.
+    // Compute the digest for an unknown user too, so that timing does not reveal which users exist.
     const isProven = of('response') === digestOf(said, password ?? '', 'AUTHENTICATE')
     if (!isForUs || password === undefined || !isProven) {
       throw saslFailure('DIGEST-MD5: digest response format violation. Mismatched response.')
@@ -148,11 +151,11 @@ interface Said {
   readonly nonce: string
   readonly cnonce: string
   readonly uri: string
-  /** For whom it wants to act: it is hashed, and each acts for itself. */
+  /** The authorization ID. It is part of the digest, but a client always acts as `username`. */
   readonly authzid: string | undefined
 }
 
-/** `method`: AUTHENTICATE from the client, nothing from the server. */
+/** Computes a response digest. `method` is AUTHENTICATE for the client and empty for the server. */
 export function digestOf(said: Said, password: string, method: string): string {
   const { username, realm, nonce, cnonce, uri, authzid } = said
   const secret = md5(shortest(username), ':', shortest(realm), ':', shortest(password)).digest()
@@ -168,7 +171,7 @@ function md5(...parts: readonly (string | Uint8Array)[]): ReturnType<typeof crea
   return hash
 }
 
-/** In ISO 8859-1 where that has all its letters, else in UTF-8. */
+/** Encodes the text in ISO 8859-1 if possible, otherwise in UTF-8, as RFC 2831 requires. */
 function shortest(text: string): Buffer {
   const latin = Buffer.from(text, 'latin1')
   return latin.toString('latin1') === text ? latin : Buffer.from(text, 'utf8')
@@ -184,7 +187,7 @@ function quoted(text: string): string {
 
 const DIRECTIVE = /\s*([a-z-]+)\s*=\s*(?:"((?:[^"\\]|\\[^])*)"|([^\s,"]+))\s*(?:,|$)/y
 
-/** `a=b,c="d"`; the first of a name counts. */
+/** Parses directives of the form `a=b,c="d"`. If a name is repeated, its first value is used. */
 function readDirectives(bytes: Uint8Array): Directives {
   const latin = Buffer.from(bytes).toString('latin1')
   const isUtf8 = /charset="?utf-8/i.test(latin)

@@ -1,18 +1,26 @@
-/** The SASL mechanism GSSAPI (RFC 4752), both sides. */
+/** The client and server sides of the SASL mechanism GSSAPI (RFC 4752). */
 import type { SecurityContext } from './gssapi.ts'
 import { saslFailure } from './sasl-error.ts'
 
-/** How what follows the login is protected, in the words of `hadoop.rpc.protection`. */
+/**
+ * The protection of the traffic after the login. These are the values of `hadoop.rpc.protection`.
+ */
 export type Protection = 'authentication' | 'integrity' | 'privacy'
 
-/** Bits of the first byte, in which a server offers and a client chooses. */
+/**
+ * The bits for the security layers, in the first byte of the server's offer and the client's
+ * choice.
+ */
 const LAYER: Readonly<Record<Protection, number>> = {
   authentication: 1,
   integrity: 2,
   privacy: 4,
 }
 const OFFER_BYTES = 4
-/** The longest message we take, as Java says it: 65,536 bytes; 0 where nothing will be wrapped. */
+/**
+ * The maximum message size that we advertise, in three bytes: 65,536, as in Java. A client that
+ * chooses no security layer sends 0 instead.
+ */
 const LONGEST = [0x01, 0x00, 0x00]
 const SIGNED = { sealed: false }
 
@@ -21,18 +29,21 @@ export class GssapiMechanism {
   readonly #accepted: readonly Protection[]
   #protection: Protection | undefined
 
-  /** `accepted`: the most wanted first. */
+  /** `accepted` lists the acceptable protections in order of preference. */
   constructor(context: SecurityContext, accepted: readonly Protection[]) {
     this.#context = context
     this.#accepted = accepted
   }
 
-  /** What was agreed on; undefined until all that the client has to say is said. */
+  /** The negotiated protection, or undefined until the client has produced its last token. */
   get protection(): Protection | undefined {
     return this.#protection
   }
 
-  /** The answer to a challenge; without one, what a client begins with. Rejects with `GssError`, `SaslError`. */
+  /**
+   * Returns the response to a challenge, or the client's first token if there is no challenge.
+   * Rejects with `GssError` or `SaslError`.
+   */
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array> {
     if (!this.#context.isEstablished) return this.#context.step(challenge)
     const offer = this.#context.unwrap(challenge ?? new Uint8Array(0)).bytes
@@ -56,8 +67,8 @@ export class GssapiAcceptor {
   #protection: Protection | undefined
 
   /**
-   * `refusesOtherNames`: whoever wants to act for another one is refused. Else he is let in as
-   * himself, whatever he says.
+   * If `refusesOtherNames` is true, a client whose authorization ID differs from its principal is
+   * rejected. Otherwise the authorization ID is ignored.
    */
   constructor(
     context: SecurityContext,
@@ -69,12 +80,15 @@ export class GssapiAcceptor {
     this.#refusesOtherNames = refusesOtherNames
   }
 
-  /** What the client chose; undefined until it is known. */
+  /** The protection that the client chose, or undefined until the client has chosen. */
   get protection(): Protection | undefined {
     return this.#protection
   }
 
-  /** The next challenge, empty where none is due. Rejects with `GssError`, `SaslError`. */
+  /**
+   * Returns the next challenge, or an empty array at the end. Rejects with `GssError` or
+   * `SaslError`.
+   */
   async evaluate(token: Uint8Array): Promise<Uint8Array> {
     if (!this.#context.isEstablished) {
       const answer = await this.#context.step(token)
@@ -86,7 +100,10 @@ export class GssapiAcceptor {
     return this.#context.wrap(new Uint8Array([mask, ...LONGEST]), SIGNED)
   }
 
-  /** One layer, the longest message the client takes, and maybe for whom it wants to act. */
+  /**
+   * Handles the client's choice: a security layer, a maximum size, and an optional authorization
+   * ID.
+   */
   #onChoice(choice: Uint8Array): Uint8Array {
     const chosen = this.#offered.find(protection => LAYER[protection] === choice[0])
     const actsFor = new TextDecoder().decode(choice.subarray(OFFER_BYTES))

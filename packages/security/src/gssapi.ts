@@ -1,70 +1,73 @@
 /**
- * What is used of GSSAPI with Kerberos (RFC 2743, RFC 4121), apart from the library that does it, so
- * that a test can play the other side.
+ * The subset of GSSAPI with Kerberos (RFC 2743, RFC 4121) that Baton uses. It is separate from the
+ * native library so that tests can substitute a fake.
  */
 
-/** Tickets are fetched with the keytab, and kept in memory for the whole process. */
+/** A login from a keytab. Its tickets are cached in memory and shared by the whole process. */
 export interface KeytabCredential {
   readonly keytab: string
   readonly principal: string
 }
 
-/** What a client may bring its ticket in: `spnego` is for browsers, which wrap it, and for others. */
+/** The token formats that a server accepts. `spnego` also accepts SPNEGO, which browsers send. */
 export type TicketForm = 'kerberos' | 'spnego'
 
-/** Whose tickets a client shows; `ticketCache`: KRB5CCNAME, else what krb5.conf names. */
+/**
+ * The source of a client's tickets. `ticketCache` is the cache named by KRB5CCNAME or krb5.conf.
+ */
 export type InitiatorCredential = 'ticketCache' | KeytabCredential
 
 export interface Gssapi {
-  /** Towards `service`, a principal as `nn/host@REALM`. */
+  /** Starts a client context for `service`, a principal such as `nn/host@REALM`. */
   initiate(service: string, credential: InitiatorCredential): SecurityContext
   /**
-   * For whoever comes with a ticket for `principal`; undefined: for any of the keytab. That is the
-   * one of KRB5_KTNAME, else of krb5.conf, where it is undefined. By Kerberos 5 alone, whatever other
-   * mechanisms the host has.
+   * Starts a server context that accepts tickets for `principal`, or for any principal in the
+   * keytab if it is undefined. The keytab defaults to the file named by KRB5_KTNAME or krb5.conf.
+   * Only Kerberos 5 is accepted, even if the host has other mechanisms.
    */
   accept(keytab?: string, principal?: string, form?: TicketForm): SecurityContext
-  /** Rejects with a `GssError` where `accept` could never succeed, since a key is missing. */
+  /** Rejects with a `GssError` if the keytab lacks the key that `accept` would need. */
   checkKeytab(keytab?: string, principal?: string): Promise<void>
   /**
-   * Fetches new tickets: for `services`, and for all that were asked for before. They take the place
-   * of the old ones once all are here; where a KDC does not answer, the old ones go on serving.
-   * Without this call they are fetched when one is needed and none is valid.
+   * Fetches new tickets for `services` and for all services that were requested earlier. The new
+   * tickets replace the old ones only when all have arrived, so the old ones stay in use if no KDC
+   * responds. Without this call, tickets are fetched on demand when no valid ticket is left.
    */
   renew(credential: KeytabCredential, services?: readonly string[]): Promise<RenewedTickets>
-  /** With the default realm where `name` has none. */
+  /** Returns the full principal, adding the default realm if `name` has none. */
   principal(name: string): string
 }
 
 export interface RenewedTickets {
-  /** Until the first of them ends. */
+  /** The time until the first of the tickets expires. */
   readonly lifeMs: number
-  /** What no ticket was given for, and why. */
+  /** The services for which the KDC refused a ticket, with the reason for each. */
   readonly refused: ReadonlyMap<string, string>
 }
 
-/** One side of one conversation. */
+/** The client's or the server's side of one GSSAPI security context. */
 export interface SecurityContext {
   /**
-   * The next token for the other side, empty where none is due; the first step of an initiator takes
-   * none. May ask a KDC, and never holds up the caller's thread. Rejects with `GssError`.
+   * Returns the next token for the peer, or an empty array if there is nothing to send. A client's
+   * first step takes no token. This may contact a KDC, but never blocks the event loop. Rejects
+   * with `GssError`.
    */
   step(token?: Uint8Array): Promise<Uint8Array>
-  /** Both sides know each other. All below is for then. */
+  /** True once both sides are authenticated. `initiator`, `wrap` and `unwrap` require this. */
   readonly isEstablished: boolean
-  /** The full principal of the side that began. */
+  /** The client's full principal. */
   readonly initiator: string
   wrap(bytes: Uint8Array, options: { readonly sealed: boolean }): Uint8Array
-  /** Throws `GssError` for what was changed, comes again or comes out of order. */
+  /** Throws `GssError` if the token was modified, replayed or received out of order. */
   unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly sealed: boolean }
-  /** Frees the keys; nothing may be called afterwards. */
+  /** Frees the keys. The context must not be used afterwards. */
   release(): void
 }
 
-/** `message` is the library's own text: it names principals and files, never a key. */
+/** An error from GSSAPI. The library's message can name principals and files, but never a key. */
 export class GssError extends Error {
   override readonly name = 'GssError'
-  /** There is no valid ticket, and no key to get one with. */
+  /** True if there is neither a valid ticket nor a key with which to get a ticket. */
   readonly lacksCredential: boolean
   readonly isKdcSilent: boolean
   constructor(message: string, lacksCredential: boolean, isKdcSilent = false) {

@@ -1,6 +1,6 @@
 /**
- * Login configuration files of Java (JAAS), as ZooKeeper and its clients have them: sections, each
- * with login modules and their options.
+ * Parses Java's login configuration files (JAAS), which ZooKeeper servers and clients use. A file
+ * consists of sections, and each section lists login modules with their options:
  *
  *     Server {
  *       com.sun.security.auth.module.Krb5LoginModule required
@@ -11,19 +11,19 @@ import type { DigestIdentity } from './digest-md5.ts'
 import type { InitiatorCredential } from './gssapi.ts'
 import { plainText } from './text-file.ts'
 
-/** Tells the file, and the section or line. */
+/** An error in a JAAS file. The message names the file, and the section or line. */
 export class JaasError extends Error {
   override readonly name = 'JaasError'
 }
 
-/** Who logs in: with Kerberos, or with a name and a password. */
+/** A client's credentials: Kerberos, or a user name and password. */
 export type ClientIdentity =
   | { readonly kind: 'kerberos'; readonly credential: InitiatorCredential }
   | { readonly kind: 'digest'; readonly identity: DigestIdentity }
 
-/** How others log in here. */
+/** The credentials with which a server authenticates its clients. */
 export type ServerIdentity =
-  /** keytab undefined: the system's; principal undefined: any that it has a key for. */
+  /** `keytab` defaults to the system keytab, and `principal` to any principal in the keytab. */
   | {
       readonly kind: 'kerberos'
       readonly keytab: string | undefined
@@ -38,7 +38,10 @@ interface Module {
 
 const USER_PREFIX = 'user_'
 
-/** Comments, texts in quotes, signs, words; last what is none of them. */
+/**
+ * Matches, in order: white space, a comment, a quoted string, punctuation, a word, or a stray
+ * quote.
+ */
 const TOKEN =
   /\s+|\/\/.*|\/\*[^]*?\*\/|#.*|"((?:[^"\\\n]|\\[^])*)"|'((?:[^'\\\n]|\\[^])*)'|([{}=;])|((?:(?!\/\/|\/\*)[^\s{}=;"'])+)|([^])/gy
 
@@ -59,10 +62,12 @@ function readable(text: string, name: string): string {
 
 export class JaasFile {
   readonly #name: string
-  /** Behind a wall: options hold passwords. */
+  /**
+   * This is a private field so that logging the object cannot reveal the passwords in the options.
+   */
   readonly #sections = new Map<string, readonly Module[]>()
 
-  /** Throws `JaasError`. */
+  /** Parses `text`, using `name` in error messages. Throws `JaasError` on a syntax error. */
   constructor(text: string, name: string) {
     this.#name = name
     const tokens = tokensOf(readable(text, name), name)
@@ -89,7 +94,7 @@ export class JaasFile {
         while (!isNext(';')) {
           const option = next('an option, or the ; behind the last one,')
           next('=', '=')
-          // Of Java's `${name}` only the separator of paths is known here.
+          // Of Java's `${name}` expansions, only the path separator `${/}` is supported.
           options.set(option, next(`the value of ${option}`).replaceAll('${/}', '/'))
         }
         next(';', ';')
@@ -106,7 +111,7 @@ export class JaasFile {
     return this.#sections.has(section)
   }
 
-  /** Throws `JaasError`, also where there is no such section. */
+  /** Reads a client's credentials. Throws `JaasError` if the section is missing or invalid. */
   client(section: string): ClientIdentity {
     const { className, options, isKerberos } = this.#module(section)
     if (isKerberos) {
@@ -130,7 +135,7 @@ export class JaasFile {
     throw this.#lacks(section, className, username === undefined ? 'username' : 'password')
   }
 
-  /** Throws `JaasError`, also where there is no such section. */
+  /** Reads a server's credentials. Throws `JaasError` if the section is missing or invalid. */
   server(section: string): ServerIdentity {
     const { className, options, isKerberos } = this.#module(section)
     if (isKerberos) {
@@ -144,7 +149,9 @@ export class JaasFile {
     return { kind: 'digest', passwords: new Map(passwords) }
   }
 
-  /** Kerberos wins where both are there, as in ZooKeeper. */
+  /**
+   * Selects a section's login module. As in ZooKeeper, Kerberos takes precedence over DIGEST-MD5.
+   */
   #module(section: string): Module & { readonly isKerberos: boolean } {
     const modules = this.#sections.get(section)
     if (modules === undefined) throw new JaasError(`${this.#name} has no section "${section}"`)
@@ -168,7 +175,7 @@ export class JaasFile {
   }
 }
 
-/** A word that is not where it should be may be a password. */
+/** Describes an unexpected token. A word is not quoted, because it might be a password. */
 function shown({ kind, text }: Token): string {
   return kind === 'sign' ? `"${text}"` : 'another word'
 }

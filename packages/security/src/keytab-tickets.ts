@@ -1,7 +1,7 @@
 /**
- * The tickets of one principal, fetched with its keytab into a cache in memory. MIT's own renewal
- * would ask the KDC when a login comes, and empty the cache before it fills it; here a new cache
- * takes the place of the old one once it is whole.
+ * Fetches the tickets of one principal with its keytab, and keeps them in an in-memory cache. MIT's
+ * own renewal would contact the KDC during a login, and would empty the cache before refilling it.
+ * Instead, this class fills a new cache and switches to it when it is complete.
  */
 import { GssError } from './gssapi.ts'
 import type { KeytabCredential, RenewedTickets } from './gssapi.ts'
@@ -17,7 +17,7 @@ import { keytabProblem } from './node/keytab-problem.ts'
 
 interface Cache {
   readonly name: string
-  /** Those it has a ticket for: nobody is asked when one is shown. */
+  /** The services that have a ticket in this cache. A login to them does not contact the KDC. */
   readonly services: Set<string>
 }
 
@@ -26,12 +26,15 @@ export class KeytabTickets {
   readonly #from: KeytabCredential
   readonly #wanted = new Set<string>()
   #cache: Cache | undefined
-  /** A login that began before the last renewal may still read it. */
+  /**
+   * The previous cache. It is kept because a login that started before the renewal may still use
+   * it.
+   */
   #former: Cache | undefined
   #renewing: Promise<RenewedTickets> | undefined
   #count = 0
 
-  /** `calls`: for what may ask a KDC. */
+  /** `calls` is the queue for library calls that may contact a KDC. */
   constructor(calls: Calls, from: KeytabCredential) {
     this.#calls = calls
     this.#from = from
@@ -48,15 +51,15 @@ export class KeytabTickets {
   }
 
   /**
-   * Of the newest cache; the caller releases it, and adds to `services` what it got a ticket for,
-   * which is fetched ahead from then on.
+   * Acquires a credential from the newest cache. The caller must release it. After getting a ticket
+   * for a service, the caller adds the service to `services`, so that later renewals include it.
    */
   async credential(
     calls: Calls,
   ): Promise<{ readonly credential: Pointer; readonly services: Set<string> }> {
     if (this.#cache === undefined) await this.renew()
     const { name: ccache = '', services = new Set<string>() } = this.#cache ?? {}
-    // With a keytab that has no key the library never fetches by itself.
+    // An empty client keytab prevents the library from renewing the tickets by itself.
     const store = { ccache, client_keytab: 'MEMORY:none' }
     const found = await this.#calls.withName(this.#from.principal, name =>
       acquireCredential(calls, name, USAGE_INITIATE, store),
@@ -68,7 +71,7 @@ export class KeytabTickets {
     const { keytab, principal } = this.#from
     this.#count += 1
     for (const service of this.#cache?.services ?? []) this.#wanted.add(service)
-    // The whole process has these names in common, and maybe two keytabs of one principal.
+    // Cache names are global to the process, which may use two keytabs for the same principal.
     const name = `MEMORY:baton-${this.#count}-${principal}-${keytab}`
     const cache = { name, services: new Set<string>() }
     try {
@@ -81,7 +84,7 @@ export class KeytabTickets {
     } catch (error) {
       this.#calls.native.destroyCache(cache.name)
       if (!(error instanceof GssError)) throw error
-      // The library tells the absence of a ticket, not its cause.
+      // The library only reports that there is no ticket, so inspect the keytab to find the cause.
       const cause = error.lacksCredential ? await keytabProblem(keytab, principal) : undefined
       const what = `cannot log in as ${principal} with ${keytab}: ${cause ?? error.message}`
       throw new GssError(what, error.lacksCredential, error.isKdcSilent)
@@ -96,7 +99,7 @@ export class KeytabTickets {
     const lives = [lifeMs]
     const refused = new Map<string, string>()
     try {
-      // Whoever is added meanwhile is seen to as well.
+      // This loop also visits services that are added while it runs.
       for (const service of this.#wanted) {
         try {
           lives.push(await this.#fetch(service, credential))
@@ -113,7 +116,10 @@ export class KeytabTickets {
     return { lifeMs: Math.min(...lives), refused }
   }
 
-  /** A conversation is begun, which puts the ticket into the cache, and given up. */
+  /**
+   * Gets a service ticket into the cache by starting a context and discarding it. Returns the
+   * ticket's lifetime in milliseconds.
+   */
   async #fetch(service: string, credential: Pointer): Promise<number> {
     const calls = this.#calls
     const context: [Pointer] = [null]

@@ -1,4 +1,7 @@
-/** Lets no more than so many tasks run at one time; the others wait, in order. */
+/**
+ * A semaphore that runs at most `count` tasks at once. Other tasks wait in first-in, first-out
+ * order.
+ */
 export class Lanes {
   #freeCount: number
   readonly #waiting: (() => void)[] = []

@@ -1,4 +1,7 @@
-/** The calls of `libgssapi_krb5` with values of ours, and its failures as `GssError`. */
+/**
+ * Wraps the functions of `libgssapi_krb5`: converts their arguments, and throws `GssError` on
+ * failure.
+ */
 import { GssError } from './gssapi.ts'
 import type { TicketForm } from './gssapi.ts'
 import type { Lanes } from './lanes.ts'
@@ -7,14 +10,14 @@ import type { Functions, GssBuffer, NativeFunction, Pointer } from './libgssapi-
 export const KRB5_MECHANISM = oid(0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02)
 const KRB5_PRINCIPAL_NAME = oid(0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02, 0x01)
 
-/** It only negotiates which other mechanism is used (RFC 4178). */
+/** SPNEGO is a pseudo-mechanism that only negotiates the real mechanism (RFC 4178). */
 const SPNEGO_MECHANISM = oid(0x2b, 0x06, 0x01, 0x05, 0x05, 0x02)
 const KRB5_ALONE = { count: 1, elements: [KRB5_MECHANISM] }
 const KRB5_AND_SPNEGO = { count: 2, elements: [KRB5_MECHANISM, SPNEGO_MECHANISM] }
 
 export const OTHER_MECHANISM = 'the login is by another mechanism than Kerberos 5'
 
-/** Mutual authentication, no repetition, in order, sealed, signed. */
+/** Requests mutual authentication, replay detection, sequencing, confidentiality and integrity. */
 const INITIATOR_FLAGS = 0x02 | 0x04 | 0x08 | 0x10 | 0x20
 export const USAGE_INITIATE = 1
 export const USAGE_ACCEPT = 2
@@ -22,12 +25,12 @@ const LIFE_DEFAULT = 0
 
 export const COMPLETE = 0
 const CONTINUE_NEEDED = 1
-/** What stands below tells of order and repetition. */
+/** The error bits of a major status. The lower 16 bits report duplicate and out-of-order tokens. */
 const ERROR_MASK = 0xffff_0000
 const ROUTINE_ERROR_MASK = 0x00ff_0000
 const NO_CREDENTIAL = 0x0007_0000
 const CREDENTIALS_EXPIRED = 0x000b_0000
-/** Minor status KRB5KRB_AP_ERR_TKT_EXPIRED, which comes with a major one that says nothing. */
+/** The minor status KRB5KRB_AP_ERR_TKT_EXPIRED. The major status that accompanies it is generic. */
 const TICKET_EXPIRED = -1_765_328_352 >>> 0
 /** Minor status KRB5_KDC_UNREACH. */
 const KDC_UNREACHABLE = -1_765_328_228 >>> 0
@@ -40,7 +43,7 @@ export class Calls {
   readonly native: Functions
   readonly #lanes: Lanes
   #callCount = 0
-  /** The last one, and how many calls there had been by then. */
+  /** The latest "KDC unreachable" error, and the number of calls that had been queued by then. */
   #silence: { readonly error: GssError; readonly callCount: number } | undefined
 
   constructor(native: Functions, lanes: Lanes) {
@@ -54,8 +57,8 @@ export class Calls {
   }
 
   /**
-   * On another thread. What waited while a KDC was found silent ends as that call did: one by one they
-   * would all find out for themselves, at 20 s each.
+   * Runs a library call on a worker thread. If a call finds the KDC unreachable, all calls that are
+   * already queued fail with the same error. Otherwise each would wait for its own timeout of 20 s.
    */
   runAside(call: NativeFunction, ...values: unknown[]): Promise<number> {
     this.#callCount += 1
@@ -88,7 +91,10 @@ export class Calls {
     return imported[0]
   }
 
-  /** The name is released when `use` has ended. undefined: null, which stands for anybody. */
+  /**
+   * Imports a name, passes it to `use`, and releases it. Undefined becomes GSS_C_NO_NAME (any
+   * name).
+   */
   async withName<T>(name: string | undefined, use: (name: Pointer) => Promise<T>): Promise<T> {
     const imported = name === undefined ? null : this.importName(name)
     try {
@@ -108,7 +114,7 @@ export class Calls {
     if (name !== null) this.run(this.native.release_name, [name])
   }
 
-  /** Copies what the library has written, and gives its memory back. */
+  /** Copies the content of a buffer that the library allocated, and frees the buffer. */
   take(buffer: GssBuffer): Uint8Array {
     const length = Number(buffer.length ?? 0)
     const bytes = length === 0 ? new Uint8Array(0) : this.native.copy(buffer.value ?? null, length)
@@ -125,10 +131,11 @@ export class Calls {
     throw new GssError(this.#statusText(major, minor), lacksCredential, isKdcSilent)
   }
 
-  /** What Kerberos says of it, else what GSSAPI says. */
+  /** Returns the Kerberos error text for a status, or the generic GSSAPI text if there is none. */
   #statusText(major: number, minor: number): string {
     if ((major & ERROR_MASK) === 0) return 'a message is missing, came again or came out of order'
-    // Where there is no key, Kerberos says so in the minor status. This is of the layer above it.
+    // Kerberos reports a missing key in the minor status. Without a minor status, the error comes
+    // from the GSSAPI layer, which has no credential for the peer's mechanism.
     if ((major & ROUTINE_ERROR_MASK) === NO_CREDENTIAL && minor === 0) return OTHER_MECHANISM
     const said = this.#display(minor, MECHANISM_STATUS)
     return said === 'Success' ? this.#display(major, GSSAPI_STATUS) : said
@@ -147,8 +154,9 @@ export interface Acquired {
 }
 
 /**
- * For `name` null: whoever the store has keys of. Of Kerberos alone: without a list the library takes
- * every mechanism that is installed on the host, NTLM among them.
+ * Acquires a credential for `name`, or for any principal in the store if `name` is null. The
+ * mechanisms are listed explicitly, because the library would otherwise enable every mechanism that
+ * is installed on the host, including NTLM.
  */
 export async function acquireCredential(
   calls: Calls,
@@ -174,15 +182,17 @@ export function releaseCredential(calls: Calls, credential: Pointer): void {
 }
 
 export interface InitiatorStep {
-  /** null: whose tickets the ticket cache of this process has. */
+  /** The client's credential, or null to use the default ticket cache of the process. */
   readonly credential: Pointer
-  /** The library changes it in place. */
+  /** The context handle, which the library updates in place. */
   readonly context: [Pointer]
   readonly target: Pointer
   readonly token?: Uint8Array | undefined
 }
 
-/** Asks a KDC where the cache has no valid ticket for the target. */
+/**
+ * Calls `gss_init_sec_context`, which contacts a KDC if there is no valid ticket for the target.
+ */
 export async function initiatorStep(
   calls: Calls,
   { credential, context, target, token }: InitiatorStep,

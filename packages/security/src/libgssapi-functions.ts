@@ -1,30 +1,32 @@
-/** The functions of `libgssapi_krb5`, as its header declares them, and one thing it lacks. */
+/** FFI bindings for `libgssapi_krb5`, and for destroying a ticket cache with `libkrb5`. */
 import type koffi from 'koffi'
 import type { LibraryHandle } from 'koffi'
 import { GssError } from './gssapi.ts'
 
 const LIBRARY = 'libgssapi_krb5.so.2'
-/** The other one is built on it, so it is there too. */
+/** `libgssapi_krb5` depends on this library, so both are installed together. */
 const KRB5_LIBRARY = 'libkrb5.so.3'
-/** The C library's resolver may want more than koffi's own 128 KiB. */
+/** The C library's DNS resolver may need a larger stack than koffi's default of 128 KiB. */
 const THREAD_STACK_BYTES = 1024 * 1024
 
-/** `gss_OID_desc`. */
+/** The layout of the C struct `gss_OID_desc`. */
 const OBJECT_ID = { length: 'uint32_t', elements: 'void *' }
 
 /** An address in the library's memory. */
 export type Pointer = bigint | null
 
-/** `gss_buffer_desc`: given with bytes of ours, filled in by the library with its own. */
+/** The C struct `gss_buffer_desc`. It holds either our input bytes or the library's output. */
 export interface GssBuffer {
   length?: number | bigint
   value?: Pointer | Uint8Array
 }
 
-/** Returns the major status; its first value takes the minor one. */
+/**
+ * A GSSAPI function. It returns the major status and writes the minor status to its first argument.
+ */
 export interface NativeFunction {
   (...values: unknown[]): number
-  /** On another thread; the last value is called back with an error or the major status. */
+  /** Calls the function on a worker thread. The last argument is a callback `(error, major)`. */
   readonly async: (...values: unknown[]) => void
 }
 
@@ -33,13 +35,13 @@ type Signature = Parameters<LibraryHandle['func']>[3]
 
 export type Functions = Readonly<Record<FunctionName, NativeFunction>> & {
   copy(from: Exclude<GssBuffer['value'], undefined>, length: number): Uint8Array
-  /** The bytes of the object identifier at this address. */
+  /** Returns the bytes of the object identifier at this address. */
   objectId(at: Pointer): Uint8Array
-  /** Forgets a ticket cache in memory, which outlives every credential that was made of it. */
+  /** Destroys an in-memory ticket cache. Releasing its credentials does not free the cache. */
   destroyCache(name: string): void
 }
 
-/** Rejects with a `GssError` that says what to install. */
+/** Loads the native library. Rejects with a `GssError` that says which package to install. */
 export async function loadLibrary(): Promise<Functions> {
   const { default: ffi } = await import('koffi').catch((cause: unknown) => {
     const why = cause instanceof Error ? cause.message : String(cause)
@@ -91,7 +93,7 @@ function openLibrary(ffi: typeof koffi): LibraryHandle {
   }
 }
 
-/** Without the minor status, which comes first in each. */
+/** Returns the parameter types of each function, except for the first one, the minor status. */
 function signaturesOf(ffi: typeof koffi) {
   const anything = 'void *'
   const number = 'uint32_t'

@@ -1,6 +1,6 @@
 /**
- * GSSAPI by the system's own MIT Kerberos: krb5.conf, ticket caches and keytabs mean here what they
- * mean to `kinit` and to every other program of the host.
+ * Implements `Gssapi` with the system's MIT Kerberos library. krb5.conf, ticket caches and keytabs
+ * therefore work exactly as they do for `kinit` and other programs on the host.
  */
 import { GssError } from './gssapi.ts'
 import type {
@@ -30,10 +30,10 @@ import type { Functions, GssBuffer, Pointer } from './libgssapi-functions.ts'
 import { keytabProblem } from './node/keytab-problem.ts'
 
 /**
- * A call that may ask a KDC runs on a thread of Node's pool, and where a KDC takes the connection
- * and says nothing it lasts 25 s. Files and host names need that pool of four too, so no more than
- * two threads are lent to such calls. One more is for what no KDC is asked about: callers, and
- * logins whose ticket is here.
+ * The number of threads for calls that may contact a KDC. Such a call occupies a thread of Node's
+ * pool for 25 s if the KDC accepts the connection but does not respond. File I/O and DNS lookups
+ * share that pool of four threads, so only two are used for these calls. A third thread runs the
+ * calls that need no KDC: accepting clients, and logins with a cached ticket.
  */
 const THREADS_MAX = 2
 
@@ -48,7 +48,7 @@ export class LibGssapi implements Gssapi {
     this.#local = new Calls(native, new Lanes(1))
   }
 
-  /** One for the whole process. Rejects with a `GssError` that says what to install. */
+  /** Returns the process-wide instance. Rejects with a `GssError` that says what to install. */
   static load(): Promise<LibGssapi> {
     this.#loaded ??= loadLibrary().then(native => new LibGssapi(native))
     return this.#loaded
@@ -102,9 +102,9 @@ export class LibGssapi implements Gssapi {
   }
 }
 
-/** One of the two sides until both know each other. */
+/** The handshake steps that differ between the client (initiator) and the server (acceptor). */
 interface Side {
-  /** Whether it is done, and the next token. */
+  /** Returns whether the handshake is complete, and the next token for the peer. */
   step(context: [Pointer], token: Uint8Array | undefined): Promise<readonly [boolean, Uint8Array]>
   initiator(context: Pointer): string
   release(): void
@@ -113,7 +113,7 @@ interface Side {
 class LibContext implements SecurityContext {
   readonly #calls: Calls
   readonly #side: Side
-  /** The library changes it in place. */
+  /** The context handle, which the library updates in place. */
   readonly #context: [Pointer] = [null]
   #isEstablished = false
   #isStepping = false
@@ -163,13 +163,18 @@ class LibContext implements SecurityContext {
     return { bytes: this.#calls.take(plain), sealed: isSealed[0] !== 0 }
   }
 
-  /** A link may end, and its context with it, while the next step is on its way. */
+  /**
+   * Returns the context handle. Throws if the connection closed and released it in the meantime.
+   */
   #held(): Pointer {
     if (this.#isReleased) throw new GssError('the connection has ended', false)
     return this.#context[0]
   }
 
-  /** Memory that a call on another thread works with is freed when that is back. */
+  /**
+   * Releases the context. If a step is running on another thread, the memory is freed after it
+   * ends.
+   */
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
@@ -187,7 +192,7 @@ class LibContext implements SecurityContext {
 class Initiating implements Side {
   readonly #calls: Calls
   readonly #service: string
-  /** undefined: those of the ticket cache. */
+  /** The keytab's tickets, or undefined to use the default ticket cache. */
   readonly #tickets: KeytabTickets | undefined
   #target: Pointer = null
   #credential: Pointer = null
@@ -205,7 +210,7 @@ class Initiating implements Side {
     return [isDone, answer]
   }
 
-  /** With no valid ticket left, because nobody renews them or no KDC answered, it asks for new ones. */
+  /** Runs the first step. If all tickets have expired, it renews them and tries once more. */
   async #begin(context: [Pointer]): ReturnType<typeof initiatorStep> {
     this.#target = this.#calls.importName(this.#service)
     const tickets = this.#tickets

@@ -2,22 +2,23 @@ import type { SecurityContext } from './gssapi.ts'
 import { GssapiAcceptor } from './gssapi-mechanism.ts'
 import { saslFailure } from './sasl-error.ts'
 
-/** What a server answers to one who logs in by SASL, whatever the mechanism, whatever carries it. */
+/** The server side of a SASL login, independent of the mechanism and the transport. */
 export interface SaslAcceptance {
   /**
-   * The next challenge; undefined: there is none any more. Rejects with `GssError` or `SaslError`
-   * where the other side did not prove who it is.
+   * Returns the next challenge, or undefined if there are no more challenges. Rejects with
+   * `GssError` or `SaslError` if the client fails to authenticate.
    */
   evaluate(token: Uint8Array): Promise<Uint8Array | undefined>
-  /** Who it is, once that is proven: a principal of Kerberos, or a name. */
+  /** The client's Kerberos principal or user name, once the client is authenticated. */
   readonly user: string | undefined
-  /** Forgets what it holds; nothing may be called afterwards. */
+  /** Frees the login's resources. The object must not be used afterwards. */
   release(): void
 }
 
 /**
- * With Kerberos, and nothing of what follows the login protected. ZooKeeper's clients in C may say
- * for whom they want to act: as in ZooKeeper, each acts for itself.
+ * Accepts a Kerberos login without signing or encryption of later traffic. ZooKeeper's C client may
+ * send an authorization ID. As in ZooKeeper, it is ignored, and the client acts as its own
+ * principal.
  */
 export class KerberosAcceptance implements SaslAcceptance {
   readonly #context: SecurityContext

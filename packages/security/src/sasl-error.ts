@@ -2,7 +2,9 @@ export const CLASS_SASL = 'javax.security.sasl.SaslException'
 export const CLASS_ACCESS = 'org.apache.hadoop.security.AccessControlException'
 export const CLASS_ARGUMENT = 'java.lang.IllegalArgumentException'
 
-/** A login that did not come about: the exception that Java has for it, and its words. */
+/**
+ * A failed SASL login, with the exception class and message that Java uses for the same failure.
+ */
 export class SaslError extends Error {
   override readonly name = 'SaslError'
   readonly className: string
@@ -12,12 +14,15 @@ export class SaslError extends Error {
   }
 }
 
-/** Java's `SaslException`. */
+/** Creates the equivalent of Java's `SaslException`. */
 export function saslFailure(message: string): SaslError {
   return new SaslError(CLASS_SASL, message)
 }
 
-/** ZooKeeper's servers answer so where their JAAS file has no section for it, or there is none. */
+/**
+ * The error for an empty challenge, which a ZooKeeper server sends if it has no JAAS file or its
+ * JAAS file has no server section.
+ */
 export function noLoginThere(): SaslError {
   return saslFailure('the server lets nobody log in by SASL: it has no JAAS file for it')
 }

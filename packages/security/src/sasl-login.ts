@@ -2,18 +2,18 @@ import type { InitiatorCredential, SecurityContext } from './gssapi.ts'
 import { GssapiMechanism } from './gssapi-mechanism.ts'
 import { noLoginThere } from './sasl-error.ts'
 
-/** What a client says to log in by SASL, whatever the mechanism, whatever carries it. */
+/** The client side of a SASL login, independent of the mechanism and the transport. */
 export interface SaslLogin {
   /**
-   * The next token for the server; the first one takes no challenge. undefined: both sides are
-   * done. Rejects with `GssError` or `SaslError`.
+   * Returns the next token for the server, or undefined when the login is complete. The first call
+   * takes no challenge. Rejects with `GssError` or `SaslError`.
    */
   evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined>
-  /** Forgets what it holds; nothing may be called afterwards. */
+  /** Frees the login's resources. The object must not be used afterwards. */
   release(): void
 }
 
-/** With Kerberos, and nothing of what follows the login protected. */
+/** A Kerberos login without signing or encryption of later traffic. */
 export class GssapiLogin implements SaslLogin {
   readonly #context: SecurityContext
   readonly #mechanism: GssapiMechanism
@@ -24,7 +24,7 @@ export class GssapiLogin implements SaslLogin {
   }
 
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
-    // Once the protection is chosen, the server's answer has nothing more in it.
+    // The client has sent its choice of protection, so the server's reply contains no challenge.
     if (this.#mechanism.protection !== undefined) return undefined
     if (challenge?.length === 0) throw noLoginThere()
     return this.#mechanism.evaluate(challenge)
@@ -35,7 +35,7 @@ export class GssapiLogin implements SaslLogin {
   }
 }
 
-/** A service without a realm is taken to be in that of who asks for it, as in ZooKeeper. */
+/** Adds the client's realm to a service principal that has no realm, as ZooKeeper does. */
 export function inRealmOf(service: string, credential: InitiatorCredential): string {
   if (service.includes('@') || credential === 'ticketCache') return service
   const [, realm] = credential.principal.split('@')

@@ -5,8 +5,8 @@ const MARKS: readonly (readonly [first: number, second: number, encoding: string
 const SENTENCE = 'its bytes are not UTF-8: save it as UTF-8'
 
 /**
- * The text of a file that a person wrote: in UTF-8, or in what its byte-order mark says. Throws
- * `RangeError` with what to do: a password that is half read would only be refused somewhere else.
+ * Decodes a hand-edited text file as UTF-8, or as UTF-16 if it has a byte-order mark. Throws a
+ * `RangeError` for invalid bytes, because a garbled password would cause a confusing error later.
  */
 export function textOfFile(bytes: Uint8Array): string {
   const marked = MARKS.find(([first, second]) => bytes[0] === first && bytes[1] === second)
@@ -18,7 +18,7 @@ export function textOfFile(bytes: Uint8Array): string {
   }
 }
 
-/** Of a text that was decoded already: bytes of another encoding have left their mark in it. */
+/** Returns already decoded text. Throws `RangeError` if NUL or U+FFFD reveals a wrong encoding. */
 export function plainText(text: string): string {
   if (/[\0\ufffd]/.test(text)) throw new RangeError(SENTENCE)
   return text

@@ -5,7 +5,7 @@ import { TicketKeeper } from './ticket-keeper.ts'
 const HOUR_MS = 3_600_000
 const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
-/** Tickets of ten hours, by a KDC that answers while `isThere`. */
+/** Starts a keeper whose fake KDC issues ten-hour tickets while `kdc.isThere` is true. */
 async function kept(isThere = true) {
   let nowMs = 0
   let due = { atMs: Infinity, run: (): void => {} }
@@ -39,7 +39,7 @@ async function kept(isThere = true) {
     }
     nowMs = hour * HOUR_MS
   }
-  /** The host stands still, and its timers with it. */
+  /** Simulates a suspended host: the wall clock advances, but timers do not. */
   const suspend = (hours: number): void => {
     nowMs += hours * HOUR_MS
     due.atMs += hours * HOUR_MS

@@ -1,7 +1,7 @@
 import { GssError } from './gssapi.ts'
 import type { Gssapi, KeytabCredential } from './gssapi.ts'
 
-/** A part of the project's `Clock` and `Logger`. */
+/** The parts of the runtime's `Clock` and `Logger` that this file needs. */
 interface Surroundings {
   readonly clock: { wallTime(): number; after(delayMs: number, run: () => void): () => void }
   readonly logger: Readonly<Record<'info' | 'warn' | 'error', Log>>
@@ -18,15 +18,16 @@ const RETRY_MS_MAX = 60_000
 const LOOK_MS = 60_000
 
 /**
- * Keeps the tickets of a daemon fresh: from half of their life on they are fetched anew, beside all
- * that goes on, so that a login waits for no KDC. What is valid is used on while none answers.
+ * Renews a daemon's Kerberos tickets in the background after half of their lifetime, so that a
+ * login never waits for a KDC. While no KDC responds, the existing tickets are used until they
+ * expire.
  */
 export class TicketKeeper {
   readonly #options: TicketKeeperOptions
   #cancel = (): void => {}
   #lifeMs = 0
   #endsMs = 0
-  /** What was told last of failed renewals. */
+  /** The last message about a failed renewal, which is not logged again. */
   #told = ''
 
   constructor(options: TicketKeeperOptions) {
@@ -34,9 +35,9 @@ export class TicketKeeper {
   }
 
   /**
-   * Resolves with the first tickets, for whom this process will or may have to log in to, or without
-   * them where no KDC answers and it `isPatient`: others can log in here all the same. Rejects with a
-   * `GssError` that names principal and keytab.
+   * Fetches the first tickets for `services`. If no KDC responds and `isPatient` is true, it
+   * resolves without tickets and keeps retrying; clients can still log in to this process
+   * meanwhile. Other failures reject with a `GssError` that names the principal and the keytab.
    */
   async start(services: readonly string[], isPatient = true): Promise<void> {
     try {
@@ -47,13 +48,13 @@ export class TicketKeeper {
     }
   }
 
-  /** Whom else it may have to log in to. */
+  /** Adds services that this process may log in to, and fetches their tickets now. */
   expect(services: readonly string[]): void {
     this.#cancel()
     void this.#renew(services).catch((error: unknown) => this.#onFailed(error))
   }
 
-  /** Why nobody lets this process in; undefined while there are valid tickets. */
+  /** Returns the reason why this process cannot log in, or undefined if it has valid tickets. */
   whyLockedOut(): string | undefined {
     const { clock, credential } = this.#options
     if (clock.wallTime() < this.#endsMs) return undefined
@@ -84,7 +85,7 @@ export class TicketKeeper {
   }
 
   get #ends(): string {
-    // oxlint-disable-next-line no-restricted-globals -- words for a time that the clock told
+    // oxlint-disable-next-line no-restricted-globals -- only formats a time from the injected clock
     return new Date(this.#endsMs).toISOString()
   }
 
@@ -92,7 +93,10 @@ export class TicketKeeper {
     this.#wait(delayMs, this.#options.clock.wallTime() + delayMs)
   }
 
-  /** In short pieces: timers stand still with a suspended host, and tickets grow old by the wall clock. */
+  /**
+   * Waits in short intervals and checks the wall clock after each. Timers stop while the host is
+   * suspended, but tickets expire by the wall clock.
+   */
   #wait(leftMs: number, dueMs: number): void {
     const { clock } = this.#options
     const pieceMs = Math.min(leftMs, LOOK_MS)

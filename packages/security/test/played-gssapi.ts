@@ -1,7 +1,7 @@
 import { GssError } from '../src/gssapi.ts'
 import type { Gssapi, SecurityContext } from '../src/gssapi.ts'
 
-/** Of a real conversation, as far as they were kept, and zeros up to their length. */
+/** The first bytes of two real tokens, padded with zeros to their original length. */
 export const TOKENS = {
   first: token('608202eb06092a864886f71201020201006e8202da308202d6a003020105a10302010e', 751),
   answer: token(
@@ -16,12 +16,14 @@ export function token(begin: string, length: number): Uint8Array {
   return bytes
 }
 
-/** A Kerberos that knows one user, and whose wrapping is a byte in front that says how. */
+/**
+ * A fake Kerberos with one user. `wrap` only prepends a byte that means "signed" or "encrypted".
+ */
 export class PlayedGssapi implements Gssapi {
-  /** Services that a ticket was asked for. */
+  /** The services for which a ticket was requested. */
   readonly asked: string[] = []
   readonly contexts: PlayedContext[] = []
-  /** What the first step comes to; absent: a token at once. */
+  /** Produces the result of a client's first step. By default, it returns a token immediately. */
   firstStep: () => Promise<Uint8Array> = async () => TOKENS.first
 
   initiate(service: string): SecurityContext {

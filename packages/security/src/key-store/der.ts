@@ -1,7 +1,7 @@
-/** Just enough of DER to find the parts of a key or a name. */
+/** One ASN.1 value in DER encoding. This file parses only as much as keys and names require. */
 export interface DerValue {
   readonly tag: number
-  /** Its head, too. */
+  /** The complete encoding, including the tag and the length. */
   readonly whole: Buffer
   readonly content: Buffer
 }
@@ -9,7 +9,7 @@ export interface DerValue {
 const SEQUENCE = 0x30
 const SET = 0x31
 
-/** The values that stand one behind the other. Throws `RangeError` where they are cut off. */
+/** Parses a series of concatenated DER values. Throws `RangeError` if a value is truncated. */
 export function derValues(bytes: Buffer): DerValue[] {
   const found: DerValue[] = []
   for (let at = 0; at < bytes.length;) {
@@ -29,7 +29,7 @@ export function derValues(bytes: Buffer): DerValue[] {
   return found
 }
 
-/** What follows a way of numbers down from the one value that `bytes` are. */
+/** Parses the DER value in `bytes` and returns the nested value at a path of child indexes. */
 export function derAt(bytes: Buffer, ...way: readonly number[]): DerValue {
   let [value] = derValues(bytes)
   for (const index of way) {
@@ -40,7 +40,7 @@ export function derAt(bytes: Buffer, ...way: readonly number[]): DerValue {
   return value
 }
 
-/** Of an octet string, which older programs cut into pieces. */
+/** Returns the content of an OCTET STRING. Older programs write the constructed form, in chunks. */
 export function octets({ tag, content }: DerValue): Buffer {
   const isInPieces = (tag & 0x20) !== 0
   return isInPieces ? Buffer.concat(derValues(content).map(octets)) : content

@@ -1,9 +1,12 @@
 /**
- * Java's own key stores: JKS (`sun.security.provider.JavaKeyStore`) and JCEKS, which has secrets as
- * well (`com.sun.crypto.provider.JceKeyStore`). Numbers are big-endian, text has its length in front:
+ * Reads Java's key store formats JKS (`sun.security.provider.JavaKeyStore`) and JCEKS
+ * (`com.sun.crypto.provider.JceKeyStore`), which can also hold secret keys. Numbers are big-endian,
+ * and strings have a length prefix. The layout is:
  *
- *     magic, version, count, entries, SHA-1 of (password, "Mighty Aphrodite", all before)
- *     entry = 1, alias, date, key, chain | 2, alias, date, certificate | 3, alias, date, sealed key
+ *     file  = magic, version, count, entries, SHA-1(password, "Mighty Aphrodite", earlier bytes)
+ *     entry = 1, alias, date, encrypted private key, certificate chain
+ *           | 2, alias, date, trusted certificate
+ *           | 3, alias, date, secret key as a serialized `SealedObject`
  */
 import { createDecipheriv, createHash, timingSafeEqual } from 'node:crypto'
 import { derAt, derValues, objectIdentifier, wholeNumber } from './der.ts'
@@ -16,9 +19,9 @@ const JCEKS = 0xce_ce_ce_ce
 const DIGEST_BYTES = 20
 
 export interface Passwords {
-  /** Empty: what needs none is read. */
+  /** The store password. If it is empty, the integrity check is skipped. */
   readonly store: string
-  /** Of the keys in it; absent: the same. */
+  /** The password of the keys in the store. It defaults to the store password. */
   readonly key?: string | undefined
 }
 
@@ -45,7 +48,7 @@ export function readJavaKeyStore(bytes: Buffer, passwords: Passwords): KeyStore 
   const take = (length: number): Buffer => bytes.subarray(at, (at += length))
   const text = (): string => take(number(2)).toString('utf8')
   const certificate = (): string => {
-    text() // Its type, X.509.
+    text() // skip the certificate type, which is "X.509"
     return toPem('CERTIFICATE', take(number(4)))
   }
   for (let left = bytes.readUInt32BE(8); left > 0 && at < end; left--) {
@@ -69,7 +72,7 @@ export function readJavaKeyStore(bytes: Buffer, passwords: Passwords): KeyStore 
 const SUN_XOR = '1.3.6.1.4.1.42.2.17.1.1'
 const SUN_TRIPLE_DES = '1.3.6.1.4.1.42.2.19.1'
 
-/** `sealed` is an EncryptedPrivateKeyInfo. */
+/** Decrypts an EncryptedPrivateKeyInfo (RFC 5958) and returns the private key in PKCS #8 format. */
 function openKey(sealed: Buffer, password: string): Buffer {
   const algorithm = objectIdentifier(derAt(sealed, 0, 0))
   const { content } = derAt(sealed, 1)
@@ -79,7 +82,10 @@ function openKey(sealed: Buffer, password: string): Buffer {
   throw new KeyStoreError(`a key is sealed in a way that is not known here (${algorithm})`)
 }
 
-/** `sun.security.provider.KeyProtector`: salt, the key xored with a chain of digests, a digest. */
+/**
+ * Decrypts a JKS key (`sun.security.provider.KeyProtector`). The content is a salt, the key XORed
+ * with a chain of SHA-1 digests, and a SHA-1 checksum.
+ */
 function openXored(content: Buffer, password: string): Buffer {
   const secret = utf16(password)
   const sealed = content.subarray(DIGEST_BYTES, -DIGEST_BYTES)
@@ -95,8 +101,9 @@ function openXored(content: Buffer, password: string): Buffer {
 }
 
 /**
- * PBEWithMD5AndTripleDES (`com.sun.crypto.provider.PBES1Core`): each half of the salt is digested
- * with the password as often as the parameters say; both together are the key and the first block.
+ * Decrypts with PBEWithMD5AndTripleDES (`com.sun.crypto.provider.PBES1Core`). Each half of the salt
+ * is hashed with the password for the given iteration count. The two digests, concatenated, provide
+ * the key and the IV.
  */
 function openTripleDes(content: Buffer, parameters: Buffer, password: string): Buffer {
   const [salt, count] = derValues(derAt(parameters).content)
@@ -115,7 +122,7 @@ function openTripleDes(content: Buffer, parameters: Buffer, password: string): B
   }
 }
 
-/** `javax.crypto.SealedObject` around a `SecretKeySpec`. */
+/** Decrypts a JCEKS secret, which is a `javax.crypto.SealedObject` containing a `SecretKeySpec`. */
 function openSecret({ fields }: JavaObject, password: string): Buffer {
   const { encryptedContent, encodedParams } = fields
   if (!Buffer.isBuffer(encryptedContent) || !Buffer.isBuffer(encodedParams)) {

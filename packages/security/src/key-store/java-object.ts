@@ -1,6 +1,6 @@
 /**
- * Objects as Java's `ObjectOutputStream` writes them: as much as the sealed keys of a JCEKS store
- * need. Nothing is made of them but values: fields by name, arrays of bytes, and text.
+ * Parses the subset of Java's serialization format (`ObjectOutputStream`) that the secret keys in a
+ * JCEKS store use. The result is plain data: named fields, byte arrays and strings.
  */
 export type JavaValue = JavaObject | Buffer | string | number | null
 
@@ -32,7 +32,10 @@ const PRIMITIVE_BYTES: Readonly<Record<string, number>> = {
   D: 8,
 }
 
-/** The object at the beginning of `bytes`, and where it ends. Throws `RangeError` on anything else. */
+/**
+ * Parses the serialized object at the start of `bytes`, and returns it with its end offset. Throws
+ * `RangeError` if the data is malformed or unsupported.
+ */
 export function readJavaObject(bytes: Buffer): { readonly value: JavaValue; readonly end: number } {
   if (bytes.readUInt32BE(0) !== MAGIC) throw new RangeError('no Java object is there')
   const reader = new ObjectReader(bytes)
@@ -119,7 +122,7 @@ class ObjectReader {
     for (const { fields: own, flags } of classes) {
       for (const { type, name } of own) {
         const size = PRIMITIVE_BYTES[type]
-        // No number of eight bytes says anything here.
+        // Eight-byte fields (long and double) are skipped, because no caller needs them.
         if (size === undefined) fields[name] = this.value() as JavaValue
         else if (size === 8) this.#take(8)
         else fields[name] = this.#number(size)

@@ -1,18 +1,21 @@
-/** What a key store has, whatever its format. Certificates and keys are PEM. */
+/** The content of a key store, independent of its file format. Certificates and keys are in PEM. */
 export interface KeyStore {
   readonly keys: readonly KeyEntry[]
   readonly trusted: readonly string[]
-  /** By alias, in small letters as Java keeps them. To open one takes a third of a second. */
+  /**
+   * Functions that decrypt the secrets, by alias in lowercase as Java stores it. Each call takes
+   * about a third of a second.
+   */
   readonly secrets: ReadonlyMap<string, () => Buffer>
 }
 
 export interface KeyEntry {
   readonly key: string
-  /** That of the key first, then those who signed it. */
+  /** The certificate chain, starting with the key's own certificate and followed by its issuers. */
   readonly chain: readonly string[]
 }
 
-/** What a file cannot be read for, in words that follow its name. */
+/** A key store cannot be read. The caller puts the file name in front of the message. */
 export class KeyStoreError extends Error {
   override readonly name = 'KeyStoreError'
 }

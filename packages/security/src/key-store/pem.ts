@@ -3,7 +3,7 @@ import { KeyStoreError, WRONG_PASSWORD, type KeyStore } from './key-store.ts'
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[^-]+-----END \1-----/g
 
-/** Certificates and keys one behind the other; what stands between them is a comment. */
+/** Reads the certificates and the private key in a PEM file. Text between the blocks is ignored. */
 export function readPem(text: string, password: string): KeyStore {
   const certificates: string[] = []
   const keys: string[] = []

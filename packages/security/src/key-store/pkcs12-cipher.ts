@@ -1,6 +1,6 @@
 /**
- * How the parts of a PKCS#12 store are sealed: PBES2 (RFC 8018) today, and the key derivation of
- * RFC 7292, appendix B, in stores of Java 8 and of older OpenSSL.
+ * Password-based decryption for PKCS #12. Current stores use PBES2 (RFC 8018). Stores from Java 8
+ * and older OpenSSL use the key derivation of RFC 7292, appendix B.
  */
 import { createDecipheriv, createHash, pbkdf2Sync } from 'node:crypto'
 import { derAt, derValues, objectIdentifier, octets, wholeNumber } from './der.ts'
@@ -24,7 +24,7 @@ const CIPHERS: Readonly<Record<string, { readonly name: string; readonly keyByte
   '2.16.840.1.101.3.4.1.42': { name: 'aes-256-cbc', keyBytes: 32 },
 }
 
-/** With SHA-1, by the last number of their names. */
+/** The OID prefix of the legacy PKCS #12 schemes (`pkcs-12PbeIds`), which all use SHA-1. */
 const OLD = '1.2.840.113549.1.12.1.'
 const OLD_CIPHERS: Readonly<
   Record<string, { readonly name: 'des' | 'rc2'; readonly keyBytes: number }>
@@ -34,7 +34,7 @@ const OLD_CIPHERS: Readonly<
   [`${OLD}6`]: { name: 'rc2', keyBytes: 5 },
 }
 
-/** `algorithm` is an AlgorithmIdentifier. */
+/** Decrypts `ciphertext` with the scheme that `algorithm`, a DER AlgorithmIdentifier, describes. */
 export async function unseal(algorithm: Buffer, sealed: Buffer, password: string): Promise<Buffer> {
   const name = objectIdentifier(derAt(algorithm, 0))
   const old = OLD_CIPHERS[name]
@@ -57,7 +57,7 @@ export async function unseal(algorithm: Buffer, sealed: Buffer, password: string
 
 function unsealByPbes2(algorithm: Buffer, sealed: Buffer, password: string): Buffer {
   const [salt, count, ...rest] = derValues(derAt(algorithm, 1, 0, 1).content)
-  // The length of the key may stand between; the digest is SHA-1 where none is named.
+  // The PBKDF2 parameters can have an optional keyLength before the PRF, which defaults to SHA-1.
   const digest = rest.findLast(({ tag }) => tag === 0x30)
   const digestName =
     digest === undefined ? 'sha1' : DIGESTS[objectIdentifier(derAt(digest.whole, 0))]
@@ -73,7 +73,7 @@ function unsealByPbes2(algorithm: Buffer, sealed: Buffer, password: string): Buf
   return Buffer.concat([opened.update(sealed), opened.final()])
 }
 
-/** OpenSSL has this cipher only where it was asked for at its start. */
+/** Decrypts RC2 with node-forge, because OpenSSL has RC2 only if its legacy provider is loaded. */
 async function unsealByRc2(key: Buffer, first: Buffer, sealed: Buffer): Promise<Buffer> {
   const { default: forge } = await import('node-forge')
   const text = (bytes: Buffer): string => bytes.toString('latin1')
@@ -86,7 +86,9 @@ async function unsealByRc2(key: Buffer, first: Buffer, sealed: Buffer): Promise<
 
 export interface Derivation {
   readonly digest: string
-  /** 1 for a key, 2 for a cipher's first block, 3 for a message authentication code. */
+  /**
+   * The ID byte of RFC 7292, appendix B.3: 1 for an encryption key, 2 for an IV, 3 for a MAC key.
+   */
   readonly id: number
   readonly password: string
   readonly salt: Buffer
@@ -94,7 +96,7 @@ export interface Derivation {
   readonly size: number
 }
 
-/** RFC 7292, appendix B.2. */
+/** Derives a key or an IV from a password and a salt (RFC 7292, appendix B.2). */
 export function deriveBytes({ digest, id, password, salt, count, size }: Derivation): Buffer {
   const digestBytes = createHash(digest).digest().length
   const block = digestBytes > 32 ? 128 : 64
@@ -112,7 +114,7 @@ export function deriveBytes({ digest, id, password, salt, count, size }: Derivat
   return Buffer.concat(made).subarray(0, size)
 }
 
-/** Adds `added` and one to the large number that stands at `from`. */
+/** Adds `added` + 1 to the big-endian integer at offset `from` of `input` (step 6C of B.2). */
 function addOnePlus(input: Buffer, from: number, added: Buffer): void {
   let carry = 1
   for (let at = added.length - 1; at >= 0; at--) {

@@ -1,6 +1,6 @@
 /**
- * PKCS#12 (RFC 7292). Node itself reads no store without a key, and none whose certificates Java 8
- * sealed.
+ * Reads PKCS #12 key stores (RFC 7292). Node's own reader cannot load a store without a private
+ * key, or a store whose certificates were encrypted by Java 8.
  */
 import { createHmac, createPrivateKey, timingSafeEqual, X509Certificate } from 'node:crypto'
 import { derAt, derValues, objectIdentifier, octets, wholeNumber } from './der.ts'
@@ -21,11 +21,11 @@ const MAC_DIGESTS: Readonly<Record<string, string>> = {
 
 interface Bag {
   readonly pem: string
-  /** The same for a key and its certificate. */
+  /** The `localKeyId` attribute, which has the same value for a key and its certificate. */
   readonly id: string | undefined
 }
 
-/** An empty password: a store that needs none, or one that was made with an empty one. */
+/** Reads a PKCS #12 store. If the password is empty, the MAC is not verified. */
 export async function readPkcs12(bytes: Buffer, password: string): Promise<KeyStore> {
   const content = octets(derAt(bytes, 1, 1, 0))
   const [, , mac] = derValues(derAt(bytes).content)
@@ -76,7 +76,7 @@ function localKeyId(attributes: Buffer | undefined): string | undefined {
   return found && derAt(found.whole, 1, 0).content.toString('hex')
 }
 
-/** Certificates lie in no order: what is in no key's chain is there to be trusted. */
+/** Builds each key's certificate chain from the unordered bags. Other certificates are trusted. */
 function arrange(keys: readonly Bag[], certificates: readonly Bag[]): KeyStore {
   const inChains = new Set<string>()
   const parsed = certificates.map(({ pem }) => new X509Certificate(pem))

@@ -4,10 +4,13 @@ import { expect, test } from 'vitest'
 import { bestKey, readKeyStore, trustedOf } from './read-key-store.ts'
 import { isX500Name, subjectOf } from './x500-name.ts'
 
-/* Written by keytool of Java 17 (java8.p12 with -Dkeystore.pkcs12.legacy), OpenSSL and `hadoop credential`. */
+/**
+ * Reads a test store. The stores were created by Java 17's keytool (java8.p12 with
+ * -Dkeystore.pkcs12.legacy), OpenSSL and `hadoop credential`.
+ */
 const read = name => readFileSync(new URL(`../../test/key-stores/${name}`, import.meta.url))
 
-/** What `X500Principal.getName()` says of it. */
+/** The subject of the test certificate, as Java's `X500Principal.getName()` returns it. */
 const SUBJECT =
   '1.2.840.113549.1.9.1=#16056140622e63,CN=Smith\\, J\\+\\"x,OU=Ops,O=Ünï,ST=BW,DC=example,' +
   'UID=u1,2.5.4.5=#130135,C=DE'

@@ -7,8 +7,8 @@ import { readPkcs12 } from './pkcs12.ts'
 const SEQUENCE = 0x30
 
 /**
- * A key store as Java's programs take them: JKS, JCEKS, PKCS#12 or PEM, told by its first bytes, so
- * that neither the name of the file nor a key that says its type can be wrong. Throws `KeyStoreError`.
+ * Reads a key store in JKS, JCEKS, PKCS #12 or PEM format. The format is detected from the content,
+ * so a wrong file extension or type setting does not matter. Throws `KeyStoreError`.
  */
 export async function readKeyStore(content: Uint8Array, passwords: Passwords): Promise<KeyStore> {
   const bytes = Buffer.from(content.buffer, content.byteOffset, content.byteLength)
@@ -23,14 +23,18 @@ export async function readKeyStore(content: Uint8Array, passwords: Passwords): P
   throw new KeyStoreError('it is no key store: JKS, PKCS#12 and PEM are read')
 }
 
-/** The one to show: of several the one that is valid longest, as after a renewal. */
+/**
+ * Selects the key whose certificate expires last. A store can have several keys after a renewal.
+ */
 export function bestKey({ keys }: KeyStore): KeyEntry | undefined {
   const end = ({ chain: [own] }: KeyEntry): number =>
     own === undefined ? 0 : certificateEndMs(own)
   return keys.toSorted((a, b) => end(b) - end(a))[0]
 }
 
-/** Of a store that says who is trusted: also those of its keys, as Java's programs do. */
+/**
+ * Returns a trust store's certificates. As in Java, these include the certificates of its own keys.
+ */
 export function trustedOf({ keys, trusted }: KeyStore): string[] {
   return [...trusted, ...keys.flatMap(({ chain }) => chain.slice(0, 1))]
 }

@@ -1,6 +1,7 @@
 /**
- * The name of a certificate's owner as `X500Principal.getName()` writes it (RFC 2253): the ids of
- * ZooKeeper's x509 scheme. What stands first in the certificate is last here.
+ * Formats a certificate's subject like Java's `X500Principal.getName()` (RFC 2253). ZooKeeper's
+ * x509 scheme uses this text as the ID. The RDNs appear in the reverse of their order in the
+ * certificate.
  */
 import { derAt, derValues, objectIdentifier, type DerValue } from './der.ts'
 
@@ -24,10 +25,11 @@ const GENERAL = 0x1b
 const BMP = 0x1e
 const CONTEXT_0 = 0xa0
 
-/** `certificate` is DER. */
+/** Returns the subject's distinguished name of a DER-encoded certificate. */
 export function subjectOf(certificate: Uint8Array): string {
   const [, ...fields] = derValues(derAt(Buffer.from(certificate), 0).content)
-  // Serial number (behind the version, where there is one), algorithm, issuer, validity, subject.
+  // A TBSCertificate has an optional version, then serialNumber, signature, issuer, validity and
+  // subject.
   const isVersioned = derAt(Buffer.from(certificate), 0, 0).tag === CONTEXT_0
   const subject = fields[isVersioned ? 4 : 3]
   if (subject === undefined) return ''
@@ -60,7 +62,7 @@ function escape(text: string): string {
     .replace(/(?<!\\) +$/, found => '\\ '.repeat(found.length))
 }
 
-/** Whether a name of an ACL is one: `type=value` between commas. */
+/** True if the ID in an x509 ACL looks like a distinguished name, such as `CN=host,O=org`. */
 export function isX500Name(text: string): boolean {
   return /^\s*([A-Za-z][\w-]*|\d+(\.\d+)+)\s*=(\\.|[^\\])*$/.test(text)
 }

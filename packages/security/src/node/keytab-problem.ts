@@ -2,7 +2,9 @@ import { readFile } from 'node:fs/promises'
 
 const VERSION = 0x0502
 
-/** Why a keytab does not do for a principal; undefined: nothing that can be seen from here. */
+/**
+ * Explains why a keytab cannot be used for a principal. Returns undefined if no problem is found.
+ */
 export async function keytabProblem(name: string, principal: string): Promise<string | undefined> {
   const file = name.replace(/^(?:WR)?FILE:/, '')
   if (/^[A-Z]+:/.test(file)) return undefined
@@ -21,7 +23,7 @@ export async function keytabProblem(name: string, principal: string): Promise<st
   return owners.size === 0 ? 'it is empty' : `it has keys of ${[...owners].join(', ')}, of no other`
 }
 
-/** Without the keys. Undefined where the file has another form. */
+/** Lists the principals in a keytab. Returns undefined if the file is not in keytab format. */
 function principalsOf(bytes: Buffer): ReadonlySet<string> | undefined {
   if (bytes.length < 2 || bytes.readUInt16BE(0) !== VERSION) return undefined
   const found = new Set<string>()
@@ -29,7 +31,7 @@ function principalsOf(bytes: Buffer): ReadonlySet<string> | undefined {
     for (let at = 2; at + 4 <= bytes.length;) {
       const size = bytes.readInt32BE(at)
       at += 4
-      // What was removed leaves a hole of this size.
+      // A negative size marks the gap that a deleted entry has left.
       if (size > 0) found.add(principalAt(bytes, at))
       if (size === 0) break
       at += Math.abs(size)
@@ -41,7 +43,7 @@ function principalsOf(bytes: Buffer): ReadonlySet<string> | undefined {
   return found
 }
 
-/** How many parts, the realm, the parts; each with its length. */
+/** Reads a principal: the component count, then the realm and the components as counted strings. */
 function principalAt(bytes: Buffer, start: number): string {
   let at = start + 2
   const text = (): string => {

@@ -1,8 +1,8 @@
 import * as crypto from 'node:crypto'
 
 /**
- * Digests `first`, then each digest with `behind` after it, `times` in all. Java does so some hundred
- * thousand times for one password.
+ * Hashes `first`, and then repeatedly hashes the previous digest followed by `suffix`, for a total
+ * of `times` iterations. Java's key stores use several hundred thousand iterations per password.
  */
 export function repeatedDigest(
   algorithm: string,
@@ -12,7 +12,7 @@ export function repeatedDigest(
 ): Buffer {
   const { hash } = crypto
   const once = (bytes: Uint8Array): string =>
-    // Several times as quick, from Node 20.12 on.
+    // `crypto.hash` is several times faster, but exists only since Node 20.12.
     hash === undefined
       ? crypto
           .createHash(algorithm)

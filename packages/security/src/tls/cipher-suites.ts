@@ -1,7 +1,9 @@
-/** The names of Java, which are those of the standard, as OpenSSL has them. Others stay as they are. */
+/**
+ * Converts a Java (IANA) cipher suite name to OpenSSL's name. Other names are returned unchanged.
+ */
 export function opensslCipher(name: string): string {
   const parts = /^TLS_(\w+)_WITH_(\w+)$/.exec(name.trim())
-  // Those of TLS 1.3 have one name everywhere.
+  // TLS 1.3 suites have the same names in Java and OpenSSL.
   if (parts === null) return name.trim()
   const [, exchange = '', cipher = ''] = parts
   const sealed = cipher

@@ -1,14 +1,14 @@
-/** Where TLS takes its keys from, and what it asks of the other side. */
+/** TLS settings: the key store, the trust store, and the checks that apply to the peer. */
 import { KeyStoreError } from '../key-store/key-store.ts'
 import { textOfFile } from '../text-file.ts'
 import { bestKey, readKeyStore, trustedOf } from '../key-store/read-key-store.ts'
 
 export interface TlsSettings {
   readonly keyStore?: StoreSettings | undefined
-  /** Absent: the authorities that Node brings are believed. */
+  /** If absent, Node's built-in certificate authorities are trusted. */
   readonly trustStore?: StoreSettings | undefined
   readonly versions?: readonly TlsVersion[] | undefined
-  /** OpenSSL's names. */
+  /** The allowed cipher suites, by their OpenSSL names. */
   readonly ciphers?: readonly string[] | undefined
   readonly clientAuth?: 'none' | 'want' | 'need'
   readonly checksServerName?: boolean
@@ -17,22 +17,22 @@ export interface TlsSettings {
 }
 
 export interface StoreSettings {
-  /** The key of a configuration that names the file, for messages. */
+  /** The configuration key that names the file. Error messages refer to it. */
   readonly name?: string
   readonly file: string
-  /** Of PEM: the private key, where it has a file of its own. */
+  /** The file with the private key, if a PEM store keeps the key separately. */
   readonly keyFile?: string | undefined
   readonly password?: string | undefined
-  /** Has the password, perhaps with the end of a line behind it. */
+  /** A file that contains the password. A trailing newline is ignored. */
   readonly passwordFile?: string | undefined
-  /** Of the key in it, where it is not that of the store. */
+  /** The password of the private key, if it differs from the store password. */
   readonly keyPassword?: string | undefined
 }
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 export const TLS_VERSIONS: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3']
 
-/** What the network takes. */
+/** The loaded keys, certificates and options, in the form that `Network.secured` takes. */
 export interface TlsMaterial extends Pick<
   TlsSettings,
   'clientAuth' | 'checksServerName' | 'checksClientName' | 'asksClientName'
@@ -45,10 +45,10 @@ export interface TlsMaterial extends Pick<
   readonly ciphers?: string | undefined
 }
 
-/** undefined: there is no such file. */
+/** Reads a file. Returns undefined if the file does not exist. */
 export type ReadFile = (path: string) => Promise<Uint8Array | undefined>
 
-/** Throws `KeyStoreError` with the key and the file. */
+/** Loads the stores. Throws a `KeyStoreError` that names the configuration key and the file. */
 export async function loadTls(settings: TlsSettings, read: ReadFile): Promise<TlsMaterial> {
   const { keyStore, trustStore, versions, ciphers, ...asked } = settings
   const own = keyStore && (await openStore(keyStore, read))

@@ -115,7 +115,7 @@ test('what is not offered, or unknown, is told by its key', () => {
   expect([...problems.keys()].sort()).toEqual(
     ['crl', 'enabledProtocols', 'keyStore.type'].map(key => `ssl.quorum.${key}`),
   )
-  // ZooKeeper checks no names between servers, unless it is asked to.
+  // By default, ZooKeeper does not verify host names between servers.
   expect(settings).toMatchObject({ checksServerName: false, checksClientName: false })
   const strict = readZooKeeperTls('servers', new Map([['fips-mode', 'false']]))
   const all = { checksServerName: true, checksClientName: true, asksClientName: true }

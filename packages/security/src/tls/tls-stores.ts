@@ -1,6 +1,7 @@
 /**
- * Key stores whose files are looked at again, each minute and while connections are made: a renewed
- * certificate is shown without a restart. What cannot be read is told, and the old one stays.
+ * Reloads key stores when their files change, so that a renewed certificate is used without a
+ * restart. The files are checked every minute and when connections are opened. If a changed store
+ * cannot be read, a warning is logged and the previous store stays in use.
  */
 import { X509Certificate } from 'node:crypto'
 import { certificateEndMs } from '../node/certificate-end.ts'
@@ -21,7 +22,10 @@ export interface TlsWorld {
 }
 
 const LOOK_AFTER_MS = 5_000
-/** Where nobody connects for months, the first one is not to see a certificate that has expired. */
+/**
+ * Check without connections too, so that the first client in months does not get an expired
+ * certificate.
+ */
 const LOOK_EVERY_MS = 60_000
 const DAY_MS = 86_400_000
 const SOON_DAYS = 14
@@ -35,7 +39,10 @@ export class TlsStores {
   #lookedMs: number
   #toldMs = 0
 
-  /** Rejects with a `KeyStoreError` where a store cannot be read. */
+  /**
+   * Loads the stores and starts watching them. Rejects with a `KeyStoreError` if one cannot be
+   * read.
+   */
   static async open(settings: TlsSettings, world: TlsWorld): Promise<TlsStores> {
     const { material, seen } = await load(settings, world)
     return new TlsStores(settings, world, material, seen)
@@ -56,7 +63,7 @@ export class TlsStores {
     world.clock.every(LOOK_EVERY_MS, () => void this.look(), { inBackground: true })
   }
 
-  /** Asked at each new connection. The same value until a file has changed. */
+  /** Returns the TLS material for a new connection. It is the same object until a file changes. */
   readonly current = (): TlsMaterial => {
     if (this.#world.clock.now() - this.#lookedMs >= LOOK_AFTER_MS) void this.look()
     return this.#material
@@ -88,16 +95,16 @@ export class TlsStores {
     let found = false
     for (const [path, before] of this.#seen) {
       const now = await this.#world.read(path)
-      // Replaced in two steps, perhaps: the next look finds the new one.
+      // A missing file may be in the middle of being replaced. The next check finds the new file.
       if (now === undefined || (before && Buffer.compare(before, now) === 0)) continue
-      // A store that cannot be used is told of once, not at each look.
+      // Remember the new content now, so that an unusable store is reported only once.
       this.#seen.set(path, now)
       found = true
     }
     return found
   }
 
-  /** Once a day, of one that ends soon. */
+  /** Warns once a day if the certificate expires soon. */
   #remind(): void {
     const { certificates } = this.#material
     if (certificates === undefined || this.#world.clock.now() - this.#toldMs < DAY_MS) return

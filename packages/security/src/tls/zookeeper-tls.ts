@@ -1,6 +1,6 @@
 /**
- * ZooKeeper's keys for TLS (3.9 `X509Util`): those of clients begin with `ssl.`, those between servers
- * with `ssl.quorum.`.
+ * Reads ZooKeeper's TLS settings (3.9 `X509Util`). Keys for client connections start with `ssl.`,
+ * and keys for connections between servers start with `ssl.quorum.`.
  */
 import { opensslCipher } from './cipher-suites.ts'
 import { TLS_VERSIONS } from './tls-settings.ts'
@@ -14,7 +14,7 @@ interface Draft {
   clientHostNames?: boolean
 }
 
-/** What a value says, or what is wrong with it. */
+/** Stores a setting's value in the draft. Returns an error message if the value is invalid. */
 type Reader = (draft: Draft, value: string) => string | undefined
 
 const AUTH = ['none', 'want', 'need'] as const
@@ -33,7 +33,7 @@ const notOffered =
   (_draft, value) =>
     value.toLowerCase() === 'false' ? undefined : text
 
-/** Of a list: those that are named, and no others. */
+/** Reads `enabledProtocols`, which enables exactly the listed TLS versions. */
 function readEnabled({ rest }: Draft, value: string): string | undefined {
   const asked = value.split(',').map(word => word.trim().toLowerCase())
   const found = TLS_VERSIONS.filter(version => asked.includes(version.toLowerCase()))
@@ -42,7 +42,7 @@ function readEnabled({ rest }: Draft, value: string): string | undefined {
   return undefined
 }
 
-/** Java's names for a kind of TLS: the newest version it speaks. Older ones are spoken as well. */
+/** The versions for each value of `protocol`. In Java, it names the newest version to allow. */
 const PROTOCOLS: Readonly<Record<string, readonly TlsVersion[]>> = {
   'tlsv1.2': ['TLSv1.2'],
   'tlsv1.3': TLS_VERSIONS,
@@ -69,7 +69,7 @@ function storeRows(kind: 'keyStore' | 'trustStore'): Record<string, Reader> {
     [`${kind}.location`]: put('file'),
     [`${kind}.password`]: put('password'),
     [`${kind}.passwordPath`]: put('passwordFile'),
-    // The file itself tells; this one is not read.
+    // The format is detected from the file's content, so only the unsupported BCFKS is rejected.
     [`${kind}.type`]: (_draft, value) =>
       /^bcfks$/i.test(value) ? 'expected JKS, PKCS12 or PEM' : undefined,
   }
@@ -79,7 +79,7 @@ const ROWS: Readonly<Record<string, Reader>> = {
   ...storeRows('keyStore'),
   ...storeRows('trustStore'),
   protocol: readProtocol,
-  // Beats the one above.
+  // This overrides `protocol`, because it is read later.
   enabledProtocols: readEnabled,
   ciphersuites({ rest }, value) {
     rest.ciphers = value.split(',').map(opensslCipher)
@@ -112,13 +112,13 @@ export const ZOOKEEPER_TLS_KEYS: readonly string[] = Object.values(PREFIXES).fla
 
 export interface ZooKeeperTls {
   readonly settings: TlsSettings
-  /** By key. */
+  /** The error message for each key that has an invalid value. */
   readonly problems: ReadonlyMap<string, string>
-  /** By key: what is done in another way than by ZooKeeper. */
+  /** The warning for each key for which Baton behaves differently from ZooKeeper. */
   readonly warnings: ReadonlyMap<string, string>
 }
 
-/** `values` by key, without the prefix `zookeeper.`; later ones win. */
+/** Reads the TLS settings from `values`, whose keys do not have the prefix `zookeeper.`. */
 export function readZooKeeperTls(
   peers: TlsPeers,
   values: ReadonlyMap<string, string>,
@@ -133,7 +133,7 @@ export function readZooKeeperTls(
     if (typeof problem === 'string') problems.set(key, problem)
   }
   const isFips = values.get('fips-mode')?.toLowerCase() !== 'false'
-  // Between servers ZooKeeper checks no name in its usual mode, even where it is asked to.
+  // In its default FIPS mode, ZooKeeper never verifies host names between servers.
   const checksServerName = draft.hostNames ?? (peers === 'clients' || !isFips)
   const byDefault = peers === 'servers' && !isFips
   return {
@@ -144,7 +144,8 @@ export function readZooKeeperTls(
       trustStore: storeOf(draft, 'trustStore', prefix),
       checksServerName,
       checksClientName: draft.hostNames !== false && (draft.clientHostNames ?? byDefault),
-      // Certificates of servers have their names, and who connects has an address.
+      // Server certificates contain host names, so a connecting peer's address needs a reverse
+      // lookup.
       asksClientName: draft.rest.asksClientName ?? peers === 'servers',
     },
     problems,
