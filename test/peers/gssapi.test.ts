@@ -61,11 +61,11 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     expect([client.isEstablished, server.isEstablished]).toEqual([true, true])
     expect([client.initiator, server.initiator]).toEqual([`alice@${REALM}`, `alice@${REALM}`])
     const secret = new TextEncoder().encode('what nobody else may read')
-    const sealed = client.wrap(secret, { sealed: true })
-    expect(Buffer.from(sealed).includes(secret)).toBe(false)
-    expect(server.unwrap(sealed)).toEqual({ bytes: secret, sealed: true })
-    expect(() => server.unwrap(sealed), 'it comes again').toThrow(/came again/)
-    const signed = client.wrap(secret, { sealed: false })
+    const encrypted = client.wrap(secret, { encrypted: true })
+    expect(Buffer.from(encrypted).includes(secret)).toBe(false)
+    expect(server.unwrap(encrypted)).toEqual({ bytes: secret, encrypted: true })
+    expect(() => server.unwrap(encrypted), 'it comes again').toThrow(/replayed/)
+    const signed = client.wrap(secret, { encrypted: false })
     signed[signed.length - 1] = (signed.at(-1) ?? 0) ^ 1
     expect(() => server.unwrap(signed), 'it was changed').toThrow(/Integrity|integrity/)
     client.release()
@@ -118,7 +118,9 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     const alice = gssapi.initiate(service, 'ticketCache')
     const ticket = await alice.step()
     const wrapped = negotiating(ticket)
-    await expect(gssapi.accept(keytabs.service).step(wrapped)).rejects.toThrow(/other mechanism/)
+    await expect(gssapi.accept(keytabs.service).step(wrapped)).rejects.toThrow(
+      /mechanism other than/,
+    )
     const forWeb = (): SecurityContext => gssapi.accept(keytabs.service, undefined, 'spnego')
     for (const token of [wrapped, await gssapi.initiate(service, 'ticketCache').step()]) {
       const server = forWeb()
@@ -140,7 +142,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
       .poll(ask, { timeout: 10_000 })
       .toMatchObject({ message: 'Ticket expired', lacksCredential: true })
     const bytes = new Uint8Array([1, 2, 3])
-    expect(server.unwrap(client.wrap(bytes, { sealed: true })).bytes).toEqual(bytes)
+    expect(server.unwrap(client.wrap(bytes, { encrypted: true })).bytes).toEqual(bytes)
     await kdc.logIn('alice', keytabs.alice)
   })
 

@@ -317,7 +317,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     [
       'a keytab of somebody else',
       () => keytabs['alice'],
-      /nn\/localhost@.*: it has keys of alice@/,
+      /nn\/localhost@.*: the keytab has keys only for alice@/,
     ],
     ['no keytab', () => '/no/such/file', /nn\/localhost@.* with \/no\/such\/file: there is no/],
   ])('%s: one line, and exit code 1', async (_what, keytab, message) => {

@@ -90,7 +90,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
     async () => {
       await kdc.stop()
       awayMs = Date.now()
-      const isTold = (): boolean => /Those that are here serve until/.test(log('nn2'))
+      const isTold = (): boolean => /The current tickets expire at/.test(log('nn2'))
       await expect.poll(isTold, { timeout: 2 * LIFE_S * 1_000 }).toBe(true)
       await cluster.nameNodes.get('nn1')?.kill()
       await cluster.untilActive('nn2')
@@ -102,7 +102,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
     PATIENCE,
     async () => {
       const isOver = (): boolean =>
-        /tickets of nn\/short.* ended at .*no new connection can log in/.test(log('nn2'))
+        /tickets of nn\/short.* expired at .*new connections cannot log in/.test(log('nn2'))
       await expect.poll(isOver, { timeout: 3 * LIFE_S * 1_000 }).toBe(true)
       await staysActive('nn2', awayMs + PERIOD_S * 1_000)
     },
@@ -122,7 +122,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
     'an active one that dies when they have ended is replaced with the next',
     PATIENCE,
     async () => {
-      const isOver = (): number => count('nn2', 'no new connection can log in before')
+      const isOver = (): number => count('nn2', 'Because the Kerberos tickets of')
       const before = isOver()
       await kdc.stop()
       await expect.poll(isOver, { timeout: 3 * LIFE_S * 1_000 }).toBeGreaterThan(before)

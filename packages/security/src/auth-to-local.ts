@@ -67,12 +67,12 @@ function parseRules(text: string, defaultRealm: string): readonly Rule[] {
     const rest = text.slice(parser.lastIndex)
     const found = parser.exec(text)
     if (found === null) throw new RangeError(`Invalid rule: ${rest}`)
-    rules.push(ruleOf(found[0].trim(), found.groups ?? {}, defaultRealm))
+    rules.push(compileRule(found[0].trim(), found.groups ?? {}, defaultRealm))
   }
   return rules
 }
 
-function ruleOf(
+function compileRule(
   text: string,
   groups: Readonly<Record<string, string | undefined>>,
   defaultRealm: string,

@@ -8,7 +8,7 @@ const options = {
   randomBytes: (count: number) => new Uint8Array(count).fill(7),
 }
 
-test('the hashes of RFC 2831', () => {
+test('computes the digests of the example in RFC 2831', () => {
   const said = {
     username: 'chris',
     realm: 'elwood.innosoft.com',
@@ -38,24 +38,24 @@ async function logIn(username: string, password: string): Promise<string | undef
 test.each([
   ['bob', 'hunter2'],
   ['jörg "x"', 'Grüße €'],
-])('%s logs in', async (username, password) => {
+])('the user %s logs in with the correct password', async (username, password) => {
   expect(await logIn(username, password)).toBe(username)
 })
 
 test.each([
   ['bob', 'x'],
   ['nobody', ''],
-])('%s with a wrong password does not', async (username, password) => {
+])('the user %s is rejected with a wrong password', async (username, password) => {
   await expect(logIn(username, password)).rejects.toThrow(/Mismatched response/)
 })
 
-test('a server that has no logins answers with nothing, and is told so', async () => {
+test('an empty challenge is reported as a server without SASL configuration', async () => {
   const login = new DigestMd5Login({ username: 'bob', password: 'hunter2' }, options)
   await login.evaluate()
-  await expect(login.evaluate(new Uint8Array(0))).rejects.toThrow('lets nobody log in by SASL')
+  await expect(login.evaluate(new Uint8Array(0))).rejects.toThrow('does not accept SASL logins')
 })
 
-test('who wants to act for another one logs in as himself', async () => {
+test('a client with a different authorization ID is logged in under its own user name', async () => {
   const acceptance = new DigestMd5Acceptance(new Map([['bob', 'hunter2']]), options)
   const challenge = new TextDecoder().decode(await acceptance.evaluate(bytes('')))
   const [, nonce = ''] = /nonce="([^"]*)"/.exec(challenge) ?? []

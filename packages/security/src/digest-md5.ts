@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { SaslAcceptance } from './sasl-acceptance.ts'
-import { noLoginThere, saslFailure } from './sasl-error.ts'
+import { saslNotConfigured, saslFailure } from './sasl-error.ts'
 import type { SaslLogin } from './sasl-login.ts'
 
 export interface DigestIdentity {
@@ -24,7 +24,7 @@ export interface DigestOptions {
 
 const NONCE_BYTES = 30
 /** The nonce count. It is always 1, because each nonce is used only once. */
-const COUNT = '00000001'
+const NONCE_COUNT = '00000001'
 
 type Directives = ReadonlyMap<string, string>
 
@@ -41,7 +41,7 @@ export class DigestMd5Login implements SaslLogin {
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
     // DIGEST-MD5 has no initial response. An empty token makes the server send its challenge.
     if (challenge === undefined) return new Uint8Array(0)
-    if (challenge.length === 0) throw noLoginThere()
+    if (challenge.length === 0) throw saslNotConfigured()
     const given = readDirectives(challenge)
     if (this.#expected === undefined) return this.#answer(given)
     if (given.get('rspauth') !== this.#expected) {
@@ -60,24 +60,24 @@ export class DigestMd5Login implements SaslLogin {
     }
     const { service, server, randomBytes } = this.#options
     const { username, password } = this.#identity
-    const said = {
+    const fields = {
       username,
       realm: given.get('realm') ?? server,
       nonce,
-      cnonce: nonceOf(randomBytes),
+      cnonce: createNonce(randomBytes),
       uri: `${service}/${server}`,
       authzid: username,
     }
-    this.#expected = digestOf(said, password, '')
-    const response = digestOf(said, password, 'AUTHENTICATE')
+    this.#expected = digestOf(fields, password, '')
+    const response = digestOf(fields, password, 'AUTHENTICATE')
     const text = [
       'charset=utf-8',
       `username=${quoted(username)}`,
-      `realm=${quoted(said.realm)}`,
+      `realm=${quoted(fields.realm)}`,
       `nonce=${quoted(nonce)}`,
-      `nc=${COUNT}`,
-      `cnonce=${quoted(said.cnonce)}`,
-      `digest-uri=${quoted(said.uri)}`,
+      `nc=${NONCE_COUNT}`,
+      `cnonce=${quoted(fields.cnonce)}`,
+      `digest-uri=${quoted(fields.uri)}`,
       'maxbuf=65536',
       `response=${response}`,
       'qop=auth',
@@ -106,19 +106,19 @@ export class DigestMd5Acceptance implements SaslAcceptance {
 
   async evaluate(token: Uint8Array): Promise<Uint8Array | undefined> {
     if (this.#user !== undefined) throw saslFailure('DIGEST-MD5 authentication already completed')
-    if (this.#nonce !== undefined) return this.#judge(readDirectives(token), this.#nonce)
+    if (this.#nonce !== undefined) return this.#verifyResponse(readDirectives(token), this.#nonce)
     if (token.length > 0) throw saslFailure('DIGEST-MD5 must not have an initial response')
     const { server, randomBytes } = this.#options
-    this.#nonce = nonceOf(randomBytes)
+    this.#nonce = createNonce(randomBytes)
     const asked = `realm=${quoted(server)},nonce=${quoted(this.#nonce)}`
     return Buffer.from(`${asked},charset=utf-8,algorithm=md5-sess`)
   }
 
-  #judge(given: Directives, nonce: string): Uint8Array {
+  #verifyResponse(given: Directives, nonce: string): Uint8Array {
     const { service, server } = this.#options
     const of = (name: string): string => given.get(name) ?? ''
     const username = of('username')
-    const said = {
+    const fields = {
       username,
       realm: of('realm'),
       nonce,
@@ -128,24 +128,24 @@ export class DigestMd5Acceptance implements SaslAcceptance {
     }
     const isForUs =
       of('nonce') === nonce &&
-      of('nc') === COUNT &&
-      said.realm === server &&
-      said.uri.toLowerCase() === `${service}/${server}` &&
+      of('nc') === NONCE_COUNT &&
+      fields.realm === server &&
+      fields.uri.toLowerCase() === `${service}/${server}` &&
       (given.get('qop') ?? 'auth') === 'auth'
     const password = this.#passwords.get(username)
     // Compute the digest for an unknown user too, so that timing does not reveal which users exist.
-    const isProven = of('response') === digestOf(said, password ?? '', 'AUTHENTICATE')
+    const isProven = of('response') === digestOf(fields, password ?? '', 'AUTHENTICATE')
     if (!isForUs || password === undefined || !isProven) {
       throw saslFailure('DIGEST-MD5: digest response format violation. Mismatched response.')
     }
     this.#user = username
-    return Buffer.from(`rspauth=${digestOf(said, password, '')}`)
+    return Buffer.from(`rspauth=${digestOf(fields, password, '')}`)
   }
 
   release(): void {}
 }
 
-interface Said {
+interface DigestFields {
   readonly username: string
   readonly realm: string
   readonly nonce: string
@@ -156,13 +156,19 @@ interface Said {
 }
 
 /** Computes a response digest. `method` is AUTHENTICATE for the client and empty for the server. */
-export function digestOf(said: Said, password: string, method: string): string {
-  const { username, realm, nonce, cnonce, uri, authzid } = said
-  const secret = md5(shortest(username), ':', shortest(realm), ':', shortest(password)).digest()
+export function digestOf(fields: DigestFields, password: string, method: string): string {
+  const { username, realm, nonce, cnonce, uri, authzid } = fields
+  const secret = md5(
+    encodeForDigest(username),
+    ':',
+    encodeForDigest(realm),
+    ':',
+    encodeForDigest(password),
+  ).digest()
   const more = authzid === undefined ? [] : [':', authzid]
   const first = md5(secret, `:${nonce}:${cnonce}`, ...more).digest('hex')
   const second = md5(`${method}:${uri}`).digest('hex')
-  return md5([first, nonce, COUNT, cnonce, 'auth', second].join(':')).digest('hex')
+  return md5([first, nonce, NONCE_COUNT, cnonce, 'auth', second].join(':')).digest('hex')
 }
 
 function md5(...parts: readonly (string | Uint8Array)[]): ReturnType<typeof createHash> {
@@ -172,12 +178,12 @@ function md5(...parts: readonly (string | Uint8Array)[]): ReturnType<typeof crea
 }
 
 /** Encodes the text in ISO 8859-1 if possible, otherwise in UTF-8, as RFC 2831 requires. */
-function shortest(text: string): Buffer {
+function encodeForDigest(text: string): Buffer {
   const latin = Buffer.from(text, 'latin1')
   return latin.toString('latin1') === text ? latin : Buffer.from(text, 'utf8')
 }
 
-function nonceOf(randomBytes: DigestOptions['randomBytes']): string {
+function createNonce(randomBytes: DigestOptions['randomBytes']): string {
   return Buffer.from(randomBytes(NONCE_BYTES)).toString('base64')
 }
 
@@ -196,7 +202,7 @@ function readDirectives(bytes: Uint8Array): Directives {
   const reader = new RegExp(DIRECTIVE)
   while (reader.lastIndex < text.length) {
     const [, name, inQuotes, plain] = reader.exec(text) ?? []
-    if (name === undefined) throw saslFailure('DIGEST-MD5: what came is no list of directives')
+    if (name === undefined) throw saslFailure('DIGEST-MD5: the received token is malformed')
     if (!found.has(name)) found.set(name, inQuotes?.replace(/\\([^])/g, '$1') ?? plain ?? '')
   }
   return found

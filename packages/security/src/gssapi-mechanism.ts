@@ -21,8 +21,8 @@ const OFFER_BYTES = 4
  * The maximum message size that we advertise, in three bytes: 65,536, as in Java. A client that
  * chooses no security layer sends 0 instead.
  */
-const LONGEST = [0x01, 0x00, 0x00]
-const SIGNED = { sealed: false }
+const MESSAGE_SIZE_MAX = [0x01, 0x00, 0x00]
+const SIGNED = { encrypted: false }
 
 export class GssapiMechanism {
   readonly #context: SecurityContext
@@ -54,7 +54,7 @@ export class GssapiMechanism {
       throw saslFailure('No common protection layer between client and server')
     }
     this.#protection = chosen
-    const longest = chosen === 'authentication' ? [0, 0, 0] : LONGEST
+    const longest = chosen === 'authentication' ? [0, 0, 0] : MESSAGE_SIZE_MAX
     return this.#context.wrap(new Uint8Array([LAYER[chosen], ...longest]), SIGNED)
   }
 }
@@ -97,7 +97,7 @@ export class GssapiAcceptor {
     if (this.#hasOffered) return this.#onChoice(this.#context.unwrap(token).bytes)
     this.#hasOffered = true
     const mask = this.#offered.reduce((sum, protection) => sum | LAYER[protection], 0)
-    return this.#context.wrap(new Uint8Array([mask, ...LONGEST]), SIGNED)
+    return this.#context.wrap(new Uint8Array([mask, ...MESSAGE_SIZE_MAX]), SIGNED)
   }
 
   /**

@@ -57,9 +57,9 @@ export interface SecurityContext {
   readonly isEstablished: boolean
   /** The client's full principal. */
   readonly initiator: string
-  wrap(bytes: Uint8Array, options: { readonly sealed: boolean }): Uint8Array
+  wrap(bytes: Uint8Array, options: { readonly encrypted: boolean }): Uint8Array
   /** Throws `GssError` if the token was modified, replayed or received out of order. */
-  unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly sealed: boolean }
+  unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly encrypted: boolean }
   /** Frees the keys. The context must not be used afterwards. */
   release(): void
 }

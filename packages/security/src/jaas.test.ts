@@ -10,7 +10,7 @@ Server {
 };
 `
 
-test('a server with Kerberos', () => {
+test('reads a server section with a Kerberos login module', () => {
   expect(new JaasFile(SERVER, 'jaas.conf').server('Server')).toEqual({
     kind: 'kerberos',
     keytab: '/etc/security/zk.keytab',
@@ -18,7 +18,7 @@ test('a server with Kerberos', () => {
   })
 })
 
-test('a server with users; a sign of the format may stand in a password', () => {
+test('reads the users of a server section, with punctuation and quotes in their passwords', () => {
   const text = `\uFEFFServer{\r\n org.apache.zookeeper.server.auth.DigestLoginModule required
     user_super='a;b{c}' user_bob="say \\"ja\\" // \\\\" user_x=plain;};`
   const identity = new JaasFile(text, 'jaas.conf').server('Server')
@@ -30,7 +30,7 @@ test('a server with users; a sign of the format may stand in a password', () => 
   ])
 })
 
-describe('a client', () => {
+describe('a client section', () => {
   const client = (module: string): unknown =>
     new JaasFile(`Client { ${module}; };`, 'jaas.conf').client('Client')
   const KERBEROS = 'com.sun.security.auth.module.Krb5LoginModule required'
@@ -46,7 +46,7 @@ describe('a client', () => {
       `${DIGEST} username="bob" password="p"`,
       { kind: 'digest', identity: { username: 'bob', password: 'p' } },
     ],
-  ])('%s', (module, identity) => {
+  ])('reads the credentials from %s', (module, identity) => {
     expect(client(module)).toEqual(identity)
   })
 
@@ -56,17 +56,17 @@ describe('a client', () => {
       /"Client": Krb5LoginModule needs the option keyTab/,
     ],
     [`${DIGEST} username=bob`, /DigestLoginModule needs the option password/],
-    ['org.example.Own required', /login module org\.example\.Own is not offered/],
-    [`${DIGEST} username="bob`, /line 1: a quote that does not end/],
-    [`${DIGEST} password hunter2`, /line 1 has another word where = is due/],
-    [`${DIGEST} username=;`, /line 1 has ";" where the value of username is due/],
-    [`${KERBEROS} useTicketCache=true ticketCache=/t`, /ticketCache is not offered.*KRB5CCNAME/],
-  ])('%s is told', (module, message) => {
+    ['org.example.Own required', /login module org\.example\.Own is not supported/],
+    [`${DIGEST} username="bob`, /line 1: a quoted string is not closed/],
+    [`${DIGEST} password hunter2`, /line 1 has a word where = is expected/],
+    [`${DIGEST} username=;`, /line 1 has ";" where the value of username is expected/],
+    [`${KERBEROS} useTicketCache=true ticketCache=/t`, /ticketCache is not supported.*KRB5CCNAME/],
+  ])('reports what is wrong with %s', (module, message) => {
     expect(() => client(module)).toThrow(message)
   })
 })
 
-test('no password stands in what is printed of it', () => {
+test('serializing a JaasFile does not reveal passwords', () => {
   const text = 'Client { x.DigestLoginModule required username=bob password=hunter2; };'
   expect(JSON.stringify(new JaasFile(text, 'jaas.conf'))).not.toContain('hunter2')
 })

@@ -70,14 +70,15 @@ export class JaasFile {
   /** Parses `text`, using `name` in error messages. Throws `JaasError` on a syntax error. */
   constructor(text: string, name: string) {
     this.#name = name
-    const tokens = tokensOf(readable(text, name), name)
+    const tokens = tokenize(readable(text, name), name)
     const next = (what: string, sign?: string): string => {
       const token = tokens.shift()
       const isRight =
         sign === undefined ? token?.kind === 'word' : token?.kind === 'sign' && token.text === sign
       if (token !== undefined && isRight) return token.text
-      const found = token === undefined ? 'the file ends' : `line ${token.line} has ${shown(token)}`
-      throw new JaasError(`${name}: ${found} where ${what} is due`)
+      const found =
+        token === undefined ? 'the file ends' : `line ${token.line} has ${describeToken(token)}`
+      throw new JaasError(`${name}: ${found} where ${what} is expected`)
     }
     const isNext = (sign: string): boolean => {
       const [token] = tokens
@@ -92,7 +93,7 @@ export class JaasFile {
         next('required, requisite, sufficient or optional')
         const options = new Map<string, string>()
         while (!isNext(';')) {
-          const option = next('an option, or the ; behind the last one,')
+          const option = next('an option, or the ; after the last option,')
           next('=', '=')
           // Of Java's `${name}` expansions, only the path separator `${/}` is supported.
           options.set(option, next(`the value of ${option}`).replaceAll('${/}', '/'))
@@ -101,8 +102,9 @@ export class JaasFile {
         modules.push({ className, options })
       }
       next('}', '}')
-      next('the ; behind a section', ';')
-      if (this.#sections.has(section)) throw new JaasError(`${name}: two sections "${section}"`)
+      next('the ; after a section', ';')
+      if (this.#sections.has(section))
+        throw new JaasError(`${name}: duplicate section "${section}"`)
       this.#sections.set(section, modules)
     }
   }
@@ -119,8 +121,8 @@ export class JaasFile {
       const keytab = options.get('keyTab')?.replace(/^FILE:/, '')
       if (!isOn(options, 'useKeyTab')) {
         if (!options.has('ticketCache')) return { kind: 'kerberos', credential: 'ticketCache' }
-        const remedy = 'remove it, and name the file in the environment, as KRB5CCNAME'
-        throw new JaasError(`${this.#name}: "${section}": ticketCache is not offered: ${remedy}`)
+        const remedy = 'remove the option, and set the environment variable KRB5CCNAME to the file'
+        throw new JaasError(`${this.#name}: "${section}": ticketCache is not supported: ${remedy}`)
       }
       if (keytab !== undefined && principal !== undefined) {
         return { kind: 'kerberos', credential: { keytab, principal } }
@@ -161,8 +163,8 @@ export class JaasFile {
     if (first === undefined) throw new JaasError(`${this.#name}: "${section}" has no login module`)
     const digest = modules.filter(({ className }) => className.endsWith('DigestLoginModule'))
     if (digest.length === 0) {
-      const known = 'Krb5LoginModule and DigestLoginModule are'
-      const what = `login module ${first.className} is not offered, ${known}`
+      const remedy = 'use Krb5LoginModule or DigestLoginModule'
+      const what = `login module ${first.className} is not supported; ${remedy}`
       throw new JaasError(`${this.#name}: "${section}": ${what}`)
     }
     const options = new Map(digest.flatMap(each => [...each.options]))
@@ -176,20 +178,20 @@ export class JaasFile {
 }
 
 /** Describes an unexpected token. A word is not quoted, because it might be a password. */
-function shown({ kind, text }: Token): string {
-  return kind === 'sign' ? `"${text}"` : 'another word'
+function describeToken({ kind, text }: Token): string {
+  return kind === 'sign' ? `"${text}"` : 'a word'
 }
 
 function isOn(options: Module['options'], name: string): boolean {
   return options.get(name)?.toLowerCase() === 'true'
 }
 
-function tokensOf(text: string, name: string): Token[] {
+function tokenize(text: string, name: string): Token[] {
   const found: Token[] = []
   let line = 1
   for (const [all, double, single, sign, word, wrong] of text.matchAll(TOKEN)) {
     if (wrong !== undefined) {
-      throw new JaasError(`${name}: line ${line}: a quote that does not end on its line`)
+      throw new JaasError(`${name}: line ${line}: a quoted string is not closed on the same line`)
     }
     const inQuotes = double ?? single
     if (inQuotes !== undefined) found.push({ kind: 'word', text: unescape(inQuotes), line })

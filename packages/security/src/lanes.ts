@@ -2,7 +2,7 @@
  * A semaphore that runs at most `count` tasks at once. Other tasks wait in first-in, first-out
  * order.
  */
-export class Lanes {
+export class Semaphore {
   #freeCount: number
   readonly #waiting: (() => void)[] = []
 

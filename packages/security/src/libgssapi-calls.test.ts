@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { Lanes } from './lanes.ts'
+import { Semaphore } from './lanes.ts'
 import { Calls } from './libgssapi-calls.ts'
 
 const FAILURE = 0x000d_0000
 const KDC_UNREACHABLE = -1_765_328_228 >>> 0
 
-test('what waits behind a call that no KDC answers does not ask, and what comes later does', async () => {
+test('queued calls fail together when the KDC is unreachable, and later calls try again', async () => {
   const native = { display_status: () => 0, release_buffer: () => 0 }
-  const calls = new Calls(native, new Lanes(1))
+  const calls = new Calls(native, new Semaphore(1))
   let askedCount = 0
   const ask = {
     async: (minor: [number], done: (error: null, major: number) => void) => {
@@ -16,9 +16,9 @@ test('what waits behind a call that no KDC answers does not ask, and what comes 
       setImmediate(() => done(null, FAILURE))
     },
   }
-  const found = await Promise.allSettled([1, 2, 3].map(() => calls.runAside(ask)))
+  const found = await Promise.allSettled([1, 2, 3].map(() => calls.runOnThread(ask)))
   expect(found.map(({ reason }) => reason.isKdcSilent)).toEqual([true, true, true])
   expect(askedCount).toBe(1)
-  await expect(calls.runAside(ask)).rejects.toMatchObject({ isKdcSilent: true })
+  await expect(calls.runOnThread(ask)).rejects.toMatchObject({ isKdcSilent: true })
   expect(askedCount).toBe(2)
 })

@@ -4,7 +4,7 @@
  */
 import { GssError } from './gssapi.ts'
 import type { TicketForm } from './gssapi.ts'
-import type { Lanes } from './lanes.ts'
+import type { Semaphore } from './lanes.ts'
 import type { Functions, GssBuffer, NativeFunction, Pointer } from './libgssapi-functions.ts'
 
 export const KRB5_MECHANISM = oid(0x2a, 0x86, 0x48, 0x86, 0xf7, 0x12, 0x01, 0x02, 0x02)
@@ -15,7 +15,7 @@ const SPNEGO_MECHANISM = oid(0x2b, 0x06, 0x01, 0x05, 0x05, 0x02)
 const KRB5_ALONE = { count: 1, elements: [KRB5_MECHANISM] }
 const KRB5_AND_SPNEGO = { count: 2, elements: [KRB5_MECHANISM, SPNEGO_MECHANISM] }
 
-export const OTHER_MECHANISM = 'the login is by another mechanism than Kerberos 5'
+export const OTHER_MECHANISM = 'the login uses a mechanism other than Kerberos 5'
 
 /** Requests mutual authentication, replay detection, sequencing, confidentiality and integrity. */
 const INITIATOR_FLAGS = 0x02 | 0x04 | 0x08 | 0x10 | 0x20
@@ -41,31 +41,31 @@ const text = { encode: new TextEncoder(), decode: new TextDecoder() }
 
 export class Calls {
   readonly native: Functions
-  readonly #lanes: Lanes
+  readonly #threads: Semaphore
   #callCount = 0
   /** The latest "KDC unreachable" error, and the number of calls that had been queued by then. */
-  #silence: { readonly error: GssError; readonly callCount: number } | undefined
+  #kdcFailure: { readonly error: GssError; readonly callCount: number } | undefined
 
-  constructor(native: Functions, lanes: Lanes) {
+  constructor(native: Functions, threads: Semaphore) {
     this.native = native
-    this.#lanes = lanes
+    this.#threads = threads
   }
 
   run(call: NativeFunction, ...values: unknown[]): number {
     const minor: [number] = [0]
-    return this.#judge(call(minor, ...values), minor[0])
+    return this.#checkStatus(call(minor, ...values), minor[0])
   }
 
   /**
    * Runs a library call on a worker thread. If a call finds the KDC unreachable, all calls that are
    * already queued fail with the same error. Otherwise each would wait for its own timeout of 20 s.
    */
-  runAside(call: NativeFunction, ...values: unknown[]): Promise<number> {
+  runOnThread(call: NativeFunction, ...values: unknown[]): Promise<number> {
     this.#callCount += 1
     const number = this.#callCount
-    return this.#lanes.run(async () => {
-      if (this.#silence !== undefined && number <= this.#silence.callCount)
-        throw this.#silence.error
+    return this.#threads.run(async () => {
+      if (this.#kdcFailure !== undefined && number <= this.#kdcFailure.callCount)
+        throw this.#kdcFailure.error
       const minor: [number] = [0]
       const major = await new Promise<number>((resolve, reject) => {
         call.async(minor, ...values, (error: Error | null, status: number) => {
@@ -74,10 +74,10 @@ export class Calls {
         })
       })
       try {
-        return this.#judge(major, minor[0])
+        return this.#checkStatus(major, minor[0])
       } catch (error) {
         if (error instanceof GssError && error.isKdcSilent) {
-          this.#silence = { error, callCount: this.#callCount }
+          this.#kdcFailure = { error, callCount: this.#callCount }
         }
         throw error
       }
@@ -122,7 +122,7 @@ export class Calls {
     return bytes
   }
 
-  #judge(major: number, minor: number): number {
+  #checkStatus(major: number, minor: number): number {
     if (major === COMPLETE || major === CONTINUE_NEEDED) return major
     const routine = major & ROUTINE_ERROR_MASK
     const isExpired = routine === CREDENTIALS_EXPIRED || minor === TICKET_EXPIRED
@@ -133,7 +133,7 @@ export class Calls {
 
   /** Returns the Kerberos error text for a status, or the generic GSSAPI text if there is none. */
   #statusText(major: number, minor: number): string {
-    if ((major & ERROR_MASK) === 0) return 'a message is missing, came again or came out of order'
+    if ((major & ERROR_MASK) === 0) return 'a message is missing, replayed or out of order'
     // Kerberos reports a missing key in the minor status. Without a minor status, the error comes
     // from the GSSAPI layer, which has no credential for the peer's mechanism.
     if ((major & ROUTINE_ERROR_MASK) === NO_CREDENTIAL && minor === 0) return OTHER_MECHANISM
@@ -168,7 +168,7 @@ export async function acquireCredential(
   const elements = Object.entries(store).map(([key, value]) => ({ key, value }))
   const credential: [Pointer] = [null]
   const lifeSeconds: [number] = [0]
-  await calls.runAside(
+  await calls.runOnThread(
     calls.native.acquire_cred_from,
     ...[name, LIFE_DEFAULT, form === 'spnego' ? KRB5_AND_SPNEGO : KRB5_ALONE],
     ...[usage, { count: elements.length, elements }, credential, null, lifeSeconds],
@@ -200,7 +200,7 @@ export async function initiatorStep(
   const answer: GssBuffer = {}
   const given = token === undefined ? null : bufferOf(token)
   const lifeSeconds: [number] = [0]
-  const major = await calls.runAside(
+  const major = await calls.runOnThread(
     calls.native.init_sec_context,
     ...[credential, context, target, KRB5_MECHANISM, INITIATOR_FLAGS, LIFE_DEFAULT],
     ...[null, given, null, answer, null, lifeSeconds],

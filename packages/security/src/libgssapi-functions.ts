@@ -30,7 +30,7 @@ export interface NativeFunction {
   readonly async: (...values: unknown[]) => void
 }
 
-type FunctionName = keyof ReturnType<typeof signaturesOf>
+type FunctionName = keyof ReturnType<typeof declareSignatures>
 type Signature = Parameters<LibraryHandle['func']>[3]
 
 export type Functions = Readonly<Record<FunctionName, NativeFunction>> & {
@@ -45,14 +45,17 @@ export type Functions = Readonly<Record<FunctionName, NativeFunction>> & {
 export async function loadLibrary(): Promise<Functions> {
   const { default: ffi } = await import('koffi').catch((cause: unknown) => {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new GssError(`Kerberos cannot be used, because koffi does not load: ${why}`, false)
+    throw new GssError(
+      `Kerberos cannot be used, because the native module koffi does not load: ${why}`,
+      false,
+    )
   })
   const settings = ffi.config()
   if (settings.async_stack_size !== THREAD_STACK_BYTES) {
     ffi.config({ ...settings, async_stack_size: THREAD_STACK_BYTES })
   }
   const library = openLibrary(ffi)
-  const functions = Object.entries(signaturesOf(ffi)).map(([name, values]) => {
+  const functions = Object.entries(declareSignatures(ffi)).map(([name, values]) => {
     const minor = ffi.out(ffi.pointer('uint32_t'))
     return [name, library.func(`gss_${name}`, 'uint32_t', [minor, ...values])]
   })
@@ -94,7 +97,7 @@ function openLibrary(ffi: typeof koffi): LibraryHandle {
 }
 
 /** Returns the parameter types of each function, except for the first one, the minor status. */
-function signaturesOf(ffi: typeof koffi) {
+function declareSignatures(ffi: typeof koffi) {
   const anything = 'void *'
   const number = 'uint32_t'
   const handleOut = ffi.out(ffi.pointer(anything))

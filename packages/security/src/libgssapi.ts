@@ -12,7 +12,7 @@ import type {
   TicketForm,
 } from './gssapi.ts'
 import { KeytabTickets } from './keytab-tickets.ts'
-import { Lanes } from './lanes.ts'
+import { Semaphore } from './lanes.ts'
 import {
   acquireCredential,
   bufferOf,
@@ -39,13 +39,13 @@ const THREADS_MAX = 2
 
 export class LibGssapi implements Gssapi {
   static #loaded: Promise<LibGssapi> | undefined
-  readonly #asking: Calls
-  readonly #local: Calls
+  readonly #kdcCalls: Calls
+  readonly #localCalls: Calls
   readonly #tickets = new Map<string, KeytabTickets>()
 
   private constructor(native: Functions) {
-    this.#asking = new Calls(native, new Lanes(THREADS_MAX))
-    this.#local = new Calls(native, new Lanes(1))
+    this.#kdcCalls = new Calls(native, new Semaphore(THREADS_MAX))
+    this.#localCalls = new Calls(native, new Semaphore(1))
   }
 
   /** Returns the process-wide instance. Rejects with a `GssError` that says what to install. */
@@ -56,23 +56,29 @@ export class LibGssapi implements Gssapi {
 
   initiate(service: string, from: InitiatorCredential): SecurityContext {
     const tickets = from === 'ticketCache' ? undefined : this.#ticketsOf(from)
-    const calls = tickets?.has(service) === true ? this.#local : this.#asking
+    const calls = tickets?.has(service) === true ? this.#localCalls : this.#kdcCalls
     return new LibContext(calls, new Initiating(calls, service, tickets))
   }
 
   accept(keytab?: string, principal?: string, form?: TicketForm): SecurityContext {
-    return new LibContext(this.#local, new Accepting(this.#local, { keytab, principal, form }))
+    return new LibContext(
+      this.#localCalls,
+      new Accepting(this.#localCalls, { keytab, principal, form }),
+    )
   }
 
   async checkKeytab(keytab?: string, principal?: string): Promise<void> {
     try {
-      releaseCredential(this.#local, await acceptorCredential(this.#local, { keytab, principal }))
+      releaseCredential(
+        this.#localCalls,
+        await acceptorCredential(this.#localCalls, { keytab, principal }),
+      )
     } catch (error) {
       if (!(error instanceof GssError)) throw error
       const where = keytab ?? "the system's keytab"
       const isNamed = keytab !== undefined && principal !== undefined
       const cause = isNamed ? await keytabProblem(keytab, principal) : undefined
-      const what = `${where} has no key for ${principal ?? 'anybody'}: ${cause ?? error.message}`
+      const what = `${where} has no key for ${principal ?? 'any principal'}: ${cause ?? error.message}`
       throw new GssError(what, error.lacksCredential)
     }
   }
@@ -83,13 +89,13 @@ export class LibGssapi implements Gssapi {
 
   #ticketsOf(from: KeytabCredential): KeytabTickets {
     const key = `${from.principal}\n${from.keytab}`
-    const found = this.#tickets.get(key) ?? new KeytabTickets(this.#asking, from)
+    const found = this.#tickets.get(key) ?? new KeytabTickets(this.#kdcCalls, from)
     this.#tickets.set(key, found)
     return found
   }
 
   principal(name: string): string {
-    const calls = this.#local
+    const calls = this.#localCalls
     const given = calls.importName(name)
     const full: [Pointer] = [null]
     try {
@@ -129,7 +135,7 @@ class LibContext implements SecurityContext {
   }
 
   get initiator(): string {
-    return this.#side.initiator(this.#held())
+    return this.#side.initiator(this.#handle())
   }
 
   async step(token?: Uint8Array): Promise<Uint8Array> {
@@ -144,29 +150,37 @@ class LibContext implements SecurityContext {
     }
   }
 
-  wrap(bytes: Uint8Array, { sealed }: { readonly sealed: boolean }): Uint8Array {
+  wrap(bytes: Uint8Array, { encrypted }: { readonly encrypted: boolean }): Uint8Array {
     const { native } = this.#calls
     const wrapped: GssBuffer = {}
-    const isSealed = [0]
-    const context = this.#held()
-    this.#calls.run(native.wrap, context, Number(sealed), 0, bufferOf(bytes), isSealed, wrapped)
+    const isEncrypted = [0]
+    const context = this.#handle()
+    this.#calls.run(
+      native.wrap,
+      context,
+      Number(encrypted),
+      0,
+      bufferOf(bytes),
+      isEncrypted,
+      wrapped,
+    )
     const token = this.#calls.take(wrapped)
-    if (sealed && isSealed[0] === 0) throw new GssError('this context cannot encrypt', false)
+    if (encrypted && isEncrypted[0] === 0) throw new GssError('this context cannot encrypt', false)
     return token
   }
 
-  unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly sealed: boolean } {
+  unwrap(token: Uint8Array): { readonly bytes: Uint8Array; readonly encrypted: boolean } {
     const { native } = this.#calls
     const plain: GssBuffer = {}
-    const isSealed = [0]
-    this.#calls.run(native.unwrap, this.#held(), bufferOf(token), plain, isSealed, null)
-    return { bytes: this.#calls.take(plain), sealed: isSealed[0] !== 0 }
+    const isEncrypted = [0]
+    this.#calls.run(native.unwrap, this.#handle(), bufferOf(token), plain, isEncrypted, null)
+    return { bytes: this.#calls.take(plain), encrypted: isEncrypted[0] !== 0 }
   }
 
   /**
    * Returns the context handle. Throws if the connection closed and released it in the meantime.
    */
-  #held(): Pointer {
+  #handle(): Pointer {
     if (this.#isReleased) throw new GssError('the connection has ended', false)
     return this.#context[0]
   }
@@ -206,7 +220,7 @@ class Initiating implements Side {
   async step(context: [Pointer], token?: Uint8Array): Promise<readonly [boolean, Uint8Array]> {
     const { isDone, answer } = await (this.#target === null
       ? this.#begin(context)
-      : this.#go(context, token))
+      : this.#runStep(context, token))
     return [isDone, answer]
   }
 
@@ -214,24 +228,27 @@ class Initiating implements Side {
   async #begin(context: [Pointer]): ReturnType<typeof initiatorStep> {
     this.#target = this.#calls.importName(this.#service)
     const tickets = this.#tickets
-    if (tickets === undefined) return this.#go(context)
-    return this.#show(tickets, context).catch(async (error: unknown) => {
+    if (tickets === undefined) return this.#runStep(context)
+    return this.#startWithTickets(tickets, context).catch(async (error: unknown) => {
       if (!(error instanceof GssError) || !error.lacksCredential) throw error
       await tickets.renew()
-      return this.#show(tickets, context)
+      return this.#startWithTickets(tickets, context)
     })
   }
 
-  async #show(tickets: KeytabTickets, context: [Pointer]): ReturnType<typeof initiatorStep> {
+  async #startWithTickets(
+    tickets: KeytabTickets,
+    context: [Pointer],
+  ): ReturnType<typeof initiatorStep> {
     const { credential, services } = await tickets.credential(this.#calls)
     releaseCredential(this.#calls, this.#credential)
     this.#credential = credential
-    const found = await this.#go(context)
+    const found = await this.#runStep(context)
     services.add(this.#service)
     return found
   }
 
-  #go(context: [Pointer], token?: Uint8Array): ReturnType<typeof initiatorStep> {
+  #runStep(context: [Pointer], token?: Uint8Array): ReturnType<typeof initiatorStep> {
     const target = this.#target
     return initiatorStep(this.#calls, { credential: this.#credential, context, target, token })
   }
@@ -278,7 +295,7 @@ class Accepting implements Side {
     const answer: GssBuffer = {}
     const initiator: [Pointer] = [null]
     const mechanism: [Pointer] = [null]
-    const major = await calls.runAside(
+    const major = await calls.runOnThread(
       calls.native.accept_sec_context,
       ...[context, this.#credential, bufferOf(token ?? new Uint8Array(0)), null, initiator],
       ...[mechanism, answer, null, null, null],

@@ -35,7 +35,7 @@ export class KerberosAcceptance implements SaslAcceptance {
   }
 
   async evaluate(token: Uint8Array): Promise<Uint8Array | undefined> {
-    if (this.#user !== undefined) throw saslFailure('the login is over')
+    if (this.#user !== undefined) throw saslFailure('the SASL login is already complete')
     const challenge = await this.#mechanism.evaluate(token)
     if (this.#mechanism.protection === undefined) return challenge
     this.#user = this.#context.initiator

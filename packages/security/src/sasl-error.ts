@@ -23,6 +23,8 @@ export function saslFailure(message: string): SaslError {
  * The error for an empty challenge, which a ZooKeeper server sends if it has no JAAS file or its
  * JAAS file has no server section.
  */
-export function noLoginThere(): SaslError {
-  return saslFailure('the server lets nobody log in by SASL: it has no JAAS file for it')
+export function saslNotConfigured(): SaslError {
+  return saslFailure(
+    'the server does not accept SASL logins: it has no JAAS configuration for them',
+  )
 }

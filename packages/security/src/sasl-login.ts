@@ -1,6 +1,6 @@
 import type { InitiatorCredential, SecurityContext } from './gssapi.ts'
 import { GssapiMechanism } from './gssapi-mechanism.ts'
-import { noLoginThere } from './sasl-error.ts'
+import { saslNotConfigured } from './sasl-error.ts'
 
 /** The client side of a SASL login, independent of the mechanism and the transport. */
 export interface SaslLogin {
@@ -26,7 +26,7 @@ export class GssapiLogin implements SaslLogin {
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
     // The client has sent its choice of protection, so the server's reply contains no challenge.
     if (this.#mechanism.protection !== undefined) return undefined
-    if (challenge?.length === 0) throw noLoginThere()
+    if (challenge?.length === 0) throw saslNotConfigured()
     return this.#mechanism.evaluate(challenge)
   }
 

@@ -2,7 +2,7 @@ const MARKS: readonly (readonly [first: number, second: number, encoding: string
   [0xff, 0xfe, 'utf-16le'],
   [0xfe, 0xff, 'utf-16be'],
 ]
-const SENTENCE = 'its bytes are not UTF-8: save it as UTF-8'
+const NOT_UTF8 = 'the file is not valid UTF-8: save it as UTF-8'
 
 /**
  * Decodes a hand-edited text file as UTF-8, or as UTF-16 if it has a byte-order mark. Throws a
@@ -13,13 +13,13 @@ export function textOfFile(bytes: Uint8Array): string {
   try {
     return plainText(new TextDecoder(marked?.[2] ?? 'utf-8', { fatal: true }).decode(bytes))
   } catch (error) {
-    if (error instanceof TypeError) throw new RangeError(SENTENCE)
+    if (error instanceof TypeError) throw new RangeError(NOT_UTF8)
     throw error
   }
 }
 
 /** Returns already decoded text. Throws `RangeError` if NUL or U+FFFD reveals a wrong encoding. */
 export function plainText(text: string): string {
-  if (/[\0\ufffd]/.test(text)) throw new RangeError(SENTENCE)
+  if (/[\0\ufffd]/.test(text)) throw new RangeError(NOT_UTF8)
   return text
 }

@@ -47,7 +47,7 @@ async function kept(isThere = true) {
   return { keeper, kdc, said, passTo, suspend }
 }
 
-test('new tickets are fetched at half of their life', async () => {
+test('renews the tickets after half of their lifetime', async () => {
   const { keeper, kdc, passTo } = await kept()
   await passTo(4.9)
   expect(kdc.askedCount).toBe(1)
@@ -59,27 +59,27 @@ test('new tickets are fetched at half of their life', async () => {
   expect(kdc.askedCount).toBe(4)
 })
 
-test('a host that was suspended beyond their life has new ones a minute later', async () => {
+test('renews expired tickets within a minute after a suspended host resumes', async () => {
   const { keeper, passTo, suspend } = await kept()
   await passTo(1)
   suspend(12)
-  expect(keeper.whyLockedOut()).toMatch(/ended/)
+  expect(keeper.whyLockedOut()).toMatch(/expired/)
   await passTo(13.02)
   expect(keeper.whyLockedOut()).toBeUndefined()
 })
 
-test('while no KDC answers it says once until when they serve, and once that they do not', async () => {
+test('while no KDC responds, logs one warning before the tickets expire and one error afterwards', async () => {
   const { keeper, kdc, said, passTo } = await kept()
   said.length = 0
   kdc.isThere = false
   await passTo(9.9)
   expect(said).toEqual([
-    'no new Kerberos tickets: Cannot contact any KDC. Those that are here serve until ' +
-      '1970-01-01T10:00:00.000Z; then no new connection can log in',
+    'no new Kerberos tickets: Cannot contact any KDC. The current tickets expire at ' +
+      '1970-01-01T10:00:00.000Z; after that, new connections cannot log in',
   ])
   expect(keeper.whyLockedOut()).toBeUndefined()
   await passTo(12)
-  const ended = 'the Kerberos tickets of nn/host@R ended at 1970-01-01T10:00:00.000Z'
+  const ended = 'the Kerberos tickets of nn/host@R expired at 1970-01-01T10:00:00.000Z'
   expect(said.slice(1)).toEqual([expect.stringContaining(ended)])
   expect(keeper.whyLockedOut()).toBe(ended)
   kdc.isThere = true
@@ -87,7 +87,7 @@ test('while no KDC answers it says once until when they serve, and once that the
   expect(keeper.whyLockedOut()).toBeUndefined()
 })
 
-test('a daemon starts without a KDC, and has its tickets soon after one is there', async () => {
+test('a daemon starts without a KDC, and gets its tickets soon after the KDC is back', async () => {
   const { keeper, kdc, passTo } = await kept(false)
   expect(keeper.whyLockedOut()).toBe('there are no Kerberos tickets of nn/host@R yet')
   kdc.isThere = true

@@ -15,7 +15,7 @@ export interface TicketKeeperOptions extends Surroundings {
 
 const RETRY_MS_MIN = 5_000
 const RETRY_MS_MAX = 60_000
-const LOOK_MS = 60_000
+const CLOCK_CHECK_INTERVAL_MS = 60_000
 
 /**
  * Renews a daemon's Kerberos tickets in the background after half of their lifetime, so that a
@@ -28,7 +28,7 @@ export class TicketKeeper {
   #lifeMs = 0
   #endsMs = 0
   /** The last message about a failed renewal, which is not logged again. */
-  #told = ''
+  #lastLogged = ''
 
   constructor(options: TicketKeeperOptions) {
     this.#options = options
@@ -59,7 +59,7 @@ export class TicketKeeper {
     const { clock, credential } = this.#options
     if (clock.wallTime() < this.#endsMs) return undefined
     const what = `Kerberos tickets of ${credential.principal}`
-    return this.#endsMs === 0 ? `there are no ${what} yet` : `the ${what} ended at ${this.#ends}`
+    return this.#endsMs === 0 ? `there are no ${what} yet` : `the ${what} expired at ${this.#ends}`
   }
 
   stop(): void {
@@ -76,11 +76,11 @@ export class TicketKeeper {
     this.#endsMs = clock.wallTime() + lifeMs
     const { principal } = credential
     for (const [service, why] of refused) {
-      logger.warn({ principal, service }, `the KDC gives no ticket for ${service}: ${why}`)
+      logger.warn({ principal, service }, `the KDC refused a ticket for ${service}: ${why}`)
     }
     const text = `the Kerberos tickets of ${principal} are valid until ${this.#ends}`
     logger.info({ principal, validUntil: this.#ends }, text)
-    this.#told = ''
+    this.#lastLogged = ''
     this.#plan(lifeMs / 2)
   }
 
@@ -99,7 +99,7 @@ export class TicketKeeper {
    */
   #wait(leftMs: number, dueMs: number): void {
     const { clock } = this.#options
-    const pieceMs = Math.min(leftMs, LOOK_MS)
+    const pieceMs = Math.min(leftMs, CLOCK_CHECK_INTERVAL_MS)
     this.#cancel = clock.after(pieceMs, () => {
       if (leftMs > pieceMs && clock.wallTime() < dueMs) return this.#wait(leftMs - pieceMs, dueMs)
       void this.#renew().catch((error: unknown) => this.#onFailed(error))
@@ -114,11 +114,11 @@ export class TicketKeeper {
     const fields = { principal: credential.principal, error: error.message }
     const until =
       why === undefined
-        ? `Those that are here serve until ${this.#ends}; then no new connection can log in`
-        : `As ${why}, no new connection can log in before`
+        ? `The current tickets expire at ${this.#ends}; after that, new connections cannot log in`
+        : `Because ${why}, new connections cannot log in`
     const text = `no new Kerberos tickets: ${error.message}. ${until}`
-    if (text !== this.#told) logger[why === undefined ? 'warn' : 'error'](fields, text)
-    this.#told = text
+    if (text !== this.#lastLogged) logger[why === undefined ? 'warn' : 'error'](fields, text)
+    this.#lastLogged = text
     this.#plan(Math.min(Math.max(this.#lifeMs / 20, RETRY_MS_MIN), RETRY_MS_MAX))
   }
 }

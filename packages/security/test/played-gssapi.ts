@@ -47,7 +47,7 @@ export class PlayedGssapi implements Gssapi {
 }
 
 const SIGNED = 0x73
-const SEALED = 0x65
+const ENCRYPTED = 0x65
 
 class PlayedContext implements SecurityContext {
   readonly #firstStep: () => Promise<Uint8Array>
@@ -70,13 +70,13 @@ class PlayedContext implements SecurityContext {
     this.isEstablished = true
     return new Uint8Array(0)
   }
-  wrap(bytes: Uint8Array, { sealed }: { readonly sealed: boolean }): Uint8Array {
-    return new Uint8Array([sealed ? SEALED : SIGNED, ...bytes])
+  wrap(bytes: Uint8Array, { encrypted }: { readonly encrypted: boolean }): Uint8Array {
+    return new Uint8Array([encrypted ? ENCRYPTED : SIGNED, ...bytes])
   }
-  unwrap(wrapped: Uint8Array): { bytes: Uint8Array; sealed: boolean } {
+  unwrap(wrapped: Uint8Array): { bytes: Uint8Array; encrypted: boolean } {
     const [how] = wrapped
-    if (how !== SIGNED && how !== SEALED) throw new GssError('the signature is wrong', false)
-    return { bytes: wrapped.slice(1), sealed: how === SEALED }
+    if (how !== SIGNED && how !== ENCRYPTED) throw new GssError('the signature is wrong', false)
+    return { bytes: wrapped.slice(1), encrypted: how === ENCRYPTED }
   }
   release(): void {
     this.isReleased = true

@@ -280,7 +280,7 @@ test('with Kerberos, the keytabs of this host have the keys of its daemons', asy
   expect(JSON.parse(stdout).findings).toContainEqual(
     expect.objectContaining({
       rule: 'keytab-unfit',
-      why: `${keytab} has no key for nn/host1@EXAMPLE.COM: it is no keytab`,
+      why: `${keytab} has no key for nn/host1@EXAMPLE.COM: the file is not a keytab`,
     }),
   )
 })

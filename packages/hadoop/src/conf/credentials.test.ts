@@ -42,7 +42,7 @@ test("the store's password comes from the environment or from the configured pas
   expect(await getPassword(await load({ [key]: file }), 'zk.pass', disk)).toContain('digest')
   const wrong = await load({ [key]: file }, { HADOOP_CREDSTORE_PASSWORD: 'wrong' })
   await expect(getPassword(wrong, 'zk.pass', disk)).rejects.toThrow(
-    /provider\.path.*the password does not fit: set the store's password with HADOOP_CREDSTORE_PASSWORD or/,
+    /provider\.path.*the password is incorrect: set the store's password with HADOOP_CREDSTORE_PASSWORD or/,
   )
 })
 

@@ -204,7 +204,7 @@ class KerberosLogIn {
       return
     }
     const { frameBytesMax } = this.#options
-    const protectedBy = { sealed: protection === 'privacy', frameBytesMax, side: CLIENT_SIDE }
+    const protectedBy = { encrypted: protection === 'privacy', frameBytesMax, side: CLIENT_SIDE }
     settle?.resolve({ link: new SaslConnection(this.#link, context, protectedBy), user })
   }
 

@@ -129,7 +129,7 @@ class KerberosServerLogIn implements ServerLogIn {
     const principal = context.initiator
     const who = { principal, user: this.#shortName(principal) }
     if (protection === 'authentication') return who
-    const options = { side: SERVER_SIDE, sealed: protection === 'privacy' }
+    const options = { side: SERVER_SIDE, encrypted: protection === 'privacy' }
     return {
       ...who,
       protect: (link, { frameBytesMax }) =>

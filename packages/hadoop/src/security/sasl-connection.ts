@@ -41,7 +41,7 @@ export const SERVER_SIDE: Side = {
 
 interface SaslConnectionOptions {
   readonly side: Side
-  readonly sealed: boolean
+  readonly encrypted: boolean
   readonly frameBytesMax: number
 }
 
@@ -49,7 +49,7 @@ export class SaslConnection implements Connection {
   readonly #link: Connection
   readonly #context: SecurityContext
   readonly #side: Side
-  readonly #sealed: boolean
+  readonly #encrypted: boolean
   readonly #frames: FrameCutter
   #isClosed = false
   onData: (bytes: Uint8Array) => void = () => {}
@@ -61,7 +61,7 @@ export class SaslConnection implements Connection {
     this.#link = link
     this.#context = context
     this.#side = options.side
-    this.#sealed = options.sealed
+    this.#encrypted = options.encrypted
     this.#frames = new FrameCutter(options)
     link.onData = bytes => this.#onData(bytes)
     link.onDrain = () => this.onDrain()
@@ -86,7 +86,7 @@ export class SaslConnection implements Connection {
 
   send(bytes: Uint8Array): boolean {
     if (this.#isClosed) return false
-    const token = this.#context.wrap(bytes, { sealed: this.#sealed })
+    const token = this.#context.wrap(bytes, { encrypted: this.#encrypted })
     return this.#link.send(this.#side.encode(token))
   }
 
@@ -130,8 +130,8 @@ export class SaslConnection implements Connection {
     const message = this.#side.decode(frame)
     const { other } = this.#side
     if (message?.state !== SASL_WRAP) throw new RangeError(`${other} sent non-wrapped response`)
-    const { bytes, sealed } = this.#context.unwrap(message.token)
-    if (this.#sealed && !sealed) throw new RangeError(`${other} did not encrypt`)
+    const { bytes, encrypted } = this.#context.unwrap(message.token)
+    if (this.#encrypted && !encrypted) throw new RangeError(`${other} did not encrypt`)
     return bytes
   }
 }

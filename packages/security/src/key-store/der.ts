@@ -22,7 +22,7 @@ export function derValues(bytes: Buffer): DerValue[] {
       from += size
     }
     const end = from + length
-    if (end > bytes.length) throw new RangeError('a DER value is cut off')
+    if (end > bytes.length) throw new RangeError('a DER value is truncated')
     found.push({ tag, whole: bytes.subarray(at, end), content: bytes.subarray(from, end) })
     at = end
   }
@@ -30,9 +30,9 @@ export function derValues(bytes: Buffer): DerValue[] {
 }
 
 /** Parses the DER value in `bytes` and returns the nested value at a path of child indexes. */
-export function derAt(bytes: Buffer, ...way: readonly number[]): DerValue {
+export function derAt(bytes: Buffer, ...path: readonly number[]): DerValue {
   let [value] = derValues(bytes)
-  for (const index of way) {
+  for (const index of path) {
     if (value?.tag !== SEQUENCE && value?.tag !== SET && (value?.tag ?? 0) < 0xa0) break
     value = derValues(value?.content ?? Buffer.alloc(0))[index]
   }
@@ -42,11 +42,11 @@ export function derAt(bytes: Buffer, ...way: readonly number[]): DerValue {
 
 /** Returns the content of an OCTET STRING. Older programs write the constructed form, in chunks. */
 export function octets({ tag, content }: DerValue): Buffer {
-  const isInPieces = (tag & 0x20) !== 0
-  return isInPieces ? Buffer.concat(derValues(content).map(octets)) : content
+  const isConstructed = (tag & 0x20) !== 0
+  return isConstructed ? Buffer.concat(derValues(content).map(octets)) : content
 }
 
-export function wholeNumber({ content }: DerValue): number {
+export function derInteger({ content }: DerValue): number {
   return content.length > 6 ? Number.POSITIVE_INFINITY : content.readUIntBE(0, content.length)
 }
 

@@ -9,7 +9,7 @@
  *           | 3, alias, date, secret key as a serialized `SealedObject`
  */
 import { createDecipheriv, createHash, timingSafeEqual } from 'node:crypto'
-import { derAt, derValues, objectIdentifier, wholeNumber } from './der.ts'
+import { derAt, derValues, objectIdentifier, derInteger } from './der.ts'
 import { readJavaObject, type JavaObject } from './java-object.ts'
 import { KeyStoreError, toPem, WRONG_PASSWORD, type KeyEntry, type KeyStore } from './key-store.ts'
 import { repeatedDigest } from '../node/repeated-digest.ts'
@@ -56,14 +56,14 @@ export function readJavaKeyStore(bytes: Buffer, passwords: Passwords): KeyStore 
     const alias = text()
     at += 8
     if (kind === 1) {
-      const sealed = take(number(4))
+      const encrypted = take(number(4))
       const chain = Array.from({ length: number(4) }, certificate)
-      keys.push({ key: toPem('PRIVATE KEY', openKey(sealed, keyPassword)), chain })
+      keys.push({ key: toPem('PRIVATE KEY', decryptPrivateKey(encrypted, keyPassword)), chain })
     } else if (kind === 2) trusted.push(certificate())
     else {
       const { value, end: length } = readJavaObject(bytes.subarray(at, end))
       at += length
-      secrets.set(alias.toLowerCase(), () => openSecret(value as JavaObject, keyPassword))
+      secrets.set(alias.toLowerCase(), () => decryptSecret(value as JavaObject, keyPassword))
     }
   }
   return { keys, trusted, secrets }
@@ -73,30 +73,30 @@ const SUN_XOR = '1.3.6.1.4.1.42.2.17.1.1'
 const SUN_TRIPLE_DES = '1.3.6.1.4.1.42.2.19.1'
 
 /** Decrypts an EncryptedPrivateKeyInfo (RFC 5958) and returns the private key in PKCS #8 format. */
-function openKey(sealed: Buffer, password: string): Buffer {
-  const algorithm = objectIdentifier(derAt(sealed, 0, 0))
-  const { content } = derAt(sealed, 1)
-  if (algorithm === SUN_XOR) return openXored(content, password)
+function decryptPrivateKey(encrypted: Buffer, password: string): Buffer {
+  const algorithm = objectIdentifier(derAt(encrypted, 0, 0))
+  const { content } = derAt(encrypted, 1)
+  if (algorithm === SUN_XOR) return decryptJksKey(content, password)
   if (algorithm === SUN_TRIPLE_DES)
-    return openTripleDes(content, derAt(sealed, 0, 1).whole, password)
-  throw new KeyStoreError(`a key is sealed in a way that is not known here (${algorithm})`)
+    return decryptTripleDes(content, derAt(encrypted, 0, 1).whole, password)
+  throw new KeyStoreError(`a private key is encrypted with an unsupported algorithm (${algorithm})`)
 }
 
 /**
  * Decrypts a JKS key (`sun.security.provider.KeyProtector`). The content is a salt, the key XORed
  * with a chain of SHA-1 digests, and a SHA-1 checksum.
  */
-function openXored(content: Buffer, password: string): Buffer {
+function decryptJksKey(content: Buffer, password: string): Buffer {
   const secret = utf16(password)
-  const sealed = content.subarray(DIGEST_BYTES, -DIGEST_BYTES)
-  const key = Buffer.alloc(sealed.length)
+  const encrypted = content.subarray(DIGEST_BYTES, -DIGEST_BYTES)
+  const key = Buffer.alloc(encrypted.length)
   let digest = content.subarray(0, DIGEST_BYTES)
-  for (let at = 0; at < sealed.length; at++) {
+  for (let at = 0; at < encrypted.length; at++) {
     if (at % DIGEST_BYTES === 0) digest = sha1(secret, digest)
-    key[at] = (sealed[at] ?? 0) ^ (digest[at % DIGEST_BYTES] ?? 0)
+    key[at] = (encrypted[at] ?? 0) ^ (digest[at % DIGEST_BYTES] ?? 0)
   }
   const isRight = timingSafeEqual(sha1(secret, key), content.subarray(-DIGEST_BYTES))
-  if (!isRight) throw new KeyStoreError(`${WRONG_PASSWORD} a key in it`)
+  if (!isRight) throw new KeyStoreError(`${WRONG_PASSWORD} for a key in the store`)
   return key
 }
 
@@ -105,32 +105,33 @@ function openXored(content: Buffer, password: string): Buffer {
  * is hashed with the password for the given iteration count. The two digests, concatenated, provide
  * the key and the IV.
  */
-function openTripleDes(content: Buffer, parameters: Buffer, password: string): Buffer {
+function decryptTripleDes(content: Buffer, parameters: Buffer, password: string): Buffer {
   const [salt, count] = derValues(derAt(parameters).content)
-  if (salt === undefined || count === undefined) throw new RangeError('a sealed key has no salt')
-  const times = wholeNumber(count)
+  if (salt === undefined || count === undefined)
+    throw new RangeError('an encrypted key has no salt')
+  const iterations = derInteger(count)
   const secret = Buffer.from(password, 'latin1').map(byte => byte & 0x7f)
   const halves = [salt.content.subarray(0, 4), salt.content.subarray(4, 8)].map(half =>
-    repeatedDigest('md5', Buffer.concat([half, secret]), times, secret),
+    repeatedDigest('md5', Buffer.concat([half, secret]), iterations, secret),
   )
-  const made = Buffer.concat(halves)
-  const cipher = createDecipheriv('des-ede3-cbc', made.subarray(0, 24), made.subarray(24))
+  const keyAndIv = Buffer.concat(halves)
+  const cipher = createDecipheriv('des-ede3-cbc', keyAndIv.subarray(0, 24), keyAndIv.subarray(24))
   try {
     return Buffer.concat([cipher.update(content), cipher.final()])
   } catch {
-    throw new KeyStoreError(`${WRONG_PASSWORD} a key in it`)
+    throw new KeyStoreError(`${WRONG_PASSWORD} for a key in the store`)
   }
 }
 
 /** Decrypts a JCEKS secret, which is a `javax.crypto.SealedObject` containing a `SecretKeySpec`. */
-function openSecret({ fields }: JavaObject, password: string): Buffer {
+function decryptSecret({ fields }: JavaObject, password: string): Buffer {
   const { encryptedContent, encodedParams } = fields
   if (!Buffer.isBuffer(encryptedContent) || !Buffer.isBuffer(encodedParams)) {
-    throw new KeyStoreError('a secret is sealed in a way that is not known here')
+    throw new KeyStoreError('a secret is encrypted with an unsupported algorithm')
   }
-  const { value } = readJavaObject(openTripleDes(encryptedContent, encodedParams, password))
+  const { value } = readJavaObject(decryptTripleDes(encryptedContent, encodedParams, password))
   const { key } = (value as JavaObject).fields
-  if (!Buffer.isBuffer(key)) throw new KeyStoreError('an entry is none of text')
+  if (!Buffer.isBuffer(key)) throw new KeyStoreError('a secret entry has no key bytes')
   return key
 }
 

@@ -37,7 +37,7 @@ const PRIMITIVE_BYTES: Readonly<Record<string, number>> = {
  * `RangeError` if the data is malformed or unsupported.
  */
 export function readJavaObject(bytes: Buffer): { readonly value: JavaValue; readonly end: number } {
-  if (bytes.readUInt32BE(0) !== MAGIC) throw new RangeError('no Java object is there')
+  if (bytes.readUInt32BE(0) !== MAGIC) throw new RangeError('a serialized Java object is missing')
   const reader = new ObjectReader(bytes)
   return { value: reader.value() as JavaValue, end: reader.at }
 }
@@ -45,7 +45,7 @@ export function readJavaObject(bytes: Buffer): { readonly value: JavaValue; read
 class ObjectReader {
   at = 4
   readonly #bytes: Buffer
-  readonly #known: unknown[] = []
+  readonly #handles: unknown[] = []
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
@@ -57,7 +57,8 @@ class ObjectReader {
   }
 
   #take(length: number): Buffer {
-    if (this.at + length > this.#bytes.length) throw new RangeError('a Java object is cut off')
+    if (this.at + length > this.#bytes.length)
+      throw new RangeError('a serialized Java object is truncated')
     this.at += length
     return this.#bytes.subarray(this.at - length, this.at)
   }
@@ -72,26 +73,26 @@ class ObjectReader {
       case NULL:
         return null
       case REFERENCE:
-        return this.#known[this.#number(4) - FIRST_HANDLE]
+        return this.#handles[this.#number(4) - FIRST_HANDLE]
       case CLASS:
         return this.#class()
       case STRING: {
-        const handle = this.#known.push(undefined) - 1
-        return (this.#known[handle] = this.#text())
+        const handle = this.#handles.push(undefined) - 1
+        return (this.#handles[handle] = this.#text())
       }
       case ARRAY:
         return this.#array()
       case OBJECT:
         return this.#object()
       default:
-        throw new RangeError(`a Java object has an unknown part ${tag}`)
+        throw new RangeError(`a serialized Java object has the unsupported type code ${tag}`)
     }
   }
 
   #class(): ClassDescription {
     const name = this.#text()
     this.#take(8)
-    const handle = this.#known.push(undefined) - 1
+    const handle = this.#handles.push(undefined) - 1
     const flags = this.#number(1)
     const fields = Array.from({ length: this.#number(2) }, () => {
       const type = String.fromCharCode(this.#number(1))
@@ -101,20 +102,21 @@ class ObjectReader {
     })
     this.#skipBlocks()
     const parent = this.value() as ClassDescription | null
-    return (this.#known[handle] = { name, flags, fields, parent }) as ClassDescription
+    return (this.#handles[handle] = { name, flags, fields, parent }) as ClassDescription
   }
 
   #array(): Buffer {
     const { name } = this.value() as ClassDescription
-    if (name !== '[B') throw new RangeError(`a Java object has an array ${name}`)
-    const handle = this.#known.push(undefined) - 1
-    return (this.#known[handle] = this.#take(this.#number(4))) as Buffer
+    if (name !== '[B')
+      throw new RangeError(`a serialized Java object has the unsupported array type ${name}`)
+    const handle = this.#handles.push(undefined) - 1
+    return (this.#handles[handle] = this.#take(this.#number(4))) as Buffer
   }
 
   #object(): JavaObject {
     const description = this.value() as ClassDescription
     const fields: Record<string, JavaValue> = {}
-    this.#known.push({ fields })
+    this.#handles.push({ fields })
     const classes: ClassDescription[] = []
     for (let one: ClassDescription | null = description; one !== null; one = one.parent) {
       classes.unshift(one)

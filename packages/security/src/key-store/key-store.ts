@@ -20,7 +20,7 @@ export class KeyStoreError extends Error {
   override readonly name = 'KeyStoreError'
 }
 
-export const WRONG_PASSWORD = 'the password does not fit'
+export const WRONG_PASSWORD = 'the password is incorrect'
 
 export function toPem(kind: 'CERTIFICATE' | 'PRIVATE KEY', der: Uint8Array): string {
   const lines =

@@ -8,22 +8,23 @@ export function readPem(text: string, password: string): KeyStore {
   const certificates: string[] = []
   const keys: string[] = []
   for (const [block, kind = ''] of text.matchAll(BLOCK)) {
-    if (kind.endsWith('PRIVATE KEY')) keys.push(openKey(block, password))
+    if (kind.endsWith('PRIVATE KEY')) keys.push(readPrivateKey(block, password))
     else if (/^(X509 |TRUSTED )?CERTIFICATE$/.test(kind)) certificates.push(`${block}\n`)
   }
-  if (certificates.length === 0) throw new KeyStoreError('it has no certificate')
+  if (certificates.length === 0) throw new KeyStoreError('the file contains no certificate')
   const [key, second] = keys
   if (key === undefined) return { keys: [], trusted: certificates, secrets: new Map() }
-  if (second !== undefined) throw new KeyStoreError('it has more than one key: keep one')
+  if (second !== undefined)
+    throw new KeyStoreError('the file contains more than one private key: keep only one')
   return { keys: [{ key, chain: certificates }], trusted: [], secrets: new Map() }
 }
 
-function openKey(block: string, password: string): string {
+function readPrivateKey(block: string, password: string): string {
   try {
     const key = createPrivateKey({ key: block, passphrase: password })
     return key.export({ type: 'pkcs8', format: 'pem' }).toString()
   } catch (error) {
-    if (/ENCRYPTED/.test(block)) throw new KeyStoreError(`${WRONG_PASSWORD} the key in it`)
-    throw new KeyStoreError(`its key cannot be read: ${(error as Error).message}`)
+    if (/ENCRYPTED/.test(block)) throw new KeyStoreError(`${WRONG_PASSWORD} for the private key`)
+    throw new KeyStoreError(`the private key cannot be read: ${(error as Error).message}`)
   }
 }

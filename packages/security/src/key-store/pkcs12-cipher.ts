@@ -3,13 +3,13 @@
  * and older OpenSSL use the key derivation of RFC 7292, appendix B.
  */
 import { createDecipheriv, createHash, pbkdf2Sync } from 'node:crypto'
-import { derAt, derValues, objectIdentifier, octets, wholeNumber } from './der.ts'
+import { derAt, derValues, objectIdentifier, octets, derInteger } from './der.ts'
 import { KeyStoreError, WRONG_PASSWORD } from './key-store.ts'
 import { repeatedDigest } from '../node/repeated-digest.ts'
 
 const PBES2 = '1.2.840.113549.1.5.13'
 
-const DIGESTS: Readonly<Record<string, string>> = {
+const PRF_DIGESTS: Readonly<Record<string, string>> = {
   '1.2.840.113549.2.7': 'sha1',
   '1.2.840.113549.2.8': 'sha224',
   '1.2.840.113549.2.9': 'sha256',
@@ -25,61 +25,66 @@ const CIPHERS: Readonly<Record<string, { readonly name: string; readonly keyByte
 }
 
 /** The OID prefix of the legacy PKCS #12 schemes (`pkcs-12PbeIds`), which all use SHA-1. */
-const OLD = '1.2.840.113549.1.12.1.'
-const OLD_CIPHERS: Readonly<
+const PKCS12_PBE = '1.2.840.113549.1.12.1.'
+const PKCS12_PBE_CIPHERS: Readonly<
   Record<string, { readonly name: 'des' | 'rc2'; readonly keyBytes: number }>
 > = {
-  [`${OLD}3`]: { name: 'des', keyBytes: 24 },
-  [`${OLD}5`]: { name: 'rc2', keyBytes: 16 },
-  [`${OLD}6`]: { name: 'rc2', keyBytes: 5 },
+  [`${PKCS12_PBE}3`]: { name: 'des', keyBytes: 24 },
+  [`${PKCS12_PBE}5`]: { name: 'rc2', keyBytes: 16 },
+  [`${PKCS12_PBE}6`]: { name: 'rc2', keyBytes: 5 },
 }
 
 /** Decrypts `ciphertext` with the scheme that `algorithm`, a DER AlgorithmIdentifier, describes. */
-export async function unseal(algorithm: Buffer, sealed: Buffer, password: string): Promise<Buffer> {
+export async function decrypt(
+  algorithm: Buffer,
+  ciphertext: Buffer,
+  password: string,
+): Promise<Buffer> {
   const name = objectIdentifier(derAt(algorithm, 0))
-  const old = OLD_CIPHERS[name]
+  const legacy = PKCS12_PBE_CIPHERS[name]
   try {
-    if (name === PBES2) return unsealByPbes2(algorithm, sealed, password)
-    if (old === undefined) throw new KeyStoreError(`it is sealed in an unknown way (${name})`)
+    if (name === PBES2) return decryptPbes2(algorithm, ciphertext, password)
+    if (legacy === undefined)
+      throw new KeyStoreError(`the store is encrypted with an unsupported algorithm (${name})`)
     const salt = octets(derAt(algorithm, 1, 0))
-    const count = wholeNumber(derAt(algorithm, 1, 1))
+    const count = derInteger(derAt(algorithm, 1, 1))
     const derive = (id: number, size: number): Buffer =>
       deriveBytes({ digest: 'sha1', id, password, salt, count, size })
-    const [key, first] = [derive(1, old.keyBytes), derive(2, 8)]
-    if (old.name === 'rc2') return await unsealByRc2(key, first, sealed)
-    const cipher = createDecipheriv('des-ede3-cbc', key, first)
-    return Buffer.concat([cipher.update(sealed), cipher.final()])
+    const [key, iv] = [derive(1, legacy.keyBytes), derive(2, 8)]
+    if (legacy.name === 'rc2') return await decryptRc2(key, iv, ciphertext)
+    const cipher = createDecipheriv('des-ede3-cbc', key, iv)
+    return Buffer.concat([cipher.update(ciphertext), cipher.final()])
   } catch (error) {
     if (error instanceof KeyStoreError || error instanceof RangeError) throw error
     throw new KeyStoreError(WRONG_PASSWORD, { cause: error })
   }
 }
 
-function unsealByPbes2(algorithm: Buffer, sealed: Buffer, password: string): Buffer {
+function decryptPbes2(algorithm: Buffer, ciphertext: Buffer, password: string): Buffer {
   const [salt, count, ...rest] = derValues(derAt(algorithm, 1, 0, 1).content)
   // The PBKDF2 parameters can have an optional keyLength before the PRF, which defaults to SHA-1.
   const digest = rest.findLast(({ tag }) => tag === 0x30)
   const digestName =
-    digest === undefined ? 'sha1' : DIGESTS[objectIdentifier(derAt(digest.whole, 0))]
+    digest === undefined ? 'sha1' : PRF_DIGESTS[objectIdentifier(derAt(digest.whole, 0))]
   const cipherName = objectIdentifier(derAt(algorithm, 1, 1, 0))
   const cipher = CIPHERS[cipherName]
-  if (salt === undefined || count === undefined) throw new RangeError('its salt is missing')
+  if (salt === undefined || count === undefined) throw new RangeError('the PBKDF2 salt is missing')
   if (digestName === undefined || cipher === undefined) {
-    throw new KeyStoreError(`it is sealed in an unknown way (${cipherName})`)
+    throw new KeyStoreError(`the store is encrypted with an unsupported algorithm (${cipherName})`)
   }
-  const rounds = wholeNumber(count)
-  const key = pbkdf2Sync(password, octets(salt), rounds, cipher.keyBytes, digestName)
-  const opened = createDecipheriv(cipher.name, key, octets(derAt(algorithm, 1, 1, 1)))
-  return Buffer.concat([opened.update(sealed), opened.final()])
+  const iterations = derInteger(count)
+  const key = pbkdf2Sync(password, octets(salt), iterations, cipher.keyBytes, digestName)
+  const decipher = createDecipheriv(cipher.name, key, octets(derAt(algorithm, 1, 1, 1)))
+  return Buffer.concat([decipher.update(ciphertext), decipher.final()])
 }
 
 /** Decrypts RC2 with node-forge, because OpenSSL has RC2 only if its legacy provider is loaded. */
-async function unsealByRc2(key: Buffer, first: Buffer, sealed: Buffer): Promise<Buffer> {
+async function decryptRc2(key: Buffer, iv: Buffer, ciphertext: Buffer): Promise<Buffer> {
   const { default: forge } = await import('node-forge')
   const text = (bytes: Buffer): string => bytes.toString('latin1')
   const cipher = forge.rc2.createDecryptionCipher(text(key), key.length * 8)
-  cipher.start(text(first))
-  cipher.update(forge.util.createBuffer(text(sealed)))
+  cipher.start(text(iv))
+  cipher.update(forge.util.createBuffer(text(ciphertext)))
   if (!cipher.finish()) throw new KeyStoreError(WRONG_PASSWORD)
   return Buffer.from(cipher.output.getBytes(), 'latin1')
 }

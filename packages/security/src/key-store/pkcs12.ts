@@ -3,14 +3,14 @@
  * key, or a store whose certificates were encrypted by Java 8.
  */
 import { createHmac, createPrivateKey, timingSafeEqual, X509Certificate } from 'node:crypto'
-import { derAt, derValues, objectIdentifier, octets, wholeNumber } from './der.ts'
+import { derAt, derValues, objectIdentifier, octets, derInteger } from './der.ts'
 import { KeyStoreError, toPem, WRONG_PASSWORD, type KeyStore } from './key-store.ts'
-import { deriveBytes, unseal } from './pkcs12-cipher.ts'
+import { deriveBytes, decrypt } from './pkcs12-cipher.ts'
 
-const SEALED_DATA = '1.2.840.113549.1.7.6'
+const ENCRYPTED_DATA = '1.2.840.113549.1.7.6'
 const LOCAL_KEY_ID = '1.2.840.113549.1.9.21'
 const BAG = '1.2.840.113549.1.12.10.1.'
-const BAGS = { key: `${BAG}1`, sealedKey: `${BAG}2`, certificate: `${BAG}3` }
+const BAGS = { key: `${BAG}1`, shroudedKey: `${BAG}2`, certificate: `${BAG}3` }
 
 const MAC_DIGESTS: Readonly<Record<string, string>> = {
   '1.3.14.3.2.26': 'sha1',
@@ -33,36 +33,42 @@ export async function readPkcs12(bytes: Buffer, password: string): Promise<KeySt
   const keys: Bag[] = []
   const certificates: Bag[] = []
   for (const { whole } of derValues(derAt(content).content)) {
-    for (const bag of derValues(derAt(await openPart(whole, password)).content)) {
+    for (const bag of derValues(derAt(await readSafeContents(whole, password)).content)) {
       const kind = objectIdentifier(derAt(bag.whole, 0))
       const value = derAt(bag.whole, 1, 0)
       const id = localKeyId(derValues(bag.content)[2]?.content)
       if (kind === BAGS.certificate) {
         certificates.push({ pem: toPem('CERTIFICATE', octets(derAt(value.whole, 1, 0))), id })
       } else if (kind === BAGS.key) keys.push({ pem: toPem('PRIVATE KEY', value.whole), id })
-      else if (kind === BAGS.sealedKey) {
-        const sealed = octets(derAt(value.whole, 1))
-        const key = await unseal(derAt(value.whole, 0).whole, sealed, password)
+      else if (kind === BAGS.shroudedKey) {
+        const ciphertext = octets(derAt(value.whole, 1))
+        const key = await decrypt(derAt(value.whole, 0).whole, ciphertext, password)
         keys.push({ pem: toPem('PRIVATE KEY', key), id })
       }
     }
   }
-  return arrange(keys, certificates)
+  return buildChains(keys, certificates)
 }
 
-function openPart(part: Buffer, password: string): Buffer | Promise<Buffer> {
-  if (objectIdentifier(derAt(part, 0)) !== SEALED_DATA) return octets(derAt(part, 1, 0))
-  const sealed = derAt(part, 1, 0, 1).whole
-  return unseal(derAt(sealed, 1).whole, octets(derAt(sealed, 2)), password)
+function readSafeContents(contentInfo: Buffer, password: string): Buffer | Promise<Buffer> {
+  if (objectIdentifier(derAt(contentInfo, 0)) !== ENCRYPTED_DATA)
+    return octets(derAt(contentInfo, 1, 0))
+  const encryptedContentInfo = derAt(contentInfo, 1, 0, 1).whole
+  return decrypt(
+    derAt(encryptedContentInfo, 1).whole,
+    octets(derAt(encryptedContentInfo, 2)),
+    password,
+  )
 }
 
 function checkMac(mac: Buffer, content: Buffer, password: string): void {
   const digest = MAC_DIGESTS[objectIdentifier(derAt(mac, 0, 0, 0))]
-  if (digest === undefined) throw new KeyStoreError('it is signed in a way that is not known here')
+  if (digest === undefined)
+    throw new KeyStoreError('the MAC of the store uses an unsupported algorithm')
   const expected = octets(derAt(mac, 0, 1))
-  const [, salt, times] = derValues(derAt(mac).content)
-  if (salt === undefined) throw new RangeError('its salt is missing')
-  const count = times === undefined ? 1 : wholeNumber(times)
+  const [, salt, iterations] = derValues(derAt(mac).content)
+  if (salt === undefined) throw new RangeError('the MAC salt is missing')
+  const count = iterations === undefined ? 1 : derInteger(iterations)
   const size = expected.length
   const key = deriveBytes({ digest, id: 3, password, salt: octets(salt), count, size })
   const found = createHmac(digest, key).update(content).digest()
@@ -77,7 +83,7 @@ function localKeyId(attributes: Buffer | undefined): string | undefined {
 }
 
 /** Builds each key's certificate chain from the unordered bags. Other certificates are trusted. */
-function arrange(keys: readonly Bag[], certificates: readonly Bag[]): KeyStore {
+function buildChains(keys: readonly Bag[], certificates: readonly Bag[]): KeyStore {
   const inChains = new Set<string>()
   const parsed = certificates.map(({ pem }) => new X509Certificate(pem))
   const entries = keys.map(({ pem: key, id }) => {

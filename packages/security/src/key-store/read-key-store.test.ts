@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { bestKey, readKeyStore, trustedOf } from './read-key-store.ts'
+import { bestKey, readKeyStore, trustedCertificates } from './read-key-store.ts'
 import { isX500Name, subjectOf } from './x500-name.ts'
 
 /**
@@ -21,7 +21,7 @@ test.each([
   ['key.p12', { store: 'secret' }],
   ['java8.p12', { store: 'secret' }],
   ['key.pem', { store: 'secret' }],
-])('%s has the key, its certificate, and who signed it', async (name, passwords) => {
+])('reads the private key and its certificate chain from %s', async (name, passwords) => {
   const { key, chain } = bestKey(await readKeyStore(read(name), passwords))
   const [own, authority] = chain.map(pem => new X509Certificate(pem))
   expect(chain).toHaveLength(2)
@@ -30,34 +30,36 @@ test.each([
   expect(subjectOf(own.raw)).toBe(SUBJECT)
 })
 
-test.each(['trust.jks', 'trust.p12'])('%s says who is trusted', async name => {
-  const [authority, ...more] = trustedOf(await readKeyStore(read(name), { store: 'secret' }))
+test.each(['trust.jks', 'trust.p12'])('reads the trusted certificate from %s', async name => {
+  const [authority, ...more] = trustedCertificates(
+    await readKeyStore(read(name), { store: 'secret' }),
+  )
   expect(new X509Certificate(authority).subject).toBe('CN=Test authority')
   expect(more).toEqual([])
 })
 
-test('a file of Hadoop’s credentials gives each by its name', async () => {
+test('reads the secrets of a Hadoop credential store by alias', async () => {
   const { secrets } = await readKeyStore(read('credentials.jceks'), { store: 'none' })
   expect([...secrets.keys()].sort()).toEqual(['ssl.server.keystore.password', 'zk.pass'])
   expect(secrets.get('zk.pass')().toString()).toBe('digest:hdfs-zkfcs:sécret')
 })
 
 test.each(['key.jks', 'key.jceks', 'key.p12', 'java8.p12', 'key.pem', 'trust.p12'])(
-  '%s says when the password is wrong',
+  'reports a wrong password for %s',
   async name => {
     await expect(readKeyStore(read(name), { store: 'wrong' })).rejects.toThrow(
-      /^the password does not fit/,
+      /^the password is incorrect/,
     )
   },
 )
 
-test('what is damaged or no key store is told in words', async () => {
+test('reports a truncated store and a file that is not a key store', async () => {
   const short = read('key.p12').subarray(0, 300)
-  await expect(readKeyStore(short, { store: 'secret' })).rejects.toThrow('it is damaged')
-  await expect(readKeyStore(Buffer.from('hello'), { store: '' })).rejects.toThrow('no key store')
+  await expect(readKeyStore(short, { store: 'secret' })).rejects.toThrow('the file is damaged')
+  await expect(readKeyStore(Buffer.from('hello'), { store: '' })).rejects.toThrow('not a key store')
 })
 
-test('an id of the scheme x509 is a name of that form', () => {
+test('isX500Name accepts only distinguished names', () => {
   const names = [SUBJECT, 'CN=x', 'x', 'CN', '']
   expect(names.map(isX500Name)).toEqual([true, true, false, false, false])
 })

@@ -17,10 +17,11 @@ export async function readKeyStore(content: Uint8Array, passwords: Passwords): P
     if (isJavaKeyStore(bytes)) return readJavaKeyStore(bytes, passwords)
     if (bytes[0] === SEQUENCE) return await readPkcs12(bytes, passwords.store)
   } catch (error) {
-    if (error instanceof RangeError) throw new KeyStoreError(`it is damaged: ${error.message}`)
+    if (error instanceof RangeError)
+      throw new KeyStoreError(`the file is damaged: ${error.message}`)
     throw error
   }
-  throw new KeyStoreError('it is no key store: JKS, PKCS#12 and PEM are read')
+  throw new KeyStoreError('the file is not a key store in JKS, JCEKS, PKCS#12 or PEM format')
 }
 
 /**
@@ -35,6 +36,6 @@ export function bestKey({ keys }: KeyStore): KeyEntry | undefined {
 /**
  * Returns a trust store's certificates. As in Java, these include the certificates of its own keys.
  */
-export function trustedOf({ keys, trusted }: KeyStore): string[] {
+export function trustedCertificates({ keys, trusted }: KeyStore): string[] {
   return [...trusted, ...keys.flatMap(({ chain }) => chain.slice(0, 1))]
 }

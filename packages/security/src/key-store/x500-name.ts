@@ -41,15 +41,16 @@ export function subjectOf(certificate: Uint8Array): string {
 
 function attributeText({ content }: DerValue): string {
   const [type, value] = derValues(content)
-  if (type === undefined || value === undefined) throw new RangeError('a name is cut off')
+  if (type === undefined || value === undefined)
+    throw new RangeError('a distinguished name is truncated')
   const oid = objectIdentifier(type)
   const keyword = KEYWORDS[oid]
-  const text = keyword === undefined ? undefined : textOf(value)
+  const text = keyword === undefined ? undefined : decodeString(value)
   if (text === undefined) return `${keyword ?? oid}=#${value.whole.toString('hex')}`
   return `${keyword}=${escape(text)}`
 }
 
-function textOf({ tag, content }: DerValue): string | undefined {
+function decodeString({ tag, content }: DerValue): string | undefined {
   if (tag === BMP) return Buffer.from(content).swap16().toString('utf16le')
   if (tag === UTF8) return content.toString('utf8')
   return [PRINTABLE, TELETEX, IA5, GENERAL].includes(tag) ? content.toString('latin1') : undefined

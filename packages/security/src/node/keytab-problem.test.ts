@@ -7,7 +7,7 @@ import { keytabProblem } from './keytab-problem.ts'
 const directory = mkdtempSync(join(tmpdir(), 'baton-keytab-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test('a keytab that does not do: what is wrong with it, and whose keys it has', async () => {
+test('explains why a keytab is unusable, and lists the principals that it contains', async () => {
   const file = (name: string, bytes: Buffer): string => {
     writeFileSync(join(directory, name), bytes)
     return join(directory, name)
@@ -18,10 +18,10 @@ test('a keytab that does not do: what is wrong with it, and whose keys it has', 
     keytabProblem(name, `nn/${host}@EXAMPLE.COM`)
   expect(await of(keytab, 'host2')).toBeUndefined()
   expect(await of(`FILE:${keytab}`, 'host1')).toBe(
-    'it has keys of nn/host2@EXAMPLE.COM, of no other',
+    'the keytab has keys only for nn/host2@EXAMPLE.COM',
   )
   expect(await of(join(directory, 'none'), 'host1')).toBe('there is no such file')
-  expect(await of(file('text', Buffer.from('nn/host1')), 'host1')).toBe('it is no keytab')
+  expect(await of(file('text', Buffer.from('nn/host1')), 'host1')).toBe('the file is not a keytab')
 })
 
 function entry(...parts: readonly string[]): Buffer {

@@ -14,17 +14,19 @@ export async function keytabProblem(name: string, principal: string): Promise<st
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return 'there is no such file'
-    if (code === 'EACCES') return 'this user may not read it'
+    if (code === 'EACCES') return 'this user has no permission to read the file'
     return (error as Error).message
   }
-  const owners = principalsOf(bytes)
-  if (owners === undefined) return 'it is no keytab'
+  const owners = listPrincipals(bytes)
+  if (owners === undefined) return 'the file is not a keytab'
   if (owners.has(principal)) return undefined
-  return owners.size === 0 ? 'it is empty' : `it has keys of ${[...owners].join(', ')}, of no other`
+  return owners.size === 0
+    ? 'the keytab is empty'
+    : `the keytab has keys only for ${[...owners].join(', ')}`
 }
 
 /** Lists the principals in a keytab. Returns undefined if the file is not in keytab format. */
-function principalsOf(bytes: Buffer): ReadonlySet<string> | undefined {
+function listPrincipals(bytes: Buffer): ReadonlySet<string> | undefined {
   if (bytes.length < 2 || bytes.readUInt16BE(0) !== VERSION) return undefined
   const found = new Set<string>()
   try {

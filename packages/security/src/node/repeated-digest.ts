@@ -8,7 +8,7 @@ export function repeatedDigest(
   algorithm: string,
   first: Uint8Array,
   times: number,
-  behind: Uint8Array = new Uint8Array(),
+  suffix: Uint8Array = new Uint8Array(),
 ): Buffer {
   const { hash } = crypto
   const once = (bytes: Uint8Array): string =>
@@ -20,7 +20,7 @@ export function repeatedDigest(
           .digest('latin1' as 'hex')
       : hash(algorithm, bytes, 'latin1' as 'hex')
   let digest = once(first)
-  const next = Buffer.concat([Buffer.alloc(digest.length), behind])
+  const next = Buffer.concat([Buffer.alloc(digest.length), suffix])
   for (let left = times - 1; left > 0; left--) {
     next.write(digest, 0, 'latin1')
     digest = once(next)

@@ -1,7 +1,7 @@
 /** TLS settings: the key store, the trust store, and the checks that apply to the peer. */
 import { KeyStoreError } from '../key-store/key-store.ts'
 import { textOfFile } from '../text-file.ts'
-import { bestKey, readKeyStore, trustedOf } from '../key-store/read-key-store.ts'
+import { bestKey, readKeyStore, trustedCertificates } from '../key-store/read-key-store.ts'
 
 export interface TlsSettings {
   readonly keyStore?: StoreSettings | undefined
@@ -53,9 +53,10 @@ export async function loadTls(settings: TlsSettings, read: ReadFile): Promise<Tl
   const { keyStore, trustStore, versions, ciphers, ...asked } = settings
   const own = keyStore && (await openStore(keyStore, read))
   const entry = own && bestKey(own)
-  if (own !== undefined && entry === undefined) throw faultOf(keyStore, 'it has no private key')
-  const trusted = trustStore && trustedOf(await openStore(trustStore, read))
-  if (trusted?.length === 0) throw faultOf(trustStore, 'it has no certificate')
+  if (own !== undefined && entry === undefined)
+    throw storeError(keyStore, 'the store contains no private key')
+  const trusted = trustStore && trustedCertificates(await openStore(trustStore, read))
+  if (trusted?.length === 0) throw storeError(trustStore, 'the store contains no certificate')
   return {
     ...asked,
     key: entry?.key,
@@ -85,7 +86,7 @@ async function openStore(
   try {
     return await readKeyStore(bytes, { store: password, key: keyPassword })
   } catch (error) {
-    if (error instanceof KeyStoreError) throw faultOf(store, error.message)
+    if (error instanceof KeyStoreError) throw storeError(store, error.message)
     throw error
   }
 }
@@ -94,20 +95,20 @@ function passwordIn(store: StoreSettings, bytes: Uint8Array): string {
   try {
     return textOfFile(bytes)
   } catch (error) {
-    if (error instanceof RangeError) throw faultOf(store, error.message)
+    if (error instanceof RangeError) throw storeError(store, error.message)
     throw error
   }
 }
 
 async function readNamed(store: StoreSettings, path: string, read: ReadFile): Promise<Uint8Array> {
   const bytes = await read(path).catch((error: unknown) => {
-    throw faultOf({ ...store, file: path }, (error as Error).message)
+    throw storeError({ ...store, file: path }, (error as Error).message)
   })
-  if (bytes === undefined) throw faultOf({ ...store, file: path }, 'no such file')
+  if (bytes === undefined) throw storeError({ ...store, file: path }, 'no such file')
   return bytes
 }
 
-function faultOf(store: StoreSettings | undefined, text: string): KeyStoreError {
+function storeError(store: StoreSettings | undefined, text: string): KeyStoreError {
   const name = store?.name === undefined ? '' : `${store.name}: `
   return new KeyStoreError(`${name}${store?.file}: ${text}`)
 }

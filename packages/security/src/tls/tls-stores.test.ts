@@ -5,7 +5,7 @@ import { readZooKeeperTls } from './zookeeper-tls.ts'
 
 const read = name => readFileSync(new URL(`../../test/key-stores/${name}`, import.meta.url))
 
-test('a renewed store counts from the next look on, and a broken one never', async () => {
+test('a changed key store is used after the next check, unless it is unreadable', async () => {
   const files = new Map([
     ['/k', read('key.jks')],
     ['/pw', Buffer.from('secret\n')],
@@ -25,25 +25,25 @@ test('a renewed store counts from the next look on, and a broken one never', asy
   const world = { read: async path => files.get(path), clock, logger }
   const stores = await TlsStores.open({ keyStore }, world)
   const first = stores.current()
-  await stores.look()
+  await stores.reloadIfChanged()
   expect(stores.current()).toBe(first)
   files.set('/k', read('key.jceks').subarray(0, 100))
-  await stores.look()
-  await stores.look()
+  await stores.reloadIfChanged()
+  await stores.reloadIfChanged()
   expect(stores.current()).toBe(first)
   files.set('/k', read('key.jks').subarray(0))
   files.set('/pw', Buffer.from('secret'))
-  await stores.look()
+  await stores.reloadIfChanged()
   expect(stores.current()).not.toBe(first)
   expect(said).toEqual([
-    'the certificate of this process',
-    'a changed key store cannot be used: the old one still counts',
-    'the key stores have changed: new connections go by them',
-    'the certificate of this process',
+    'loaded the TLS certificate of this process',
+    'a changed key store cannot be used: the previous one stays in use',
+    'the key stores have changed: new connections use the new content',
+    'loaded the TLS certificate of this process',
   ])
 })
 
-test('each day a certificate that ends soon is told of, whoever connects', async () => {
+test('warns once a day about a certificate that expires soon, even without connections', async () => {
   const said = []
   const logger = { info: fields => said.push(fields), warn: (_fields, text) => said.push(text) }
   const day = 86_400_000
@@ -58,10 +58,10 @@ test('each day a certificate that ends soon is told of, whoever connects', async
     turn()
     await new Promise(resolve => setImmediate(resolve))
   }
-  expect(said).toEqual([13, 12].map(days => `the certificate ends in ${days} days: renew it`))
+  expect(said).toEqual([13, 12].map(days => `the certificate expires in ${days} days: renew it`))
 })
 
-test('the keys of ZooKeeper are read as it reads them', () => {
+test('reads the ssl.* settings like ZooKeeper', () => {
   const keys = {
     'ssl.keyStore.location': '/k.jks',
     'ssl.keyStore.password': 'x',
@@ -87,14 +87,14 @@ test.each([
   ['TLSv1.3', ['TLSv1.2', 'TLSv1.3']],
   ['TLS', ['TLSv1.2', 'TLSv1.3']],
   ['TLSv1.2', ['TLSv1.2']],
-])('ssl.quorum.protocol=%s names the newest version, as in Java', (value, versions) => {
+])('ssl.quorum.protocol=%s sets the newest allowed TLS version, as in Java', (value, versions) => {
   const keys = new Map([['ssl.quorum.protocol', value]])
   expect(readZooKeeperTls('servers', keys)).toMatchObject({ settings: { versions } })
   keys.set('ssl.quorum.enabledProtocols', 'TLSv1.3')
   expect(readZooKeeperTls('servers', keys).settings.versions).toEqual(['TLSv1.3'])
 })
 
-test('names are compared where that is asked for, with a word on how Java differs', () => {
+test('enabling quorum host name verification warns that ZooKeeper ignores it in FIPS mode', () => {
   const keys = new Map([['ssl.quorum.hostnameVerification', 'true']])
   const { settings, warnings } = readZooKeeperTls('servers', keys)
   expect(settings.checksServerName).toBe(true)
@@ -104,7 +104,7 @@ test('names are compared where that is asked for, with a word on how Java differ
   ).toBe(0)
 })
 
-test('what is not offered, or unknown, is told by its key', () => {
+test('reports unsupported and invalid settings by key', () => {
   const keys = {
     'ssl.quorum.crl': 'true',
     'ssl.quorum.ocsp': 'false',

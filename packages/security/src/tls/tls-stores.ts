@@ -21,12 +21,12 @@ export interface TlsWorld {
   }
 }
 
-const LOOK_AFTER_MS = 5_000
+const CHECK_INTERVAL_MIN_MS = 5_000
 /**
  * Check without connections too, so that the first client in months does not get an expired
  * certificate.
  */
-const LOOK_EVERY_MS = 60_000
+const CHECK_INTERVAL_MAX_MS = 60_000
 const DAY_MS = 86_400_000
 const SOON_DAYS = 14
 
@@ -35,9 +35,9 @@ export class TlsStores {
   readonly #world: TlsWorld
   #material: TlsMaterial
   #seen: Map<string, Uint8Array | undefined>
-  #isLooking = false
-  #lookedMs: number
-  #toldMs = 0
+  #isChecking = false
+  #checkedMs: number
+  #loggedMs = 0
 
   /**
    * Loads the stores and starts watching them. Rejects with a `KeyStoreError` if one cannot be
@@ -58,36 +58,42 @@ export class TlsStores {
     this.#world = world
     this.#material = material
     this.#seen = seen
-    this.#tellValidity()
-    this.#lookedMs = world.clock.now()
-    world.clock.every(LOOK_EVERY_MS, () => void this.look(), { inBackground: true })
+    this.#logValidity()
+    this.#checkedMs = world.clock.now()
+    world.clock.every(CHECK_INTERVAL_MAX_MS, () => void this.reloadIfChanged(), {
+      inBackground: true,
+    })
   }
 
   /** Returns the TLS material for a new connection. It is the same object until a file changes. */
   readonly current = (): TlsMaterial => {
-    if (this.#world.clock.now() - this.#lookedMs >= LOOK_AFTER_MS) void this.look()
+    if (this.#world.clock.now() - this.#checkedMs >= CHECK_INTERVAL_MIN_MS)
+      void this.reloadIfChanged()
     return this.#material
   }
 
-  async look(): Promise<void> {
-    if (this.#isLooking) return
-    this.#isLooking = true
+  async reloadIfChanged(): Promise<void> {
+    if (this.#isChecking) return
+    this.#isChecking = true
     try {
       if (!(await this.#hasChanged())) return this.#remind()
       const { material, seen } = await load(this.#settings, this.#world)
       this.#material = material
       this.#seen = seen
-      this.#world.logger.info({}, 'the key stores have changed: new connections go by them')
-      this.#tellValidity()
+      this.#world.logger.info(
+        {},
+        'the key stores have changed: new connections use the new content',
+      )
+      this.#logValidity()
     } catch (error) {
       const fields = { error: (error as Error).message }
       this.#world.logger.warn(
         fields,
-        'a changed key store cannot be used: the old one still counts',
+        'a changed key store cannot be used: the previous one stays in use',
       )
     } finally {
-      this.#lookedMs = this.#world.clock.now()
-      this.#isLooking = false
+      this.#checkedMs = this.#world.clock.now()
+      this.#isChecking = false
     }
   }
 
@@ -107,8 +113,8 @@ export class TlsStores {
   /** Warns once a day if the certificate expires soon. */
   #remind(): void {
     const { certificates } = this.#material
-    if (certificates === undefined || this.#world.clock.now() - this.#toldMs < DAY_MS) return
-    if (this.#daysLeft(certificates) < SOON_DAYS) this.#tellValidity()
+    if (certificates === undefined || this.#world.clock.now() - this.#loggedMs < DAY_MS) return
+    if (this.#daysLeft(certificates) < SOON_DAYS) this.#logValidity()
   }
 
   #daysLeft(certificates: string): number {
@@ -116,17 +122,18 @@ export class TlsStores {
     return Math.floor(leftMs / DAY_MS)
   }
 
-  #tellValidity(): void {
+  #logValidity(): void {
     const { certificates } = this.#material
-    this.#toldMs = this.#world.clock.now()
+    this.#loggedMs = this.#world.clock.now()
     if (certificates === undefined) return
     const { raw, validTo } = new X509Certificate(certificates)
     const days = this.#daysLeft(certificates)
     const fields = { subject: subjectOf(raw), validTo }
     const { logger } = this.#world
     if (days < 0) logger.warn(fields, 'the certificate of this process has expired: renew it')
-    else if (days < SOON_DAYS) logger.warn(fields, `the certificate ends in ${days} days: renew it`)
-    else logger.info(fields, 'the certificate of this process')
+    else if (days < SOON_DAYS)
+      logger.warn(fields, `the certificate expires in ${days} days: renew it`)
+    else logger.info(fields, 'loaded the TLS certificate of this process')
   }
 }
 

@@ -28,7 +28,7 @@ const flag =
     set(draft, value === 'true')
     return undefined
   }
-const notOffered =
+const unsupported =
   (text: string): Reader =>
   (_draft, value) =>
     value.toLowerCase() === 'false' ? undefined : text
@@ -94,11 +94,11 @@ const ROWS: Readonly<Record<string, Reader>> = {
   hostnameVerification: flag((draft, value) => (draft.hostNames = value)),
   clientHostnameVerification: flag((draft, value) => (draft.clientHostNames = value)),
   allowReverseDnsLookup: flag(({ rest }, value) => (rest.asksClientName = value)),
-  crl: notOffered('lists of revoked certificates are not offered; remove the line'),
-  ocsp: notOffered('OCSP is not offered; remove the line'),
-  'context.supplier.class': notOffered('plug-ins are not offered; remove the line'),
+  crl: unsupported('certificate revocation lists are not supported; remove the line'),
+  ocsp: unsupported('OCSP is not supported; remove the line'),
+  'context.supplier.class': unsupported('plug-ins are not supported; remove the line'),
   authProvider: (_draft, value) =>
-    value === 'x509' ? undefined : 'only x509 is offered; remove the line',
+    value === 'x509' ? undefined : 'only x509 is supported; remove the line',
   sslProvider: ignored,
   handshakeDetectionTimeoutMillis: ignored,
 }
@@ -140,8 +140,8 @@ export function readZooKeeperTls(
     settings: {
       ...draft.rest,
       clientAuth: draft.rest.clientAuth ?? 'need',
-      keyStore: storeOf(draft, 'keyStore', prefix),
-      trustStore: storeOf(draft, 'trustStore', prefix),
+      keyStore: buildStoreSettings(draft, 'keyStore', prefix),
+      trustStore: buildStoreSettings(draft, 'trustStore', prefix),
       checksServerName,
       checksClientName: draft.hostNames !== false && (draft.clientHostNames ?? byDefault),
       // Server certificates contain host names, so a connecting peer's address needs a reverse
@@ -151,16 +151,16 @@ export function readZooKeeperTls(
     problems,
     warnings: new Map(
       peers === 'servers' && isFips && draft.hostNames === true
-        ? [[`${prefix}hostnameVerification`, ONLY_HERE]]
+        ? [[`${prefix}hostnameVerification`, HOSTNAME_VERIFICATION_WARNING]]
         : [],
     ),
   }
 }
 
-const ONLY_HERE =
-  'this server compares names in certificates; those of ZooKeeper do so with fips-mode=false alone'
+const HOSTNAME_VERIFICATION_WARNING =
+  'Baton verifies the host names in certificates, but ZooKeeper servers do so only with fips-mode=false'
 
-function storeOf(
+function buildStoreSettings(
   draft: Draft,
   kind: 'keyStore' | 'trustStore',
   prefix: string,

@@ -216,7 +216,7 @@ describe('TLS for clients', () => {
   test('is told of what it cannot do, with the line', () => {
     const text = `${MINIMAL}client.portUnification=true\n${STORE}ssl.ocsp=true\nssl.keystore.type=JKS`
     expect(problems(text)).toEqual([
-      'line 7: ssl.ocsp=true: OCSP is not offered; remove the line',
+      'line 7: ssl.ocsp=true: OCSP is not supported; remove the line',
       'line 8: ssl.keystore.type: no such key is known, nothing is done with it;' +
         ' is ssl.keyStore.type meant?',
     ])

@@ -35,6 +35,6 @@ test('what keeps TLS from being had is told with its key', async () => {
     /truststore\.location.*needs this file/,
   )
   await expect(open({ ...on, 'hadoop.zk.ssl.keystore.password': 'wrong' })).rejects.toThrow(
-    /^hadoop\.zk\.ssl\.keystore\.location: .*key\.p12: the password does not fit$/,
+    /^hadoop\.zk\.ssl\.keystore\.location: .*key\.p12: the password is incorrect$/,
   )
 })

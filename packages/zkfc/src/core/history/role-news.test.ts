@@ -12,7 +12,7 @@ const of = (kind, more = {}) => ({
 
 test('without Kerberos tickets the advice is a KDC, and not a NameNode that could not log in', () => {
   const reason =
-    'Unable to fence ns/nn1: the Kerberos tickets of nn/h1@R ended at 2026-01-01T00:00:00.000Z'
+    'Unable to fence ns/nn1: the Kerberos tickets of nn/h1@R expired at 2026-01-01T00:00:00.000Z'
   expect(adviceOn(reason)).toMatch(/^start a KDC /)
 })
 
