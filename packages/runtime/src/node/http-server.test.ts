@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { silentLogger } from '../logger.ts'
@@ -49,6 +50,36 @@ test('an answer may take longer than a connection may be idle, where requests ma
   const server = await start({ host: '127.0.0.1', port: 0 }, answer)
   const response = await fetch(`http://127.0.0.1:${server.address.port}/`)
   expect(await response.text()).toBe('done')
+  await server.close()
+})
+
+test('an upload that stalls is closed after the idle timeout, and its handler is told', async () => {
+  let onFailure
+  const failure = new Promise(resolve => (onFailure = resolve))
+  const start = nodeHttp(silentLogger, undefined, { idleTimeoutMs: 50, requestTimeoutMs: 0 })
+  const answer = async (_, { body }) => {
+    await buffer(body).catch(onFailure)
+    return { status: 500, headers: {}, body: new Uint8Array(0) }
+  }
+  const server = await start({ host: '127.0.0.1', port: 0 }, answer, ['POST'])
+  const client = connect(server.address.port, '127.0.0.1').resume()
+  client.write('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\nstart')
+  await once(client, 'close')
+  expect(await failure).toMatchObject({ code: 'ECONNRESET' })
+  await server.close()
+})
+
+test('a client can finish an upload that the handler has refused, and gets the answer', async () => {
+  const answer = async (_, { body }) => {
+    for await (const piece of body) if (piece.length > 0) break
+    return { status: 400, headers: {}, body: new Uint8Array(0) }
+  }
+  const server = await nodeHttp(silentLogger)({ host: '127.0.0.1', port: 0 }, answer, ['POST'])
+  const client = connect(server.address.port, '127.0.0.1')
+  client.write(`POST / HTTP/1.1\r\nHost: x\r\nContent-Length: ${8 * PIECE.length}\r\n\r\n`)
+  for (let count = 0; count < 8; count++) if (!client.write(PIECE)) await once(client, 'drain')
+  expect(String(await once(client, 'data'))).toMatch(/^HTTP\/1.1 400/)
+  client.destroy()
   await server.close()
 })
 

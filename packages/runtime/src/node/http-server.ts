@@ -41,15 +41,25 @@ export function nodeHttp(
       const { method = '', headers } = request
       const header = (name: string): string | undefined => headers[name.toLowerCase()]?.toString()
       const remote = request.socket.remoteAddress
-      const asked = { method, header, remote, body: request, isSecured: tls !== undefined }
+      // If the handler stops reading early, the connection must stay open for its answer.
+      const body = request.iterator({ destroyOnReturn: false })
+      const asked = { method, header, remote, body, isSecured: tls !== undefined }
       const { socket } = request
-      if (requestTimeout === 0) socket.setTimeout(0)
+      let isAnswering = false
+      // With this listener, Node no longer closes an idle connection by itself.
+      response.on('timeout', () => {
+        const waitsForHandler = requestTimeout === 0 && request.complete && !isAnswering
+        if (!waitsForHandler) socket.destroy()
+      })
       const found = methods.includes(method)
         ? answer(request.url ?? '/', asked)
         : Promise.resolve(notAllowed(methods))
       found
         .then(result => {
+          isAnswering = true
           socket.setTimeout(idleTimeoutMs)
+          // Many clients read the answer only after they have sent everything, so discard the rest.
+          void body.return?.().then(() => request.resume())
           return send(response, result, request.method === 'HEAD')
         })
         .catch((error: unknown) => {
