@@ -11,6 +11,11 @@ export function visibleText(text: string, own?: ReadonlyMap<string, string>): st
   return text.replaceAll(STEERING, character => own?.get(character) ?? escaped(character))
 }
 
+/** Escapes line breaks and tabs too, for output that programs read line by line. */
+export function escapedLine(text: string): string {
+  return visibleText(text).replaceAll(/[\r\n\t]/g, escaped)
+}
+
 function escaped(character: string): string {
   const code = character.charCodeAt(0)
   const hex = code.toString(16)

@@ -1,5 +1,5 @@
 /** Connections and sessions in the words of `stat`, `cons` and `dump` (ZooKeeper 3.9 `ServerCnxn`, `ExpiryQueue`). */
-import { formatAddress, javaDate } from '@baton/runtime'
+import { escapedLine, formatAddress, javaDate } from '@baton/runtime'
 import { shortNameOf } from '../core/requests/operations.ts'
 import { toHexString } from '../core/requests/request.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
@@ -91,7 +91,7 @@ function ephemeralLines(tree: DataTree): string[] {
     `Sessions with Ephemerals (${owners.length}):`,
     ...owners.flatMap(id => [
       `${toHexString(id)}:`,
-      ...tree.ephemerals(id).map(path => `\t${path}`),
+      ...tree.ephemerals(id).map(path => `\t${escapedLine(path)}`),
     ]),
   ]
 }

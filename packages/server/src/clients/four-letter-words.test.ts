@@ -197,3 +197,34 @@ test('local sessions are counted apart', () =>
     },
     { config: 'localSessionsEnabled=true' },
   ))
+
+test('mntr counts a read that waited behind a write only if it succeeds', () =>
+  withServing(async world => {
+    const role = world.follow()
+    const connecting = world.session()
+    await world.sleep(10)
+    world.answer(role.submitted[0])
+    const client = await connecting
+    client.send(OpCode.create, createBody('/app'))
+    client.send(OpCode.getData, readBody('/x\nzk_server_state\tleader\n'))
+    client.send(OpCode.getData, readBody('/app'))
+    await world.sleep(10)
+    world.answer(role.submitted[1])
+    const lines = (await world.word('mntr')).split('\n')
+    expect(lines.filter(line => line.includes('state\tleader'))).toEqual([])
+    expect(lines.filter(line => /^zk_cnt_.*read_per_namespace/.test(line))).toEqual([
+      'zk_cnt_app_read_per_namespace\t1',
+    ])
+  }))
+
+test('four-letter words show line breaks and control characters in paths as escapes', () =>
+  withServing(async world => {
+    world.follow({ auto: true })
+    const client = await world.session()
+    await client.call(OpCode.exists, readBody('/a\n\t0x1\r\n\x1b[2J', true))
+    await client.call(OpCode.create, createBody('/b\u2028c', CreateMode.ephemeral))
+    for (const word of ['wchc', 'wchp']) {
+      expect(await world.word(word)).toContain('/a\\x0a\\x090x1\\x0d\\x0a\\x1b[2J\n')
+    }
+    for (const word of ['dump', 'mntr']) expect(await world.word(word)).toContain('b\\u2028c')
+  }))

@@ -3,6 +3,7 @@
  * word, one answer, then the connection closes. What may be asked is `4lw.commands.whitelist`.
  * Texts are ZooKeeper's, since monitors parse them.
  */
+import { escapedLine, visibleText } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import { toHexString } from '../core/requests/request.ts'
 import { cnxnText, dumpText, type SessionTimes } from './connection-texts.ts'
@@ -10,7 +11,7 @@ import { digestOf } from './digest-listing.ts'
 import type { FourLetterWord, WordAnswer } from './first-bytes.ts'
 import { javaDouble, type ServerMetrics } from './metrics.ts'
 import { monitorValues } from './monitor-values.ts'
-import type { ProcessFacts } from './process-facts.ts'
+import type { ProcessFacts, Rows } from './process-facts.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 import type { ServerStatus } from './server-status.ts'
 import { CnxnStatistics } from './statistics.ts'
@@ -47,13 +48,20 @@ function head(status: ServerStatus): string {
 
 function mntr(status: ServerStatus): string {
   return monitorValues(status)
-    .map(({ name, value, isDecimal }) => `zk_${name}\t${isDecimal ? javaDouble(value) : value}\n`)
+    .map(
+      ({ name, value, isDecimal }) =>
+        `zk_${escapedLine(name)}\t${isDecimal ? javaDouble(value) : value}\n`,
+    )
     .join('')
 }
 
+function keyValueLines(rows: Rows): string {
+  return rows.map(([key, value]) => `${key}=${escapedLine(String(value))}\n`).join('')
+}
+
 function conf({ configuration, quorum }: ServerStatus): string {
-  const lines = configuration.map(([key, value]) => `${key}=${value}\n`).join('')
-  return quorum === undefined ? lines : `${lines}membership: \n${quorum.membership}`
+  const lines = keyValueLines(configuration)
+  return quorum === undefined ? lines : `${lines}membership: \n${visibleText(quorum.membership)}`
 }
 
 function* hashText(tree: DataTree): Generator<string> {
@@ -102,8 +110,8 @@ const words: Readonly<Record<FourLetterWord, Word>> = {
   }),
   dump: serving(({ sessions, tree, cnxns }) => dumpText(sessions, tree, cnxns)),
   envi: always(({ status, facts }) => {
-    const rows = [['zookeeper.version', status.version], ...facts.environment()]
-    return `Environment:\n${rows.map(([key, value]) => `${key}=${value}\n`).join('')}`
+    const rows: Rows = [['zookeeper.version', status.version], ...facts.environment()]
+    return `Environment:\n${keyValueLines(rows)}`
   }),
   gtmk: always(({ trace }) => String(trace.mask)),
   hash: serving(({ tree }) => hashText(tree)),
@@ -120,8 +128,8 @@ const words: Readonly<Record<FourLetterWord, Word>> = {
     return `${head(status)}Clients:\n${clients}\n${summary(status)}`
   }),
   stmk: always(({ trace }, mask) => String((trace.mask = mask.readBigInt64BE(0)))),
-  wchc: serving(({ tree }) => listingText(pathsBySession(tree), toHexString, path => path)),
-  wchp: serving(({ tree }) => listingText(sessionsByPath(tree), path => path, toHexString)),
+  wchc: serving(({ tree }) => listingText(pathsBySession(tree), toHexString, escapedLine)),
+  wchp: serving(({ tree }) => listingText(sessionsByPath(tree), escapedLine, toHexString)),
   wchs: serving(({ tree: { dataWatches } }) => {
     const { watcherCount, pathCount, size } = dataWatches
     return `${watcherCount} connections watching ${pathCount} paths\nTotal watches:${size}\n`

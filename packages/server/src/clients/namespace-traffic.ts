@@ -11,18 +11,24 @@ import type { Distribution } from './statistics.ts'
 
 const SLASH = 0x2f
 /** In a request: xid, type and the length of the path stand before it. */
-const LENGTH_AT = 8
 const PATH_AT = 12
-const REPLY_HEADER_BYTES = 16
 const LENGTH_BYTES = 4
 const STAT_BYTES = 68
 
 /** Of a reply, what is neither data nor names. */
 const AROUND_BYTES: Readonly<Record<number, number>> = {
-  [OpCode.exists]: REPLY_HEADER_BYTES + STAT_BYTES,
-  [OpCode.getData]: REPLY_HEADER_BYTES + LENGTH_BYTES + STAT_BYTES,
-  [OpCode.getChildren]: REPLY_HEADER_BYTES + LENGTH_BYTES,
-  [OpCode.getChildren2]: REPLY_HEADER_BYTES + LENGTH_BYTES + STAT_BYTES,
+  [OpCode.exists]: STAT_BYTES,
+  [OpCode.getData]: LENGTH_BYTES + STAT_BYTES,
+  [OpCode.getChildren]: LENGTH_BYTES,
+  [OpCode.getChildren2]: LENGTH_BYTES + STAT_BYTES,
+}
+
+/** Reads the length of the path without allocating a view, because this runs for every read. */
+function readPathLength(payload: Uint8Array): number {
+  let length = 0
+  for (let at = PATH_AT - LENGTH_BYTES; at < PATH_AT; at++)
+    length = (length << 8) | (payload[at] ?? 0)
+  return length
 }
 
 export class NamespaceTraffic {
@@ -34,19 +40,17 @@ export class NamespaceTraffic {
     this.#metrics = metrics
   }
 
-  /** `replyBytes`: 0 where the read waits for a write, and then only its path is counted. */
-  onRequest(type: number, payload: Buffer, replyBytes: number): void {
+  /** Counts a successful read. `payload` is the request, and `bodyBytes` the size of its result. */
+  onRead(type: number, payload: Uint8Array, bodyBytes: number): void {
     const around = AROUND_BYTES[type]
-    if (around === undefined || payload.length <= PATH_AT + 1) return
-    // The path was not found, or may not be read.
-    if (replyBytes === REPLY_HEADER_BYTES) return
-    const pathBytes = payload.readInt32BE(LENGTH_AT)
+    if (around === undefined) return
+    const pathBytes = readPathLength(payload)
     // The root is in none.
     if (pathBytes < 2) return
-    this.#readsOf(payload, pathBytes)?.add(pathBytes + Math.max(0, replyBytes - around))
+    this.#readsOf(payload, pathBytes)?.add(pathBytes + Math.max(0, bodyBytes - around))
   }
 
-  #readsOf(payload: Buffer, pathBytes: number): Distribution | undefined {
+  #readsOf(payload: Uint8Array, pathBytes: number): Distribution | undefined {
     const start = PATH_AT + 1
     const pathEnd = Math.min(payload.length, PATH_AT + pathBytes)
     const name = this.#name

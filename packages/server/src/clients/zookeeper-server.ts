@@ -371,6 +371,7 @@ export class ZooKeeperServer implements Deliveries {
 
   #makePipeline(tree: DataTree): RequestPipeline {
     return new RequestPipeline({
+      onRead: (type, payload, bodyBytes) => this.#traffic.onRead(type, payload, bodyBytes),
       tree,
       aclRules: this.#aclRules,
       audit: this.#options.audit,
@@ -513,10 +514,8 @@ export class ZooKeeperServer implements Deliveries {
     // What comes behind a closeSession, or from a session that expired, is dropped.
     if (cnxn.isEnding || session === undefined || !this.#gate.touch(session)) return
     if (type === OpCode.closeSession) cnxn.isEnding = true
-    const sentBytes = this.metrics.responseBytes
     this.#pipeline.onRequest(cnxn, payload, this.#time())
     if (this.#pipeline.isThrottled(cnxn)) this.metrics.throttleWaitsCount++
-    this.#traffic.onRequest(type, payload, this.metrics.responseBytes - sentBytes)
   }
 
   #mustWait(cnxn: ServerCnxn): boolean {

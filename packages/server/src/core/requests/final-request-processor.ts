@@ -29,6 +29,8 @@ export interface FinalOptions {
   readonly aclRules: AclRules
   /** undefined: nobody keeps an audit log. */
   readonly audit?: Auditor | undefined
+  /** Is called after each successful read, with the request and the size of the reply's body. */
+  readonly onRead?: (type: number, payload: Uint8Array, bodyBytes: number) => void
   /** Monotonic; for latencies only. */
   readonly now: () => number
 }
@@ -38,6 +40,7 @@ export class FinalRequestProcessor {
   readonly aclRules: AclRules
   readonly #applied: Applied
   readonly #audit: Auditor | undefined
+  readonly #onRead: FinalOptions['onRead']
   readonly #now: () => number
 
   constructor(options: FinalOptions) {
@@ -45,6 +48,7 @@ export class FinalRequestProcessor {
     this.aclRules = options.aclRules
     this.#applied = options.applied
     this.#audit = options.audit
+    this.#onRead = options.onRead
     this.#now = options.now
   }
 
@@ -57,11 +61,13 @@ export class FinalRequestProcessor {
     // A ping's answer has the xid of pings, whatever the request's was.
     const replyXid = type === OpCode.ping ? Xid.ping : xid
     const writer = cnxn.beginReply(replyXid, this.tree.lastProcessedZxid)
-    cnxn.endReply(
+    const bodyAt = writer.offset
+    const code =
       told === ErrorCode.ok
         ? guarded(() => operation.answer(this, cnxn, reader, writer, rights))
-        : told,
-    )
+        : told
+    if (code === ErrorCode.ok) this.#onRead?.(type, payload, writer.offset - bodyAt)
+    cnxn.endReply(code)
   }
 
   /** Answers a request that is decided without a txn or a look at the tree. */
