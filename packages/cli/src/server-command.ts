@@ -1,7 +1,14 @@
 import { formatAddress, messageOf } from '@baton/runtime'
-import type { Logger } from '@baton/runtime'
+import type { Address, HttpServer, Runtime } from '@baton/runtime'
 import { createLogger } from '@baton/runtime/node'
-import { answerWeb, ConfigError, readZooCfg, startServer, waitForOwnName } from '@baton/server'
+import {
+  answerWeb,
+  ConfigError,
+  listenOnMoreHosts,
+  readZooCfg,
+  startServer,
+  waitForOwnName,
+} from '@baton/server'
 import type { RunningServer, ServerConfig } from '@baton/server'
 import type { CliIo } from './cli-io.ts'
 import { EXIT } from './exit-codes.ts'
@@ -46,7 +53,7 @@ async function runOne(
     await tryAddresses(runtime.network, config)
     const owner = io.process
     server = await RestorableServer.start(() => startServer({ runtime, config, owner }))
-    stopMetrics = await serveMetrics(server, config, logger)
+    stopMetrics = await serveMetrics(server, config, runtime)
     stopAdmin = await serveAdmin({ server, config, runtime, owner })
   } catch (caught) {
     const error = await tellingError(runtime.disk, config, caught)
@@ -91,19 +98,26 @@ function describeServer(server: RunningServer): object {
 /** Returns what ends it. */
 async function serveMetrics(
   server: RestorableServer,
-  { metricsAddress }: ServerConfig,
-  logger: Logger,
+  { metricsAddress, metricsHost, defaultHosts }: ServerConfig,
+  { network, logger }: Pick<Runtime, 'network' | 'logger'>,
 ): Promise<() => Promise<void>> {
   if (metricsAddress === undefined) return () => Promise.resolve()
   const { nodeHttp } = await import('@baton/runtime/node')
   const type = { 'Content-Type': 'text/plain; version=0.0.4; charset=utf-8' }
-  try {
-    const { address, close } = await nodeHttp(logger)(metricsAddress, async path => {
+  const listen = (address: Address): Promise<HttpServer> =>
+    nodeHttp(logger)(address, async path => {
       const { status, text } = answerWeb(path, () => server.current.status())
       return { status, headers: type, body: Buffer.from(text) }
     })
-    logger.info({ address: formatAddress(address) }, 'metrics are served at /metrics')
-    return close
+  try {
+    const first = await listen(metricsAddress)
+    const hosts = metricsHost === undefined ? defaultHosts.slice(1) : []
+    const more = await listenOnMoreHosts(
+      { network, logger },
+      { bound: first.address, hosts, listen },
+    )
+    logger.info({ address: formatAddress(first.address) }, 'metrics are served at /metrics')
+    return async () => void (await Promise.all([first, ...more].map(web => web.close())))
   } catch (error) {
     await server.stop()
     throw new Error(`metricsProvider.httpPort: ${messageOf(error)}`, { cause: error })
@@ -123,8 +137,8 @@ async function readConfig(
   overrides: GenericOptions['overrides'],
 ): Promise<ServerConfig | undefined> {
   try {
-    const { disk } = await io.runtime()
-    return await readZooCfg(disk, file, { environment: io.env, overrides })
+    const { disk, exec } = await io.runtime()
+    return await readZooCfg(disk, file, { environment: io.env, overrides, exec })
   } catch (error) {
     io.stderr(
       error instanceof ConfigError ? `${error.message}\n` : `${file}: ${messageOf(error)}\n`,

@@ -8,6 +8,7 @@ const places: Parameters<typeof startFailure>[0]['places'] = {
   dataDir: '/data',
   dataLogDir: '/logs',
   clientAddress: { host: 'h', port: 2181 },
+  defaultHosts: ['h'],
   tls: { secureClientPort: 2281 },
 }
 

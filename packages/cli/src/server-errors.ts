@@ -16,7 +16,10 @@ import {
 } from '@baton/server'
 import type { ProcessInfo } from './cli-io.ts'
 
-type Places = Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'clientAddress' | 'quorum' | 'tls'>
+type Places = Pick<
+  ServerConfig,
+  'dataDir' | 'dataLogDir' | 'clientAddress' | 'defaultHosts' | 'quorum' | 'tls'
+>
 
 /** What a code of the system says of a directory; the rest are told in the system's own words. */
 const DISK_CAUSES: Readonly<Record<string, string>> = {

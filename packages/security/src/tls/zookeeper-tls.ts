@@ -51,10 +51,12 @@ const PROTOCOLS: Readonly<Record<string, readonly TlsVersion[]>> = {
   default: TLS_VERSIONS,
 }
 
-function readProtocol({ rest }: Draft, value: string): string | undefined {
+function readProtocol(draft: Draft, value: string): string | undefined {
+  // ZooKeeper expects one name, but Baton has always accepted a list too.
+  if (value.includes(',')) return readEnabled(draft, value)
   const name = value.trim().toLowerCase()
   if (!Object.hasOwn(PROTOCOLS, name)) return `expected TLS, ${TLS_VERSIONS.join(' or ')}`
-  rest.versions = PROTOCOLS[name]
+  draft.rest.versions = PROTOCOLS[name]
   return undefined
 }
 

@@ -3,7 +3,7 @@
  * closes those that never say which session they want, and at the end of each turn sends what the
  * turn wrote, one write a connection.
  */
-import { formatAddress, messageOf, preferredIp } from '@baton/runtime'
+import { formatAddress } from '@baton/runtime'
 import type {
   Address,
   Cancel,
@@ -17,7 +17,8 @@ import type {
 import type { ServerConfig } from '../config/config.ts'
 import { secureClientAddress } from '../config/tls-config.ts'
 import type { ClientPlace } from '../core/membership/client-place.ts'
-import { isElsewhere, MovableListener } from '../movable-listener.ts'
+import { listenOnMoreHosts } from '../listen-on-more-hosts.ts'
+import { MovableListener } from '../movable-listener.ts'
 import type { ServerNetworks } from '../networks.ts'
 import { addIds, certificateIds } from './authentication.ts'
 import type { Session } from '../core/tree/session-tracker.ts'
@@ -36,14 +37,6 @@ export interface FactoryOptions {
 
 const REFUSED = 'a connection was refused'
 const ENDED = 'a connection was closed'
-/** What is left to serve of loopback beside an address; `localhost` is both of them. */
-const REST_OF_LOOPBACK: ReadonlyMap<string, string | undefined> = new Map([
-  ['localhost', undefined],
-  ['0.0.0.0', undefined],
-  ['::', undefined],
-  ['127.0.0.1', '::1'],
-  ['::1', '127.0.0.1'],
-])
 
 export class ServerCnxnFactory {
   /** Where clients connect, with the port that was really bound. */
@@ -80,18 +73,13 @@ export class ServerCnxnFactory {
 
   async listen(place: ClientPlace): Promise<void> {
     const { networks, config } = this.#options
-    const { clientsOnLoopback, tls } = config
+    const { defaultHosts, tls } = config
     const { secureClients } = networks
     await this.move(place)
     if (secureClients === undefined || tls.isSecureOnly) return
-    const listeners = await this.#listenAt(
-      {
-        clientAddress: secureClientAddress(config),
-        clientsOnLoopback: clientsOnLoopback && tls.secureClientHost === undefined,
-      },
-      secureClients,
-      true,
-    )
+    const moreHosts = tls.secureClientHost === undefined ? defaultHosts.slice(1) : []
+    const address = secureClientAddress(config)
+    const listeners = await this.#listenAt(address, moreHosts, secureClients, true)
     this.#secureListeners = listeners
     const [{ address: secure }] = listeners
     this.ports.secure = secure.port
@@ -107,7 +95,8 @@ export class ServerCnxnFactory {
     const { networks, config } = this.#options
     const { isSecureOnly } = config.tls
     const network = isSecureOnly ? (networks.secureClients ?? networks.clients) : networks.clients
-    const listeners = await this.#listenAt(place, network, isSecureOnly)
+    const moreHosts = place.clientsOnLoopback ? ['localhost'] : []
+    const listeners = await this.#listenAt(place.clientAddress, moreHosts, network, isSecureOnly)
     const [{ address }] = listeners
     this.address = address
     this.ports[isSecureOnly ? 'secure' : 'plain'] = address.port
@@ -115,35 +104,16 @@ export class ServerCnxnFactory {
   }
 
   async #listenAt(
-    { clientAddress, clientsOnLoopback }: ClientPlace,
+    address: Address,
+    hosts: readonly string[],
     network: Network,
     isSecure: boolean,
   ): Promise<readonly [Listener, ...Listener[]]> {
     const onConnection = (link: Connection): void => this.#onConnection(link, isSecure)
-    const listener = await network.listen(clientAddress, onConnection)
-    if (!clientsOnLoopback) return [listener]
-    return [listener, ...(await this.#listenOnLoopback(listener.address, network, onConnection))]
-  }
-
-  /** For those on this host, as they are used to; another server may have it already. */
-  async #listenOnLoopback(
-    { host, port }: Address,
-    network: Network,
-    onConnection: (link: Connection) => void,
-  ): Promise<readonly Listener[]> {
-    const { logger } = this.#options
-    const bound = host === 'localhost' ? host : (preferredIp(await network.resolve(host)) ?? host)
-    const rest = REST_OF_LOOPBACK.has(bound) ? REST_OF_LOOPBACK.get(bound) : 'localhost'
-    if (rest === undefined) return []
-    try {
-      return [await network.listen({ host: rest, port }, onConnection)]
-    } catch (error) {
-      // A machine without IPv6 has no ::1.
-      if (rest !== '::1' || !isElsewhere(error)) {
-        logger.warn({ error: messageOf(error) }, 'clients on this host are not served on loopback')
-      }
-      return []
-    }
+    const listen = (at: Address): Promise<Listener> => network.listen(at, onConnection)
+    const first = await listen(address)
+    const runtime = { network, logger: this.#options.logger }
+    return [first, ...(await listenOnMoreHosts(runtime, { bound: first.address, hosts, listen }))]
   }
 
   #onConnection(link: Connection, isSecure: boolean): void {

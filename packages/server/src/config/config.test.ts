@@ -78,7 +78,7 @@ clientPort=70000
 minSessionTimeout=50000
 maxSessionTimeout=100
 secureClientPort=2281
-skipACL=perhaps
+enforce.auth.enabled=perhaps
 DigestAuthenticationProvider.digestAlg=CRC32
 datDir=/data
 ssl.clientAuth=none`
@@ -88,7 +88,7 @@ ssl.clientAuth=none`
     'line 2: tickTime=fast: expected a whole number from 1 to 2147483647',
     'line 3: clientPort=70000: expected a whole number from 0 to 65535',
     'line 4: minSessionTimeout 50000 is above maxSessionTimeout 100',
-    'line 7: skipACL=perhaps: expected yes or no',
+    'line 7: enforce.auth.enabled=perhaps: expected true or false',
     'line 8: DigestAuthenticationProvider.digestAlg=CRC32: expected SHA1, SHA-256, SHA-512 or another of this kind',
     'line 9: datDir: no such key is known, nothing is done with it; is dataDir meant?',
   ])
@@ -108,9 +108,10 @@ test('a comment behind a value, and quotes around it, are told: ZooKeeper reads 
 test('skipACL is on by the word yes alone, as in ZooKeeper', () => {
   expect([parse('skipACL=yes').skipAcl, parse('skipACL=false').skipAcl]).toEqual([true, false])
   for (const word of ['true', 'YES']) {
-    expect(problems(`${MINIMAL}skipACL=${word}`)).toEqual([
-      `line 4: skipACL=${word}: expected yes or no`,
-    ])
+    expect(parse(`skipACL=${word}`)).toMatchObject({
+      skipAcl: false,
+      warnings: [`skipACL=${word}: expected yes or no, so the server uses no`],
+    })
   }
 })
 
@@ -207,10 +208,15 @@ describe('TLS for clients', () => {
 
   test('has a port of its own beside the other one, or alone', () => {
     const both = parse(`secureClientPort=2281\n${STORE}`)
-    expect(secureClientAddress(both)).toEqual({ host: '127.0.0.1', port: 2281 })
+    expect(secureClientAddress(both)).toEqual({ host: '0.0.0.0', port: 2281 })
     expect([both.clientAddress.port, both.tls.isSecureOnly]).toEqual([2181, false])
     const alone = parseZooCfg(`dataDir=/data\nsecureClientPort=2281\n${STORE}`, 'zoo.cfg')
     expect([alone.clientAddress.port, alone.tls.isSecureOnly]).toEqual([2281, true])
+  })
+
+  test('accepts a list of versions in ssl.protocol', () => {
+    const { tls } = parse(`secureClientPort=2281\n${STORE}ssl.protocol=TLSv1.2,TLSv1.3`)
+    expect(tls.clients?.versions).toEqual(['TLSv1.2', 'TLSv1.3'])
   })
 
   test('is told of what it cannot do, with the line', () => {
@@ -249,11 +255,30 @@ describe('settings from elsewhere', () => {
     ])
   })
 
+  test('a flag without the prefix zookeeper. causes a warning and never turns off ACLs', () => {
+    const jvmFlags = [
+      ['skipACL', 'yes'],
+      ['maxCnxns', '7'],
+      ['readonlymode.enabled', 'true'],
+    ] as const
+    expect(parse('', { jvmFlags })).toMatchObject({
+      skipAcl: false,
+      maxCnxns: 7,
+      warnings: [
+        expect.stringContaining('-DskipACL: ZooKeeper ignores this flag, and so does Baton'),
+        expect.stringContaining('-DmaxCnxns: ZooKeeper ignores this flag, but Baton applies it'),
+      ],
+    })
+  })
+
   test('a wrong one is told with its place', () => {
-    const others = { jvmFlags: [['jute.maxbuffer', '4m']], overrides: [['tickTime', 'x']] } as const
+    const others = {
+      jvmFlags: [['baton.server.holdMs', '4s']],
+      overrides: [['tickTime', 'x']],
+    } as const
     expect(problems(MINIMAL, others)).toEqual([
       'baton -D tickTime=x: expected a whole number from 1 to 2147483647',
-      'JVM flag -Djute.maxbuffer=4m: expected a whole number from 1024 to 268435456',
+      'JVM flag -Dbaton.server.holdMs=4s: expected a whole number from 0 to 2147483647',
     ])
   })
 

@@ -9,11 +9,19 @@
  * behind `baton -D`, which beats both.
  */
 import { nearest, parseProperties, type Address, type Property } from '@baton/runtime'
-import { readSettings, row, type Settings, type ValuesOf } from '@baton/runtime/settings'
+import {
+  readSettings,
+  row,
+  type Setting,
+  type Settings,
+  type ValuesOf,
+} from '@baton/runtime/settings'
 import { ZOOKEEPER_TLS_KEYS } from '@baton/security'
 import { FOUR_LETTER_WORDS } from '../clients/first-bytes.ts'
 import { authOf, isAuthListKey, type AuthConfig } from './auth-config.ts'
 import { ConfigError } from './config-error.ts'
+import { standaloneHosts, type Hosts } from './default-hosts.ts'
+import { isTolerant } from './java-values.ts'
 import { quorumOf, type QuorumConfig } from './quorum-config.ts'
 import { isServerKey, readServerLines, type ServerLines } from '../core/membership/server-lines.ts'
 import {
@@ -27,7 +35,7 @@ import {
 } from './server-settings.ts'
 import type { ConnectionThrottleValues, RequestThrottleValues } from './server-settings.ts'
 import { isTlsSetting, tlsOf, type TlsConfig } from './tls-config.ts'
-import { isOfFileOnly, NOT_OFFERED_KEYS, notOffered } from './zookeeper-keys.ts'
+import { isOfFileOnly, NOT_OFFERED_KEYS, notOffered, type NotOffered } from './zookeeper-keys.ts'
 
 export { ConfigError } from './config-error.ts'
 
@@ -43,6 +51,8 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
   readonly clientAddress: Address
   /** Clients are served on loopback as well: nobody named an address for them. */
   readonly clientsOnLoopback: boolean
+  /** The addresses of the TLS port and the metrics port, unless these have their own setting. */
+  readonly defaultHosts: Hosts
   /** Of what other servers may have admitted. */
   readonly peerFrameBytesMax: number
   readonly connectionThrottle: ConnectionThrottleValues
@@ -65,6 +75,8 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
 export interface OtherSettings {
   /** `-D<name>=<value>` of ZooKeeper's JVM. */
   readonly jvmFlags?: Iterable<readonly [string, string]>
+  /** Some JVM flags may be unknown. Problems with TLS and authentication are then only warnings. */
+  readonly mayLackFlags?: boolean
   /** Of `baton -D`. */
   readonly overrides?: Iterable<readonly [string, string]>
   /** The file that `dynamicConfigFile` names. */
@@ -121,7 +133,7 @@ interface Draft {
   readonly tlsSettings: Property[]
   readonly warnings: string[]
   /** Keys of ZooKeeper that say something, by what is told of them. */
-  readonly notOffered: Map<string, string[]>
+  readonly notOffered: Map<NotOffered, string[]>
   readonly unknown: Given[]
   readonly problems: Problem[]
 }
@@ -145,7 +157,7 @@ export function parseZooCfg(text: string, file: string, others: OtherSettings = 
   for (const [key, value] of others.overrides ?? []) {
     take(draft, { key, value, line: 0, from: 'baton -D ' })
   }
-  const config = finish(draft, others.serverList)
+  const config = finish(draft, others)
   if (draft.problems.length === 0) return config
   for (const one of draft.unknown) draft.problems.push(new Problem(one.line, unknownText(one)))
   draft.problems.sort((a, b) => a.line - b.line)
@@ -164,11 +176,24 @@ function takeFlag(draft: Draft, name: string, value: string): void {
   const key = plainKey(name)
   const from = `JVM flag -D${key === name ? '' : 'zookeeper.'}`
   if (key === name && (isServerKey(key) || !isKnownKey(key))) return
-  if (!isOfFileOnly(key)) return take(draft, { key, value, line: 0, from })
-  draft.warnings.push(
-    `JVM flag -D${name}: ZooKeeper reads ${key} in zoo.cfg alone, and so it is here`,
-  )
+  if (isOfFileOnly(key)) {
+    const text = `ZooKeeper reads ${key} in zoo.cfg alone, and so it is here`
+    return void draft.warnings.push(`JVM flag -D${name}: ${text}`)
+  }
+  if (key === name && rows.has(key) && !FLAGS_WITHOUT_PREFIX.test(key)) {
+    // A flag that has no effect in ZooKeeper must not turn off the ACLs here.
+    const isIgnored = key === SERVER_KEYS.skipAcl.key
+    const effect = isIgnored ? 'and so does Baton' : 'but Baton applies it'
+    draft.warnings.push(
+      `JVM flag -D${name}: ZooKeeper ignores this flag, ${effect}; write -Dzookeeper.${key}`,
+    )
+    if (isIgnored) return
+  }
+  take(draft, { key, value, line: 0, from })
 }
+
+/** The system properties whose names do not start with `zookeeper.`. */
+const FLAGS_WITHOUT_PREFIX = /^(baton|fsync|java|jute|readonlymode|znode)\./
 
 /** Of a key that is there several times the last one counts, as in Java. */
 function take(draft: Draft, { key: written, value, line, from }: Given): void {
@@ -188,19 +213,45 @@ function read<Rows extends Settings>(
   settings: Rows,
   given: AllGiven,
 ): ValuesOf<Rows> {
+  const texts = new Map<string, string | undefined>()
+  for (const setting of Object.values(settings)) {
+    const found = given.get(setting.key)
+    if (found !== undefined) texts.set(setting.key, usableText(setting, found, warnings))
+  }
   const source = {
-    getTrimmed: (key: string) => given.get(key)?.value,
+    getTrimmed: (key: string) => texts.get(key),
     problem: (key: string, text: string) =>
       wrong(given.get(key) ?? { key, value: '', line: 0 }, text),
-  }
-  for (const { key } of Object.values(settings)) {
-    const hint = surplusIn(source.getTrimmed(key))
-    if (hint !== undefined) warnings.push(`${key}: ${hint}`)
   }
   return readSettings(settings, source, error => {
     if (!(error instanceof Problem)) throw error
     problems.push(error)
   })
+}
+
+/**
+ * Returns the configured text, or its fallback if ZooKeeper tolerates a text that is not valid here.
+ * undefined selects the default.
+ */
+function usableText(
+  { key, type, default: usual }: Setting,
+  given: Given,
+  warnings: string[],
+): string | undefined {
+  try {
+    type.read(given.value)
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error
+    const fallback = isTolerant(type) ? type.fallback(given.value) : 'refuse'
+    if (fallback === 'refuse') return given.value
+    const text = fallback === 'default' ? usual : fallback.text
+    const effect = text === undefined ? 'the line is ignored' : `the server uses ${text}`
+    warnings.push(wrong(given, `${error.message}, so ${effect}`).message)
+    return text
+  }
+  const hint = surplusIn(given.value)
+  if (hint !== undefined) warnings.push(`${key}: ${hint}`)
+  return given.value
 }
 
 function wrong({ key, value, line, from = '' }: Given, text: string): Problem {
@@ -223,11 +274,8 @@ function takeOther(draft: Draft, given: Given): void {
   const found = notOffered(key)
   if (found === undefined) draft.unknown.push(given)
   else if (value === '' || found.idle.includes(value.toLowerCase())) return
-  else if (found.group.isRefused) draft.problems.push(wrong(given, found.group.text))
-  else {
-    const { text } = found.group
-    draft.notOffered.set(text, [...(draft.notOffered.get(text) ?? []), key])
-  }
+  else if (found.group.effect === 'refuse') draft.problems.push(wrong(given, found.group.text))
+  else draft.notOffered.set(found.group, [...(draft.notOffered.get(found.group) ?? []), key])
 }
 
 function unknownText({ key, from = '' }: Given): string {
@@ -254,7 +302,7 @@ interface Checked extends Draft {
   readonly values: ReturnType<typeof valuesOf>
 }
 
-function finish(unchecked: Draft, serverList: OtherSettings['serverList']): ServerConfig {
+function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): ServerConfig {
   const values = valuesOf(unchecked)
   const draft = { ...unchecked, values }
   const { warnings } = draft
@@ -262,7 +310,9 @@ function finish(unchecked: Draft, serverList: OtherSettings['serverList']): Serv
   if (dataDir === '') problem(draft, 'dataDir', 'dataDir is missing: name the directory for data')
   const { lines, version } = serverLines(draft, serverList)
   const isSecureOnly = takeSecurePort(draft, lines)
-  const report = reporter(draft)
+  const report = mayLackFlags
+    ? (_: number, text: string) => void warnings.push(text)
+    : reporter(draft)
   const tls = tlsOf({
     values: values.tls,
     listed: draft.tlsSettings,
@@ -274,7 +324,10 @@ function finish(unchecked: Draft, serverList: OtherSettings['serverList']): Serv
   warnOfFrames(draft)
   warnOfIdleKeys(draft)
   warnings.push(...draft.unknown.map(unknownText))
-  for (const [text, keys] of draft.notOffered) warnings.push(`${keys.join(', ')}: ${text}`)
+  for (const [{ text }, keys] of draft.notOffered) warnings.push(`${keys.join(', ')}: ${text}`)
+  const adminNeedsTls = [...draft.notOffered.keys()].some(
+    ({ effect }) => effect === 'disableAdminServer',
+  )
   return {
     ...values.server,
     connectionThrottle: values.connectionThrottle,
@@ -285,9 +338,10 @@ function finish(unchecked: Draft, serverList: OtherSettings['serverList']): Serv
     ...clients,
     ...sessionTimeouts(draft),
     measures: !values.server.metricsProvider?.endsWith('.NullMetricsProvider'),
-    metricsAddress: metricsAddress(draft, clients.clientAddress.host),
+    metricsAddress: metricsAddress(draft, clients.defaultHosts[0]),
     peerFrameBytesMax: Math.max(frameBytesMax, values.peers.frameBytesMax ?? 0),
     fourLetterWords: fourLetterWords(draft),
+    adminEnabled: values.server.adminEnabled && !adminNeedsTls,
     adminUrl: values.server.adminUrl.replace(/^(?=[^/])/, '/'),
     auth: authOf({
       values: values.auth,
@@ -312,9 +366,8 @@ function fourLetterWords({ values: { server, quorum }, warnings }: Checked): Rea
   return new Set([...listed, 'srvr', ...(quorum.readOnlyModeEnabled ? ['isro'] : [])])
 }
 
-/** Not on every interface, as ZooKeeper: where clients come. */
-function metricsAddress({ values, warnings }: Checked, clientHost: string): Address | undefined {
-  const { metricsProvider = '', metricsHost = clientHost, metricsPort } = values.server
+function metricsAddress({ values, warnings }: Checked, defaultHost: string): Address | undefined {
+  const { metricsProvider = '', metricsHost = defaultHost, metricsPort } = values.server
   const name = metricsProvider.split('.').at(-1)
   if (name === 'PrometheusMetricsProvider') return { host: metricsHost, port: metricsPort }
   if (!['', 'DefaultMetricsProvider', 'NullMetricsProvider'].includes(name ?? '')) {
@@ -375,6 +428,14 @@ function serverLines(
     }
   }
   const servers = properties.filter(({ key }) => isServerKey(key))
+  // With a client port in zoo.cfg, ZooKeeper starts as a standalone server.
+  const isEmpty = list !== undefined && servers.length === 0
+  if (isEmpty && (draft.given.has('clientPort') || draft.given.has('secureClientPort'))) {
+    draft.warnings.push(`${name}: this file contains no server.N line, so the server is standalone`)
+  } else if (isEmpty) {
+    const remedy = 'restore it from another server of the ensemble, or write the lines again'
+    told(`${name}: this file contains no server.N line; ${remedy}`)
+  }
   const lines = readServerLines(servers, (line, text) =>
     told(`${list?.file} line ${line}: ${text}`),
   )
@@ -424,7 +485,7 @@ function clientAddress(
   draft: Checked,
   lines: ServerLines,
   quorum: QuorumConfig | undefined,
-): Pick<ServerConfig, 'clientAddress' | 'clientsOnLoopback'> {
+): Pick<ServerConfig, 'clientAddress' | 'clientsOnLoopback' | 'defaultHosts'> {
   const { clientPort, clientPortAddress } = draft.values.server
   const [only] = lines.servers.values()
   const inLine = only?.clientAddress
@@ -440,7 +501,11 @@ function clientAddress(
     const remedy = 'clientPortAddress=0.0.0.0 opens it to all, as ZooKeeper does without that line'
     draft.warnings.push(`clients are served on ${DEFAULT_HOST} only; ${remedy}`)
   }
-  return { clientAddress: { host: host ?? DEFAULT_HOST, port }, clientsOnLoopback: false }
+  return {
+    clientAddress: { host: host ?? DEFAULT_HOST, port },
+    clientsOnLoopback: false,
+    defaultHosts: standaloneHosts(host),
+  }
 }
 
 /** -1 means 2 and 20 ticks. */

@@ -1,65 +1,113 @@
 /**
- * The flags that `zkServer.sh` starts ZooKeeper's JVM with (3.9 `zkServer.sh`, `zkEnv.sh`), as far
- * as they set properties: many a setting stands there and nowhere else.
+ * The system properties that ZooKeeper's JVM would get from `zkServer.sh` (ZooKeeper 3.9
+ * `zkServer.sh`, `zkEnv.sh`) or from Debian's init script. Many settings exist only as such flags.
  *
- * SERVER_JVMFLAGS and JVMFLAGS come from the environment; `zookeeper-env.sh` and `java.env` beside
- * zoo.cfg may set them anew. These are scripts: they are read and not run, so that what a command in
- * them would print is not known.
+ * The flags come from environment variables, which shell scripts beside zoo.cfg may change. Scripts
+ * that contain only assignments are evaluated here. Any other script needs bash. Only the server
+ * runs bash: a command that inspects a configuration must not execute anything in it.
  */
+import type { Exec } from '@baton/runtime'
+import { runFlagFiles } from './run-flag-files.ts'
+import { applyAssignments, type Variables } from './shell-assignments.ts'
 
-/** In the order in which `zkEnv.sh` has them run. */
-export const FLAG_FILES: readonly string[] = ['zookeeper-env.sh', 'java.env']
+const DEBIAN_FILE = 'environment'
 
-type Variables = Readonly<Record<string, string | undefined>>
+/** The scripts, in the order in which they run. */
+export const FLAG_FILES: readonly string[] = [DEBIAN_FILE, 'zookeeper-env.sh', 'java.env']
 
-/** `-Dname=value` of them all, the stronger ones last. `scripts` are texts of `FLAG_FILES`. */
-export function jvmProperties(
-  environment: Variables,
-  scripts: readonly string[],
-): readonly (readonly [string, string])[] {
+/** The JVM reads these variables itself, so they count only if they are exported. */
+const JVM_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', '_JAVA_OPTIONS']
+
+export interface FlagSources {
+  /** The absolute path of the directory of zoo.cfg. */
+  readonly directory: string
+  /** The name of zoo.cfg in that directory. */
+  readonly configName: string
+  /** The text of each of the `FLAG_FILES` that exists, by name and in their order. */
+  readonly scripts: ReadonlyMap<string, string>
+  readonly environment: Variables
+  /** Runs bash. Without it, only the assignments in the scripts are applied. */
+  readonly exec?: Exec | undefined
+}
+
+export interface JvmFlags {
+  /** The name and value of each `-D` flag. A later flag overrides an earlier one. */
+  readonly properties: readonly (readonly [string, string])[]
+  /** False if a script needs bash and was not run, so that the properties may be wrong. */
+  readonly isExact: boolean
+  readonly warnings: readonly string[]
+}
+
+/** Throws `ConfigError` with the file and the line if a script cannot be run to its end. */
+export async function readJvmFlags(sources: FlagSources): Promise<JvmFlags> {
+  const { directory, configName, scripts, exec } = sources
+  const environment = startEnvironment(sources)
   const variables = { ...environment }
-  for (const script of scripts) runAssignments(script, variables)
-  const { SERVER_JVMFLAGS = '', JVMFLAGS = '', ZOO_DATADIR_AUTOCREATE_DISABLE = '' } = variables
-  const autocreate =
-    ZOO_DATADIR_AUTOCREATE_DISABLE === '' ? '' : '-Dzookeeper.datadir.autocreate=false'
-  const words = `${autocreate} ${SERVER_JVMFLAGS} ${JVMFLAGS}`.split(/\s+/)
-  return words.flatMap(word => {
-    const [, name, value = ''] = /^-D([^=]+)(?:=(.*))?$/.exec(word) ?? []
+  let needsShell: { readonly file: string; readonly line: number } | undefined
+  for (const [name, text] of scripts) {
+    variables['ZOOCFGDIR'] = directory
+    if (name === 'java.env') variables['ZOOCFG'] = `${directory}/${configName}`
+    // A script can redirect the search for java.env, but Debian's file always sets ZOOCFGDIR.
+    const special = name === DEBIAN_FILE ? JVM_VARIABLES : [...JVM_VARIABLES, 'ZOOCFGDIR']
+    const line = applyAssignments(text, variables, special)
+    if (line !== undefined) needsShell ??= { file: `${directory}/${name}`, line }
+  }
+  if (needsShell === undefined) return collectFlags(variables, scripts, [])
+  if (exec === undefined) {
+    const warning =
+      `${needsShell.file} line ${needsShell.line} is not a plain assignment. Only the server runs` +
+      ' this script, so the server may get other JVM flags than this command has read'
+    return { ...collectFlags(variables, scripts, [warning]), isExact: false }
+  }
+  const debianFile = scripts.has(DEBIAN_FILE) ? DEBIAN_FILE : undefined
+  const result = await runFlagFiles(exec, {
+    directory,
+    configName,
+    debianFile,
+    environment,
+    needsShell,
+    shellVariables: ['JAVA_OPTS', 'SERVER_JVMFLAGS', 'JVMFLAGS', 'ZOO_DATADIR_AUTOCREATE_DISABLE'],
+    exportedVariables: JVM_VARIABLES,
+  })
+  return collectFlags(result.variables, scripts, result.warnings)
+}
+
+/** Adds the variables that `zkEnv.sh` sets before it reads the scripts. */
+function startEnvironment({ directory, environment }: FlagSources): Variables {
+  // In ZooKeeper's archive, `bin` is beside `conf`.
+  const { ZOOBINDIR = `${directory}/../bin` } = environment
+  return { ...environment, ZOOCFGDIR: directory, ZOOBINDIR, ZOOKEEPER_PREFIX: `${ZOOBINDIR}/..` }
+}
+
+function collectFlags(
+  variables: Variables,
+  scripts: FlagSources['scripts'],
+  warnings: readonly string[],
+): JvmFlags {
+  const shellWords = (name: string): string[] => variables[name]?.match(/[^ \t\n]+/g) ?? []
+  const flags = [
+    ...jvmWords(variables['JAVA_TOOL_OPTIONS']),
+    ...jvmWords(variables['JDK_JAVA_OPTIONS']),
+    ...(variables['ZOO_DATADIR_AUTOCREATE_DISABLE']
+      ? ['-Dzookeeper.datadir.autocreate=false']
+      : []),
+    ...(scripts.has(DEBIAN_FILE) ? shellWords('JAVA_OPTS') : []),
+    ...shellWords('SERVER_JVMFLAGS'),
+    ...shellWords('JVMFLAGS'),
+    ...jvmWords(variables['_JAVA_OPTIONS']),
+  ]
+  const properties = flags.flatMap(flag => {
+    const [, name, value = ''] = /^-D([^=]+)(?:=(.*))?$/s.exec(flag) ?? []
     return name === undefined ? [] : [[name, value] as const]
   })
+  const unread = flags
+    .filter(flag => /^(@|-XX:VMOptionsFile=)/.test(flag))
+    .map(flag => `JVM flag ${flag}: this file is not read; move its -D flags to SERVER_JVMFLAGS`)
+  return { properties, isExact: true, warnings: [...warnings, ...unread] }
 }
 
-/** A word of the shell: pieces in double quotes, in single quotes and in none. */
-const PIECE = /"((?:\\[^]|[^"\\])*)"|'([^']*)'|((?:\\[^]|[^\s"'\\;&|])+)/
-const ASSIGNMENT = new RegExp(
-  `^[ \\t]*(?:export[ \\t]+)?(\\w+)(\\+?)=((?:${PIECE.source.replace(/\((?!\?)/g, '(?:')})*)`,
-  'gm',
-)
-
-function runAssignments(script: string, variables: Record<string, string | undefined>): void {
-  for (const [, name = '', plus, word = ''] of script.matchAll(ASSIGNMENT)) {
-    const value = wordValue(word, variables)
-    variables[name] = plus === '+' ? (variables[name] ?? '') + value : value
-  }
-}
-
-function wordValue(word: string, variables: Variables): string {
-  return word.replace(
-    new RegExp(PIECE, 'g'),
-    (_, double?: string, single?: string, bare = '') =>
-      single ?? expand(double ?? (bare as string), variables),
-  )
-}
-
-/** Backslashes, `$NAME`, `${NAME}` and `${NAME:-otherwise}`. */
-function expand(text: string, variables: Variables): string {
-  return text.replace(
-    /\\(\n)|\\([^])|\$(?:\{(\w+)(?::?-([^}]*))?\}|(\w+))/g,
-    (_, newline, escaped?: string, braced?: string, otherwise = '', plain?: string) => {
-      if (newline !== undefined) return ''
-      if (escaped !== undefined) return escaped
-      const value = variables[braced ?? plain ?? ''] ?? ''
-      return value === '' ? (otherwise as string) : value
-    },
-  )
+/** Splits options as the JVM does, which honors quotes, unlike the shell's word splitting. */
+function jvmWords(options = ''): string[] {
+  const words = options.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? []
+  return words.map(word => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'))
 }

@@ -6,7 +6,8 @@ import { textOfFile } from '@baton/security'
 import { formatAddress, readFile, type Disk } from '@baton/runtime'
 import { ConfigError } from './config-error.ts'
 import type { ServerConfig } from './config.ts'
-import { bindHost, isLoopback, type QuorumConfig } from './quorum-config.ts'
+import { isLoopback, isWildcard, memberHosts } from './default-hosts.ts'
+import { bindHost, type QuorumConfig } from './quorum-config.ts'
 import type { QuorumServer, QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 
 const MYID_BYTES_MAX = 1024
@@ -82,11 +83,20 @@ export function withMyId(config: ServerConfig, myId: number): ServerConfig {
   }
   if (problems.length > 0) throw new ConfigError(config.file, problems)
   const resolved = { ...quorum, myId, observer: own.observer }
+  const defaultHosts = memberHosts(host, bindHost(quorum, own.quorumAddress.host))
   const metricsAddress = config.metricsAddress && {
-    host: config.metricsHost ?? host,
+    host: config.metricsHost ?? defaultHosts[0],
     port: config.metricsPort,
   }
-  return { ...config, ...clients, metricsAddress, serverId: myId, warnings, quorum: resolved }
+  return {
+    ...config,
+    ...clients,
+    defaultHosts,
+    metricsAddress,
+    serverId: myId,
+    warnings,
+    quorum: resolved,
+  }
 }
 
 function unknownServerText({ file, quorum }: ServerConfig, myId: number): string {
@@ -124,5 +134,5 @@ function ownClientAddress(
 
 /** Whether it names less than every interface. */
 function isNarrow(host: string | undefined): host is string {
-  return host !== undefined && host !== '0.0.0.0' && host !== '::'
+  return host !== undefined && !isWildcard(host)
 }

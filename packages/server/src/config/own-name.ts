@@ -4,7 +4,8 @@
  * host alone, as installers write it into /etc/hosts.
  */
 import { NetworkError, sleep, type Runtime } from '@baton/runtime'
-import { isLoopback, quorumBindAddresses } from './quorum-config.ts'
+import { isLoopback } from './default-hosts.ts'
+import { quorumBindAddresses } from './quorum-config.ts'
 import type { ServerConfig } from './config.ts'
 
 const RETRY_MS = 1000

@@ -144,7 +144,3 @@ function clientAddresses({ servers, anyClientHost }: ServerLines): ReadonlyMap<n
   }
   return found
 }
-
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || host.startsWith('127.')
-}

@@ -36,6 +36,16 @@ test('the list of servers is read from the file that ZooKeeper wrote it into', a
   await expect(readZooCfg(disk, join(directory, 'zoo.cfg'))).rejects.toThrow('not in both')
 })
 
+test('an empty dynamic configuration file is named as the cause', async () => {
+  const list = join(directory, 'zoo.cfg.dynamic')
+  const read = () => readZooCfg(disk, join(directory, 'zoo.cfg'))
+  await write('zoo.cfg.dynamic', '')
+  await write('zoo.cfg', `dataDir=/data\ndynamicConfigFile=${list}\n`)
+  await expect(read()).rejects.toThrow(`line 2: dynamicConfigFile=${list}: this file contains no`)
+  await write('zoo.cfg', `dataDir=/data\nclientPort=2181\ndynamicConfigFile=${list}\n`)
+  expect((await read()).warnings[0]).toContain('no server.N line, so the server is standalone')
+})
+
 test('flags of ZooKeeper are read from the environment and from java.env', async () => {
   await write('zoo.cfg', 'dataDir=/data\nclientPort=2181\n')
   await write('java.env', 'export SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.skipACL=yes"\n')
@@ -76,4 +86,12 @@ test.each([
   await write('zoo.cfg', bytes)
   const { dataDir, clientAddress } = await readZooCfg(disk, join(directory, 'zoo.cfg'))
   expect([dataDir, clientAddress.port]).toEqual(['/d\u00e4ta', 2181])
+})
+
+test('a command that does not run java.env still reads a zoo.cfg that depends on it', async () => {
+  await write('zoo.cfg', 'dataDir=/data\nclientPort=2181\nsecureClientPort=2281\n')
+  await write('java.env', '. "$ZOOCFGDIR/key-stores.sh"\n')
+  const { dataDir, warnings } = await readZooCfg(disk, join(directory, 'zoo.cfg'))
+  expect(dataDir).toBe('/data')
+  expect(warnings[0]).toContain('java.env line 1 is not a plain assignment')
 })

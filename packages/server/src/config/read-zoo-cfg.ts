@@ -1,14 +1,23 @@
 /** Reads a zoo.cfg with all that belongs to it: the list of servers, `myid`, flags of the JVM. */
-import { DiskError, parentDirectory, parseProperties, readFile, type Disk } from '@baton/runtime'
+import {
+  DiskError,
+  parentDirectory,
+  parseProperties,
+  readFile,
+  type Disk,
+  type Exec,
+} from '@baton/runtime'
 import { ConfigError } from './config-error.ts'
 import { parseZooCfg, type OtherSettings, type ServerConfig } from './config.ts'
-import { FLAG_FILES, jvmProperties } from './jvm-flags.ts'
+import { FLAG_FILES, readJvmFlags } from './jvm-flags.ts'
 import { resolveJaas } from './jaas-config.ts'
 import { resolveQuorum } from './my-id.ts'
 
 export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
   /** Of the process: what `zkServer.sh` takes from it counts. Default: none. */
   readonly environment?: Readonly<Record<string, string | undefined>>
+  /** Runs the scripts beside zoo.cfg if they need a shell. Only the server itself passes this. */
+  readonly exec?: Exec
   /** Of another host: `myid` is not looked for, and a list of servers beside it, too. */
   readonly isCopy?: boolean
 }
@@ -19,18 +28,33 @@ const FILE_BYTES_MAX = 1_048_576
 export async function readZooCfg(
   disk: Disk,
   file: string,
-  { environment = {}, overrides = [], isCopy = false }: ReadZooCfgOptions = {},
+  { environment = {}, overrides = [], exec, isCopy = false }: ReadZooCfgOptions = {},
 ): Promise<ServerConfig> {
   const text = await readText(disk, file)
   if (text === undefined) throw new DiskError('ENOENT', file, 'no such file')
-  const scripts = FLAG_FILES.map(name => readText(disk, `${parentDirectory(file)}/${name}`))
-  const jvmFlags = jvmProperties(
-    environment,
-    (await Promise.all(scripts)).map(found => found ?? ''),
-  )
+  const scripts = await readFlagFiles(disk, parentDirectory(file))
+  // A script may change the working directory, so it needs an absolute path.
+  const directory = scripts.size === 0 ? '' : await disk.realPath(parentDirectory(file))
+  const configName = file.replace(/^.*\//, '')
+  const flags = await readJvmFlags({ directory, configName, scripts, environment, exec })
   const serverList = await readServerList(disk, file, text, isCopy)
-  const config = parseZooCfg(text, file, { jvmFlags, overrides, serverList })
-  return isCopy ? config : resolveQuorum(disk, await resolveJaas(disk, config))
+  const others = { jvmFlags: flags.properties, mayLackFlags: !flags.isExact, overrides, serverList }
+  const parsed = parseZooCfg(text, file, others)
+  const config = { ...parsed, warnings: [...flags.warnings, ...parsed.warnings] }
+  if (isCopy) return config
+  return resolveQuorum(disk, flags.isExact ? await resolveJaas(disk, config) : config)
+}
+
+async function readFlagFiles(disk: Disk, directory: string): Promise<ReadonlyMap<string, string>> {
+  const scripts = new Map<string, string>()
+  for (const name of FLAG_FILES) {
+    const path = `${directory}/${name}`
+    // /etc/environment belongs to the system, not to ZooKeeper.
+    if (path === '/etc/environment' || (await disk.stat(path))?.isDirectory) continue
+    const text = await readText(disk, path)
+    if (text !== undefined) scripts.set(name, text)
+  }
+  return scripts
 }
 
 async function readServerList(

@@ -2,39 +2,24 @@
  * Every key that the server reads in zoo.cfg, one row each. What else ZooKeeper knows is in
  * `zookeeper-keys.ts`. Rows without `fileOnly` may be flags of ZooKeeper's JVM, too.
  */
-import {
-  bytes,
-  decimal,
-  each,
-  flag,
-  kib,
-  ms,
-  row,
-  text,
-  whole,
-  word,
-} from '@baton/runtime/settings'
+import { bytes, each, flag, ms, row, text, whole, word } from '@baton/runtime/settings'
 import type { Setting, ValuesOf, ValueType } from '@baton/runtime/settings'
+import {
+  booleanProperty,
+  bytesProperty,
+  doubleProperty,
+  exactFlag,
+  inBytes,
+  intProperty,
+  msProperty,
+  orDefault,
+  parsedInt,
+  yesOrNo,
+} from './java-values.ts'
 
 const MIB = 1024 * 1024
 const PORT = whole(0, 65_535)
 const TICKS = whole(1)
-
-/**
- * Java knows these two words, and takes any other for what is had without the key: `true` would
- * switch off here what protects a server there. So it is refused where it asks for a change.
- */
-function yesOrNo(usual: 'yes' | 'no'): ValueType<boolean> {
-  const idle = usual === 'yes' ? ['yes', 'true'] : ['no', 'false']
-  return {
-    unit: 'yes, no',
-    read(text) {
-      if (text === 'yes' || text === 'no') return text === 'yes'
-      if (idle.includes(text.toLowerCase())) return usual === 'yes'
-      throw new RangeError('expected yes or no')
-    },
-  }
-}
 
 /** Only told of: a write is always synced. */
 const forceSync: ValueType<boolean> = {
@@ -55,11 +40,11 @@ const digestAlgorithm: ValueType<string> = {
   },
 }
 
-/** Java takes any other word for none. */
-const compression: ValueType<'none' | 'gz' | 'snappy'> = {
+/** ZooKeeper does not compress if it does not know the method, for example with `gzip`. */
+const compression = orDefault<'none' | 'gz' | 'snappy'>({
   unit: 'none, gz, snappy',
   read: text => (text === '' ? 'none' : word('none', 'gz', 'snappy').read(text)),
-}
+})
 
 export const SERVER_KEYS = {
   ...each(
@@ -70,14 +55,14 @@ export const SERVER_KEYS = {
       clientPort: row('clientPort', PORT),
       clientPortAddress: row('clientPortAddress', text),
       tickTimeMs: row('tickTime', ms(1), 3000),
-      minSessionTimeoutMs: row('minSessionTimeout', ms(-1), -1),
-      maxSessionTimeoutMs: row('maxSessionTimeout', ms(-1), -1),
+      minSessionTimeoutMs: row('minSessionTimeout', parsedInt(-1, 'ms'), -1),
+      maxSessionTimeoutMs: row('maxSessionTimeout', parsedInt(-1, 'ms'), -1),
       /** Per client IP address; 0 is no limit. */
-      maxClientCnxns: row('maxClientCnxns', whole(), 60),
-      clientPortListenBacklog: row('clientPortListenBacklog', whole(-1), -1),
-      snapRetainCount: row('autopurge.snapRetainCount', whole(), 3),
+      maxClientCnxns: row('maxClientCnxns', parsedInt(), 60),
+      clientPortListenBacklog: row('clientPortListenBacklog', parsedInt(-1), -1),
+      snapRetainCount: row('autopurge.snapRetainCount', parsedInt(), 3),
       /** 0: snapshots and logs are never purged. */
-      purgeIntervalHours: row('autopurge.purgeInterval', whole(), 0),
+      purgeIntervalHours: row('autopurge.purgeInterval', parsedInt(), 0),
       reconfigEnabled: row('reconfigEnabled', flag, false),
     },
   ),
@@ -91,60 +76,60 @@ export const SERVER_KEYS = {
       metricsHost: row('metricsProvider.httpHost', text),
       metricsPort: row('metricsProvider.httpPort', PORT, 7000),
       /** Prometheus is told of memory, threads and the like, too. */
-      metricsOfProcess: row('metricsProvider.exportJvmInfo', flag, true),
+      metricsOfProcess: row('metricsProvider.exportJvmInfo', booleanProperty, true),
     },
   ),
   /** Off: a directory that is missing is not made. */
-  dataDirAutocreate: row('datadir.autocreate', flag, true, { since: '0.2' }),
+  dataDirAutocreate: row('datadir.autocreate', booleanProperty, true, { since: '0.2' }),
   /** Over all addresses; 0 is no limit. */
-  maxCnxns: row('maxCnxns', whole(), 0),
+  maxCnxns: row('maxCnxns', intProperty(), 0),
   /** Writes in progress above which connections with a request in progress are read no more. */
-  globalOutstandingMax: row('globalOutstandingLimit', whole(1), 1000),
+  globalOutstandingMax: row('globalOutstandingLimit', intProperty(1), 1000),
   /**
    * Of a request, and of what a txn may be made of. It may be far above its default, not above what
    * one buffer should ever take.
    */
-  frameBytesMax: row('jute.maxbuffer', bytes(1024, 256 * MIB), 0xfffff),
-  snapCount: row('snapCount', whole(2), 100_000),
-  snapSizeBytesMax: row('snapSizeLimitInKb', kib(-1), 4_194_304),
-  preAllocBytes: row('preAllocSize', kib(), 65_536),
+  frameBytesMax: row('jute.maxbuffer', bytesProperty(1024, 256 * MIB), 0xfffff),
+  snapCount: row('snapCount', intProperty(2), 100_000),
+  snapSizeBytesMax: row('snapSizeLimitInKb', inBytes(intProperty(-1)), 4_194_304),
+  preAllocBytes: row('preAllocSize', inBytes(orDefault(whole())), 65_536),
   /** Below 0: no limit. */
-  txnLogBytesMax: row('txnLogSizeLimitInKb', kib(-1), -1),
-  fsyncWarningMs: row('fsync.warningthresholdms', ms(), 1000),
-  sessionlessTimeoutMs: row('nio.sessionlessCnxnTimeout', ms(1), 10_000),
-  containerCheckIntervalMs: row('znode.container.checkIntervalMs', ms(1), 60_000),
-  containerDeletesPerMinuteMax: row('znode.container.maxPerMinute', whole(1), 10_000),
+  txnLogBytesMax: row('txnLogSizeLimitInKb', inBytes(intProperty(-1)), -1),
+  fsyncWarningMs: row('fsync.warningthresholdms', msProperty(), 1000),
+  sessionlessTimeoutMs: row('nio.sessionlessCnxnTimeout', msProperty(1), 10_000),
+  containerCheckIntervalMs: row('znode.container.checkIntervalMs', msProperty(1), 60_000),
+  containerDeletesPerMinuteMax: row('znode.container.maxPerMinute', intProperty(1), 10_000),
   /** 0: a container that never had a child is kept. */
-  containerNeverUsedMs: row('znode.container.maxNeverUsedIntervalMs', ms(), 0),
+  containerNeverUsedMs: row('znode.container.maxNeverUsedIntervalMs', msProperty(), 0),
   outputQueueBytesMax: row('baton.server.outputQueueBytesMax', bytes(MIB), 64 * MIB),
   fsync: row('forceSync', forceSync, 'yes'),
-  extendedTypesEnabled: row('extendedTypesEnabled', flag, false),
+  extendedTypesEnabled: row('extendedTypesEnabled', booleanProperty, false),
   skipAcl: row('skipACL', yesOrNo('no'), 'no'),
   snapshotCompression: row('snapshot.compression.method', compression, 'none', { since: '0.2' }),
-  trustEmptySnapshot: row('snapshot.trust.empty', flag, false),
+  trustEmptySnapshot: row('snapshot.trust.empty', booleanProperty, false),
   /** Whether snapshots have a digest of the tree: Java reads them with the same setting alone. */
-  treeDigestEnabled: row('digest.enabled', flag, true, { since: '0.2' }),
-  auditEnabled: row('audit.enable', flag, false, { since: '0.2' }),
+  treeDigestEnabled: row('digest.enabled', booleanProperty, true, { since: '0.2' }),
+  auditEnabled: row('audit.enable', booleanProperty, false, { since: '0.2' }),
   /** Empty: the server's own log. */
   auditLogFile: row('baton.server.auditLogFile', text, '', { since: '0.2', unit: 'path' }),
   /** Whether hard quotas refuse writes. */
-  enforceQuota: row('enforceQuota', flag, false, { since: '0.2' }),
+  enforceQuota: row('enforceQuota', booleanProperty, false, { since: '0.2' }),
   /** `user:base64(hash)` of the super user. */
   superDigest: row('DigestAuthenticationProvider.superDigest', text),
   fourLetterWords: row('4lw.commands.whitelist', text, 'srvr'),
   ...each(
     { since: '0.2' },
     {
-      adminEnabled: row('admin.enableServer', flag, true),
+      adminEnabled: row('admin.enableServer', exactFlag('false'), true),
       adminHost: row('admin.serverAddress', text, '127.0.0.1'),
-      adminPort: row('admin.serverPort', PORT, 8080),
+      adminPort: row('admin.serverPort', orDefault(intProperty(0, 65_535)), 8080),
       /** The path that the AdminServer's commands stand below. */
       adminUrl: row('admin.commandURL', text, '/commands'),
-      adminIdleTimeoutMs: row('admin.idleTimeout', ms(), 30_000),
+      adminIdleTimeoutMs: row('admin.idleTimeout', msProperty(), 30_000),
       /** Between two snapshots that somebody asks for. */
-      adminRateLimitMs: row('admin.rateLimiterIntervalInMS', ms(), 300_000),
-      adminSnapshotEnabled: row('admin.snapshot.enabled', flag, true),
-      adminRestoreEnabled: row('admin.restore.enabled', flag, true),
+      adminRateLimitMs: row('admin.rateLimiterIntervalInMS', orDefault(ms()), 300_000),
+      adminSnapshotEnabled: row('admin.snapshot.enabled', booleanProperty, true),
+      adminRestoreEnabled: row('admin.restore.enabled', booleanProperty, true),
     },
   ),
   serverId: row('baton.server.serverId', whole(0, 254), 1),
@@ -154,17 +139,29 @@ export const SERVER_KEYS = {
 export const CONNECTION_THROTTLE_KEYS = each(
   { since: '0.2' },
   {
-    throttleTokens: row('connection_throttle_tokens', whole(), 0),
-    throttleFillMs: row('connection_throttle_fill_time', ms(1), 1),
-    throttleFillCount: row('connection_throttle_fill_count', whole(), 1),
-    throttleFreezeMs: row('connection_throttle_freeze_time', ms(-1), -1),
-    throttleDropIncrease: row('connection_throttle_drop_increase', decimal, 0.02),
-    throttleDropDecrease: row('connection_throttle_drop_decrease', decimal, 0.002),
-    throttleDecreaseRatio: row('connection_throttle_decrease_ratio', decimal, 0),
-    throttleWeighs: row('connection_throttle_weight_enabled', flag, false),
-    throttleGlobalWeight: row('connection_throttle_global_session_weight', whole(1), 3),
-    throttleLocalWeight: row('connection_throttle_local_session_weight', whole(1), 1),
-    throttleRenewWeight: row('connection_throttle_renew_session_weight', whole(1), 2),
+    throttleTokens: row('connection_throttle_tokens', intProperty(), 0),
+    throttleFillMs: row('connection_throttle_fill_time', msProperty(1), 1),
+    throttleFillCount: row('connection_throttle_fill_count', intProperty(), 1),
+    throttleFreezeMs: row('connection_throttle_freeze_time', msProperty(-1), -1),
+    throttleDropIncrease: row('connection_throttle_drop_increase', doubleProperty(), 0.02),
+    throttleDropDecrease: row('connection_throttle_drop_decrease', doubleProperty(), 0.002),
+    throttleDecreaseRatio: row('connection_throttle_decrease_ratio', doubleProperty(), 0),
+    throttleWeighs: row('connection_throttle_weight_enabled', booleanProperty, false),
+    throttleGlobalWeight: row(
+      'connection_throttle_global_session_weight',
+      orDefault(intProperty(1)),
+      3,
+    ),
+    throttleLocalWeight: row(
+      'connection_throttle_local_session_weight',
+      orDefault(intProperty(1)),
+      1,
+    ),
+    throttleRenewWeight: row(
+      'connection_throttle_renew_session_weight',
+      orDefault(intProperty(1)),
+      2,
+    ),
   },
 )
 
@@ -173,13 +170,13 @@ export const REQUEST_THROTTLE_KEYS = each(
   { since: '0.2' },
   {
     /** 0: no limit. */
-    requestsMax: row('request_throttle_max_requests', whole(), 0),
+    requestsMax: row('request_throttle_max_requests', intProperty(), 0),
     /** 0: for as long as it takes. */
-    waitMsMax: row('throttled_op_wait_time', ms(), 0),
+    waitMsMax: row('throttled_op_wait_time', msProperty(), 0),
     /** Above it a request is large; below 1: none is. */
-    largeBytesMin: row('largeRequestThreshold', bytes(-1), -1),
+    largeBytesMin: row('largeRequestThreshold', bytesProperty(-1), -1),
     /** Of all large ones together. */
-    largeBytesMax: row('largeRequestMaxBytes', bytes(1), 100 * MIB),
+    largeBytesMax: row('largeRequestMaxBytes', orDefault(bytesProperty(1)), 100 * MIB),
   },
 )
 
@@ -197,19 +194,19 @@ export const QUORUM_KEYS = {
       syncEnabled: row('syncEnabled', flag, true),
     },
   ),
-  multiAddressEnabled: row('multiAddress.enabled', flag, false, { since: '0.2' }),
-  readOnlyModeEnabled: row('readonlymode.enabled', flag, false),
+  multiAddressEnabled: row('multiAddress.enabled', booleanProperty, false, { since: '0.2' }),
+  readOnlyModeEnabled: row('readonlymode.enabled', booleanProperty, false),
   leaderServes: row('leaderServes', yesOrNo('yes'), 'yes'),
-  dbAutocreate: row('db.autocreate', flag, true),
-  commitLogCount: row('commitLogCount', whole(1), 500),
-  snapshotSizeFactor: row('snapshotSizeFactor', decimal, 0.33),
-  forceSnapshotSync: row('forceSnapshotSync', flag, false),
-  snapSyncsMax: row('leader.maxConcurrentSnapSyncs', whole(1), 10),
-  diffSyncsMax: row('leader.maxConcurrentDiffSyncs', whole(1), 100),
-  cnxTimeoutMs: row('cnxTimeout', ms(1), 5000),
-  minNotificationIntervalMs: row('fastleader.minNotificationInterval', ms(1), 200),
-  maxNotificationIntervalMs: row('fastleader.maxNotificationInterval', ms(1), 60_000),
-  leaderConnectRetryMs: row('leaderConnectDelayDuringRetryMs', ms(1), 10),
+  dbAutocreate: row('db.autocreate', booleanProperty, true),
+  commitLogCount: row('commitLogCount', orDefault(whole(1)), 500),
+  snapshotSizeFactor: row('snapshotSizeFactor', doubleProperty(1), 0.33),
+  forceSnapshotSync: row('forceSnapshotSync', booleanProperty, false),
+  snapSyncsMax: row('leader.maxConcurrentSnapSyncs', intProperty(1), 10),
+  diffSyncsMax: row('leader.maxConcurrentDiffSyncs', intProperty(1), 100),
+  cnxTimeoutMs: row('cnxTimeout', orDefault(ms(1)), 5000),
+  minNotificationIntervalMs: row('fastleader.minNotificationInterval', msProperty(1), 200),
+  maxNotificationIntervalMs: row('fastleader.maxNotificationInterval', msProperty(1), 60_000),
+  leaderConnectRetryMs: row('leaderConnectDelayDuringRetryMs', msProperty(1), 10),
   finalizeWaitMs: row('baton.server.finalizeWaitMs', ms(), 200),
   syncLimitMs: row('baton.server.syncLimitMs', ms(), 0),
   holdThroughElection: row('baton.server.holdThroughElection', flag, true),
@@ -227,12 +224,13 @@ export const AUTH_KEYS = {
       krb5File: row('java.security.krb5.conf', text),
       saslSection: row('sasl.serverconfig', text),
       saslSuperPassword: row('SASLAuthenticationProvider.superPassword', text),
-      removeHostFromPrincipal: row('kerberos.removeHostFromPrincipal', flag, false),
-      removeRealmFromPrincipal: row('kerberos.removeRealmFromPrincipal', flag, false),
+      removeHostFromPrincipal: row('kerberos.removeHostFromPrincipal', exactFlag('true'), false),
+      removeRealmFromPrincipal: row('kerberos.removeRealmFromPrincipal', exactFlag('true'), false),
       authToLocal: row('security.auth_to_local', text, 'DEFAULT'),
-      digestEnabled: row('DigestAuthenticationProvider.enabled', flag, true),
+      digestEnabled: row('DigestAuthenticationProvider.enabled', booleanProperty, true),
       digestAlgorithm: row('DigestAuthenticationProvider.digestAlg', digestAlgorithm, 'SHA1'),
-      allowSaslFailedClients: row('allowSaslFailedClients', flag, false),
+      allowSaslFailedClients: row('allowSaslFailedClients', booleanProperty, false),
+      // ZooKeeper reads `yes` as false for the next two keys and lets everybody in. Baton refuses it.
       requireClientSasl: row('sessionRequireClientSASLAuth', flag, false),
       enforceAuth: row('enforce.auth.enabled', flag, false),
       enforceAuthSchemes: row('enforce.auth.schemes', text, ''),
@@ -268,7 +266,7 @@ export const TLS_KEYS = {
   ...each(
     { since: '0.2' },
     {
-      unifiesClientPort: row('client.portUnification', flag, false),
+      unifiesClientPort: row('client.portUnification', booleanProperty, false),
       x509SuperUser: row('X509AuthenticationProvider.superUser', text),
     },
   ),

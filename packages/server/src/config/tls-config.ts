@@ -9,6 +9,7 @@ import {
   type TlsPeers,
   type TlsSettings,
 } from '@baton/security'
+import type { Hosts } from './default-hosts.ts'
 import type { TlsValues } from './server-settings.ts'
 
 export interface TlsConfig extends TlsValues {
@@ -68,11 +69,13 @@ export function tlsOf({ values, listed, report, warn }: TlsDraft): Omit<TlsConfi
   }
 }
 
-/** Of `secureClientPort`: on the host of the client port, unless another is named. */
+/** Returns the first address of `secureClientPort`. */
 export function secureClientAddress(config: {
   readonly clientAddress: Address
+  readonly defaultHosts: Hosts
   readonly tls: TlsConfig
 }): Address {
-  const { secureClientHost, secureClientPort: port } = config.tls
-  return { host: secureClientHost ?? config.clientAddress.host, port }
+  const { secureClientHost, secureClientPort: port, isSecureOnly } = config.tls
+  const defaultHost = isSecureOnly ? config.clientAddress.host : config.defaultHosts[0]
+  return { host: secureClientHost ?? defaultHost, port }
 }

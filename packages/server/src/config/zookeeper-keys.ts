@@ -10,7 +10,8 @@ import { SERVER_SETTINGS } from './server-settings.ts'
 export interface NotOffered {
   /** What is missing, and what to do. */
   readonly text: string
-  readonly isRefused: boolean
+  /** What the server does besides showing the text. */
+  readonly effect: 'refuse' | 'warn' | 'disableAdminServer'
   /**
    * By key; one that ends in a dot or an underscore is the beginning of many. The values, in small
    * letters, that ask for nothing.
@@ -22,11 +23,11 @@ const OFF = ['false', '-1']
 const ANY: readonly string[] = []
 
 function refused(text: string, keys: NotOffered['keys']): NotOffered {
-  return { text, isRefused: true, keys }
+  return { text, effect: 'refuse', keys }
 }
 
 function warned(text: string, keys: NotOffered['keys']): NotOffered {
-  return { text, isRefused: false, keys }
+  return { text, effect: 'warn', keys }
 }
 
 function all(words: string): NotOffered['keys'] {
@@ -48,11 +49,13 @@ const NOT_OFFERED: readonly NotOffered[] = [
   warned('the audit log goes to the log, or to baton.server.auditLogFile', {
     'audit.impl.class': ANY,
   }),
-  refused(
-    'the AdminServer speaks HTTP without TLS. Leave admin.serverAddress at 127.0.0.1, put a web' +
-      ' server with TLS before it, and remove the line',
-    { 'admin.forceHttps': OFF, 'admin.needClientAuth': OFF },
-  ),
+  {
+    text:
+      "the AdminServer is turned off, because Baton's does not support TLS. To use it, remove this" +
+      ' setting, leave admin.serverAddress at 127.0.0.1, and put a web server with TLS in front of it',
+    effect: 'disableAdminServer',
+    keys: { 'admin.forceHttps': OFF, 'admin.needClientAuth': OFF },
+  },
   warned('the AdminServer speaks HTTP/1.1 without TLS', {
     'admin.portUnification': OFF,
     'admin.httpVersion': ['11'],

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest'
+import { parseZooCfg } from './config.ts'
+import { isLoopback } from './default-hosts.ts'
+import { withMyId } from './my-id.ts'
+
+const MEMBER = 'initLimit=5\nsyncLimit=2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.1=a:1:2'
+
+test.each([
+  [`${MEMBER};2181`, ['a', 'localhost']],
+  [`${MEMBER};127.0.0.1:2181`, ['a', '127.0.0.1', 'localhost']],
+  [`${MEMBER};front:2181`, ['front', 'a', 'localhost']],
+  [`${MEMBER};0.0.0.0:2181`, ['0.0.0.0']],
+  [`${MEMBER};127.0.0.1:2181\nquorumListenOnAllIPs=true`, ['0.0.0.0']],
+  ['clientPort=2181', ['localhost']],
+  ['clientPort=2181\nclientPortAddress=front', ['front', 'localhost']],
+  ['clientPort=2181\nclientPortAddress=127.0.0.1', ['0.0.0.0']],
+])('the plain port never restricts the TLS port and the metrics port: %j', (lines, hosts) => {
+  const { defaultHosts } = withMyId(parseZooCfg(`dataDir=/data\n${lines}`, 'zoo.cfg'), 1)
+  expect([...new Set(defaultHosts)]).toEqual(hosts)
+})
+
+test('only localhost and loopback addresses count as loopback', () => {
+  const loopback = ['localhost', '127.0.1.1', '::1', '0:0:0:0:0:0:0:1']
+  expect([...loopback, '127.example.com', '128.0.0.1', '::'].filter(isLoopback)).toEqual(loopback)
+})

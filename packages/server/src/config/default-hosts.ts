@@ -1,0 +1,41 @@
+/**
+ * The addresses of the TLS port and the metrics port if `secureClientPortAddress` or
+ * `metricsProvider.httpHost` is not set.
+ *
+ * ZooKeeper opens both ports on every interface. Baton's default is narrower: loopback, the address
+ * in the server's own `server.N` line, and the address of the plain client port. The plain port can
+ * therefore add an address, but never removes one.
+ */
+import { ipv4Bytes, ipv6Groups } from '../core/ip-literal.ts'
+
+/** The server must be able to listen on the first host. It only warns about the other hosts. */
+export type Hosts = readonly [string, ...string[]]
+
+/** `peerHost` is the address on which a member of an ensemble listens for its peers. */
+export function memberHosts(clientHost: string, peerHost: string): Hosts {
+  const wildcard = [clientHost, peerHost].find(isWildcard)
+  if (wildcard !== undefined) return [wildcard]
+  return isLoopback(clientHost)
+    ? [peerHost, clientHost, 'localhost']
+    : [clientHost, peerHost, 'localhost']
+}
+
+/**
+ * A standalone server knows no address of its own. If its operator restricts the plain port to
+ * loopback, then the other ports are meant for other hosts, and they bind as in ZooKeeper.
+ */
+export function standaloneHosts(configuredClientHost: string | undefined): Hosts {
+  if (configuredClientHost === undefined) return ['localhost']
+  return isLoopback(configuredClientHost) ? ['0.0.0.0'] : [configuredClientHost, 'localhost']
+}
+
+/** Whether the address means every interface. */
+export function isWildcard(host: string | undefined): boolean {
+  return host === '0.0.0.0' || host === '::'
+}
+
+/** Whether the host is `localhost` or a loopback address. Other names are not resolved. */
+export function isLoopback(host: string): boolean {
+  if (host === 'localhost' || ipv4Bytes(host)?.[0] === 127) return true
+  return ipv6Groups(host)?.join(':') === '0:0:0:0:0:0:0:1'
+}

@@ -1,0 +1,128 @@
+/**
+ * Value types that are as tolerant as ZooKeeper's own parsing.
+ *
+ * ZooKeeper reads most settings as system properties, with `Integer.getInteger` or
+ * `Boolean.getBoolean`. These methods never fail: they return the default or false for text that
+ * they do not understand. A server must start with such a value here too, so each type names a
+ * fallback, and `config.ts` warns that it uses the fallback.
+ */
+import { flag, whole, type ValueType } from '@baton/runtime/settings'
+
+export interface TolerantType<T> extends ValueType<T> {
+  /** Returns the text to use instead of a text that `read` refuses. */
+  fallback(text: string): Fallback
+}
+
+/** `default` selects the default of the key. `refuse` means that ZooKeeper fails too. */
+export type Fallback = { readonly text: string } | 'default' | 'refuse'
+
+export function isTolerant<T>(type: ValueType<T>): type is TolerantType<T> {
+  return 'fallback' in type
+}
+
+const INT_MAX = 2 ** 31 - 1
+
+/** Uses the default of the key for every text that `type` refuses. */
+export function orDefault<T>(type: ValueType<T>): TolerantType<T> {
+  return { ...type, fallback: () => 'default' }
+}
+
+/** Parses like `Integer.decode`: `0x` and `#` start a hexadecimal number, `0` an octal one. */
+function decodeInteger(text: string): number {
+  const [, sign, hex, octal, decimal] =
+    /^([+-]?)(?:(?:0x|#)([\da-f]+)|(0[0-7]*)|([1-9]\d*))$/i.exec(text) ?? []
+  const radix = hex !== undefined ? 16 : octal !== undefined ? 8 : 10
+  const value = Number.parseInt(hex ?? octal ?? decimal ?? '', radix)
+  return sign === '-' ? -value : value
+}
+
+/**
+ * A number that ZooKeeper reads with `Integer.getInteger` or `Long.getLong`. A number out of range
+ * becomes the nearest bound, and any other text selects the default.
+ */
+export function intProperty(min = 0, max = INT_MAX, unit = ''): TolerantType<number> {
+  const type = whole(min, max, unit)
+  return {
+    unit: type.unit,
+    read: text => type.read(String(decodeInteger(text))),
+    fallback: text => nearestBound(decodeInteger(text), min, max) ?? 'default',
+  }
+}
+
+export function msProperty(min = 0): TolerantType<number> {
+  return intProperty(min, INT_MAX, 'ms')
+}
+
+export function bytesProperty(min = 0, max = INT_MAX): TolerantType<number> {
+  return intProperty(min, max, 'bytes')
+}
+
+/** Converts a size in KiB to bytes. */
+export function inBytes(kib: TolerantType<number>): TolerantType<number> {
+  return { ...kib, unit: 'KiB', read: text => kib.read(text) * 1024 }
+}
+
+/**
+ * A number that ZooKeeper reads with `Integer.parseInt` and does not check further. A number out of
+ * range becomes the nearest bound, and any other text is an error.
+ */
+export function parsedInt(min = 0, unit = ''): TolerantType<number> {
+  return {
+    ...whole(min, INT_MAX, unit),
+    fallback: text => nearestBound(Number(text), min, INT_MAX) ?? 'refuse',
+  }
+}
+
+function nearestBound(value: number, min: number, max: number): Fallback | undefined {
+  if (value < min) return { text: String(min) }
+  return value > max ? { text: String(max) } : undefined
+}
+
+/** A number that ZooKeeper reads with `Double.parseDouble`, such as `0.5`, `5e-1` or `0.5f`. */
+export function doubleProperty(max = Infinity): TolerantType<number> {
+  return orDefault({
+    unit: '',
+    read(text) {
+      const number = /^([+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)[df]?$/i.exec(text)?.[1]
+      if (Number(number) <= max) return Number(number)
+      throw new RangeError(`expected a decimal number${max < Infinity ? ` up to ${max}` : ''}`)
+    },
+  })
+}
+
+/** A switch that ZooKeeper reads with `Boolean.parseBoolean`: every text but `true` is false. */
+export const booleanProperty: TolerantType<boolean> = {
+  ...flag,
+  fallback: () => ({ text: 'false' }),
+}
+
+/**
+ * A switch that ZooKeeper compares with one exact word, which changes the default. Baton has always
+ * accepted that word in upper case too. It still does, but warns that ZooKeeper does not.
+ */
+export function exactFlag(word: 'true' | 'false'): TolerantType<boolean> {
+  return {
+    unit: flag.unit,
+    read(text) {
+      if (text === word || text.toLowerCase() !== word) return flag.read(text)
+      throw new RangeError(`ZooKeeper understands "${word}" only in lower case`)
+    },
+    fallback: text => (text.toLowerCase() === word ? { text: word } : 'default'),
+  }
+}
+
+/**
+ * A switch that only the exact word `yes` or `no` changes. For example, `skipACL=true` leaves ACLs
+ * in force in ZooKeeper, so it must not turn them off here.
+ */
+export function yesOrNo(usual: 'yes' | 'no'): TolerantType<boolean> {
+  const sameAsDefault = usual === 'yes' ? ['yes', 'true'] : ['no', 'false']
+  return orDefault({
+    unit: 'yes, no',
+    read(text) {
+      if (text === 'yes' || text === 'no') return text === 'yes'
+      if (sameAsDefault.includes(text.toLowerCase())) return usual === 'yes'
+      throw new RangeError('expected yes or no')
+    },
+  })
+}
