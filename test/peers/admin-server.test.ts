@@ -75,6 +75,18 @@ test.each([
   else expect(found).toMatchObject(Object.fromEntries(wanted))
 })
 
+test.each(['False', 'no', 'TRUE'])('streaming=%s means the same as in ZooKeeper', async value => {
+  const headers = { Authorization: 'digest super:test' }
+  const isStreamed = async kind => {
+    const response = await fetch(`${servers.get(kind).url}/snapshot?streaming=${value}`, {
+      headers,
+    })
+    expect(response.status).toBe(200)
+    return (await response.text()).startsWith('ZKSN')
+  }
+  expect(await isStreamed('baton')).toBe(await isStreamed('apache'))
+})
+
 test("Java's snapshot is restored, while the server runs", async () => {
   const headers = { Authorization: 'digest super:test' }
   const snapshot = await fetch(`${servers.get('apache').url}/snapshot`, { headers })

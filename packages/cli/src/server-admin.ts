@@ -1,7 +1,13 @@
 /** The AdminServer's port (ZooKeeper 3.9 `JettyAdminServer`). */
-import { formatAddress } from '@baton/runtime'
-import type { Disk, Logger, Runtime } from '@baton/runtime'
-import { AdminServer, initialConfiguration, readSnapshotAlone, restore } from '@baton/server'
+import { formatAddress, messageOf } from '@baton/runtime'
+import type { Logger, Runtime } from '@baton/runtime'
+import {
+  AdminServer,
+  initialConfiguration,
+  readUploadedSnapshot,
+  restore,
+  startMemoryBudget,
+} from '@baton/server'
 import type { ServerConfig, ServerProcess } from '@baton/server'
 import type { RestorableServer } from './restorable-server.ts'
 
@@ -45,33 +51,18 @@ export async function serveAdmin(port: AdminPort): Promise<() => Promise<void>> 
 }
 
 const METHODS = ['GET', 'HEAD', 'POST']
-const RECEIVED = 'restore.part'
 
-/** What was sent is whole and a snapshot, or the server goes on as if nothing had been. */
+/** Replaces the data only after the whole upload has proved to be a valid snapshot. */
 async function restoreFrom(
   body: AsyncIterable<Uint8Array>,
   { server, config, runtime: { disk, logger }, owner }: AdminPort,
 ): Promise<number> {
-  const path = `${config.dataDir}/${RECEIVED}`
-  try {
-    await receive(disk, path, body)
-    const state = await readSnapshotAlone(disk, path)
-    for (const problem of state.problems)
-      logger.warn({ problem }, 'what is restored may not be whole')
-    const change = (): ReturnType<typeof restore> =>
-      restore(disk, state, { config, owner, replaces: true })
-    return (await server.replace(change)).zxid
-  } finally {
-    if ((await disk.stat(path)) !== undefined) await disk.remove(path)
-  }
-}
-
-async function receive(disk: Disk, path: string, body: AsyncIterable<Uint8Array>): Promise<void> {
-  const file = await disk.open(path, 'write')
-  try {
-    await file.truncate(0)
-    for await (const piece of body) await file.append(piece)
-  } finally {
-    await file.close()
-  }
+  const state = await readUploadedSnapshot(body, config, startMemoryBudget()).catch(error => {
+    throw new Error(`the upload was not restored: ${messageOf(error)}`, { cause: error })
+  })
+  for (const problem of state.problems)
+    logger.warn({ problem }, 'what is restored may not be whole')
+  const change = (): ReturnType<typeof restore> =>
+    restore(disk, state, { config, owner, replaces: true })
+  return (await server.replace(change)).zxid
 }

@@ -10,23 +10,23 @@ import { jsonPieces } from './json-text.ts'
 const SUPER = 'DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU='
 
 /** Served beside `world`, whose snapshots are files of ten bytes. */
-function adminOf(world) {
+function adminOf(world, { settings = '', restore = async () => 11 } = {}) {
   const { server } = world
   const { clock } = world.client
   const file = { path: 'snapshot.a', size: async () => 10, close: async () => {} }
   const admin = new AdminServer({
     runtime: { clock, disk: { open: async () => file }, logger: world.client.logger },
-    config: parseZooCfg(`dataDir=/data\nclientPort=2181\n${SUPER}`, 'zoo.cfg'),
+    config: parseZooCfg(`dataDir=/data\nclientPort=2181\n${SUPER}\n${settings}`, 'zoo.cfg'),
     initialConfiguration: 'tickTime=1000\n',
-    restore: async () => 11,
+    restore,
     server: () => ({
       view: () => ({ ...server.words(), peer: undefined }),
       takeSnapshot: async () => ({ path: 'snapshot.a', zxid: 10, endZxid: 10 }),
     }),
   })
-  return async (path, authorization) => {
+  return async (path, authorization, method = 'GET') => {
     const header = name => (name === 'authorization' ? authorization : undefined)
-    const answer = await admin.answer(path, { method: 'GET', header, remote: '10.0.0.9' })
+    const answer = await admin.answer(path, { method, body: [], header, remote: '10.0.0.9' })
     const isJson = answer.headers['Content-Type'] === 'application/json'
     return { ...answer, json: isJson ? JSON.parse(answer.body.toString()) : undefined }
   }
@@ -77,6 +77,27 @@ test('a snapshot is for whom the root names with every right, and not too often'
     // As in ZooKeeper, which takes the interval of five minutes for microseconds.
     await world.sleep(301)
     expect(await ask(path, 'digest super:test')).toMatchObject({ status: 200 })
+  }))
+
+test('a snapshot is streamed only if the parameter streaming is absent or true in any case', () =>
+  withServing(async world => {
+    world.follow({ auto: true })
+    const ask = adminOf(world, { settings: 'admin.rateLimiterIntervalInMS=0' })
+    const streamed = []
+    for (const query of ['', 'streaming=TRUE', 'streaming=False', 'streaming=0', 'streaming=']) {
+      const { json } = await ask(`/commands/snapshot?${query}`, 'digest super:test')
+      if (json === undefined) streamed.push(query)
+    }
+    expect(streamed).toEqual(['', 'streaming=TRUE'])
+  }))
+
+test('a second restore is refused while an upload is in progress', () =>
+  withServing(async world => {
+    world.follow({ auto: true })
+    const restore = () => world.sleep(1000).then(() => 11)
+    const ask = adminOf(world, { settings: 'admin.rateLimiterIntervalInMS=0', restore })
+    const post = async () => (await ask('/commands/restore', 'digest super:test', 'POST')).status
+    expect([...(await Promise.all([post(), post()])), await post()]).toEqual([200, 429, 200])
   }))
 
 test('the initial configuration shows no password, however its line is written', async () => {

@@ -35,6 +35,7 @@ const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests'
 const IN_ENSEMBLE =
   'this server is one of an ensemble, which is restored as a whole: stop all its servers, and see' +
   ' baton server restore --help'
+const RESTORE_RUNNING = 'another restore is in progress; try again when it has ended'
 /** These look at the data itself. */
 type Guarded = 'snapshot' | 'restore'
 /**
@@ -61,6 +62,7 @@ export class AdminServer {
   readonly #restores: RateLimit
   /** One at a time, as each may take as much memory as the tree. */
   readonly #making = oneByOne()
+  #isRestoring = false
 
   constructor(options: AdminOptions) {
     this.#options = options
@@ -150,7 +152,8 @@ export class AdminServer {
     const refusal = this.#refusal('snapshot', request, this.#snapshots)
     if (refusal !== undefined) return refusal
     const { server } = this.#options
-    const isStreamed = query.get('streaming') !== 'false'
+    // ZooKeeper reads this with `Boolean.parseBoolean`.
+    const isStreamed = (query.get('streaming') ?? 'true').toLowerCase() === 'true'
     try {
       const { file, zxid } = await this.#making(() => this.#make(isStreamed))
       const sizeBytes = await file.size()
@@ -188,6 +191,9 @@ export class AdminServer {
     if (config.quorum !== undefined) return this.#json('restore', { error: IN_ENSEMBLE }, 409)
     const refusal = this.#refusal('restore', request, this.#restores)
     if (refusal !== undefined) return refusal
+    // A slow upload can outlast the rate limit, and each upload has its own memory budget.
+    if (this.#isRestoring) return this.#json('restore', { error: RESTORE_RUNNING }, 429)
+    this.#isRestoring = true
     const begunMs = runtime.clock.now()
     try {
       const zxid = await restore(request.body)
@@ -198,6 +204,8 @@ export class AdminServer {
     } catch (error) {
       server().view().status.metrics.restoreErrorCount++
       return this.#failed('restore', error)
+    } finally {
+      this.#isRestoring = false
     }
   }
 

@@ -44,7 +44,7 @@ export interface HistoryState {
  * A TTL's owner is told from a session's by its first 24 bits, which no session of a server up to
  * number 254 has. Without this a TTL znode would be somebody's ephemeral.
  */
-const TREE = { extendedTypes: true }
+export const TREE = { extendedTypes: true }
 
 /** Rejects with `PersistenceError` where the state at that point is not in the files. */
 export async function readHistory(
@@ -93,7 +93,11 @@ export async function readHistory(
 /** One snapshot by itself, as a backup is. */
 export async function readSnapshotAlone(disk: Disk, path: string): Promise<HistoryState> {
   const name = path.slice(path.lastIndexOf('/') + 1)
-  const snapshot = await readSnapshot(disk, { name, path, zxid: 0 }, TREE)
+  return stateOfSnapshot(await readSnapshot(disk, { name, path, zxid: 0 }, TREE), path)
+}
+
+/** Returns the state that a snapshot contains without any txn log. */
+export function stateOfSnapshot(snapshot: LoadedSnapshot, path: string): HistoryState {
   const { tree, sessions, endZxid } = snapshot
   const zxid = endZxid ?? newestZxidIn(tree)
   tree.lastProcessedZxid = zxid

@@ -29,6 +29,8 @@ const RECORD_BYTES_MAX = 512 * 1024 * 1024
 const SEAL_BYTES = 13
 const DIGEST_BYTES = 20
 const ZXID_BYTES = 8
+/** The longest valid text after the body: a checksum, the digest and the last zxid. */
+const TRAILER_BYTES_MAX = 3 * SEAL_BYTES + DIGEST_BYTES + ZXID_BYTES
 /** The end of any whole snapshot: the length and text of "/". */
 const LAST_BYTES = Buffer.from([0, 0, 0, 1, 0x2f])
 
@@ -80,18 +82,19 @@ export class SnapshotDecoder {
   #rest: Buffer = Buffer.alloc(0)
   #hasHeader = false
 
-  constructor(options: DataTreeOptions) {
+  constructor(options: DataTreeOptions, recordBytesMax = RECORD_BYTES_MAX) {
     this.#body = new SnapshotBodyReader({
       ...options,
-      recordBytesMax: RECORD_BYTES_MAX,
+      recordBytesMax,
       onBody: bytes => this.#seals.add(bytes),
     })
   }
 
   push(bytes: Uint8Array): void {
-    if (this.#hasHeader && this.#state === undefined) return this.#pushBody(bytes)
+    if (this.#state !== undefined) return this.#keepTrailer(Buffer.concat([this.#rest, bytes]))
+    if (this.#hasHeader) return this.#pushBody(bytes)
     this.#rest = Buffer.concat([this.#rest, bytes])
-    if (this.#hasHeader || this.#rest.length < HEADER_BYTES) return
+    if (this.#rest.length < HEADER_BYTES) return
     const header = this.#rest.subarray(0, HEADER_BYTES)
     const { magic, version } = FileHeader.read(new Reader(header))
     if (magic !== SNAPSHOT_MAGIC || version !== SNAPSHOT_VERSION) {
@@ -106,7 +109,14 @@ export class SnapshotDecoder {
     const result = this.#body.push(bytes)
     if (!result.done) return
     this.#state = result
-    this.#rest = result.rest
+    this.#keepTrailer(result.rest)
+  }
+
+  #keepTrailer(trailer: Buffer): void {
+    if (trailer.length > TRAILER_BYTES_MAX) {
+      throw new JuteError('more bytes follow after the end of the snapshot')
+    }
+    this.#rest = trailer
   }
 
   end(): LoadedSnapshot {

@@ -1,0 +1,66 @@
+/**
+ * Reads a snapshot that a client uploads to the AdminServer. The upload is decoded while it arrives
+ * and never written to disk, so an invalid one is refused at its first bad bytes. The server keeps
+ * serving meanwhile, so the upload may use only a part of the free memory.
+ */
+import type { ServerConfig } from '../config/config.ts'
+import { stateOfSnapshot, TREE, type HistoryState } from '../storage/history-reader.ts'
+import { decompressed } from '../storage/snapshot-compression.ts'
+import { SnapshotDecoder } from '../storage/snapshot-reader.ts'
+
+export interface MemoryBudget {
+  /** The number of bytes that the upload may use. */
+  readonly bytesMax: number
+  /** Whether the process has grown by more than its budget since the budget was made. */
+  isExceeded(): boolean
+}
+
+const MIB = 1024 * 1024
+/** No znode or ACL may be larger, unless `jute.maxbuffer` allows it. */
+const RECORD_BYTES_MAX = 64 * MIB
+/** Enough for the file header, and for the magic bytes of each compression method. */
+const PIECE_BYTES_MIN = 16
+const PIECE_BYTES_MAX = MIB
+
+/** Rejects if the bytes are not exactly one snapshot, or if the snapshot exceeds the budget. */
+export async function readUploadedSnapshot(
+  body: AsyncIterable<Uint8Array>,
+  { peerFrameBytesMax }: Pick<ServerConfig, 'peerFrameBytesMax'>,
+  budget: MemoryBudget,
+): Promise<HistoryState> {
+  const decoder = new SnapshotDecoder(TREE, Math.max(RECORD_BYTES_MAX, 2 * peerFrameBytesMax))
+  for await (const piece of inPieces(decompressed(inPieces(body, budget)), budget)) {
+    decoder.push(piece)
+  }
+  return stateOfSnapshot(decoder.end(), 'the upload')
+}
+
+/**
+ * Checks the budget, and joins small chunks into pieces that grow with the input. The decoders scan
+ * an incomplete record again for each piece, which would take quadratic time with small pieces.
+ */
+async function* inPieces(
+  chunks: AsyncIterable<Uint8Array>,
+  budget: MemoryBudget,
+): AsyncGenerator<Uint8Array> {
+  let pending: Uint8Array[] = []
+  let totalBytes = 0
+  let nextPieceAt = PIECE_BYTES_MIN
+  for await (const chunk of chunks) {
+    pending.push(chunk)
+    totalBytes += chunk.length
+    if (totalBytes < nextPieceAt) continue
+    if (totalBytes > budget.bytesMax || budget.isExceeded()) throw tooLarge(budget)
+    yield Buffer.concat(pending)
+    pending = []
+    nextPieceAt = totalBytes + Math.min(totalBytes / 4, PIECE_BYTES_MAX)
+  }
+  if (pending.length > 0) yield Buffer.concat(pending)
+}
+
+function tooLarge({ bytesMax }: MemoryBudget): RangeError {
+  return new RangeError(
+    `the snapshot needs more memory than the running server can spare (${Math.floor(bytesMax / MIB)} MiB).` +
+      ' Stop the server and use baton server restore instead',
+  )
+}
