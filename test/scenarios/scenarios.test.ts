@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { describe, test } from 'vitest'
 import { bundle } from '../simulation/bundle.ts'
 import { play, runCommand } from './play.ts'
@@ -12,7 +12,7 @@ describe.each(Object.entries(WORLDS))('%s', (name, open) => {
   const directory = new URL(`${name}/`, import.meta.url)
   const files = readdirSync(directory).filter(file => file.endsWith('.txt'))
   test.each(files)('%s', async file => {
-    const world = await open()
+    const world = await open(readFileSync(new URL(file, directory), 'utf8'))
     try {
       await play(new URL(file, directory), command => runCommand(world, command))
       await world.end?.()

@@ -50,7 +50,7 @@ const examples: readonly (readonly [ControllerEvent, string])[] = [
         timedOut: false,
       },
     },
-    'nn2: fencing nn1 (host1:8020), promise of its own controller: failed, nn1 has promised nothing',
+    'nn2: fencing nn1 (host1:8020), lease of its own controller: failed, nn1 has promised nothing',
   ],
   [
     { ...base, kind: 'breadcrumbDeleted', proof: 'processGone' },
@@ -92,7 +92,7 @@ const examples: readonly (readonly [ControllerEvent, string])[] = [
       ...{ silentMs: 12_040, pid: 42, cpuMs: 30, threads: ['editor', 'monitor'] },
     },
     'nn2: the NameNode (process 42) has not answered what needs the namespace for 12.0 s. It hangs, and is ' +
-      'ended: threads of it wait for each other for ever, and requests for them (editor, monitor)',
+      'killed: threads of it wait for each other for ever, and requests for them (editor, monitor)',
   ],
   [
     { ...base, kind: 'cedeRequested', periodMs: -1, caller: 'hdfs' },

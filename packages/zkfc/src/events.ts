@@ -147,7 +147,7 @@ export interface EventDetails {
   /** `of`: whose pause is over; absent: that of the nameservice. */
   resumed: { readonly of?: string }
   retryScheduled: { readonly what: string; readonly delayMs: number; readonly attempt: number }
-  /** The promise that its NameNode answers nobody once another may be active. */
+  /** The state of the lease has changed. `ended`: the frozen NameNode was killed. */
   leaseChanged: { readonly what: 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended' }
   threadDump: { readonly text: string }
   /** A decision that is none of the above, in plain words; the cause says why. */
@@ -244,8 +244,8 @@ const LEASE_WORDS = {
   kept: 'its NameNode will be frozen if this host is cut off, so that another can take over',
   problem: 'should this host be cut off, another NameNode can take over only by a fencing method',
   frozen: 'its NameNode is frozen',
-  thawed: 'its NameNode goes on',
-  ended: 'its NameNode was ended: it has to be started again, as standby',
+  thawed: 'its NameNode continues',
+  ended: 'its frozen NameNode was killed and has to be started again',
 } as const
 
 const EVIDENCE_WORDS = {
@@ -262,7 +262,7 @@ function attemptWord({ ok, method }: FenceAttempt): string {
 /** The promise is none of the configured methods, and is tried beside them. */
 function methodWord({ attempt, number, methodCount }: EventOf<'fencingAttempt'>): string {
   return attempt.method === LEASE_METHOD
-    ? 'promise of its own controller'
+    ? 'lease of its own controller'
     : `method ${number}/${methodCount} ${attempt.method}`
 }
 
@@ -386,12 +386,12 @@ type Silence = EventDetails['silenceJudged']
 /** What proves that a NameNode hangs. */
 export const HANG_PROOFS = {
   stopped: 'its process was stopped, by a signal or a debugger',
-  disk: 'its process waits for a disk that finishes nothing',
+  disk: 'its edits or requests wait for a disk that completes nothing',
   deadlock: 'threads of it wait for each other for ever, and requests for them',
 } as const
 
 const hangs = (proof: string, { isEnded }: Silence): string =>
-  `It hangs, and ${isEnded ? 'is ended' : 'no other NameNode is ready'}: ${proof}`
+  `It hangs, and ${isEnded ? 'is killed' : 'no other NameNode with its controller is ready to take over'}: ${proof}`
 
 const SILENCE_WORDS: Readonly<Record<Silence['verdict'], (silence: Silence) => string>> = {
   stopped: e => hangs(HANG_PROOFS.stopped, e),
@@ -443,7 +443,8 @@ export function describeDeed(event: ControllerEvent): string {
   const describe = DESCRIPTIONS[event.kind] as (event: ControllerEvent) => string
   // The time of a retry is that of the try before it: "again in 600 ms in 24 ms" would confuse.
   const timed = event.durationMs !== undefined && event.kind !== 'retryScheduled'
-  const took = timed ? ` in ${Math.round(event.durationMs)} ms` : ''
+  const word = event.kind === 'leaseChanged' ? 'after' : 'in'
+  const took = timed ? ` ${word} ${Math.round(event.durationMs)} ms` : ''
   const why = event.cause === undefined ? '' : `: ${event.cause}`
   return `${describe(event)}${took}${why}`
 }

@@ -30,7 +30,7 @@ export const ZKFC_KEYS = {
   trustConfiguredAddress: row('baton.zkfc.breadcrumb.trust-configured-address', lenientFlag, false),
   fenceConnectTimeoutMs: row('baton.zkfc.graceful-fence.connect-timeout.ms', ms(1), 2000),
   /** How long leaving the election may wait for the proof that the process is gone. */
-  processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 100),
+  processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 1000),
   threadDumpBytesMax: row('baton.zkfc.thread-dump.bytes.max', bytes(), 65_536),
   ...each(
     { since: '0.2' },

@@ -1,12 +1,12 @@
 /*
- * Model (3): the promise of a controller, over the shipped core, and whoever relies on it.
+ * A model of the lease: the shipped `LeaseKeeper`, and a successor that relies on it.
  *
- * The JournalNodes are cut off from the keeper, so that the lock is its only evidence; of the others
- * `lease-keeper.test.ts` tries many at random, since there are too many ways to try all. Time goes by in
- * quarters of L, so that a timer for 7/8 L is late by an eighth. One write is under way at a time, takes
- * any time, and may be lost. At any moment the lock is lost, and whoever has it then raises the epoch at
- * one JournalNode after the other, waits for `waitTicks` once that was a majority, and takes over: then
- * the old NameNode must not run.
+ * The keeper cannot reach the JournalNodes, so renewals are its only evidence. The JournalNodes'
+ * answers have too many orders to try them all, and `lease-keeper.test.ts` tries them at random. Time
+ * passes in quarters of L, so the timer for 7/8 L is late by an eighth. One renewal is under way at a
+ * time, takes any time, and may be lost. At any moment the successor may take the lock. It then raises
+ * the epoch at one JournalNode after the other, waits for `waitTicks` after a majority, and takes
+ * over. The old NameNode must not be running then.
  */
 import { Interner } from '../actors/interner.ts'
 import { LeaseKeeper } from '../../../packages/zkfc/src/core/lease-keeper.ts'
@@ -15,7 +15,7 @@ const LEASE_TICKS = 4
 const JOURNAL_NODES = 3
 const MAJORITY = 2
 const IDENTITY = { pid: 1, startTicks: '1', bootId: '1' }
-const TIMES = ['evidenceMs', 'frozenMs', 'retryMs', 'askMs', 'renewMs', 'otherReadyMs']
+const TIMES = ['evidenceMs', 'frozenMs', 'signalMs', 'roundMs', 'renewMs']
 /** What is older makes no difference any more. */
 const OLD = -2 * LEASE_TICKS
 
@@ -31,7 +31,7 @@ export class LeaseModel {
     return `${this.#states.size} states`
   }
 
-  /** The promise is given, and nothing was asked yet. */
+  /** The lease file is written, and the first renewal is under way. */
   get initial() {
     const world = {
       keeper: new LeaseKeeper({ leaseMs: LEASE_TICKS, journalNodeCount: JOURNAL_NODES }).state,
@@ -43,11 +43,11 @@ export class LeaseModel {
       /** Since a majority promised the newer epoch; null: none has. */
       waited: null,
     }
-    give(world, { kind: 'held', identity: IDENTITY, sessionId: 1n, isActive: true })
+    give(world, { kind: 'held', identity: IDENTITY, stage: 'active' })
     for (const journalNode of [0, 1]) {
-      give(world, { kind: 'epochTold', id: 1, journalNode, epoch: 0 })
+      give(world, { kind: 'epochAnswered', id: 1, journalNode, epoch: 0 })
     }
-    give(world, { kind: 'recorded', ok: true, text: '' })
+    give(world, { kind: 'recorded' })
     return [this.#row(world)]
   }
 
@@ -96,9 +96,6 @@ export class LeaseModel {
 function pass(world) {
   const { keeper } = world
   for (const name of TIMES) keeper[name] = older(keeper[name])
-  keeper.questions = keeper.questions
-    .map(question => ({ ...question, sentMs: older(question.sentMs) }))
-    .filter(({ sentMs }) => sentMs > OLD)
   if (keeper.renewal !== null) keeper.renewal.sentMs = older(keeper.renewal.sentMs)
   if (world.waited !== null) world.waited += 1
   give(world, { kind: 'tick' })
@@ -111,7 +108,7 @@ function older(time) {
 function answer(world) {
   const { id, outcome } = world.written
   world.written = null
-  give(world, { kind: 'promised', id, outcome, text: '' })
+  give(world, { kind: 'renewalEnded', id, result: { outcome } })
 }
 
 function raise(world, at) {
@@ -125,11 +122,12 @@ function give(world, first) {
   Object.assign(keeper.state, world.keeper)
   const inputs = [first]
   for (const input of inputs) {
-    for (const effect of keeper.step({ ...input, wallMs: 0 }, 0)) {
+    for (const effect of keeper.step({ ...input, wallMs: 0, isPaused: false }, 0)) {
       if (effect.kind !== 'signal') ask(world, effect)
       else {
+        const outcome = effect.signal === 'stop' && !world.isRunning ? 'stopped' : 'done'
         world.isRunning = effect.signal === 'continue'
-        inputs.push({ kind: 'signalled', signal: effect.signal, outcome: 'done' })
+        inputs.push({ kind: 'signalled', signal: effect.signal, outcome })
       }
     }
   }
@@ -138,15 +136,16 @@ function give(world, first) {
 }
 
 function ask(world, { kind, id }) {
-  // The earlier it is judged, the more it says than is still true.
-  const outcome = world.isLockOurs ? 'ok' : 'lockLost'
-  if (kind === 'promise') world.written ??= { id, outcome }
+  // The outcome is decided as early as possible, when it is most likely to be out of date later.
+  const outcome = world.isLockOurs ? 'renewed' : 'unknown'
+  if (kind === 'renew') world.written ??= { id, outcome }
 }
 
 /** Which write is which matters, not how many there were. */
 function renumber({ keeper, written }) {
-  if (keeper.phase === 'asking') return
-  keeper.questions = []
+  if (keeper.phase === 'preparing') return
+  keeper.probes = []
+  if (keeper.ownStateId !== 0) keeper.ownStateId = 1
   const { renewal } = keeper
   const isKnown = renewal !== null && written?.id === renewal.id
   if (renewal !== null) renewal.id = 1

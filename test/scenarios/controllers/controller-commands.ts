@@ -11,14 +11,16 @@ const QUIET = new Set(['standbyStarted', 'activationStarted', 'electionJoined'])
 /**
  * The commands of a scenario, on the simulated cluster with all its checkers. Every scenario begins
  * with nn1 active, nn2 standby, fences that really fence and a NameNode that stays down once it is
- * dead. What a command leads to is told in the controllers' own words, without durations.
+ * dead. What a command leads to is told in the controllers' own words, without durations. The
+ * controllers offer leases if the scenario's text has the line "The controllers offer leases.".
  */
-export async function openControllers() {
+export async function openControllers(text) {
   const told = []
   const cluster = new Cluster({
     seed: 'scenario',
     nodes: ['nn1', 'nn2'],
     first: 'nn1',
+    lease: text.includes('\nThe controllers offer leases.\n'),
     fenceMode: () => 'really',
     onEvent: event => {
       if (!QUIET.has(event.kind)) told.push(inWords(event))
@@ -36,7 +38,10 @@ export async function openControllers() {
     run: ([time]) => sim.runFor(parseMs(time)),
     kill: ([what, id]) => slotOf(what, id).process?.kill({ sockets: 'end' }),
     start: ([what, id]) => slotOf(what, id).start(),
-    pause: ([what, id, time]) => slotOf(what, id).process?.stall(parseMs(time)),
+    pause: ([what, id, time]) =>
+      what === 'namenode'
+        ? cluster.pauseNameNode(id, parseMs(time))
+        : slotOf(what, id).process?.stall(parseMs(time)),
     stop: ([id, mode]) => void runningControllers.get(id).stop(mode === 'keep' ? mode : 'handOver'),
     /** No controller may look at the process of its NameNode: one that hangs has to be fenced. */
     blind: () => void (cluster.isBlind = true),
@@ -58,10 +63,20 @@ export async function openControllers() {
             error => told.push(`operator: ${what} failed: ${error.message.split('\n')[0]}`),
           ),
       ),
+    /** The host loses its power, and stays off. */
+    'power-off': ([id]) => sim.host(id).crash(),
+    /** Cuts hosts off from all others, or from all but those after the word `except`. */
+    cut: words => {
+      const [hosts, except = ''] = words.join(' ').split(' except ')
+      cluster.cutOff(hosts.split(' '), except.split(' '))
+    },
+    reconnect: () => sim.network.healAll(),
+    delete: () => deleteBreadcrumb(cluster),
     put: ([znode, whose]) => put(cluster, znode, whose),
     show: () => {
       for (const id of cluster.nodes) {
-        const state = runningNameNodes.get(id)?.state ?? 'down'
+        const isFrozen = nameNodes.get(id).process?.frozen === true
+        const state = isFrozen ? 'frozen' : (runningNameNodes.get(id)?.state ?? 'down')
         const role = runningControllers.get(id)?.status().role ?? 'down'
         told.push(`${id}: NameNode ${state}, controller ${role}`)
       }
@@ -86,10 +101,19 @@ async function put(cluster, znode, whose) {
   }
   const name = znode === 'lock' ? 'ActiveStandbyElectorLock' : 'ActiveBreadCrumb'
   if (znode === 'breadcrumb') cluster.observe({ kind: 'crumbByHand' })
+  await asOperator(cluster, zk => zk.setData(`${PARENT}/${name}`, znodeData(node)))
+}
+
+function deleteBreadcrumb(cluster) {
+  cluster.observe({ kind: 'crumbByHand' })
+  return asOperator(cluster, zk => zk.delete(`${PARENT}/ActiveBreadCrumb`))
+}
+
+async function asOperator(cluster, change) {
   let isDone = false
   cluster.sim.host('admin').spawn('zkcli', async runtime => {
     const zk = new ZooKeeper({ runtime, connectString: 'zk:2181', sessionTimeoutMs: 4000 })
-    await zk.setData(`${PARENT}/${name}`, znodeData(node))
+    await change(zk)
     await zk.close()
     isDone = true
   })
@@ -99,11 +123,11 @@ async function put(cluster, znode, whose) {
 /** Who did what, without the numbers that change with every change of the code. */
 function inWords(event) {
   return describeEvent(event)
-    .replace(/ in \d+ ms/g, '')
+    .replace(/ (in|after) \d+ ms/g, '')
     .replace(/ \(((graceful|fencing|activation)[^)]*)\)/, '')
     .replace(/0x[0-9a-f]{6,}/g, '0x…')
     .replace(/hdfs at [\d.]+:\d+/, 'hdfs')
-    .replace(/ \(process \d+\)/, '')
+    .replace(/ \(process \d+\)/g, '')
     .replace(/for \d{3,} ms/g, 'for … ms')
     .replace(/by \d\d:\d\d:\d\d UTC/, 'in time')
 }

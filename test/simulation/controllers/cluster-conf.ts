@@ -12,6 +12,8 @@ export const ZKFC_PORT = 8019
 export const SESSION_TIMEOUT_MS = 4000
 export const FENCE_LIMIT_MS = 3000
 export const LEASE_MS = 2000
+/** Four fifths of the health time-out. */
+export const HUNG_LIMIT_MS = 3200
 export const PARENT = `/hadoop-ha/${NAMESERVICE}`
 
 const JOURNAL_CALLS = [

@@ -12,6 +12,7 @@ import { PausedChecker } from './paused.ts'
 import { readFinalLog } from './final-log.ts'
 import { epochOn, JOURNAL_HOSTS } from './journal-quorum.ts'
 import { spyOnJournal } from './journal-spy.ts'
+import { JustifiedKillChecker } from './justified-kill.ts'
 import { KeptRoleChecker } from './kept-role.ts'
 import { LockOwnerChecker } from './lock-owner.ts'
 import { OneActiveChecker } from './one-active.ts'
@@ -47,7 +48,9 @@ export class Cluster {
   /** What runs inside, for those that are alive. */
   runningNameNodes = new Map()
   runningControllers = new Map()
-  #count
+  /** When each NameNode was last stalled by a fault. */
+  stalledMs = new Map()
+  count
   #checkers
   fenceMode
   /** No controller may look at the process of its NameNode. */
@@ -68,7 +71,7 @@ export class Cluster {
     this.options = options
     this.fenceMode = options.fenceMode
     this.isBlind = options.isBlind ?? false
-    this.#count = options.count ?? (() => {})
+    this.count = options.count ?? (() => {})
     const traceMax = options.traceMax ?? 2000
     this.sim = new Simulation({ seed: options.seed, traceMax })
     this.nodes = options.nodes
@@ -81,9 +84,10 @@ export class Cluster {
         ? []
         : [new OneActiveChecker(violation, id => options.lease && this.#isAway(id))]),
       new BreadcrumbChecker(violation, options.lease),
+      new JustifiedKillChecker(violation, this),
       new LockOwnerChecker(violation),
       new PausedChecker(violation),
-      new KeptRoleChecker(violation, () => this.#count('role kept over a restart')),
+      new KeptRoleChecker(violation, () => this.count('role kept over a restart')),
     ]
     this.server = this.#slot('zk', 'server', (runtime, self) => serverMain(this, runtime, self))
     for (const id of this.nodes) this.#addNode(id)
@@ -110,7 +114,7 @@ export class Cluster {
    * facts and nothing else; what a controller says of itself is no fact.
    */
   observe(seen) {
-    this.#count(seen.kind)
+    this.count(seen.kind)
     for (const checker of this.#checkers) checker.on(seen)
   }
 
@@ -118,7 +122,7 @@ export class Cluster {
     if (event.kind === 'cedeRequested') {
       this.observe({ kind: 'askedToGo', node: event.namenodeId })
     }
-    this.#count(`event ${event.kind}`)
+    this.count(`event ${event.kind}`)
     this.options.onEvent?.(event)
   }
 
@@ -327,7 +331,40 @@ export class Cluster {
     const running = this.nameNodes.get(id)?.process
     if (running === undefined) return
     this.observe({ kind: 'nameNodePaused', node: id, pid: running.pid })
+    if (!running.paused) this.stalledMs.set(id, this.sim.now)
     running.stall(durationMs)
+  }
+
+  /** Whether bytes from another host wait unread in a socket of this NameNode's RPC port. */
+  hasWaitingRequests(id) {
+    const { process } = this.nameNodes.get(id)
+    return [...this.sim.network.connections].some(
+      link =>
+        link.process === process &&
+        link.local.port === RPC_PORT &&
+        link.remote.host !== link.local.host &&
+        link.receivedBytes > 0,
+    )
+  }
+
+  /** Whether a request from host `from` would reach the NameNode `to`, or be refused by its host. */
+  canAsk(from, to) {
+    const [a, b] = [this.sim.host(from), this.sim.host(to)]
+    const isStalled = this.nameNodes.get(to).process?.paused === true
+    return b.up && !a.cutTo.has(b) && !b.cutTo.has(a) && !isStalled
+  }
+
+  /** Cuts `hosts` off from all others except `except`. Returns a function that reconnects them. */
+  cutOff(hosts, except = []) {
+    const { network } = this.sim
+    const others = [...this.sim.hosts]
+      .map(({ name }) => name)
+      .filter(name => !except.includes(name))
+    const pairs = hosts.flatMap(a => others.filter(b => b !== a).map(b => [a, b]))
+    for (const pair of pairs) network.cut(...pair)
+    return () => {
+      for (const pair of pairs) network.heal(...pair)
+    }
   }
 
   /** Stops `target` before its first turn for which `isIt` holds. */
@@ -338,7 +375,7 @@ export class Cluster {
         if (pause.target !== process || !pause.isIt(kind)) continue
         this.#pauses.delete(pause)
         this.sim.note(process.label, 'stopped before', kind)
-        this.#count(`paused before ${kind}`)
+        this.count(`paused before ${kind}`)
         process.stall(pause.durationMs)
       }
     }
@@ -423,7 +460,7 @@ export class Cluster {
 
   async #fence(by, mode, env, context) {
     const target = env['target_namenodeid'] ?? '?'
-    this.#count(`fence ${mode}`)
+    this.count(`fence ${mode}`)
     this.sim.note(by, `fence ${target}`, mode)
     this.observe({ kind: 'fenceStarted', by, target })
     return runFence({
@@ -470,7 +507,7 @@ export class Cluster {
     const [, ofMajority] = [...this.#promises.values()].sort((a, b) => b - a)
     if (ofMajority === undefined || ofMajority <= this.#promised) return
     this.#promised = ofMajority
-    this.observe({ kind: 'epochPromised' })
+    this.observe({ kind: 'epochPromised', epoch: ofMajority })
   }
   #promises = new Map()
   #promised = 0
@@ -495,6 +532,7 @@ export class Cluster {
   #poll() {
     this.sim.schedule(this.sim.now + POLL_MS, () => {
       for (const node of this.activeControllers()) this.observe({ kind: 'controllerActive', node })
+      this.observe({ kind: 'polled' })
       this.#poll()
     })
   }

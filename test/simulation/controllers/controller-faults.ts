@@ -278,3 +278,23 @@ export const CONTROLLER_FAULTS = {
     return true
   },
 }
+
+/** Longer than every time-out of the cluster, and than clients may wait for a frozen NameNode. */
+export const LONG_OUTAGE_MS = 30_000
+
+/** One long network outage per run. Only the runs with a lease take the time for it. */
+export function longOutage(context) {
+  const { world, random, undoAfter } = context
+  if (world.hadLongOutage) return false
+  world.hadLongOutage = true
+  const node = anyNode(context)
+  const [hosts, except] = random.pick([
+    [[node], []],
+    [world.nodes, []],
+    [[...world.nodes, 'zk', ...JOURNAL_HOSTS], []],
+    [[node], ['client']],
+    [world.nodes, ['client', ...world.nodes]],
+  ])
+  undoAfter(LONG_OUTAGE_MS, world.cutOff(hosts, except))
+  return true
+}

@@ -1,5 +1,5 @@
 import { Cluster } from './cluster.ts'
-import { CONTROLLER_FAULTS } from './controller-faults.ts'
+import { CONTROLLER_FAULTS, LONG_OUTAGE_MS, longOutage } from './controller-faults.ts'
 import { FENCE_MODES } from './fences.ts'
 import { sampleKinds } from '../inject-faults.ts'
 import { ControllerStory, FILE_EDITS } from './story.ts'
@@ -14,24 +14,31 @@ const FENCES = [
   FENCE_MODES,
 ]
 
+function withLongOutage(random, sampled) {
+  if (!sampled.lease || !random.chance(0.5)) return sampled
+  const kinds = [...sampled.kinds, 'longOutage']
+  return { ...sampled, kinds, durationMs: sampled.durationMs + LONG_OUTAGE_MS }
+}
+
 /** NameNodes on a journal, a controller beside each, one coordination server, one writer. */
 export const controllers = {
-  faults: CONTROLLER_FAULTS,
-  sample: random => ({
-    kinds: sampleKinds(random, Object.keys(CONTROLLER_FAULTS), KINDS_MAX),
-    nodes: random.chance(0.65) ? ['nn1', 'nn2'] : ['nn1', 'nn2', 'nn3'],
-    meanPauseMs: random.pick([600, 1500, 4000]),
-    durationMs: random.between(10_000, 25_000),
-    /** Equal chances for each entry. */
-    fences: random.pick(FENCES),
-    journal: random.chance(0.6),
-    /** It doubles the calls to the JournalNodes, and with them the time of a run. */
-    updateCommittedTxid: random.chance(0.3),
-    /** No fence ever works: only what controllers promise lets another NameNode take over. */
-    lease: random.chance(0.25),
-    /** One that hangs is fenced, as nothing proves that it does. */
-    isBlind: random.chance(0.5),
-  }),
+  faults: { ...CONTROLLER_FAULTS, longOutage },
+  sample: random =>
+    withLongOutage(random.fork('long outage'), {
+      kinds: sampleKinds(random, Object.keys(CONTROLLER_FAULTS), KINDS_MAX),
+      nodes: random.chance(0.65) ? ['nn1', 'nn2'] : ['nn1', 'nn2', 'nn3'],
+      meanPauseMs: random.pick([600, 1500, 4000]),
+      durationMs: random.between(10_000, 25_000),
+      /** Equal chances for each entry. */
+      fences: random.pick(FENCES),
+      journal: random.chance(0.6),
+      /** It doubles the calls to the JournalNodes, and with them the time of a run. */
+      updateCommittedTxid: random.chance(0.3),
+      /** No fence ever works: only what controllers promise lets another NameNode take over. */
+      lease: random.chance(0.25),
+      /** One that hangs is fenced, as nothing proves that it does. */
+      isBlind: random.chance(0.5),
+    }),
   /** Where shared edits are a file, the proof that a process is gone spares nobody the fence. */
   open: ({ fences, journal, lease, random, ...options }) =>
     new Cluster({

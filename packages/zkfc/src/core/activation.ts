@@ -112,6 +112,8 @@ export interface ActivationOwner {
    * fenced for it, and before our NameNode is told. `isThere`: or does there have to be one?
    */
   isBreadcrumbUpToDate(isThere: boolean): boolean
+  /** Whether this controller has frozen its own NameNode. */
+  readonly isFrozen: boolean
   /** The breadcrumb has to be updated before the activation goes on. */
   onBreadcrumbOutdated(): void
   /** The lock was won. */
@@ -295,6 +297,10 @@ export class Activation implements SessionUser {
     const names = isOthers ? { names: verdict.names } : {}
     this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own', ...names })
     if (!isOthers) return this.#proceed('writeCrumb')
+    // Our NameNode was replaced while it was frozen, so its namespace is out of date.
+    if (this.#owner.isFrozen) {
+      return this.#fail(`its NameNode is frozen, and ${verdict.names.namenodeId} has replaced it`)
+    }
     s.toFence = verdict.nodes
     s.namesOwn = verdict.namesOwn
     this.#proceed('gracefulFence')

@@ -3,8 +3,8 @@
  *
  * | seen at every look, for the whole limit                           | verdict        |
  * | stopped: by SIGSTOP, or a debugger                                | hung: stopped  |
- * | one of its threads is in one and the same wait for a disk, and    | hung: disk     |
- * |   the disk that holds the namespace finishes nothing              |                |
+ * | a thread that writes edits or serves a request is in one and the  | hung: disk     |
+ * |   same wait for a disk, and the name disk completes nothing       |                |
  * | a thread dump shows threads that wait for each other for ever,    | hung: deadlock |
  * |   and a request that waits for them                               |                |
  *
@@ -25,7 +25,7 @@ export interface NameNodeLook {
   readonly cpuMs: number
   /** What disks have read for it since its start, memory that was swapped out as well. */
   readonly readBytes: number
-  /** Threads that wait for a disk; one that waited for something else meanwhile has another name. */
+  /** The waits for a disk of threads that write edits or serve requests. Each wait has its own name. */
   readonly diskWaits: readonly string[]
   /** The disks below its storage directories. */
   readonly disks: readonly DiskLook[]

@@ -190,6 +190,15 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.verdicts).toEqual(['notResponding: hung @23'])
   })
 
+  test('if the successor was ready a moment ago, but is not ready now', () => {
+    beside.answers = silent
+    beside.look = () => ({ isStopped: true })
+    beside.run(12_000)
+    beside.hasSuccessor = false
+    beside.run(20_000)
+    expect(beside.endedAt).toBe(0)
+  })
+
   test('while this controller has it frozen, and for its whole time after that', () => {
     beside.setFrozen(true)
     beside.answers = silent

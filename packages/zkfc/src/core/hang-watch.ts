@@ -1,6 +1,8 @@
+import { HANG_PROOFS } from '../events.ts'
 import { judgeSilence } from './hang-verdict.ts'
-import type { HangVerdict, NameNodeLook } from './hang-verdict.ts'
+import type { NameNodeLook } from './hang-verdict.ts'
 import type { HangInput, ProcessIdentity } from './inputs-and-effects.ts'
+import { reasonToKill } from './kill-decision.ts'
 import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
@@ -54,13 +56,12 @@ export interface HangWatchState {
   toldOfMs: number
 }
 
-export type HungHow = Extract<HangVerdict, { kind: 'hung' }>['how']
-
 export interface HangWatchOwner {
   /** The process of a NameNode that is active, and that no pause keeps from being ended. */
   readonly activeProcess: ProcessIdentity | null
-  /** The process hung for `silentMs`, and is ended. */
-  onHung(how: HungHow, silentMs: number): void
+  readonly isPaused: boolean
+  /** The process has hung for `silentMs`, and is killed for `reason`. */
+  onHung(reason: string, silentMs: number): void
 }
 
 const ROUTINE_INTERVAL_MS = 2000
@@ -188,8 +189,17 @@ export class HangWatch {
     const verdict = judgeSilence(looks, { nowMs, sinceMs, limitMs: this.#settings.hungLimitMs })
     if (verdict.kind === 'busy') s.busyMs = nowMs
     if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return
-    const hasSuccessor = looks.findLast(look => look.hasSuccessor !== undefined)?.hasSuccessor
-    const isEnded = verdict.kind === 'hung' && hasSuccessor === true
+    const successorLook = looks.findLast(look => look.hasSuccessor !== undefined)
+    const hasSuccessor = successorLook?.hasSuccessor === true
+    if (verdict.kind === 'hung' && hasSuccessor && successorLook.atMs < nowMs) {
+      // The successor was ready some seconds ago. It has to be ready now, so it is asked again.
+      s.lastThoroughMs = -Infinity
+      s.lookDueMs = nowMs
+      return
+    }
+    const hung = verdict.kind === 'hung' && { proof: HANG_PROOFS[verdict.how], hasSuccessor }
+    const reason = reasonToKill({ isPaused: this.#owner.isPaused, ...(hung && { hung }) })
+    const isEnded = reason !== undefined
     if (isEnded || s.toldOfMs === Infinity) {
       s.toldOfMs = sinceMs
       this.#context.event({
@@ -206,6 +216,6 @@ export class HangWatch {
     if (!isEnded) return
     this.#context.emit({ kind: 'endProcess', identity })
     this.forget()
-    this.#owner.onHung(verdict.how, nowMs - sinceMs)
+    this.#owner.onHung(reason, nowMs - sinceMs)
   }
 }

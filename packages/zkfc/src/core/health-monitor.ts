@@ -1,9 +1,8 @@
 import { unreachable } from '@baton/runtime'
 import type { ServiceStatus } from '@baton/hadoop'
-import { HANG_PROOFS } from '../events.ts'
 import type { HealthState } from '../events.ts'
 import { HangWatch } from './hang-watch.ts'
-import type { HangWatchOwner, HungHow } from './hang-watch.ts'
+import type { HangWatchOwner } from './hang-watch.ts'
 import type { TransitionListener } from './local-name-node.ts'
 import type { HangInput, HealthInput, ProcessIdentity } from './inputs-and-effects.ts'
 import type { FailoverSettings } from './settings.ts'
@@ -83,6 +82,7 @@ export interface HealthCause {
 export interface HealthListener {
   /** Of our NameNode, where that is active and may be ended if it hangs. */
   readonly activeProcess: ProcessIdentity | null
+  readonly isPaused: boolean
   onHealth(health: HealthState, cause: HealthCause): void
   onStatus(status: ServiceStatus): void
   onConnectionEnded(): void
@@ -140,6 +140,10 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
 
   get activeProcess(): ProcessIdentity | null {
     return this.state.isFrozen ? null : this.#listener.activeProcess
+  }
+
+  get isPaused(): boolean {
+    return this.#listener.isPaused
   }
 
   get isHealthy(): boolean {
@@ -393,10 +397,10 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.watch.onAsked('health')
   }
 
-  onHung(how: HungHow, silentMs: number): void {
+  onHung(reason: string, silentMs: number): void {
     const seconds = Math.round(silentMs / 1000)
     this.state.silentSinceMs = this.#context.now - silentMs
-    this.#giveUp({ how: 'hung', text: `${HANG_PROOFS[how]}, for ${seconds} s. It was ended` })
+    this.#giveUp({ how: 'hung', text: `${reason}, for ${seconds} s. It was killed` })
   }
 
   #giveUp(cause: HealthCause): void {

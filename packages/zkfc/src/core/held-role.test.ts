@@ -21,9 +21,9 @@ const ELECTED = [
   'zk noNode',
 ]
 
-test('the role is held from the breadcrumb on, before the NameNode is told to be active', () => {
+test('the role is held from the moment at which the breadcrumb is about to be written', () => {
   const player = new Player()
-  expect(kindsOf(player, ELECTED).at(-1)).toBe('released')
+  expect(kindsOf(player, ELECTED).slice(-2)).toEqual(['released', 'held'])
   // The breadcrumb is written; the NameNode is told; it is active; the lock was read again.
   const lines = ['zk ok', 'called ok', 'called ok', 'zk ok owner=me', '+1000 status active']
   expect(kindsOf(player, lines)).toEqual(lines.map(() => 'held'))

@@ -1,35 +1,47 @@
 import type { ProcessIdentity } from './inputs-and-effects.ts'
 import type { ZkFailoverController } from './zk-failover-controller.ts'
 
-/** What `lease-keeper.ts` has to know of the controller it stands beside. */
+/** The controller's role, as far as the lease depends on it. */
 export type HeldRole =
-  /** Our NameNode is active or about to be; this process is it, and this session holds the lock. */
-  | {
-      readonly kind: 'held'
-      readonly identity: ProcessIdentity
-      readonly sessionId: bigint
-      /** Our NameNode is active, so it has taken a new epoch. False: it is about to be. */
-      readonly isActive: boolean
-    }
-  /** Our NameNode may be active, and the lock is not certainly ours. */
+  /** The controller holds the lock, and this process is active or about to become active. */
+  | { readonly kind: 'held'; readonly identity: ProcessIdentity; readonly stage: RoleStage }
+  /** The role would be `held`, but the NameNode's process has not been found yet. */
+  | { readonly kind: 'findingProcess' }
+  /** The NameNode may be active, but the controller may not hold the lock. */
   | { readonly kind: 'lockLost' }
-  /** Our NameNode said itself that it is not active, or is gone. */
+  /** The NameNode has reported that it is not active, and no call can still activate it. */
   | { readonly kind: 'released' }
 
+export type RoleStage = 'writingBreadcrumb' | 'activating' | 'active'
+
 /**
- * The promise is given while the NameNode becomes active: once our breadcrumb is written, whoever comes
- * next has to make it safe, perhaps on a host that is lost a moment later.
+ * The role is held from the moment at which the breadcrumb is about to be written. From then on the
+ * next controller has to fence this NameNode, so the lease is written together with the breadcrumb.
  */
 export function heldRoleOf(controller: ZkFailoverController): HeldRole {
-  const { elector, nameNode, process, activation } = controller
-  const isBecomingActive = activation.isUnderWay && activation.ownsCrumb
-  // After a hand-over no report comes any more, and a promise left on disk would be kept much later.
+  const { elector, nameNode, process } = controller
+  const stage = activationStage(controller) ?? (elector.isActive ? 'active' : undefined)
+  // After a hand-over the NameNode is not polled any more, so its confirmation has to be enough.
   const isInactive = nameNode.isProvenInactive || nameNode.state.hasSteppedDown
-  if (!isBecomingActive && isInactive) return { kind: 'released' }
-  const { identity } = process.state
-  const { sessionId } = elector.session.state
-  if (!(isBecomingActive || elector.isActive) || identity === null || sessionId === 0n) {
-    return { kind: 'lockLost' }
-  }
-  return { kind: 'held', identity, sessionId, isActive: elector.isActive }
+  if (isInactive && (stage === undefined || stage === 'active')) return { kind: 'released' }
+  if (stage === undefined) return { kind: 'lockLost' }
+  const { identity, recordingId } = process.state
+  if (identity !== null) return { kind: 'held', identity, stage }
+  return { kind: recordingId === 0 ? 'lockLost' : 'findingProcess' }
+}
+
+function activationStage({ activation }: ZkFailoverController): RoleStage | undefined {
+  if (!activation.isUnderWay) return undefined
+  const { next } = activation.state
+  if (next === 'writeCrumb' || next === 'readBackCrumb') return 'writingBreadcrumb'
+  return activation.ownsCrumb ? 'activating' : undefined
+}
+
+/**
+ * Whether a missing breadcrumb must be written again: the NameNode is active, and the controller
+ * holds the lock and is not about to write or delete the breadcrumb itself.
+ */
+export function needsBreadcrumb({ elector, nameNode }: ZkFailoverController): boolean {
+  const isSettled = elector.isActive && elector.isQuiet && elector.session.isConnected
+  return isSettled && nameNode.isActive && !nameNode.state.hasSteppedDown
 }

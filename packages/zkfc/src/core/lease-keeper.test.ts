@@ -1,29 +1,37 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { LeaseKeeper } from './lease-keeper.ts'
+import { LEASE_MARGIN_MS, LeaseKeeper } from './lease-keeper.ts'
 
 const LEASE_MS = 4000
-const DRIFT_MS = 1000
 const IDENTITY = { pid: 7, startTicks: '1', bootId: 'b' }
+const EVERYBODY = [0, 1, 2, 'zk']
 
-/**
- * A NameNode, its keeper, three JournalNodes and a lock, in virtual time. What is cut off neither
- * answers nor hears; the lock is lost `sessionMs` after the coordination service was last heard.
- */
+/** A NameNode, its keeper, three JournalNodes and a coordination service, in virtual time. */
 class World {
   now = 0
-  /** Of the keeper's clock for each ms of the others'. */
+  /** The speed of the keeper's clock. */
   rate = 1
   epochs = [5, 5, 5]
+  /** The services that neither receive nor answer. */
   cut = new Set()
   lock = 'ours'
+  breadcrumb = 'nn1'
+  isRefusing = false
+  isPaused = false
   running = true
-  hasSteppedDown = false
-  /** Of our NameNode, until then. */
+  isKilled = false
+  ignoresStop = false
+  state = 'active'
+  /** The NameNode answers nothing before this time. */
   silentUntilMs = 0
+  areClientsWaiting = false
+  others = 'unknown'
   news = []
+  lastText = ''
   records = []
+  isOffered = false
   delayMs = () => 5
+  timerLateMs = () => 0
   #queue = []
   #keeper = new LeaseKeeper({ leaseMs: LEASE_MS, journalNodeCount: 3 })
 
@@ -41,65 +49,75 @@ class World {
 
   give(input) {
     const now = this.now * this.rate
-    for (const effect of this.#keeper.step({ wallMs: now, ...input }, now)) this.#carryOut(effect)
+    const effects = this.#keeper.step({ wallMs: now, isPaused: this.isPaused, ...input }, now)
+    for (const effect of effects) this.#carryOut[effect.kind](effect)
   }
 
-  hold(sessionId = 1n, isActive = true) {
-    this.give({ kind: 'held', identity: IDENTITY, sessionId, isActive })
+  hold(stage = 'active') {
+    this.give({ kind: 'held', identity: IDENTITY, stage })
   }
 
-  /** There and back again, if neither way is cut off. */
-  #ask(whom, answer) {
-    if (this.cut.has(whom)) return
+  /** The successor has fenced our NameNode by its lease, and is active. */
+  replace() {
+    Object.assign(this, { lock: 'theirs', breadcrumb: 'nn2', epochs: [7, 7, 7], others: 'active' })
+  }
+
+  #ask(service, answer) {
+    if (this.cut.has(service)) return
     this.at(this.delayMs(), () => {
-      if (this.cut.has(whom)) return
+      if (this.cut.has(service)) return
       const input = answer()
       this.at(this.delayMs(), () => {
-        if (!this.cut.has(whom)) this.give(input)
+        if (!this.cut.has(service)) this.give(input)
       })
     })
   }
 
-  #carryOut(effect) {
-    const { id } = effect
-    switch (effect.kind) {
-      case 'askEpochs':
-        for (const journalNode of this.epochs.keys()) {
-          this.#ask(journalNode, () => {
-            return { kind: 'epochTold', id, journalNode, epoch: this.epochs[journalNode] }
-          })
-        }
-        return
-      case 'promise':
-        return this.#ask('zk', () => {
-          // The session lives on, and hears of that just before the answer.
-          if (this.lock === 'deleted') this.at(0, () => this.give({ kind: 'lockLost' }))
-          return {
-            kind: 'promised',
-            id,
-            outcome: this.lock === 'theirs' ? 'lockLost' : 'ok',
-            text: '',
-          }
-        })
-      case 'askOwnState':
-        return this.at(this.now < this.silentUntilMs ? LEASE_MS / 4 : 5, () => {
-          const isInactive = this.now < this.silentUntilMs ? undefined : this.hasSteppedDown
-          this.give({ kind: 'ownState', id, isInactive })
-        })
-      case 'record':
-        this.records.push(effect.record)
-        if (effect.record !== undefined) {
-          this.at(1, () => this.give({ kind: 'recorded', ok: true, text: '' }))
-        }
-        return
-      case 'signal':
-        this.running = effect.signal === 'continue'
-        return this.at(0, () =>
-          this.give({ kind: 'signalled', signal: effect.signal, outcome: 'done' }),
-        )
-      default:
-        this.news.push(effect.what)
+  #renewalResult(isOffered) {
+    if (this.isRefusing) return { outcome: 'refused', problem: 'no access' }
+    if (this.breadcrumb !== 'nn1') return { outcome: 'replaced', successorId: this.breadcrumb }
+    this.isOffered = isOffered
+    return { outcome: this.lock === 'theirs' ? 'unknown' : 'renewed' }
+  }
+
+  #answerOwnState(id) {
+    if (this.isKilled) return
+    if (!this.running || this.now < this.silentUntilMs) {
+      return this.at(100, () => this.#answerOwnState(id))
     }
+    this.give({ kind: 'ownState', id, state: this.state })
+  }
+
+  #carryOut = {
+    askEpochs: ({ id }) => {
+      for (const journalNode of this.epochs.keys()) {
+        this.#ask(journalNode, () => {
+          return { kind: 'epochAnswered', id, journalNode, epoch: this.epochs[journalNode] }
+        })
+      }
+    },
+    renew: ({ id, isOffered }) =>
+      this.#ask('zk', () => ({ kind: 'renewalEnded', id, result: this.#renewalResult(isOffered) })),
+    askOwnState: ({ id }) => this.at(5, () => this.#answerOwnState(id)),
+    checkClients: () =>
+      this.at(5, () => {
+        const { areClientsWaiting: areWaiting, others } = this
+        this.give({ kind: 'clientsChecked', areWaiting, others })
+      }),
+    record: ({ record }) => {
+      this.records.push(record)
+      if (record !== undefined) this.at(1, () => this.give({ kind: 'recorded' }))
+    },
+    signal: ({ signal }) => {
+      const outcome = signal === 'stop' && !this.running ? 'stopped' : 'done'
+      this.running = signal === 'continue' || (signal === 'stop' && this.ignoresStop)
+      this.isKilled ||= signal === 'kill'
+      this.at(0, () => this.give({ kind: 'signalled', signal, outcome }))
+    },
+    report: ({ what, text }) => {
+      this.news.push(what)
+      this.lastText = text
+    },
   }
 
   run(durationMs) {
@@ -114,241 +132,267 @@ class World {
         this.#queue.splice(this.#queue.indexOf(next), 1)
         next.run()
       } else {
-        // A timer is never early; it may be late.
+        // A timer is never early, but it may be late.
         this.now += 0.01 + this.timerLateMs()
         this.give({ kind: 'tick' })
       }
     }
     this.now = endMs
   }
-  timerLateMs = () => 0
+
+  /** Cuts exactly these services off, and runs. */
+  runWithout(services, durationMs) {
+    this.cut = new Set(services)
+    this.run(durationMs)
+  }
+
+  /** The controller does not run for this long. */
+  stall(durationMs) {
+    this.now += durationMs
+  }
 }
 
-const EVERYBODY = [0, 1, 2, 'zk']
-
-test('a NameNode that is cut off is frozen within L, and goes on where nothing has changed', () => {
-  const world = new World()
+/** A world in which the NameNode is active and its lease is offered. */
+function leased(options) {
+  const world = new World(options)
   world.hold()
-  world.run(1000)
-  expect(world.records[0]).toEqual({ identity: IDENTITY, epochs: [5, 5, null] })
-  expect(world.records.at(-1)).toEqual({ identity: IDENTITY, epochs: [5, 5, 5] })
-  world.cut = new Set(EVERYBODY)
-  world.run(LEASE_MS)
-  expect(world.running).toBe(false)
-  world.cut = new Set()
-  world.run(1000)
-  expect(world.running).toBe(true)
-  expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+  world.run(2000)
+  return world
+}
+
+describe('a NameNode that nobody has replaced', () => {
+  test.each([false, true])(
+    'is frozen within L, and continues after an hour (paused: %s)',
+    isPaused => {
+      const world = leased({ isPaused })
+      world.runWithout(EVERYBODY, LEASE_MS)
+      expect(world.running).toBe(false)
+      world.run(3_600_000)
+      world.runWithout([], 1100)
+      expect([world.running, world.news]).toEqual([true, ['kept', 'frozen', 'thawed']])
+    },
+  )
+
+  test.each([
+    ['the coordination service', ['zk']],
+    ['the JournalNodes', [0, 1, 2]],
+  ])('is not frozen by an outage of %s, and either one thaws it', (_, services) => {
+    const world = leased()
+    world.runWithout(services, 60_000)
+    expect(world.news).toEqual(['kept'])
+    world.runWithout(EVERYBODY, 30_000)
+    world.lock = 'free'
+    world.runWithout(services, LEASE_MS + 1000)
+    expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+  })
+
+  test('is not thawed by an answer that took longer than L', () => {
+    const world = leased()
+    world.runWithout(EVERYBODY, LEASE_MS)
+    world.delayMs = () => LEASE_MS / 2
+    world.runWithout([], 5 * LEASE_MS)
+    expect(world.news).toEqual(['kept', 'frozen'])
+  })
+
+  test('keeps running if the coordination service takes more than a second to answer', () => {
+    const world = leased()
+    world.delayMs = () => 600
+    world.runWithout([0, 1, 2], 20_000)
+    expect(world.news).toEqual(['kept'])
+  })
+
+  test('keeps running while a JournalNode catches up to its epoch', () => {
+    const world = leased({ epochs: [7, 7, 5] })
+    world.runWithout(['zk'], 2000)
+    world.epochs = [7, 7, 7]
+    world.runWithout(['zk', 0], 60_000)
+    expect(world.news).toEqual(['kept'])
+  })
+
+  test('keeps running after an operator has moved the role away and back', () => {
+    const world = leased()
+    world.epochs = [7, 7, 7]
+    world.run(5000)
+    world.runWithout(['zk'], 20_000)
+    expect(world.news).toEqual(['kept'])
+  })
+
+  test('is not killed for the epoch that it takes during its activation', () => {
+    const world = new World()
+    world.hold('activating')
+    world.run(2000)
+    world.epochs = [6, 6, 6]
+    world.runWithout(['zk'], 60_000)
+    world.runWithout([], LEASE_MS + 1000)
+    expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+  })
 })
 
-test('an answer that took longer than L lets no frozen NameNode go on', () => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.cut = new Set(EVERYBODY)
-  world.run(LEASE_MS)
-  world.cut = new Set()
-  world.delayMs = () => LEASE_MS / 2
-  world.run(5 * LEASE_MS)
-  expect(world.news).toEqual(['kept', 'frozen'])
-  world.delayMs = () => 5
-  world.run(LEASE_MS)
-  expect(world.running).toBe(true)
+describe('a NameNode that was replaced', () => {
+  test.each([
+    ['the JournalNodes', ['zk'], 'promised the newer epoch 7'],
+    ['the breadcrumb', [0, 1, 2], 'the breadcrumb names nn2'],
+  ])('is killed as soon as %s can tell, also during a pause', (_, stillCut, reason) => {
+    const world = leased({ isPaused: true })
+    world.runWithout(EVERYBODY, 20_000)
+    world.replace()
+    world.runWithout(stillCut, LEASE_MS + 1000)
+    expect(world.news).toEqual(['kept', 'frozen', 'ended'])
+    expect(world.lastText).toContain(reason)
+    expect(world.records.at(-1)).toBeUndefined()
+  })
+
+  test('is killed within L if it does not step down', () => {
+    const world = leased()
+    world.replace()
+    world.run(LEASE_MS)
+    expect(world.isKilled).toBe(true)
+  })
+
+  test('is left alone if it has stepped down, even if it says so only at the last moment', () => {
+    const world = leased()
+    world.replace()
+    world.run(2000)
+    world.state = 'inactive'
+    world.run(60_000)
+    expect([world.running, world.news, world.phase]).toEqual([true, ['kept'], 'off'])
+  })
 })
 
-test.each([
-  ['the coordination service', ['zk']],
-  ['the JournalNodes', [0, 1, 2]],
-])('the restart of %s freezes nobody', (_, whom) => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.cut = new Set(whom)
-  world.run(60_000)
-  expect(world.news).toEqual(['kept'])
+describe('a frozen NameNode whose controller learns nothing', () => {
+  test.each([
+    ['is killed if clients wait and another NameNode is active', { others: 'active' }, true],
+    ['is killed if clients wait and another NameNode may be active', {}, true],
+    ['is spared if no client waits', { others: 'active', areClientsWaiting: false }, false],
+    ['is spared if all other NameNodes are standby', { others: 'inactive' }, false],
+    ['is spared during a pause', { others: 'active', isPaused: true }, false],
+  ])('%s', (_, options, isKilled) => {
+    const world = leased({ areClientsWaiting: true, ...options })
+    world.runWithout(EVERYBODY, 22_000)
+    expect(world.isKilled).toBe(false)
+    world.run(3000)
+    expect(world.isKilled).toBe(isKilled)
+  })
+
+  test('is not killed for the time in which the controller was stalled', () => {
+    const world = leased({ areClientsWaiting: true, others: 'active' })
+    world.runWithout(EVERYBODY, 10_000)
+    world.stall(60_000)
+    world.run(10_000)
+    expect(world.isKilled).toBe(false)
+  })
 })
 
-test('one that was replaced is ended, also if nobody froze it', () => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.lock = 'theirs'
-  world.epochs = [5, 6, 6]
-  world.run(1500)
-  expect(world.news).toEqual(['kept', 'ended'])
-  expect(world.records.at(-1)).toBeUndefined()
+describe('a freeze', () => {
+  test('is repeated within a tenth of a second after a stray SIGCONT', () => {
+    const world = leased()
+    world.runWithout(EVERYBODY, 10_000)
+    world.running = true
+    world.run(101)
+    expect([world.running, world.lastText]).toEqual([
+      false,
+      expect.stringContaining('frozen again'),
+    ])
+  })
+
+  test('that has no effect is reported as a problem, and ends the offer of the lease', () => {
+    const world = leased({ ignoresStop: true })
+    world.runWithout(EVERYBODY, 10_000)
+    world.runWithout([], 10_000)
+    expect([world.news, world.isOffered]).toEqual([['kept', 'problem'], false])
+    expect(world.lastText).toContain('could not be frozen')
+  })
+
+  test('follows at once when a suspended host wakes up with an active NameNode', () => {
+    const world = leased()
+    world.cut = new Set(EVERYBODY)
+    world.give({ kind: 'tick', wallMs: world.now + 60_000 })
+    world.run(10)
+    expect(world.running).toBe(false)
+  })
 })
 
-test('one that stepped down for the other is left alone', () => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.hasSteppedDown = true
-  world.lock = 'theirs'
-  world.epochs = [6, 6, 6]
-  world.run(5000)
-  expect([world.running, world.news]).toEqual([true, ['kept']])
+describe('the lease znode', () => {
+  test('is written again if the first write was lost', () => {
+    const world = leased({ cut: new Set(['zk']) })
+    world.runWithout([], LEASE_MS)
+    expect(world.news).toEqual(['kept'])
+  })
+
+  test('that could never be written causes no freeze', () => {
+    const world = leased({ isRefusing: true })
+    world.runWithout(EVERYBODY, 60_000)
+    expect([world.running, world.news]).toEqual([true, ['problem']])
+  })
+
+  test('that can no longer be written is still honored', () => {
+    const world = leased()
+    world.isRefusing = true
+    world.run(60_000)
+    world.runWithout(EVERYBODY, LEASE_MS)
+    expect(world.news).toEqual(['kept', 'problem', 'frozen'])
+  })
 })
 
-test('one that stepped down and then does not answer for two seconds is left alone', () => {
-  const world = new World({ silentUntilMs: 3000 })
-  world.hold()
-  world.run(1000)
-  world.hasSteppedDown = true
-  world.lock = 'theirs'
-  world.epochs = [6, 6, 6]
-  world.give({ kind: 'lockLost' })
-  world.run(10_000)
-  expect([world.running, world.news, world.phase]).toEqual([true, ['kept'], 'off'])
-})
+const RECORD = { identity: IDENTITY, epochs: [5, 5, 5] }
 
-test('one that was replaced and does not answer is frozen in time, and ended', () => {
-  const world = new World({ silentUntilMs: Infinity })
-  world.hold()
-  world.run(1000)
-  world.lock = 'theirs'
-  world.epochs = [6, 6, 6]
-  world.run(LEASE_MS)
-  expect([world.running, world.news]).toEqual([false, ['kept', 'frozen', 'ended']])
-})
+describe.each([
+  [
+    'restart',
+    options => {
+      const world = new World(options)
+      world.give({ kind: 'restored', record: RECORD, isStopped: false })
+      return world
+    },
+  ],
+  [
+    'stall',
+    options => {
+      const world = leased()
+      world.stall(16_000)
+      return Object.assign(world, options)
+    },
+  ],
+])('after a %s of the controller', (_, afterGap) => {
+  const replaced = { lock: 'theirs', breadcrumb: 'nn2', epochs: [7, 7, 7] }
 
-test('an epoch that people raised by moving the role away and back is taken for its own', () => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.epochs = [7, 7, 7]
-  world.run(20_000)
-  world.cut = new Set(['zk'])
-  world.run(20_000)
-  expect(world.news).toEqual(['kept'])
-})
-
-test('a promise whose writing was lost is written again, also while the JournalNodes answer', () => {
-  const world = new World({ cut: new Set(['zk']) })
-  world.hold()
-  world.run(3000)
-  world.cut = new Set()
-  world.run(LEASE_MS)
-  expect(world.news).toEqual(['kept'])
-})
-
-test('a JournalNode that was down at first counts once it is back', () => {
-  const world = new World({ cut: new Set([2]) })
-  world.hold()
-  world.run(5000)
-  world.cut = new Set()
-  world.run(60_000)
-  // Cut off for longer than the session lasts, and then another JournalNode is down.
-  world.cut = new Set(EVERYBODY)
-  world.run(5000)
-  world.give({ kind: 'lockLost' })
-  world.run(5000)
-  world.cut = new Set([0])
-  world.run(60_000)
-  expect([world.running, world.news]).toEqual([true, ['kept', 'frozen', 'thawed']])
-})
-
-test('a coordination service that takes more than a second is evidence, too', () => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.cut = new Set([0, 1, 2])
-  world.delayMs = () => 600
-  world.run(20_000)
-  expect(world.news).toEqual(['kept'])
-})
-
-test('a write that is answered after the lock was deleted is no evidence', () => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.lock = 'deleted'
-  world.epochs = [6, 6, 6]
-  world.run(LEASE_MS)
-  expect(world.running).toBe(false)
-})
-
-test('a suspended host freezes it before it asks again', () => {
-  const world = new World()
-  world.hold()
-  world.run(1000)
-  world.give({ kind: 'tick', wallMs: world.now + 60_000 })
-  expect(world.running).toBe(false)
-  world.run(100)
-  expect(world.running).toBe(true)
-})
-
-describe('a controller that was restarted', () => {
-  const record = { identity: IDENTITY, epochs: [5, 5, 5] }
-
-  test('freezes what it had promised to keep, unless it hears at once that nothing changed', () => {
-    const world = new World({ cut: new Set(EVERYBODY) })
-    world.give({ kind: 'restored', record, isStopped: false })
+  test('an active NameNode is frozen unless there is evidence at once', () => {
+    const world = afterGap({ cut: new Set(EVERYBODY) })
     world.run(600)
     expect(world.running).toBe(false)
   })
 
-  test('lets a frozen one go on where nothing has changed', () => {
-    const world = new World({ running: false })
-    world.give({ kind: 'restored', record, isStopped: true })
-    world.run(600)
-    expect(world.running).toBe(true)
+  test('a standby is left alone, however long it takes to answer', () => {
+    const world = afterGap({ ...replaced, state: 'inactive', silentUntilMs: 100_000 })
+    world.run(200_000)
+    expect([world.running, world.isKilled, world.phase]).toEqual([true, false, 'off'])
   })
 
-  test('has all epochs that were its own', () => {
-    const before = new World()
-    before.hold()
-    before.run(1000)
-    before.epochs = [7, 7, 7]
-    before.run(5000)
-    const world = new World({ epochs: [7, 7, 7], cut: new Set([0, 'zk']) })
-    world.give({ kind: 'restored', record: before.records.at(-1), isStopped: false })
-    world.run(5000)
-    expect([world.running, world.news]).toEqual([true, []])
+  test('a newer epoch is no proof, because the NameNode may have taken it itself', () => {
+    const world = afterGap({ epochs: [7, 7, 7], lock: 'free', cut: new Set(['zk']) })
+    world.run(60_000)
+    world.runWithout([], LEASE_MS + 1000)
+    expect([world.running, world.isKilled]).toEqual([true, false])
   })
 
-  test('ends none for the epoch that it took itself, just before the restart', () => {
-    const before = new World()
-    before.hold(1n, false)
-    before.run(100)
-    const world = new World({ epochs: [6, 6, 6] })
-    world.give({ kind: 'restored', record: before.records.at(-1), isStopped: false })
-    world.run(200)
-    world.hold(1n)
-    world.run(5000)
-    expect([world.running, world.news]).toEqual([true, ['kept']])
-  })
-
-  test('knows that epoch within a moment', () => {
-    const before = new World()
-    before.hold(1n, false)
-    before.run(100)
-    before.epochs = [6, 6, 6]
-    before.hold(1n, true)
-    before.run(100)
-    const { epochs, isActivating } = before.records.at(-1)
-    // Of a majority: the third one answered later.
-    expect([epochs.slice(0, 2), isActivating]).toEqual([[6, 6], undefined])
-  })
-
-  test('leaves one alone that has stepped down meanwhile, also where nobody else answers', () => {
-    const world = new World({ cut: new Set(EVERYBODY), hasSteppedDown: true })
-    world.give({ kind: 'restored', record, isStopped: false })
-    world.run(LEASE_MS)
-    expect([world.running, world.news, world.phase]).toEqual([true, [], 'off'])
-  })
-
-  test('ends one that was replaced meanwhile', () => {
-    const world = new World({ epochs: [9, 9, 9] })
-    world.give({ kind: 'restored', record, isStopped: false })
-    world.run(600)
-    expect([world.news, world.phase]).toEqual([['ended'], 'off'])
+  test('an active NameNode is killed if the breadcrumb names another one', () => {
+    const world = afterGap(replaced)
+    world.run(2000)
+    expect(world.isKilled).toBe(true)
   })
 })
 
+test('a restarted controller thaws a frozen NameNode that nobody has replaced', () => {
+  const world = new World({ running: false, cut: new Set(['zk']) })
+  world.give({ kind: 'restored', record: RECORD, isStopped: true })
+  world.run(100)
+  expect(world.running).toBe(true)
+})
+
 /*
- * The other half: whoever holds the lock raises the epoch at a majority, waits, and takes over. Any
- * network, clocks that differ by a tenth, timers that come late: nobody runs then that was promised not to.
+ * A successor takes the lock, raises the epoch at a majority, waits, and takes over. Returns whether
+ * the old NameNode was still running then, although its lease had been offered. The network is
+ * arbitrary, the clocks differ by up to a tenth, and timers may be late.
  */
 function takeOver({ seed, waitMs }) {
   const random = mulberry(seed)
@@ -357,10 +401,9 @@ function takeOver({ seed, waitMs }) {
     delayMs: () => (random() < 0.1 ? 3000 * random() : 20 * random()),
     timerLateMs: () => (random() < 0.2 ? 300 * random() : 0),
   })
-  let isPromised = false
   world.hold()
   world.run(500 + 5000 * random())
-  isPromised = world.news.includes('kept')
+  const isOffered = world.news.includes('kept')
   world.cut = new Set(EVERYBODY.filter(() => random() < 0.7))
   world.at(3000 * random(), () => (world.lock = 'theirs'))
   world.run(3000 + 2000 * random())
@@ -370,7 +413,7 @@ function takeOver({ seed, waitMs }) {
     world.run(500 * random())
     world.epochs[journalNode] = 6
     if (at !== 1) continue
-    world.at(waitMs, () => (world.wasRunning = isPromised && world.running))
+    world.at(waitMs, () => (world.wasRunning = isOffered && world.running))
   }
   for (let at = 0; at < 20; at++) {
     world.run(500)
@@ -379,16 +422,16 @@ function takeOver({ seed, waitMs }) {
   return world.wasRunning
 }
 
-test('whoever waits for L and a second finds it frozen', () => {
+test('a successor that waits for L and the margin finds the old NameNode frozen', () => {
   const seeds = fc.integer({ min: 0, max: 2 ** 31 })
   const holds = fc.property(
     seeds,
-    seed => takeOver({ seed, waitMs: LEASE_MS + DRIFT_MS }) === false,
+    seed => takeOver({ seed, waitMs: LEASE_MS + LEASE_MARGIN_MS }) === false,
   )
   fc.assert(holds, { numRuns: 300 })
 })
 
-test('whoever does not wait sees it run', () => {
+test('a successor that does not wait can find the old NameNode running', () => {
   const split = Array.from({ length: 100 }, (_, seed) => takeOver({ seed, waitMs: 0 }))
   expect(split).toContain(true)
 })

@@ -1,245 +1,227 @@
 import { assert, Effects, unreachable } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
-import type { HeldRole } from './held-role.ts'
+import type { RoleStage } from './held-role.ts'
 import type { ProcessIdentity } from './inputs-and-effects.ts'
+import { reasonToKill } from './kill-decision.ts'
+import type { FrozenFacts } from './kill-decision.ts'
+import { isUnchangedAtMajority, majorityEpoch, newerEpochAtMajority } from './lease-epochs.ts'
+import type { Epochs } from './lease-epochs.ts'
+import type {
+  LeaseEffect,
+  LeaseInput,
+  LeaseInputBody,
+  LeaseNews,
+  LeaseRecord,
+  LeaseSignal,
+  OthersState,
+  OwnState,
+  RenewalResult,
+  SignalOutcome,
+} from './lease-messages.ts'
+import { addCheck, summarize } from './waiting-clients.ts'
+import type { WaitingClients } from './waiting-clients.ts'
 
 /*
- * The lease of an active NameNode: a promise to whoever takes over that it answers nobody once it
- * may have been replaced. It is kept by freezing its process (SIGSTOP), so that it goes on where it
- * was if the network comes back and nothing has changed. Its other half is `fencing/lease-fence.ts`:
- * whoever holds the lock raises the epoch at a majority of JournalNodes and waits L and some more.
+ * Keeps the lease of an active NameNode: the guarantee that the NameNode is frozen (SIGSTOP) before
+ * another one can take over without a fencing method. The other half is `fencing/lease-fence.ts`:
+ * the successor takes the lock, raises the epoch at a majority of the JournalNodes, and then waits
+ * for the lease time L and a margin.
  *
- * What shows that it was not replaced counts from the moment its question was *sent*, for L:
+ * The NameNode may run for L after a request was *sent* whose answer is evidence that nobody was
+ * taking over. There are two kinds of evidence, so that the restart of one service freezes nothing:
  *
- * | evidence                       | why it holds                                                     |
- * | a majority of JournalNodes has | whoever takes over raises that of a majority before it waits;    |
- * |   promised no other epoch than |   two majorities share a JournalNode, which shows it from then   |
- * |   when the promise was given   |   on                                                             |
- * | a write in the lock's session  | the lock was ours until then, and whoever takes over begins with |
- * |   was committed                |   it in hand. Epochs that were read before are then ours, too    |
+ * - A majority of the JournalNodes reports an unchanged epoch. Two majorities share a JournalNode,
+ *   so every request after the successor's new epoch shows that epoch.
+ * - A renewal: a write to the lease znode is committed, and reads after it show that no other
+ *   controller has the lock or the breadcrumb. A successor has one of them throughout. A ping or a
+ *   read alone would prove nothing, because a server that is cut off answers both.
  *
- * JournalNodes are asked all the time, the coordination service where they do not answer: so the
- * restart of the one or the other freezes nobody. A ping would prove nothing, as a follower that is
- * cut off answers it. The promise is also written anew until that is confirmed, and then now and then:
- * the breadcrumb it is bound to may have been written since, and a JournalNode may be back that was
- * down when its epoch was asked for.
+ * | phase     | meaning                                                                         |
+ * | off       | The NameNode is not active.                                                     |
+ * | preparing | The keeper reads the epochs and writes the lease file. No lease is offered yet. |
+ * | kept      | The NameNode runs, and the keeper collects evidence.                            |
+ * | frozen    | The evidence ran out. New evidence thaws the NameNode, however late it comes.   |
+ * | killing   | `kill-decision.ts` has found a reason to kill the frozen NameNode.              |
  *
- * | phase   | means                                                                                |
- * | off     | our NameNode is not active, or nothing is promised yet                                |
- * | asking  | which epochs are promised? Then the process is written to disk, then the promise      |
- * | kept    | it runs, and evidence is young                                                        |
- * | frozen  | evidence ran out. Goes on with evidence that was asked for since                      |
- * | ending  | it was replaced, or others surely took over: it is killed, so that clients do not hang |
- *
- * It is a part of the controller, not a process of its own: one that dies is started again within a second
- * or two, reads the file, and freezes the NameNode unless it hears within half a second that nothing has
- * changed. That is within L for most of its deaths.
+ * After a restart or a long stall of the controller, the lease has lapsed anyway, and the NameNode
+ * may have stepped down, or even become active again with a newer epoch. A frozen process cannot
+ * report that. So the keeper then freezes the NameNode only after it has said that it is active,
+ * and a newer epoch is no proof of a replacement until there has been new evidence.
  */
 export interface LeaseSettings {
-  /** L. */
+  /** The lease time L. */
   readonly leaseMs: number
   readonly journalNodeCount: number
 }
 
-/** Kept on disk before anything is promised: a restarted controller finds what it has to keep. */
-export interface LeaseRecord {
-  readonly identity: ProcessIdentity
-  /** By JournalNode, what it had promised; null: it did not answer. */
-  readonly epochs: readonly (number | null)[]
-  /** Its NameNode was only about to take an epoch of its own. */
-  readonly isActivating?: true
-}
-
-export type LeaseSignal = 'stop' | 'continue' | 'kill'
-
-export type LeaseInputBody =
-  | { readonly kind: 'tick' }
-  /** The same one may come again and again. */
-  | HeldRole
-  /** From the run before. `isStopped`: which froze it. */
-  | { readonly kind: 'restored'; readonly record: LeaseRecord; readonly isStopped: boolean }
-  | { readonly kind: 'recorded'; readonly ok: boolean; readonly text: string }
-  | {
-      readonly kind: 'epochTold'
-      readonly id: number
-      readonly journalNode: number
-      readonly epoch: number
-    }
-  /** `lockLost`: that session is over. `unknown`: it may have been written. */
-  | {
-      readonly kind: 'promised'
-      readonly id: number
-      readonly outcome: 'ok' | 'lockLost' | 'refused' | 'unknown'
-      readonly text: string
-    }
-  /** Another NameNode could take over. */
-  | { readonly kind: 'otherReady' }
-  /** By its own word; undefined: it did not answer in time. */
-  | { readonly kind: 'ownState'; readonly id: number; readonly isInactive: boolean | undefined }
-  | {
-      readonly kind: 'signalled'
-      readonly signal: LeaseSignal
-      readonly outcome: 'done' | 'gone' | 'refused'
-    }
-
-export type LeaseInput = LeaseInputBody & { readonly wallMs: number }
-
-export type LeaseEffect =
-  | { readonly kind: 'askEpochs'; readonly id: number }
-  /** What is our own NameNode by now? To be answered soon, in any case. */
-  | { readonly kind: 'askOwnState'; readonly id: number }
-  | { readonly kind: 'record'; readonly record: LeaseRecord | undefined }
-  /** Writes the promise in the session with this id, or does nothing. */
-  | { readonly kind: 'promise'; readonly id: number; readonly sessionId: bigint }
-  | { readonly kind: 'signal'; readonly signal: LeaseSignal; readonly identity: ProcessIdentity }
-  /** For people. `problem`: why nothing is promised. `durationMs`: for how long it was frozen. */
-  | {
-      readonly kind: 'told'
-      readonly what: LeaseNews
-      readonly text: string
-      readonly durationMs: number
-    }
-
-export type LeaseNews = 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended'
-
 export interface LeaseState {
-  phase: 'off' | 'asking' | 'kept' | 'frozen' | 'ending'
+  phase: 'off' | 'preparing' | 'kept' | 'frozen' | 'killing'
   identity: ProcessIdentity | null
-  /** The session that holds the lock; 0: none of ours, or not known yet. */
-  sessionId: bigint
-  isActive: boolean
-  /** `ownEpochs` has the epoch that our NameNode took as it became active: a newer one is another's. */
-  hasOwnEpoch: boolean
-  /** When the question of the youngest evidence was sent. */
-  evidenceMs: number
-  frozenMs: number
-  /** When a signal is sent again that had no effect. */
-  retryMs: number
-  askMs: number
-  questions: Question[]
-  /** By JournalNode, what it said last. */
-  epochs: (number | null)[]
-  /** By JournalNode, what it had promised when our role was last certain. */
-  ownEpochs: readonly (number | null)[]
-  /** The `ownEpochs` that are on disk. */
-  recordedEpochs: readonly (number | null)[]
-  renewal: Renewal | null
-  /** When the promise was last written for certain; -Infinity: it may not stand. */
-  promisedMs: number
-  /** The next one is not sent before. */
-  renewMs: number
-  /** The process is being written to disk. */
-  isRecording: boolean
-  /** Of the question to our own NameNode; 0: none is under way; `SILENT`: it did not answer. */
+  /** How far the controller was with the activation when it last held the lock. */
+  stage: RoleStage
+  /** The NameNode was seen active, and the controller has watched it without a gap since then. */
+  isKnownActive: boolean
+  /** The NameNode must not be frozen before it has answered a new request for its state. */
+  mustAskFirst: boolean
+  /** The id of the pending request for the NameNode's state, or 0. */
   ownStateId: number
-  /** Of questions and renewals. */
+
+  /** When the request for the newest evidence was sent. */
+  evidenceMs: number
+  /** When the next round of requests is due. */
+  roundMs: number
+  /** The latest requests to the JournalNodes, with the answers so far. */
+  probes: Probe[]
+  /** The latest answer of each JournalNode. */
+  epochs: (number | null)[]
+  /** What the JournalNodes had promised when nobody could have been taking over. */
+  baseline: Epochs
+  /** The baseline was confirmed after the NameNode took its epoch, so a higher one is another's. */
+  isBaselineProof: boolean
+
+  renewal: Renewal | null
+  /** When the last successful renewal was sent. -Infinity: the lease znode may be out of date. */
+  renewedMs: number
+  /** The next renewal is not sent before this time. */
+  renewMs: number
+  /** A successor may rely on the lease znode, so the lease must be kept even if renewals fail. */
+  wasOffered: boolean
+  isRecording: boolean
+
+  frozenMs: number
+  /** The process has been seen stopped since `frozenMs`. */
+  isFreezeVerified: boolean
+  /** The last freeze had no effect, so no lease is offered. */
+  hasFreezeFailed: boolean
+  /** When the signal of this phase is sent again. */
+  signalMs: number
+  waitingClients: WaitingClients | null
+  killReason: string
+
   lastId: number
-  otherReadyMs: number
+  /** The wall clock minus the monotonic clock at the previous step. */
   wallAheadMs: number | null
-  /** What people were told last: why nothing is promised. Empty: all is well; null: not known yet. */
+  /** Why no lease is offered. Empty: the lease is offered. null: it is not known yet. */
   problem: string | null
 }
 
-interface Question {
+interface Probe {
   readonly id: number
   readonly sentMs: number
-  sameCount: number
-  raisedCount: number
+  readonly epochs: (number | null)[]
 }
 
 interface Renewal {
   readonly id: number
   readonly sentMs: number
-  /** What was known of the JournalNodes when it was sent. */
-  readonly epochs: readonly (number | null)[]
+  /** The epochs that were known when the renewal was sent. Its success makes them the baseline. */
+  readonly epochs: Epochs
 }
 
-/** Answers may come late: a JournalNode answers behind its disk. */
-const QUESTIONS_MAX = 16
-const WALL_JUMP_MAX_MS = 1000
-const RETRY_MS = 5000
-const SILENT = -1
-const PROMISE_MS_MAX = 30_000
-/** A NameNode that is not the active one any more is ended after so long, if another was well. */
-const FROZEN_MS_MAX = 20_000
-const OTHER_READY_MS_MAX = 15_000
-/** After a restart of this controller, until the first evidence. */
+/** A successor waits this much longer than L, to allow for clocks that run at different rates. */
+export const LEASE_MARGIN_MS = 1000
+
+/** The answer to an older probe is too late to be evidence. */
+const PROBES_MAX = 8
+const WALL_JUMP_MS_MAX = 1000
+const PREPARE_AGAIN_MS = 5000
+/** Renewing now and then restores a lease znode that somebody has deleted. */
+const RENEWAL_INTERVAL_MS = 30_000
+/** A restarted controller has this long to find evidence before it freezes an active NameNode. */
 const RESTORED_GRACE_MS = 500
 
-export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
-  readonly state: LeaseState = {
+const NO_EVIDENCE =
+  'neither the JournalNodes nor the coordination service confirm that no other NameNode is taking over'
+
+function initialState(): LeaseState {
+  return {
     phase: 'off',
     identity: null,
-    sessionId: 0n,
-    isActive: false,
-    hasOwnEpoch: false,
-    evidenceMs: -Infinity,
-    frozenMs: -Infinity,
-    retryMs: Infinity,
-    askMs: Infinity,
-    questions: [],
-    epochs: [],
-    ownEpochs: [],
-    recordedEpochs: [],
-    renewal: null,
-    promisedMs: -Infinity,
-    renewMs: -Infinity,
-    isRecording: false,
+    stage: 'active',
+    isKnownActive: false,
+    mustAskFirst: false,
     ownStateId: 0,
+    evidenceMs: -Infinity,
+    roundMs: Infinity,
+    probes: [],
+    epochs: [],
+    baseline: [],
+    isBaselineProof: false,
+    renewal: null,
+    renewedMs: -Infinity,
+    renewMs: -Infinity,
+    wasOffered: false,
+    isRecording: false,
+    frozenMs: -Infinity,
+    isFreezeVerified: false,
+    hasFreezeFailed: false,
+    signalMs: Infinity,
+    waitingClients: null,
+    killReason: '',
     lastId: 0,
-    otherReadyMs: -Infinity,
     wallAheadMs: null,
     problem: null,
   }
+}
+
+export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
+  readonly state = initialState()
   readonly #settings: LeaseSettings
   readonly #effects = new Effects<LeaseEffect>()
   #now = 0
+  #isPaused = false
 
   constructor(settings: LeaseSettings) {
     this.#settings = settings
   }
 
   get wakeAt(): number {
-    const { phase, askMs, retryMs } = this.state
-    if (phase === 'off') return Infinity
-    return Math.min(askMs, retryMs, phase === 'kept' ? this.#freezeAtMs : Infinity)
+    const { phase, roundMs, signalMs, mustAskFirst } = this.state
+    const freezeAtMs = phase === 'kept' && !mustAskFirst ? this.#freezeAtMs : Infinity
+    return Math.min(roundMs, signalMs, freezeAtMs, this.#renewAtMs)
+  }
+
+  /** The keeper will freeze the NameNode in time, so the lease may be written. */
+  get canOffer(): boolean {
+    const { phase, hasFreezeFailed } = this.state
+    return (phase === 'kept' || phase === 'frozen') && !hasFreezeFailed
   }
 
   step(input: LeaseInput, now: number): readonly LeaseEffect[] {
     const effects = this.#effects.begin()
     this.#now = now
-    this.#noticeStandstill(input.wallMs - now)
+    this.#isPaused = input.isPaused
+    this.#noticeSuspension(input.wallMs - now)
+    this.#noticeStall()
     this.#on(input)
-    this.#judge()
+    this.#advance()
     return effects
   }
 
   #on(input: LeaseInputBody): void {
     switch (input.kind) {
       case 'tick':
+      case 'findingProcess':
+      case 'lockLost':
         return
       case 'held':
-        return this.#onHeld(input)
-      case 'lockLost':
-        this.state.sessionId = 0n
-        // A session outlives a lock that was deleted: its write may succeed, and proves nothing.
-        this.state.renewal = null
-        return
+        return this.#onHeld(input.identity, input.stage)
       case 'released':
-        return this.#release()
+        return this.#release('it is not active')
       case 'restored':
         return this.#onRestored(input.record, input.isStopped)
       case 'recorded':
-        return this.#onRecorded(input.ok, input.text)
-      case 'epochTold':
-        return this.#onEpochTold(input)
-      case 'promised':
-        return this.#onPromised(input)
-      case 'otherReady':
-        this.state.otherReadyMs = this.#now
-        return
+        return this.#onRecorded(input.problem)
+      case 'breadcrumbChanged':
+        return this.#renewSoon()
+      case 'epochAnswered':
+        return this.#onEpochAnswered(input)
+      case 'renewalEnded':
+        return this.#onRenewalEnded(input.id, input.result)
       case 'ownState':
-        return this.#onOwnState(input.id, input.isInactive)
+        return this.#onOwnState(input.id, input.state)
+      case 'clientsChecked':
+        return this.#onClientsChecked(input.areWaiting, input.others)
       case 'signalled':
         return this.#onSignalled(input.signal, input.outcome)
       default:
@@ -247,111 +229,191 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     }
   }
 
-  /** The monotonic clock stands still with a suspended host: what was young is of unknown age. */
-  #noticeStandstill(aheadMs: number): void {
-    const { wallAheadMs } = this.state
-    this.state.wallAheadMs = aheadMs
-    if (wallAheadMs !== null && aheadMs > wallAheadMs + WALL_JUMP_MAX_MS) {
-      this.state.evidenceMs = -Infinity
-      this.state.questions = []
-      this.state.renewal = null
-    }
+  /** Does whatever is due after an input. */
+  #advance(): void {
+    const s = this.state
+    if (s.phase === 'kept' && !s.mustAskFirst && this.#now >= this.#freezeAtMs) this.#freeze()
+    if (s.phase === 'frozen') this.#killIfJustified({})
+    if (this.#now >= s.signalMs) this.#signal(s.phase === 'killing' ? 'kill' : 'stop')
+    if (this.#now >= s.roundMs) this.#startRound()
+    if (this.#now >= this.#renewAtMs) this.#renew()
   }
 
-  // What is promised
+  // Gaps in the controller's own running time
 
-  #onHeld({ identity, sessionId, isActive }: Extract<LeaseInputBody, { kind: 'held' }>): void {
+  /** The monotonic clock stops while the host is suspended, so the age of all evidence is unknown. */
+  #noticeSuspension(aheadMs: number): void {
     const s = this.state
-    const isKnown = s.identity !== null && isSameProcess(s.identity, identity)
-    const hasNewEpoch = isActive && !s.isActive
-    s.isActive = isActive
-    if (s.phase === 'ending') return
-    if (isKnown && s.sessionId === sessionId) {
-      if (hasNewEpoch) this.#askForNewEpoch()
-      return
+    const hasJumped = s.wallAheadMs !== null && aheadMs > s.wallAheadMs + WALL_JUMP_MS_MAX
+    s.wallAheadMs = aheadMs
+    if (!hasJumped) return
+    s.evidenceMs = -Infinity
+    this.#dropRequests()
+  }
+
+  /** The NameNode should have been frozen so long ago that a successor may already be active. */
+  #noticeStall(): void {
+    const s = this.state
+    const lapsedMs = s.evidenceMs + this.#settings.leaseMs + LEASE_MARGIN_MS
+    if (s.phase !== 'kept' || s.mustAskFirst || this.#now <= lapsedMs) return
+    s.mustAskFirst = true
+    s.isKnownActive = false
+    s.isBaselineProof = false
+    s.ownStateId = 0
+    s.roundMs = this.#now
+    this.#dropRequests()
+  }
+
+  #dropRequests(): void {
+    this.state.probes = []
+    this.state.renewal = null
+  }
+
+  // The beginning and the end of a lease
+
+  #onHeld(identity: ProcessIdentity, stage: RoleStage): void {
+    const s = this.state
+    if (s.identity === null || !isSameProcess(s.identity, identity)) {
+      this.#reset()
+      s.phase = 'preparing'
+      s.identity = identity
+      s.epochs = this.#noEpochs()
+      s.roundMs = this.#now
     }
-    s.sessionId = sessionId
-    s.promisedMs = -Infinity
-    // The lock was won anew, or taken up again. A promise is bound to the breadcrumb of now.
-    if (isKnown && (s.phase === 'kept' || s.phase === 'frozen')) return this.#renew()
-    s.phase = 'asking'
-    s.hasOwnEpoch = isActive
+    if (s.phase === 'killing') return
+    s.stage = stage
+    // The lease znode is bound to the breadcrumb, which may have been written since the last renewal.
+    this.#renewSoon()
+    if (stage === 'active') return this.#onSeenActive()
+    s.isKnownActive = false
+    s.isBaselineProof = false
+  }
+
+  /** The NameNode may have taken a new epoch, which the answers to earlier probes do not show. */
+  #onSeenActive(): void {
+    const s = this.state
+    if (s.isKnownActive) return
+    s.isKnownActive = true
+    s.epochs = this.#noEpochs()
+    s.roundMs = this.#now
+    this.#dropRequests()
+  }
+
+  #onRestored({ identity, epochs }: LeaseRecord, isStopped: boolean): void {
+    const s = this.state
+    s.phase = 'kept'
     s.identity = identity
-    s.ownEpochs = []
-    s.epochs = this.#noEpochs
-    s.questions = []
-    s.renewal = null
-    s.isRecording = false
-    s.retryMs = Infinity
-    s.askMs = this.#now
+    s.wasOffered = true
+    s.epochs = this.#noEpochs()
+    // The list of JournalNodes may have been changed since the file was written.
+    s.baseline = epochs.length === s.epochs.length ? epochs : this.#noEpochs()
+    s.evidenceMs = this.#now - this.#freezeAfterMs + RESTORED_GRACE_MS
+    s.roundMs = this.#now
+    s.mustAskFirst = !isStopped
+    if (isStopped) this.#freeze()
   }
 
-  /** Our NameNode has taken a new epoch, which no earlier answer shows. */
-  #askForNewEpoch(): void {
+  #onRecorded(problem: string | undefined): void {
     const s = this.state
-    s.epochs = this.#noEpochs
-    s.renewal = null
-    s.askMs = this.#now
-    s.renewMs = this.#now
+    if (!s.isRecording) return
+    s.isRecording = false
+    if (problem !== undefined) return this.#prepareAgainLater(problem)
+    // No successor can rely on the lease before it is written, so the lease time starts now.
+    s.phase = 'kept'
+    s.evidenceMs = this.#now
   }
 
-  #release(): void {
-    if (this.state.phase === 'frozen') this.#signal('continue')
+  #prepareAgainLater(problem: string): void {
+    const s = this.state
+    if (s.phase === 'frozen') this.#thaw('no other controller can rely on its lease')
+    s.phase = 'preparing'
+    s.epochs = this.#noEpochs()
+    s.roundMs = this.#now + PREPARE_AGAIN_MS
+    this.#dropRequests()
+    this.#reportStanding(problem)
+  }
+
+  #release(reason: string): void {
+    if (this.state.phase === 'frozen') this.#thaw(reason)
     this.#forget()
   }
 
   #forget(): void {
-    const s = this.state
-    if (s.phase === 'off') return
-    s.phase = 'off'
-    s.identity = null
-    s.ownEpochs = []
-    s.questions = []
-    s.renewal = null
-    s.ownStateId = 0
+    if (this.state.phase === 'off') return
+    this.#reset()
     this.#effects.emit({ kind: 'record', record: undefined })
   }
 
-  /** Nothing is known of the time between: the first evidence has to come at once. */
-  #onRestored({ identity, epochs, isActivating }: LeaseRecord, isStopped: boolean): void {
-    const s = this.state
-    s.phase = isStopped ? 'frozen' : 'kept'
-    s.hasOwnEpoch = isActivating !== true
-    s.identity = identity
-    s.ownEpochs = epochs
-    s.recordedEpochs = epochs
-    s.epochs = this.#noEpochs
-    s.frozenMs = this.#now
-    s.evidenceMs = this.#now - this.#freezeAfterMs + RESTORED_GRACE_MS
-    s.askMs = this.#now
-    // It may have stepped down meanwhile, and can say so only until it is frozen.
-    if (s.hasOwnEpoch && !isStopped) this.#askOwnState()
+  #reset(): void {
+    const { lastId, wallAheadMs } = this.state
+    Object.assign(this.state, initialState(), { lastId, wallAheadMs })
   }
 
-  get #noEpochs(): (number | null)[] {
-    return new Array<null>(this.#settings.journalNodeCount).fill(null)
+  #setBaseline(epochs: Epochs): void {
+    const { identity } = this.state
+    assert(identity !== null, 'a baseline belongs to a known process')
+    this.state.baseline = epochs
+    this.#effects.emit({ kind: 'record', record: { identity, epochs } })
   }
 
-  #onRecorded(ok: boolean, text: string): void {
+  // Evidence
+
+  #startRound(): void {
     const s = this.state
-    if (s.phase !== 'asking' || !s.isRecording) return
-    s.isRecording = false
-    if (!ok) return this.#giveUpFor(text)
-    // From here on whoever takes over may rely on it, also where no answer comes.
-    s.phase = 'kept'
-    s.ownEpochs = [...s.epochs]
-    s.evidenceMs = this.#now
-    this.#renew()
+    const id = this.#nextId()
+    const probe = { id, sentMs: this.#now, epochs: this.#noEpochs() }
+    s.probes = [...s.probes.slice(1 - PROBES_MAX), probe]
+    s.roundMs = this.#now + this.#intervalMs
+    this.#effects.emit({ kind: 'askEpochs', id })
+    if (s.phase === 'frozen' && s.identity !== null) {
+      this.#effects.emit({ kind: 'checkClients', identity: s.identity })
+    }
+    if (s.phase !== 'kept') return
+    // One more round just before the freeze finds a NameNode that has stepped down in the meantime.
+    const lastChanceMs = this.#freezeAtMs - this.#settings.leaseMs / 32
+    if (lastChanceMs > this.#now) s.roundMs = Math.min(s.roundMs, lastChanceMs)
+    const isStateInDoubt = s.mustAskFirst || (s.stage === 'active' && !s.isKnownActive)
+    if (isStateInDoubt || this.#now >= this.#evidenceOldMs) this.#askOwnState()
   }
 
-  #giveUpFor(problem: string): void {
+  #onEpochAnswered(input: Extract<LeaseInputBody, { kind: 'epochAnswered' }>): void {
     const s = this.state
-    s.phase = 'asking'
-    s.ownEpochs = []
+    const probe = s.probes.find(({ id }) => id === input.id)
+    if (probe === undefined) return
+    probe.epochs[input.journalNode] = input.epoch
+    s.epochs[input.journalNode] = input.epoch
+    if (s.phase === 'preparing') return this.#recordFirstBaseline()
+    if (!isUnchangedAtMajority(s.baseline, probe.epochs)) return
+    s.isBaselineProof = s.isKnownActive
+    this.#onEvidence(probe.sentMs)
+  }
+
+  /** A successor reads the lease before it raises the epoch, so these answers are from before. */
+  #recordFirstBaseline(): void {
+    const s = this.state
+    if (s.isRecording || majorityEpoch(s.epochs) === undefined) return
+    s.isRecording = true
+    s.isBaselineProof = s.isKnownActive
+    this.#setBaseline([...s.epochs])
+  }
+
+  #renewSoon(): void {
+    const s = this.state
     s.renewal = null
-    s.questions = []
-    s.askMs = this.#now + RETRY_MS
-    this.#tellStanding('problem', problem)
+    s.renewedMs = -Infinity
+    s.renewMs = -Infinity
+  }
+
+  /** When the next renewal is due. */
+  get #renewAtMs(): number {
+    const s = this.state
+    const isGuarding = s.phase === 'kept' || s.phase === 'frozen'
+    if (!isGuarding || s.stage === 'writingBreadcrumb') return Infinity
+    // A busy service may take more than a round, so the keeper waits while an answer would count.
+    const earliestMs = s.renewal === null ? s.renewMs : s.renewal.sentMs + this.#freezeAfterMs
+    const hasNewEpochs = s.epochs.some((epoch, at) => epoch !== null && epoch !== s.baseline[at])
+    const neededMs = Math.min(this.#evidenceOldMs, s.renewedMs + RENEWAL_INTERVAL_MS)
+    return hasNewEpochs ? earliestMs : Math.max(earliestMs, neededMs)
   }
 
   #renew(): void {
@@ -359,137 +421,55 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const id = this.#nextId()
     s.renewal = { id, sentMs: this.#now, epochs: [...s.epochs] }
     s.renewMs = this.#now + this.#intervalMs
-    this.#effects.emit({ kind: 'promise', id, sessionId: s.sessionId })
+    this.#effects.emit({ kind: 'renew', id, isOffered: this.canOffer })
   }
 
-  #onPromised({ id, outcome, text }: Extract<LeaseInputBody, { kind: 'promised' }>): void {
+  #onRenewalEnded(id: number, result: RenewalResult): void {
     const s = this.state
     const { renewal } = s
-    if (renewal === null || renewal.id !== id) return
+    if (renewal?.id !== id) return
     s.renewal = null
-    if (outcome === 'ok') s.promisedMs = renewal.sentMs
-    if (outcome === 'lockLost') s.sessionId = 0n
-    if (outcome === 'refused' && s.phase === 'kept') return this.#giveUpFor(text)
-    if (outcome !== 'ok') return
-    // Whatever the JournalNodes had promised by then was promised to our NameNode, or to nobody.
-    s.ownEpochs = renewal.epochs.map((epoch, at) => epoch ?? s.ownEpochs[at] ?? null)
-    for (const question of s.questions) question.raisedCount = 0
-    const hadOwnEpoch = s.hasOwnEpoch
-    s.hasOwnEpoch ||= s.isActive && this.#isMajority(renewal.epochs)
-    const isNews = s.ownEpochs.some((epoch, at) => epoch !== s.recordedEpochs[at])
-    if (isNews || s.hasOwnEpoch !== hadOwnEpoch) this.#recordEpochs(s.ownEpochs)
-    this.#onEvidence(renewal.sentMs)
-    this.#tellStanding('kept', '')
+    switch (result.outcome) {
+      case 'renewed':
+        return this.#onRenewed(renewal)
+      case 'replaced':
+        return this.#killIfJustified({ successorId: result.successorId })
+      case 'refused':
+        if (s.wasOffered) return this.#reportStanding(result.problem)
+        return this.#prepareAgainLater(result.problem)
+      case 'unknown':
+        return
+      default:
+        return unreachable(result)
+    }
   }
 
-  #tellStanding(what: 'kept' | 'problem', text: string): void {
-    if (text === this.state.problem) return
-    this.state.problem = text
-    this.#tell(what, text)
-  }
-
-  // The evidence
-
-  #ask(): void {
+  #onRenewed({ sentMs, epochs }: Renewal): void {
     const s = this.state
-    const id = this.#nextId()
-    s.questions = [
-      ...s.questions.slice(1 - QUESTIONS_MAX),
-      { id, sentMs: this.#now, sameCount: 0, raisedCount: 0 },
-    ]
-    s.askMs = this.#now + this.#intervalMs
-    if (s.ownStateId === SILENT) s.ownStateId = 0
-    this.#effects.emit({ kind: 'askEpochs', id })
-  }
-
-  #onEpochTold({ id, journalNode, epoch }: Extract<LeaseInputBody, { kind: 'epochTold' }>): void {
-    const s = this.state
-    const question = s.questions.find(asked => asked.id === id)
-    if (question === undefined) return
-    s.epochs[journalNode] = epoch
-    if (s.phase === 'asking') return this.#onFirstAnswers()
-    const ours = s.ownEpochs[journalNode] ?? null
-    if (ours === epoch) question.sameCount += 1
-    if (ours !== null && epoch > ours) question.raisedCount += 1
-    if (question.sameCount >= this.#majority) this.#onEvidence(question.sentMs)
-  }
-
-  #onFirstAnswers(): void {
-    const s = this.state
-    const { epochs } = s
-    if (s.isRecording || !this.#isMajority(epochs)) return
-    s.isRecording = true
-    this.#recordEpochs([...epochs])
-  }
-
-  #isMajority(epochs: readonly (number | null)[]): boolean {
-    return epochs.filter(epoch => epoch !== null).length >= this.#majority
-  }
-
-  #recordEpochs(epochs: readonly (number | null)[]): void {
-    const { identity, hasOwnEpoch } = this.state
-    assert(identity !== null, 'whose lease it is, is known')
-    this.state.recordedEpochs = epochs
-    const record = { identity, epochs, ...(hasOwnEpoch ? {} : { isActivating: true as const }) }
-    this.#effects.emit({ kind: 'record', record })
+    s.renewedMs = sentMs
+    s.wasOffered = true
+    // Nobody was taking over, so whatever the JournalNodes had promised by then is no successor's.
+    const merged = epochs.map((epoch, at) => epoch ?? s.baseline[at] ?? null)
+    if (merged.some((epoch, at) => epoch !== s.baseline[at])) this.#setBaseline(merged)
+    if (majorityEpoch(epochs) !== undefined) s.isBaselineProof = s.isKnownActive
+    // After an activation the JournalNodes are no evidence until the new epoch is in the baseline.
+    else if (s.isKnownActive && !s.isBaselineProof) s.renewMs = this.#now
+    this.#onEvidence(sentMs)
+    if (!s.hasFreezeFailed) this.#reportStanding('')
   }
 
   #onEvidence(sentMs: number): void {
     const s = this.state
-    if (sentMs <= s.evidenceMs) return
-    s.evidenceMs = sentMs
-    // An answer that was long on its way says nothing of now.
-    if (s.phase !== 'frozen' || sentMs < s.frozenMs || this.#now >= this.#freezeAtMs) return
-    s.phase = 'kept'
-    s.retryMs = Infinity
-    this.#signal('continue')
+    s.evidenceMs = Math.max(s.evidenceMs, sentMs)
+    // An answer that was under way for too long says nothing about the present.
+    if (this.#now >= sentMs + this.#freezeAfterMs) return
+    s.mustAskFirst = false
+    s.waitingClients = null
+    if (s.phase === 'frozen' && sentMs >= s.frozenMs) this.#thaw('it was not replaced')
   }
 
-  /** A majority of JournalNodes cannot say any more that nothing has changed. */
-  get #isRaised(): boolean {
-    const countMax = this.#settings.journalNodeCount - this.#majority
-    return this.state.questions.some(({ raisedCount }) => raisedCount > countMax)
-  }
+  // The NameNode's own state
 
-  // What follows from it
-
-  #judge(): void {
-    const s = this.state
-    if (s.phase === 'off') return
-    if (this.#now >= s.retryMs) this.#signalAgain()
-    if (s.phase === 'ending') return
-    if (this.#now >= s.askMs) this.#ask()
-    if (s.phase === 'asking') return
-    if (this.#isReplaced) {
-      if (s.phase === 'frozen') return this.#end()
-      this.#askOwnState()
-    }
-    if (this.#isRenewalDue) this.#renew()
-    if (s.phase === 'kept' && this.#now >= this.#freezeAtMs) this.#freeze()
-  }
-
-  get #isRenewalDue(): boolean {
-    const { sessionId, renewal, renewMs, evidenceMs, promisedMs } = this.state
-    if (sessionId === 0n || this.#now < renewMs) return false
-    // An answer that would still count is waited for: a busy service may take more than a second.
-    if (renewal !== null && this.#now < renewal.sentMs + this.#freezeAfterMs) return false
-    // Two questions to the JournalNodes got no answer of a majority.
-    const isOld = this.#now - evidenceMs > 1.5 * this.#intervalMs
-    return isOld || this.#isRaised || this.#now - promisedMs > PROMISE_MS_MAX
-  }
-
-  get #isReplaced(): boolean {
-    const s = this.state
-    if (this.#isRaised && s.sessionId === 0n && s.hasOwnEpoch) return true
-    if (s.phase !== 'frozen' || this.#now < s.frozenMs + FROZEN_MS_MAX) return false
-    return s.otherReadyMs > s.frozenMs - OTHER_READY_MS_MAX
-  }
-
-  /**
-   * Whoever takes over asks the old one to step down first: then it is standby, which the health checks
-   * see a moment later. There is time to ask, and to ask again one that collects garbage: nobody relies
-   * on the promise before L has passed, and by then it is frozen.
-   */
   #askOwnState(): void {
     const s = this.state
     if (s.ownStateId !== 0) return
@@ -497,71 +477,136 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#effects.emit({ kind: 'askOwnState', id: s.ownStateId })
   }
 
-  #onOwnState(id: number, isInactive: boolean | undefined): void {
+  #onOwnState(id: number, state: OwnState): void {
     const s = this.state
     if (id !== s.ownStateId) return
-    s.ownStateId = isInactive === undefined ? SILENT : 0
-    if (isInactive === undefined) return
-    if (isInactive) return this.#release()
-    if (s.phase !== 'off' && this.#isReplaced) this.#end()
+    s.ownStateId = 0
+    // A NameNode that cannot be asked may still serve clients. One that is silent serves nobody.
+    if (state === 'active' || state === 'failed') s.mustAskFirst = false
+    // During an activation the state can change at any moment, and only the controller can tell.
+    if (s.stage !== 'active') return
+    if (state === 'active') this.#onSeenActive()
+    if (state === 'inactive') this.#release('it is not active')
   }
+
+  // Freezing, thawing and killing
 
   #freeze(): void {
     const s = this.state
     s.phase = 'frozen'
     s.frozenMs = this.#now
-    s.askMs = this.#now
+    s.isFreezeVerified = false
+    s.waitingClients = null
+    s.roundMs = this.#now
     this.#signal('stop')
-    this.#ask()
   }
 
-  #end(): void {
-    this.state.phase = 'ending'
+  #thaw(reason: string): void {
+    const s = this.state
+    s.phase = 'kept'
+    s.signalMs = Infinity
+    this.#signal('continue')
+    if (s.isFreezeVerified) this.#report('thawed', reason, this.#frozenForMs)
+  }
+
+  #onClientsChecked(areWaiting: boolean, others: OthersState): void {
+    const s = this.state
+    if (s.phase !== 'frozen') return
+    const check = { areWaiting, others, nowMs: this.#now, gapMsMax: this.#settings.leaseMs }
+    s.waitingClients = addCheck(s.waitingClients, check)
+    if (s.waitingClients !== null) this.#killIfJustified({ clients: summarize(s.waitingClients) })
+  }
+
+  /** `news`: the facts that count only at the moment at which they are learned. */
+  #killIfJustified(news: FrozenFacts): void {
+    const s = this.state
+    if (s.phase !== 'frozen') return
+    const newerEpoch = s.isBaselineProof ? newerEpochAtMajority(s.baseline, s.epochs) : undefined
+    const reason = reasonToKill({ isPaused: this.#isPaused, frozen: { ...news, newerEpoch } })
+    if (reason === undefined) return
+    s.phase = 'killing'
+    s.killReason = reason
+    s.roundMs = Infinity
+    this.#dropRequests()
     this.#signal('kill')
   }
 
+  /** SIGSTOP is repeated for as long as the freeze lasts, because anybody can send SIGCONT. */
   #signal(signal: LeaseSignal): void {
-    const { identity } = this.state
-    assert(identity !== null, 'only a known process is signalled')
-    this.#effects.emit({ kind: 'signal', signal, identity })
+    const s = this.state
+    assert(s.identity !== null, 'only a known process is signalled')
+    if (signal !== 'continue') s.signalMs = this.#now + this.#settings.leaseMs / 40
+    this.#effects.emit({ kind: 'signal', signal, identity: s.identity })
   }
 
-  #signalAgain(): void {
+  #onSignalled(signal: LeaseSignal, outcome: SignalOutcome): void {
     const s = this.state
-    s.retryMs = Infinity
-    if (s.phase === 'frozen') this.#signal('stop')
-    if (s.phase === 'ending') this.#signal('kill')
-  }
-
-  #onSignalled(signal: LeaseSignal, outcome: 'done' | 'gone' | 'refused'): void {
-    const s = this.state
+    if (s.phase === 'off') return
     if (outcome === 'gone') return this.#forget()
     if (outcome === 'refused') {
-      s.retryMs = this.#now + this.#intervalMs
-      return this.#tellStanding('problem', 'this controller may no longer stop its process')
+      return this.#onFreezeFailed('this controller is no longer allowed to send it signals')
     }
-    const wasFrozen = signal !== 'stop' && s.frozenMs > -Infinity
-    this.#tell(...SIGNALLED[signal], wasFrozen ? Math.round(this.#now - s.frozenMs) : 0)
-    if (signal === 'kill') this.#forget()
+    if (signal === 'stop' && s.phase === 'frozen') return this.#onStopSent(outcome === 'stopped')
+    if (signal !== 'kill') return
+    this.#report('ended', s.killReason, this.#frozenForMs)
+    this.#forget()
   }
 
-  #tell(what: LeaseNews, text: string, durationMs = 0): void {
-    this.#effects.emit({ kind: 'told', what, text, durationMs })
+  #onStopSent(wasStopped: boolean): void {
+    const s = this.state
+    if (wasStopped && !s.isFreezeVerified) {
+      s.isFreezeVerified = true
+      s.hasFreezeFailed = false
+      this.#report('frozen', NO_EVIDENCE)
+    } else if (!wasStopped && s.isFreezeVerified) {
+      this.#report('frozen', 'another program had continued it, so it was frozen again')
+    } else if (!wasStopped && this.#frozenForMs >= this.#settings.leaseMs) {
+      this.#onFreezeFailed('it keeps running after SIGSTOP')
+    }
+  }
+
+  #onFreezeFailed(cause: string): void {
+    const s = this.state
+    if (s.hasFreezeFailed) return
+    s.hasFreezeFailed = true
+    this.#renewSoon()
+    this.#reportStanding(
+      `the NameNode (process ${s.identity?.pid}) could not be frozen, because ${cause}. If another ` +
+        'NameNode is active, stop this one now. Run `baton check` on this host to find the cause',
+    )
+  }
+
+  // Reports and times
+
+  /** Reports whether the lease is offered, if that has changed. An empty `problem` means yes. */
+  #reportStanding(problem: string): void {
+    if (problem === this.state.problem) return
+    this.state.problem = problem
+    this.#report(problem === '' ? 'kept' : 'problem', problem)
+  }
+
+  #report(what: LeaseNews, text: string, durationMs = 0): void {
+    this.#effects.emit({ kind: 'report', what, text, durationMs })
   }
 
   #nextId(): number {
     return (this.state.lastId += 1)
   }
 
-  get #majority(): number {
-    return Math.floor(this.#settings.journalNodeCount / 2) + 1
+  #noEpochs(): (number | null)[] {
+    return new Array<null>(this.#settings.journalNodeCount).fill(null)
   }
 
   get #intervalMs(): number {
     return this.#settings.leaseMs / 4
   }
 
-  /** Earlier than promised, for a timer that comes late. */
+  /** By this time the next round should have brought newer evidence. */
+  get #evidenceOldMs(): number {
+    return this.state.evidenceMs + 1.5 * this.#intervalMs
+  }
+
+  /** The freeze comes an eighth of L early, to allow for a late timer. */
   get #freezeAfterMs(): number {
     return (this.#settings.leaseMs * 7) / 8
   }
@@ -569,14 +614,12 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   get #freezeAtMs(): number {
     return this.state.evidenceMs + this.#freezeAfterMs
   }
+
+  get #frozenForMs(): number {
+    return Math.round(this.#now - this.state.frozenMs)
+  }
 }
 
-const SIGNALLED: Readonly<Record<LeaseSignal, readonly [LeaseNews, string]>> = {
-  stop: ['frozen', 'JournalNodes and coordination service do not answer: another may take over'],
-  continue: ['thawed', 'it was not replaced'],
-  kill: ['ended', 'another took over while it was cut off'],
-}
-
-function isSameProcess(a: ProcessIdentity, b: ProcessIdentity): boolean {
+export function isSameProcess(a: ProcessIdentity, b: ProcessIdentity): boolean {
   return a.pid === b.pid && a.startTicks === b.startTicks && a.bootId === b.bootId
 }

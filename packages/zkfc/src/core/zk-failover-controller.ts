@@ -239,8 +239,12 @@ export class ZkFailoverController
   /** The process may be ended if it hangs, so only where another NameNode can take over at once. */
   get activeProcess(): ProcessIdentity | null {
     const isOurs = this.elector.isActive && this.elector.session.isConnected
-    const isLeft = this.state.quits.length > 0 || this.pauses.ours !== undefined
+    const isLeft = this.state.quits.length > 0 || this.isPaused
     return isOurs && !isLeft ? this.process.state.identity : null
+  }
+
+  get isPaused(): boolean {
+    return this.pauses.ours !== undefined
   }
 
   onHealth(health: HealthState, cause: HealthCause): void {
@@ -380,6 +384,10 @@ export class ZkFailoverController
     // The service may have lost it.
     const isMissed = !isThere && this.elector.state.mayMissCrumb && !this.nameNode.isActive
     return !isMissed && this.keeper.isBreadcrumbUpToDate
+  }
+
+  get isFrozen(): boolean {
+    return this.health.state.isFrozen
   }
 
   onBreadcrumbOutdated(): void {

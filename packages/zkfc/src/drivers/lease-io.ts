@@ -1,35 +1,37 @@
+import type { ZooKeeper } from '@baton/client'
+import { HAServiceProtocol } from '@baton/hadoop'
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
-import {
-  CoreRunner,
-  DiskError,
-  parentDirectory,
-  readFile,
-  sleep,
-  unreachable,
-  within,
-} from '@baton/runtime'
-import type { Address, Runtime } from '@baton/runtime'
-import { isReadyStandby, statusOf } from './ha-service-client.ts'
-import { decodeJson, encodeJson } from '../stored-json.ts'
+import { CoreRunner, sleep, unreachable, within } from '@baton/runtime'
+import type { Address, Cancel, Runtime } from '@baton/runtime'
 import type { HeldRole } from '../core/held-role.ts'
-import { LeaseKeeper } from '../core/lease-keeper.ts'
-import type { LeaseEffect, LeaseInput, LeaseInputBody, LeaseRecord } from '../core/lease-keeper.ts'
-import { DRIFT_MS_MAX } from '../fencing/lease-fence.ts'
+import type { CallOutcome, ProcessIdentity, ZkResult } from '../core/inputs-and-effects.ts'
+import { isSameProcess, LEASE_MARGIN_MS, LeaseKeeper } from '../core/lease-keeper.ts'
+import type {
+  LeaseEffect,
+  LeaseInput,
+  LeaseInputBody,
+  LeaseRecord,
+  OthersState,
+  OwnState,
+} from '../core/lease-messages.ts'
 import type { LeaseReport } from '../report.ts'
 import type { EventSender } from './event-sender.ts'
-import type { LeaseZnode } from './lease-znode.ts'
+import { outcomeOf } from './ha-service-client.ts'
+import { LeaseFile } from './lease-file.ts'
+import type { LeaseOffer, LeaseZnode } from './lease-znode.ts'
 import type { LocalProcesses } from './local-processes.ts'
-import { replaceExclusively } from './session-store.ts'
+import { submitTo } from './zk-session-io.ts'
+import type { BreadcrumbWrite } from './zk-session-io.ts'
 
-/** The epochs of the JournalNodes that hold the shared edits; the program hands it in. */
+/** Access to the epochs of the JournalNodes that hold the shared edits. */
 export interface JournalQuorum {
   readonly journalNodes: readonly Address[]
-  /** Alike wherever the same JournalNodes are configured. */
+  /** The name is the same on every host that has the same JournalNodes configured. */
   readonly name: string
   ask(
     ipc: IpcClient,
     limits: { readonly limitMs: number },
-    onTold: (at: number, epoch: number) => void,
+    onAnswer: (journalNode: number, epoch: number) => void,
   ): void
   /** Rejects with an `Error` that says why there is no majority. */
   raise(
@@ -46,42 +48,43 @@ export interface JournalQuorum {
 export interface LeaseIoOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
   readonly leaseMs: number
-  readonly namenodeId: string
-  /** Of the file that a restart of this controller finds. */
+  /** The path of the lease file. */
   readonly path: string
   readonly quorum: JournalQuorum
   readonly znode: LeaseZnode
   readonly processes: LocalProcesses
   readonly ipc: IpcClient
-  /** Of our own NameNode. */
+  /** The address of our own NameNode. */
   readonly own: Address
-  /** The other NameNodes. */
+  /** The addresses of the other NameNodes. */
   readonly others: readonly Address[]
   readonly events: Pick<EventSender, 'send'>
+  readonly role: () => HeldRole
+  readonly isPaused: () => boolean
 }
 
-const FILE_BYTES_MAX = 64 * 1024
-/** A JournalNode answers behind its disk; what comes later proves nothing any more. */
-const ANSWER_MS_MAX = 10_000
 const WITHDRAW_MS_MAX = 1000
-const OUTLAST_LOOK_MS = 100
-/** Of the questions to JournalNodes, one in so many goes to the other NameNodes, too. */
-const OTHERS_EVERY = 4
+const OUTLAST_POLL_MS = 100
+/** An activation waits this long for the lease. After that the lease follows the breadcrumb. */
+const PREPARE_MS_MAX = 1000
 
 /** The driver of `core/lease-keeper.ts`. */
 export class LeaseIo {
   readonly #options: LeaseIoOptions
   readonly #core: LeaseKeeper
   readonly #runner: CoreRunner<LeaseInput, LeaseEffect>
-  #written: Promise<unknown> = Promise.resolve()
-  #role: HeldRole['kind'] | undefined
-  #questionCount = 0
+  readonly #file: LeaseFile
+  #fileWritten: Promise<unknown> = Promise.resolve()
+  #role: HeldRole | undefined
   #isWithdrawn = false
+  /** The writes of the breadcrumb that wait for the lease, each with its timer. */
+  readonly #waitingWrites = new Map<() => void, Cancel>()
 
   constructor(options: LeaseIoOptions) {
     const { clock } = options.runtime
     const { leaseMs, quorum } = options
     this.#options = options
+    this.#file = new LeaseFile(options.runtime, options.path)
     this.#core = new LeaseKeeper({ leaseMs, journalNodeCount: quorum.journalNodes.length })
     this.#runner = new CoreRunner({
       core: this.#core,
@@ -91,111 +94,160 @@ export class LeaseIo {
     })
   }
 
-  /** Its NameNode stands still because we stopped it. */
+  /** Whether this controller keeps its NameNode from running. */
   get isFrozen(): boolean {
     return this.#core.state.phase === 'frozen'
   }
 
   get report(): LeaseReport {
-    const { leaseMs, quorum } = this.#options
-    const { phase, problem } = this.#core.state
-    const { isFrozen } = this
-    return { leaseMs, quorum: quorum.name, problem: phase === 'off' ? null : problem, isFrozen }
+    const { problem, isFreezeVerified } = this.#core.state
+    return { ...this.#offer, problem, isFrozen: this.isFrozen && isFreezeVerified }
   }
 
-  /** Takes up what the run before had promised. */
+  get #offer(): LeaseOffer {
+    return { leaseMs: this.#options.leaseMs, quorum: this.#options.quorum.name }
+  }
+
+  /** Takes over the lease that an earlier run of this controller has offered. */
   async load(): Promise<void> {
-    const { runtime, path, processes } = this.#options
-    try {
-      const record = decodeRecord(await readFile(runtime.disk, path, FILE_BYTES_MAX))
-      if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
-      this.#step({ kind: 'restored', record, isStopped: processes.isStopped(record.identity) })
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      const text = `${path} cannot be read (${error.message}): a NameNode that was frozen before this start stays so`
-      runtime.logger.warn({ path }, text)
+    const { processes } = this.#options
+    const record = await this.#file.read()
+    if (record === undefined || processes.signal(record.identity, 'probe') !== 'done') return
+    this.#step({ kind: 'restored', record, isStopped: processes.isStopped(record.identity) })
+  }
+
+  /** Call this after each step of the controller's core. */
+  follow(): void {
+    const role = this.#options.role()
+    const isNews = !isSameRole(role, this.#role)
+    this.#role = role
+    if (isNews && !this.#isWithdrawn) this.#step(role)
+    else this.#sendWaitingWrites()
+  }
+
+  onBreadcrumbChanged(): void {
+    this.#step({ kind: 'breadcrumbChanged' })
+  }
+
+  /**
+   * Writes the breadcrumb, if possible together with the lease, so that a host that fails during
+   * the activation can be replaced like any other.
+   */
+  writeBreadcrumb(
+    client: ZooKeeper,
+    write: BreadcrumbWrite,
+    reply: (result: ZkResult) => void,
+  ): void {
+    const { runtime, znode } = this.#options
+    const send = (): void => {
+      this.#waitingWrites.get(send)?.()
+      this.#waitingWrites.delete(send)
+      const isOffered = this.#core.canOffer && !this.#isWithdrawn
+      if (isOffered) znode.writeWithBreadcrumb(client, write, this.#offer, reply)
+      else submitTo(client, write, reply)
     }
+    this.#waitingWrites.set(send, runtime.clock.after(PREPARE_MS_MAX, send))
+    this.follow()
   }
 
-  /** After each step of the controller's core. */
-  follow(role: HeldRole): void {
-    // The keeper knows whether a held role is news; of the rest it hears once.
-    if (this.#isWithdrawn || (role.kind !== 'held' && role.kind === this.#role)) return
-    this.#role = role.kind
-    this.#step(role)
+  #sendWaitingWrites(): void {
+    const { phase, problem } = this.#core.state
+    if (this.#role?.kind === 'findingProcess' || (phase === 'preparing' && problem === null)) return
+    for (const send of [...this.#waitingWrites.keys()]) send()
   }
 
-  /** Before a planned stop that leaves the NameNode active: from then on nothing is promised. */
+  /** Withdraws the lease before a planned stop that leaves the NameNode active. */
   async withdraw(): Promise<void> {
-    const { runtime, znode, namenodeId, path } = this.#options
+    const { runtime, znode, path } = this.#options
     this.#isWithdrawn = true
     if (this.#core.state.phase === 'off') return
-    const isRemoved = await within(runtime.clock, WITHDRAW_MS_MAX, znode.remove(namenodeId))
+    const isRemoved = await within(runtime.clock, WITHDRAW_MS_MAX, znode.withdraw())
     if (isRemoved && !this.isFrozen) return this.#step({ kind: 'released' })
     const text =
-      'the promise for the case that this host is cut off could not be withdrawn: start this ' +
-      `controller again soon, which finds in ${path} what it has to keep`
+      'the lease could not be withdrawn. Start this controller again soon: until then, nothing ' +
+      'freezes the NameNode if this host is cut off'
     runtime.logger.warn({ path }, text)
   }
 
   /**
-   * After a hand-over in which the NameNode did not step down, the next controller may rely on the
-   * promise. Resolves once nothing is left to keep, or when that one has had its time: `gracefulMs` for
-   * its own request to step down, and then what it waits for the promise.
+   * Keeps the lease after a hand-over in which the NameNode did not step down, because the next
+   * controller may rely on it. Resolves once the NameNode is inactive or gone, or once that
+   * controller has had `gracefulMs` for its request to step down and has waited out the lease.
    */
   async outlast(gracefulMs: number): Promise<void> {
     const { runtime, leaseMs, path } = this.#options
     const { clock, logger } = runtime
-    const untilMs = clock.now() + gracefulMs + leaseMs + DRIFT_MS_MAX
-    while (this.#isOwed && clock.now() < untilMs) await sleep(clock, OUTLAST_LOOK_MS)
-    if (!this.#isOwed) return
+    const untilMs = clock.now() + gracefulMs + leaseMs + LEASE_MARGIN_MS
+    while (this.#isOwed && clock.now() < untilMs) await sleep(clock, OUTLAST_POLL_MS)
+    if (!this.#isOwed || this.isFrozen) return
     const text =
-      'its NameNode did not step down, and no other has taken over: stop that NameNode, or start ' +
-      `this controller again soon, which finds in ${path} what it has to keep`
+      'the NameNode did not step down, and no other NameNode has taken over. Stop the NameNode, ' +
+      'or start this controller again soon'
     logger.warn({ path }, text)
   }
 
   get #isOwed(): boolean {
     const { phase, identity } = this.#core.state
-    if (phase === 'asking' || identity === null) return false
+    if (phase === 'preparing' || identity === null) return false
     return this.#options.processes.signal(identity, 'probe') === 'done'
   }
 
-  /** Nothing is frozen or thawed any more. */
+  /** A frozen NameNode stays frozen, because another one may be active. */
   async close(): Promise<void> {
     this.#runner.close()
-    await this.#written
+    for (const cancel of this.#waitingWrites.values()) cancel()
+    this.#waitingWrites.clear()
+    if (this.isFrozen) this.#reportLeftFrozen()
+    await this.#fileWritten
+  }
+
+  #reportLeftFrozen(): void {
+    const pid = this.#core.state.identity?.pid
+    const cause =
+      `this controller is stopping and leaves the NameNode (process ${pid}) frozen, because ` +
+      'another NameNode may be active. Start the controller again, and it will continue or kill ' +
+      `the NameNode. Otherwise run \`kill -KILL ${pid}\`, or \`kill -CONT ${pid}\` if you are ` +
+      'sure that no other NameNode has been active since'
+    this.#options.runtime.logger.error({ pid }, cause)
+    this.#options.events.send({
+      kind: 'decision',
+      text: `leaves its NameNode (process ${pid}) frozen`,
+    })
   }
 
   #step(input: LeaseInputBody): void {
-    this.#runner.step({ ...input, wallMs: this.#options.runtime.clock.wallTime() })
+    const { runtime, isPaused } = this.#options
+    this.#runner.step({ ...input, wallMs: runtime.clock.wallTime(), isPaused: isPaused() })
+    this.#sendWaitingWrites()
   }
 
   #carryOut(effect: LeaseEffect): void {
-    const { znode, processes, quorum, ipc, leaseMs, namenodeId, events } = this.#options
+    const { znode, processes, quorum, ipc, leaseMs, events } = this.#options
     switch (effect.kind) {
       case 'askEpochs':
-        this.#questionCount += 1
-        if (this.#questionCount % OTHERS_EVERY === 1) this.#askOthers()
-        return quorum.ask(ipc, { limitMs: ANSWER_MS_MAX }, (journalNode, epoch) =>
-          this.#step({ kind: 'epochTold', id: effect.id, journalNode, epoch }),
+        // The time-out also replaces a connection that is stuck in TCP's backoff after an outage.
+        return quorum.ask(ipc, { limitMs: leaseMs }, (journalNode, epoch) =>
+          this.#step({ kind: 'epochAnswered', id: effect.id, journalNode, epoch }),
         )
       case 'askOwnState':
         return void this.#askOwnState(effect.id)
+      case 'checkClients':
+        return void this.#checkClients(effect.identity)
       case 'record':
-        this.#written = this.#written.then(() => this.#record(effect.record))
+        this.#fileWritten = this.#fileWritten.then(() => this.#record(effect.record))
         return
-      case 'promise': {
-        const promise = { leaseMs, quorum: quorum.name }
-        return znode.write(namenodeId, effect.sessionId, promise, (outcome, text) =>
-          this.#step({ kind: 'promised', id: effect.id, outcome, text }),
+      case 'renew':
+        return znode.renew(effect.isOffered ? this.#offer : undefined, result =>
+          this.#step({ kind: 'renewalEnded', id: effect.id, result }),
         )
-      }
       case 'signal': {
-        const outcome = processes.signal(effect.identity, effect.signal)
-        return this.#step({ kind: 'signalled', signal: effect.signal, outcome })
+        const { identity, signal } = effect
+        const wasStopped = signal === 'stop' && processes.isStopped(identity)
+        const sent = processes.signal(identity, signal)
+        const outcome = wasStopped && sent === 'done' ? 'stopped' : sent
+        return this.#step({ kind: 'signalled', signal, outcome })
       }
-      case 'told': {
+      case 'report': {
         const { what, text, durationMs } = effect
         const cause = text === '' ? {} : { cause: text }
         const took = durationMs === 0 ? {} : { durationMs }
@@ -207,49 +259,46 @@ export class LeaseIo {
   }
 
   async #record(record: LeaseRecord | undefined): Promise<void> {
-    const { runtime, path, processes } = this.#options
-    const { disk } = runtime
-    try {
-      if (record === undefined) return await disk.remove(path)
-      const probed = processes.signal(record.identity, 'probe')
-      if (probed !== 'done') {
-        const text =
-          probed === 'gone'
-            ? 'its process has ended'
-            : 'its process cannot be stopped by this controller, which runs as another user'
-        return this.#step({ kind: 'recorded', ok: false, text })
-      }
-      await disk.makeDirectory(parentDirectory(path))
-      await replaceExclusively(disk, path, encodeJson(record))
-      this.#step({ kind: 'recorded', ok: true, text: '' })
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error
-      if (record === undefined) return
-      const text = `${path} cannot be written (${error.message})`
-      this.#step({ kind: 'recorded', ok: false, text })
-    }
+    if (record === undefined) return this.#file.remove()
+    const problem =
+      this.#options.processes.whyCannotFreeze(record.identity) ?? (await this.#file.write(record))
+    this.#step(problem === undefined ? { kind: 'recorded' } : { kind: 'recorded', problem })
   }
 
+  /** The call has no time-out, so that a NameNode answers it as soon as it serves again. */
   async #askOwnState(id: number): Promise<void> {
-    const { ipc, own, leaseMs } = this.#options
-    const status = await statusOf(ipc, own, leaseMs / 4)
-    this.#step({ kind: 'ownState', id, isInactive: status && status.state !== 'active' })
+    const outcome = await this.#askState(this.#options.own, 0)
+    this.#step({ kind: 'ownState', id, state: toOwnState(outcome) })
   }
 
-  #askOthers(): void {
-    const { ipc, others } = this.#options
-    for (const address of others) {
-      void statusOf(ipc, address, ANSWER_MS_MAX).then(status => {
-        if (isReadyStandby(status) || status?.state === 'active') this.#step({ kind: 'otherReady' })
-      })
-    }
+  async #checkClients(identity: ProcessIdentity): Promise<void> {
+    const { processes, others, leaseMs } = this.#options
+    const areWaiting = await processes.hasWaitingRequests(identity)
+    const asked = areWaiting ? others.map(address => this.#askState(address, leaseMs / 2)) : []
+    const state = toOthersState(await Promise.all(asked))
+    this.#step({ kind: 'clientsChecked', areWaiting, others: state })
+  }
+
+  #askState(address: Address, rpcTimeoutMs: number): Promise<CallOutcome> {
+    const { ipc, leaseMs } = this.#options
+    const limits = { rpcTimeoutMs, connectTimeoutMs: leaseMs / 2 }
+    return ipc
+      .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
+      .then(({ state }) => ({ ok: true, state }) as const, outcomeOf)
   }
 }
 
-/** undefined: there is none, or none of ours. */
-function decodeRecord(bytes: Uint8Array | undefined): LeaseRecord | undefined {
-  const { identity, epochs, isActivating } = decodeJson<LeaseRecord>(bytes) ?? {}
-  if (typeof identity?.pid !== 'number' || typeof identity.startTicks !== 'string') return undefined
-  if (!Array.isArray(epochs)) return undefined
-  return { identity, epochs, ...(isActivating === true ? { isActivating } : {}) }
+function toOwnState(outcome: CallOutcome): OwnState {
+  if (outcome.ok) return outcome.state === 'active' ? 'active' : 'inactive'
+  return outcome.how === 'noAnswer' ? 'silent' : 'failed'
+}
+
+function toOthersState(outcomes: readonly CallOutcome[]): OthersState {
+  if (outcomes.some(outcome => outcome.ok && outcome.state === 'active')) return 'active'
+  return outcomes.every(outcome => outcome.ok || outcome.how === 'refused') ? 'inactive' : 'unknown'
+}
+
+function isSameRole(a: HeldRole, b: HeldRole | undefined): boolean {
+  if (a.kind !== 'held' || b?.kind !== 'held') return a.kind === b?.kind
+  return a.stage === b.stage && isSameProcess(a.identity, b.identity)
 }

@@ -1,138 +1,216 @@
-import { CreateMode } from '@baton/client'
-import type { ACL, ZooKeeper } from '@baton/client'
+import { CreateMode, MultiError, OpCode } from '@baton/client'
+import type { ACL, MultiOp, OperationOf, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { decodeJson, encodeJson } from '../stored-json.ts'
-import { decodeBreadcrumb } from '../core/active-breadcrumb.ts'
-import { CRUMB_NAME } from './zk-session-io.ts'
+import { nameOf, namedIn } from '../core/active-breadcrumb.ts'
+import type { ZkResult } from '../core/inputs-and-effects.ts'
+import type { RenewalResult } from '../core/lease-messages.ts'
+import { CRUMB_NAME, LOCK_NAME, submitTo } from './zk-session-io.ts'
+import type { BreadcrumbWrite } from './zk-session-io.ts'
 
 /*
- * Where the promise of `core/lease-keeper.ts` stands: a znode of its own for each NameNode, since a
- * Java controller compares the breadcrumb's bytes. It is bound to the breadcrumb by the zxid that
- * wrote that last: whoever becomes active, or is made so, has it written anew, and the promise is void.
+ * The znode in which a controller offers its lease. Each NameNode has its own, because Hadoop's
+ * controller compares the bytes of the breadcrumb.
+ *
+ * A lease is valid for one version of the breadcrumb. Every activation writes the breadcrumb, and so
+ * voids all earlier leases. A lease names the zxid that wrote the breadcrumb, or it was written by
+ * that very zxid, in one `multi` with the breadcrumb.
  */
 const ZNODE_PREFIX = 'BatonLease-'
+const NO_DATA = new Uint8Array(0)
 
-export interface LeasePromise {
+export interface LeaseOffer {
   readonly leaseMs: number
-  /** The JournalNodes that were asked, as text. */
+  /** The JournalNodes that the controller asks, as text. */
   readonly quorum: string
+}
+
+interface StoredOffer extends LeaseOffer {
+  /** The breadcrumb's `mzxid`. It is empty if both znodes were written together. */
+  readonly crumb: string
 }
 
 export interface LeaseZnodeOptions {
   readonly parentPath: string
   readonly acl: readonly ACL[]
-  /** Of the election's present session; undefined: there is none. */
+  /** The id of our own NameNode. */
+  readonly namenodeId: string
+  /** Returns the client of the election's current session, if there is one. */
   readonly client: () => ZooKeeper | undefined
 }
 
-export type PromiseOutcome = 'ok' | 'lockLost' | 'refused' | 'unknown'
-type Told = (outcome: PromiseOutcome, text: string) => void
+const UNKNOWN: RenewalResult = { outcome: 'unknown' }
 
 export class LeaseZnode {
   readonly #options: LeaseZnodeOptions
-  /** A write that is under way must not bring it back. */
+  readonly #crumbPath: string
+  readonly #ownPath: string
+  /** A renewal that is under way must not bring a withdrawn lease back. */
   #isWithdrawn = false
 
   constructor(options: LeaseZnodeOptions) {
     this.#options = options
+    this.#crumbPath = `${options.parentPath}/${CRUMB_NAME}`
+    this.#ownPath = this.#leasePath(options.namenodeId)
+  }
+
+  /** Writes the breadcrumb and the lease atomically, or the breadcrumb alone if that is refused. */
+  writeWithBreadcrumb(
+    client: ZooKeeper,
+    write: BreadcrumbWrite,
+    offer: LeaseOffer,
+    reply: (result: ZkResult) => void,
+  ): void {
+    const path = this.#ownPath
+    const data = encodeJson({ ...offer, crumb: '' } satisfies StoredOffer)
+    // Usually the znode exists already. If it cannot be created, the multi reports that.
+    client.submit(this.#creation(NO_DATA), () => {})
+    const setLease: MultiOp = { type: OpCode.setData, body: { path, data, version: -1 } }
+    client.submit(
+      { kind: 'multi', ops: [toMultiOp(write, this.#options.acl), setLease] },
+      error => {
+        if (error === undefined) return reply({ ok: true })
+        if (error instanceof MultiError) return submitTo(client, write, reply)
+        reply({ ok: false, error: error.codeName })
+      },
+    )
+  }
+
+  /** Writes the lease, or an empty znode if there is no `offer`, and then checks for a successor. */
+  renew(offer: LeaseOffer | undefined, done: (result: RenewalResult) => void): void {
+    const client = this.#options.client()
+    if (client?.state !== 'connected') return done(UNKNOWN)
+    client.submit({ kind: 'getData', path: this.#crumbPath }, (error, found) => {
+      if (error !== undefined && error.codeName !== 'noNode') return done(failure(error))
+      const objection = found && this.#objectionIn(found.data)
+      if (objection !== undefined || this.#isWithdrawn) return done(objection ?? UNKNOWN)
+      const crumb = String(found?.stat.mzxid ?? '')
+      const data = offer ? encodeJson({ ...offer, crumb } satisfies StoredOffer) : NO_DATA
+      this.#writeAndCheck(client, { kind: 'setData', path: this.#ownPath, data, version: -1 }, done)
+    })
+  }
+
+  /** The write and the reads are sent at once, and the session carries them out in that order. */
+  #writeAndCheck(
+    client: ZooKeeper,
+    write: OperationOf<'create' | 'setData'>,
+    done: (result: RenewalResult) => void,
+  ): void {
+    let isWritten = false
+    let writeError: ZooKeeperError | undefined
+    client.submit(write, error => {
+      isWritten = error === undefined
+      writeError = error
+    })
+    this.#checkForSuccessor(client, result => {
+      if (writeError === undefined) return done(isWritten ? result : UNKNOWN)
+      const mustCreate = writeError.codeName === 'noNode' && write.kind === 'setData'
+      if (!mustCreate || this.#isWithdrawn) return done(failure(writeError))
+      this.#writeAndCheck(client, this.#creation(write.data ?? NO_DATA), done)
+    })
   }
 
   /**
-   * Answers in the order of the session, so that a watch event on the lock comes before the answer to
-   * a later write. `lockLost`: the session with this id is over.
+   * After a committed write in the same session, these reads are not stale. A successor
+   * writes the breadcrumb while it holds the lock, which is why the lock is read first.
    */
-  write(namenodeId: string, sessionId: bigint, promise: LeasePromise, told: Told): void {
-    const client = this.#options.client()
-    if (client?.session?.id !== sessionId) return told('lockLost', 'its session is over')
-    const crumb = `${this.#options.parentPath}/${CRUMB_NAME}`
-    client.submit({ kind: 'getData', path: crumb }, (error, found) => {
-      if (this.#isWithdrawn) return told(...WITHDRAWN)
-      if (error !== undefined) return told(...outcomeOf(error.codeName, crumb))
-      const named = decodeBreadcrumb(found?.data ?? new Uint8Array(0))
-      if (typeof named === 'string' || named.namenodeId !== namenodeId) {
-        return told('refused', 'the breadcrumb does not name its NameNode')
-      }
-      const data = encodeJson({ ...promise, crumb: String(found?.stat.mzxid) } satisfies Stored)
-      this.#put(client, this.#path(namenodeId), data, told)
+  #checkForSuccessor(client: ZooKeeper, done: (result: RenewalResult) => void): void {
+    const { parentPath, namenodeId } = this.#options
+    let lock: 'ours' | 'free' | 'taken' = 'taken'
+    client.submit({ kind: 'getData', path: `${parentPath}/${LOCK_NAME}` }, (error, found) => {
+      if (error?.codeName === 'noNode') lock = 'free'
+      if (nameOf(found?.data ?? undefined)?.namenodeId === namenodeId) lock = 'ours'
+    })
+    client.submit({ kind: 'getData', path: this.#crumbPath }, (error, found) => {
+      if (error !== undefined && error.codeName !== 'noNode') return done(failure(error))
+      const objection = found && this.#objectionIn(found.data)
+      // Without lock and breadcrumb, a successor may have come and gone.
+      const isOurs = lock === 'ours' || (lock === 'free' && found !== undefined)
+      done(objection ?? (isOurs ? { outcome: 'renewed' } : UNKNOWN))
     })
   }
 
-  #put(client: ZooKeeper, path: string, data: Uint8Array, told: Told): void {
+  /** Returns undefined if the breadcrumb names our NameNode as the one that was active last. */
+  #objectionIn(breadcrumb: Uint8Array | null): RenewalResult | undefined {
+    const named = namedIn(breadcrumb ?? NO_DATA)
+    if (typeof named === 'string') return UNKNOWN
+    const position = named.findIndex(node => node.namenodeId === this.#options.namenodeId)
+    if (position === 0) return undefined
+    return position < 0 ? { outcome: 'replaced', successorId: named[0].namenodeId } : UNKNOWN
+  }
+
+  #creation(data: Uint8Array): OperationOf<'create'> {
     const { acl } = this.#options
-    client.submit({ kind: 'setData', path, data, version: -1 }, error => {
-      if (error === undefined) return told('ok', '')
-      if (this.#isWithdrawn) return told(...WITHDRAWN)
-      if (error.codeName !== 'noNode') return told(...outcomeOf(error.codeName, path))
-      const mode = CreateMode.persistent
-      client.submit({ kind: 'create', path, data, acl, mode }, failed => {
-        if (failed === undefined) return told('ok', '')
-        told(...outcomeOf(failed.codeName, path))
-      })
-    })
+    return { kind: 'create', path: this.#ownPath, data, acl, mode: CreateMode.persistent }
   }
 
-  /** Before a planned stop: nobody relies on it any more once this resolves true. */
-  remove(namenodeId: string): Promise<boolean> {
+  /** Deletes our lease for good. Resolves to true once no later successor can rely on it. */
+  withdraw(): Promise<boolean> {
     this.#isWithdrawn = true
     const client = this.#options.client()
     return new Promise(resolve => {
       if (client === undefined) return resolve(false)
-      const path = this.#path(namenodeId)
-      client.submit({ kind: 'delete', path, version: -1 }, error =>
+      client.submit({ kind: 'delete', path: this.#ownPath, version: -1 }, error =>
         resolve(error === undefined || error.codeName === 'noNode'),
       )
     })
   }
 
-  /** What holds of the one that the breadcrumb names; a text: why nothing does. */
-  read(namenodeId: string): Promise<LeasePromise | string> {
+  /** Reads the valid lease of another NameNode. A text says why it has none. */
+  read(namenodeId: string): Promise<LeaseOffer | string> {
     const client = this.#options.client()
-    const none = `the controller of ${namenodeId} gave no promise`
+    const none = `the controller of ${namenodeId} has offered no lease`
     return new Promise(resolve => {
       if (client === undefined) return resolve('there is no session with the coordination service')
-      const crumb = `${this.#options.parentPath}/${CRUMB_NAME}`
-      let crumbZxid = ''
-      client.submit({ kind: 'exists', path: crumb, watch: undefined }, (_error, stat) => {
-        crumbZxid = String(stat?.mzxid)
+      let crumbZxid: number | undefined
+      client.submit({ kind: 'exists', path: this.#crumbPath, watch: undefined }, (_error, stat) => {
+        crumbZxid = stat?.mzxid
       })
-      client.submit({ kind: 'getData', path: this.#path(namenodeId) }, (error, found) => {
+      client.submit({ kind: 'getData', path: this.#leasePath(namenodeId) }, (error, found) => {
         if (error !== undefined && error.codeName !== 'noNode') {
-          return resolve(`its promise cannot be read (${error.codeName})`)
+          return resolve(`its lease cannot be read (${error.codeName})`)
         }
-        const promise = decode(found?.data ?? undefined)
-        if (promise === undefined) return resolve(none)
-        if (promise.crumb !== crumbZxid) return resolve(`${none} since it became active`)
-        resolve(promise)
+        const offer = decodeOffer(found?.data ?? undefined)
+        if (offer === undefined) return resolve(none)
+        const isValid = offer.crumb === String(crumbZxid) || found?.stat.mzxid === crumbZxid
+        resolve(isValid ? offer : `${none} since that NameNode became active`)
       })
     })
   }
 
-  #path(namenodeId: string): string {
+  #leasePath(namenodeId: string): string {
     return `${this.#options.parentPath}/${ZNODE_PREFIX}${namenodeId}`
   }
 }
 
-const WITHDRAWN: [PromiseOutcome, string] = ['unknown', 'the promise was withdrawn']
+function toMultiOp(write: BreadcrumbWrite, acl: readonly ACL[]): MultiOp {
+  const { path, data } = write
+  if (write.kind === 'setData') {
+    return { type: OpCode.setData, body: { path, data, version: write.version ?? -1 } }
+  }
+  return { type: OpCode.create, body: { path, data, acl, flags: CreateMode.persistent } }
+}
 
-/** The request may have been carried out; `nodeExists`: an earlier one of ours was, late. */
-const UNKNOWN: ReadonlySet<string> = new Set([
+/** These errors pass: the request may have been carried out, or a later one will succeed. */
+const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
+  'connectionLoss',
   'nodeExists',
-  ...['connectionLoss', 'operationTimeout', 'requestTimeout', 'throttledOp', 'sessionMoved'],
+  'noNode',
+  'operationTimeout',
+  'requestTimeout',
+  'sessionExpired',
+  'sessionMoved',
+  'throttledOp',
 ])
 
-function outcomeOf(codeName: string, path: string): [PromiseOutcome, string] {
-  if (codeName === 'sessionExpired') return ['lockLost', codeName]
-  if (UNKNOWN.has(codeName)) return ['unknown', codeName]
-  return ['refused', `${path} cannot be used (${codeName})`]
+function failure({ codeName, path }: ZooKeeperError): RenewalResult {
+  if (TRANSIENT_ERRORS.has(codeName)) return UNKNOWN
+  const problem = `the coordination service refuses access to ${path} (${codeName}). Check the ACL and the quota of that znode and its parent`
+  return { outcome: 'refused', problem }
 }
 
-interface Stored extends LeasePromise {
-  /** The breadcrumb's `mzxid`. */
-  readonly crumb: string
-}
-
-/** undefined: none of ours. */
-function decode(data: Uint8Array | undefined): Stored | undefined {
-  const { leaseMs, quorum, crumb } = decodeJson<Stored>(data) ?? {}
+/** Returns undefined if the znode is empty or was not written by a controller. */
+function decodeOffer(data: Uint8Array | undefined): StoredOffer | undefined {
+  const { leaseMs, quorum, crumb } = decodeJson<StoredOffer>(data) ?? {}
   if (typeof leaseMs !== 'number' || !(leaseMs > 0)) return undefined
   if (typeof quorum !== 'string' || typeof crumb !== 'string') return undefined
   return { leaseMs, quorum, crumb }

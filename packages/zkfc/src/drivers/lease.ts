@@ -2,7 +2,8 @@ import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config.ts'
-
+import { heldRoleOf } from '../core/held-role.ts'
+import type { ZkFailoverController } from '../core/zk-failover-controller.ts'
 import { LeaseFence } from '../fencing/lease-fence.ts'
 import type { HaServiceTarget } from '../ha-service-target.ts'
 import type { EventSender } from './event-sender.ts'
@@ -13,7 +14,7 @@ import type { LocalProcesses } from './local-processes.ts'
 import type { Targets } from './start-checks.ts'
 import type { ZkSessionIo } from './zk-session-io.ts'
 
-/** `keeper` keeps the promise for our own NameNode; `fence` fences another one by its promise. */
+/** `keeper` keeps the lease of our own NameNode. `fence` waits out the lease of another one. */
 export interface Lease {
   readonly keeper: LeaseIo
   readonly fence: LeaseFence
@@ -21,6 +22,7 @@ export interface Lease {
 
 export interface LeaseSurroundings {
   readonly runtime: Runtime
+  readonly core: ZkFailoverController
   readonly config: ZkfcConfig
   readonly targets: Targets
   readonly quorum: JournalQuorum
@@ -33,19 +35,21 @@ export interface LeaseSurroundings {
 }
 
 export function createLease(surroundings: LeaseSurroundings): Lease {
-  const { runtime, config, targets, quorum, ipc, zk, path, processes, events } = surroundings
+  const { runtime, core, config, targets, quorum, ipc, zk, path, processes, events } = surroundings
   const { parentPath, acl, leaseMs } = config
-  const znode = new LeaseZnode({ parentPath, acl, client: () => zk.client })
+  const { namenodeId } = targets.local.ref
+  const znode = new LeaseZnode({ parentPath, acl, namenodeId, client: () => zk.client })
   const keeper = new LeaseIo({
     ...{ runtime, leaseMs, quorum, znode, processes, ipc, events },
-    namenodeId: targets.local.ref.namenodeId,
     path: `${path}.lease`,
     own: targets.local.address,
     others: targets.others.map(({ address }) => address),
+    role: () => heldRoleOf(core),
+    isPaused: () => core.isPaused,
   })
   const fence = new LeaseFence({
     clock: runtime.clock,
-    readPromise: namenodeId => znode.read(namenodeId),
+    readPromise: id => znode.read(id),
     namespace: () => namespaceOf(targets.local, ipc),
     quorumName: quorum.name,
     raise: (namespace, signal) =>

@@ -4,6 +4,7 @@ import { codeOf, hasSignal, isMissing, numbersOf, parseStat } from './proc-files
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessLooks } from './process-look.ts'
 import type { DumpJavaThreads, ProcessLook } from './process-look.ts'
+import { hasUnreadBytes } from './waiting-requests.ts'
 
 /*
  * What this host's kernel knows of the NameNode's process, and what may be concluded from it.
@@ -54,6 +55,8 @@ export interface LocalProcesses {
    * signals will work. Linux reports success for some signals that it drops, so `signal` cannot tell.
    */
   whyCannotFreeze(identity: ProcessIdentity): string | undefined
+  /** Whether requests from other hosts wait unread in the sockets of the process. Never rejects. */
+  hasWaitingRequests(identity: ProcessIdentity): Promise<boolean>
   /**
    * What can be seen of that very process while it does not answer; `withThreads`: whether its
    * threads wait for each other, too. Undefined: it has ended, or may not be looked at. Never
@@ -214,11 +217,18 @@ export class ProcessScan implements LocalProcesses {
       const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
       if (stat === undefined) return 'refused'
       const isSameBoot = this.#proc.readNow(BOOT_ID).trim() === bootId
-      return isSameBoot && stat.startTicks === startTicks ? stat : 'gone'
+      if (!isSameBoot || stat.startTicks !== startTicks) return 'gone'
+      // A process that has exited stays in /proc until its parent collects the exit code.
+      return stat.state === 'Z' && this.#threadStatesNow(pid).length === 0 ? 'gone' : stat
     } catch (error) {
       if (codeOf(error) === undefined) throw error
       return isMissing(error) ? 'gone' : 'refused'
     }
+  }
+
+  async hasWaitingRequests({ ports }: ProcessIdentity): Promise<boolean> {
+    const tables = await Promise.all(TCP_TABLES.map(table => this.#table(table)))
+    return tables.some(text => hasUnreadBytes(text ?? '', ports))
   }
 
   async bootId(): Promise<string | undefined> {

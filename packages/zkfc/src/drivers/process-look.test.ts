@@ -6,8 +6,8 @@ const IDENTITY = {
   ...{ pid: 9, startTicks: '77', bootId: 'b', pidNamespace: 'p', networkNamespace: 'n' },
   ports: [8020],
 }
-const stat = (state: string): string =>
-  `9 (java (x)) ${state} 1 1 1 0 -1 0 0 0 0 0 300 40 0 0 20 0 3 0 77 9 9\n`
+const stat = (state: string, name = 'java (x)'): string =>
+  `9 (${name}) ${state} 1 1 1 0 -1 0 0 0 0 0 300 40 0 0 20 0 3 0 77 9 9\n`
 
 /** As the kernel writes them: two storage directories on two disks, a log on a third. */
 const FILES: Record<string, string> = {
@@ -16,7 +16,7 @@ const FILES: Record<string, string> = {
   '/proc/9/exe': '/usr/lib/jvm/java-17/bin/java',
   '/proc/9/status': 'Name:\tjava\nSigCgt:\t2000000181005ccf\n',
   '/proc/9/task/9/stat': stat('S'),
-  '/proc/9/task/10/stat': stat('D'),
+  '/proc/9/task/10/stat': stat('D', 'FSEditLogAsync'),
   '/proc/9/task/10/status': 'voluntary_ctxt_switches:\t55\nnonvoluntary_ctxt_switches:\t3\n',
   '/proc/9/fd/3': '/data/1/in_use.lock',
   '/proc/9/fd/4': '/data/2/in_use.lock',
@@ -70,6 +70,20 @@ test('the kernel says what a process did, what it waits for, and what its own di
       { name: '8:32', finishedCount: 1, waitingCount: 0 },
     ],
   })
+})
+
+test.each([
+  ['IPC Server hand', ['10/55']],
+  ["Timer for 'Name", []],
+])('a wait for a disk counts only if the thread serves clients: %s', async (name, waits) => {
+  const { looks } = world({ '/proc/9/task/10/stat': stat('D', name) })
+  expect((await looks.look(IDENTITY, false)).diskWaits).toEqual(waits)
+})
+
+test('deadlocks are still detected after an update has replaced the JDK', async () => {
+  const { looks, dumped } = world({ '/proc/9/exe': '/usr/lib/jvm/java-17/bin/java (deleted)' })
+  await looks.look(IDENTITY, true)
+  expect(dumped).toEqual([9])
 })
 
 test('its threads are asked for only where it is Java, runs, and does not end by that', async () => {

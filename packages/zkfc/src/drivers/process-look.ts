@@ -15,6 +15,12 @@ const TICK_MS = 10
 const SIGQUIT = 3
 /** A NameNode locks each of its storage directories by a file of this name. */
 const STORAGE_LOCK = '/in_use.lock'
+/**
+ * Matches the `stat` line of a thread that writes edits (`FSEditLogAsync`) or serves a request
+ * (`IPC Server handler …`). The JVM gives the kernel a shortened name. Any other thread, such as
+ * one that writes metrics, can wait for a disk without holding up a client.
+ */
+const SERVING_THREAD = /^\d+ \((FSEditLog|IPC Ser)/
 
 /**
  * Reads `/proc`, which answers also where a disk does not: no path of the process is opened, and no
@@ -58,8 +64,9 @@ export class ProcessLooks {
     return this.#proc.listNow(`/proc/${pid}/task`).flatMap(thread => {
       const path = `/proc/${pid}/task/${thread}`
       const status = this.#ifThere(() => {
-        const stat = parseStat(this.#proc.readNow(`${path}/stat`))
-        return stat?.state === 'D' ? this.#proc.readNow(`${path}/status`) : undefined
+        const stat = this.#proc.readNow(`${path}/stat`)
+        const isStuck = parseStat(stat)?.state === 'D' && SERVING_THREAD.test(stat)
+        return isStuck ? this.#proc.readNow(`${path}/status`) : undefined
       })
       // Whoever was woken meanwhile went to sleep once more.
       return status === undefined
@@ -97,7 +104,8 @@ export class ProcessLooks {
 
   /** A program that would end by the signal that asks for its threads gets none. */
   #isJavaWithDumps(pid: number): boolean {
-    const isJava = this.#proc.linkNow(`/proc/${pid}/exe`).endsWith('/java')
+    // The kernel adds the suffix after an update of the JDK has replaced the file.
+    const isJava = /\/java( \(deleted\))?$/.test(this.#proc.linkNow(`/proc/${pid}/exe`))
     return isJava && hasSignal('SigCgt', SIGQUIT, this.#proc.readNow(`/proc/${pid}/status`))
   }
 

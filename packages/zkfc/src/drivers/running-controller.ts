@@ -1,6 +1,6 @@
 import { CoreRunner } from '@baton/runtime'
 import type { Cancel } from '@baton/runtime'
-import { heldRoleOf } from '../core/held-role.ts'
+import { needsBreadcrumb } from '../core/held-role.ts'
 import type { Effect, Input, InputBody } from '../core/inputs-and-effects.ts'
 import { ZkFailoverController } from '../core/zk-failover-controller.ts'
 import { carryOut } from './effects.ts'
@@ -36,7 +36,7 @@ export class RunningController implements CoreOwner {
   }
 
   step(input: InputBody): void {
-    const { options, zk, lease, heartbeat, process } = this.parts
+    const { options, zk, lease, breadcrumb, heartbeat, process } = this.parts
     const { heardMs } = zk
     this.#runner.step({
       ...input,
@@ -46,7 +46,8 @@ export class RunningController implements CoreOwner {
     })
     if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
     if (input.kind === 'healthReplied') void process.warnIfInvisible()
-    lease?.keeper.follow(heldRoleOf(this.core))
+    lease?.keeper.follow()
+    breadcrumb.follow(!this.#runner.isClosed && needsBreadcrumb(this.core))
   }
 
   /**
@@ -73,6 +74,7 @@ export class RunningController implements CoreOwner {
   async close(isSessionOver: boolean): Promise<void> {
     const { heartbeat, lease, fence, fencers, zk, nameNode, rpc, ipc, web } = this.parts
     this.#runner.close()
+    this.parts.breadcrumb.follow(false)
     heartbeat.stop()
     await lease?.keeper.close()
     fence.stop()

@@ -31,6 +31,8 @@ export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'log
  * core in wire order. Nothing is decided here.
  */
 export class ZkSessionIo {
+  /** Sends a write of the breadcrumb. The lease replaces this, to add its own znode to the write. */
+  writeBreadcrumb: (client: ZooKeeper, write: BreadcrumbWrite, reply: Reply) => void = submitTo
   readonly #runtime: SessionRuntime
   readonly #config: ZkfcConfig
   readonly #spelling: ZnodeSpelling
@@ -151,12 +153,24 @@ export class ZkSessionIo {
     const client = this.#client
     if (client === undefined || handle !== this.#handle) return
     const step = (result: ZkResult): void => this.#step({ kind: 'zkReplied', handle, id, result })
-    submitTo(client, this.#request(operation, handle), result => {
+    this.#send(client, operation, result => {
       if (!result.ok || result.data === undefined) return step(result)
       const data = this.#spelling.ours(result.data)
       if (data instanceof Uint8Array) return step({ ...result, data })
       void data.then(found => step({ ...result, data: found }))
     })
+  }
+
+  createBreadcrumb(data: Uint8Array, reply: Reply): void {
+    if (this.#client === undefined) return
+    this.#send(this.#client, { op: 'create', path: 'crumb', data }, reply)
+  }
+
+  #send(client: ZooKeeper, operation: ZkOperation, reply: Reply): void {
+    const request = this.#request(operation, this.#handle)
+    const isWrite = request.kind === 'create' || request.kind === 'setData'
+    if (isWrite && operation.path === 'crumb') this.writeBreadcrumb(client, request, reply)
+    else submitTo(client, request, reply)
   }
 
   #request(operation: ZkOperation, handle: number): Request {
@@ -230,8 +244,10 @@ export class ZkSessionIo {
 }
 
 type Request = OperationOf<ZkOperation['op']>
+type Reply = (result: ZkResult) => void
+export type BreadcrumbWrite = OperationOf<'create' | 'setData'>
 
-function submitTo(client: ZooKeeper, request: Request, reply: (result: ZkResult) => void): void {
+export function submitTo(client: ZooKeeper, request: Request, reply: Reply): void {
   client.submit(request, (error, value) => {
     if (error !== undefined) return reply({ ok: false, error: error.codeName })
     if (request.kind === 'exists' && value === undefined) {

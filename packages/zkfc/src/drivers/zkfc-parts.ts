@@ -16,6 +16,7 @@ import { Reporter } from '../report.ts'
 import { answerWeb } from '../web/answer-web.ts'
 import { ControllerCounts } from '../web/controller-counts.ts'
 import { AdminAccess } from './admin-access.ts'
+import { BreadcrumbGuard } from './breadcrumb-guard.ts'
 import { EventSender } from './event-sender.ts'
 import { HaServiceClient } from './ha-service-client.ts'
 import { createLease } from './lease.ts'
@@ -28,7 +29,7 @@ import type { SessionKey, SessionStore } from './session-store.ts'
 import type { Targets } from './start-checks.ts'
 import { nameNodeWeb } from './thread-dump.ts'
 import { WebPort } from './web-port.ts'
-import { ZkSessionIo } from './zk-session-io.ts'
+import { CRUMB_NAME, ZkSessionIo } from './zk-session-io.ts'
 import { ZkfcRpcServer } from './zkfc-rpc-server.ts'
 
 export interface ZkfcOptions {
@@ -131,8 +132,18 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
       ? createLease({
           ...{ runtime, config, targets, ipc, zk, events },
           ...{ quorum: journal, processes: localProcesses, path: statePath },
+          core: owner.core,
         })
       : undefined
+  if (lease !== undefined) zk.writeBreadcrumb = (...write) => lease.keeper.writeBreadcrumb(...write)
+  const breadcrumb = new BreadcrumbGuard({
+    clock,
+    zk,
+    events,
+    path: `${parentPath}/${CRUMB_NAME}`,
+    ownData: () => owner.core.elector.state.ownData,
+    onChanged: () => lease?.keeper.onBreadcrumbChanged(),
+  })
   const fencers = new ReloadedFencers({
     ...{ runtime, conf, reload: options.reload, environment: env, nameserviceId },
   })
@@ -184,7 +195,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     ...{ events, eventFile, heartbeat },
     ...{ pauses, zk },
     ...{ ipc, nameNode, remoteNodes, process },
-    ...{ lease, fencers, fence },
+    ...{ lease, breadcrumb, fencers, fence },
     ...{ reporter, rpc, web },
   }
 }

@@ -1,6 +1,7 @@
 import type { NamespaceInfo } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Clock } from '@baton/runtime'
+import { LEASE_MARGIN_MS } from '../core/lease-keeper.ts'
 import type { FenceRequest, MethodVerdict } from './fence-method.ts'
 
 /*
@@ -34,9 +35,6 @@ export interface LeaseFenceOptions {
   readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<number>
 }
 
-/** For clocks that do not run alike. */
-export const DRIFT_MS_MAX = 1000
-
 export class LeaseFence {
   readonly #options: LeaseFenceOptions
 
@@ -57,7 +55,7 @@ export class LeaseFence {
     if (signal.aborted) return failed('called off')
     const epoch = await this.#raise(namespace, signal)
     if (typeof epoch === 'string') return failed(epoch)
-    await sleep(this.#options.clock, promise.leaseMs + DRIFT_MS_MAX, signal)
+    await sleep(this.#options.clock, promise.leaseMs + LEASE_MARGIN_MS, signal)
     if (signal.aborted) return failed('called off')
     const cause =
       `epoch ${epoch} keeps it from writing, and its controller has frozen it by now, as it had ` +

@@ -7,5 +7,6 @@ export const noLocalProcesses: LocalProcesses = {
   bootId: () => Promise.resolve(undefined),
   signal: () => 'refused',
   isStopped: () => false,
+  hasWaitingRequests: () => Promise.resolve(false),
   whyCannotFreeze: () => 'this system has no /proc',
 }

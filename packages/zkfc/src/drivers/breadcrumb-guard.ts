@@ -1,0 +1,71 @@
+import type { Watch, ZooKeeper } from '@baton/client'
+import type { Cancel, Clock } from '@baton/runtime'
+import type { EventSender } from './event-sender.ts'
+import type { ZkSessionIo } from './zk-session-io.ts'
+
+export interface BreadcrumbGuardOptions {
+  readonly clock: Pick<Clock, 'after'>
+  readonly path: string
+  readonly zk: Pick<ZkSessionIo, 'client' | 'createBreadcrumb'>
+  readonly ownData: () => Uint8Array
+  readonly events: Pick<EventSender, 'send'>
+  /** Called when the breadcrumb was written. A lease is valid for one version of it. */
+  readonly onChanged: () => void
+}
+
+/** `zkfc -formatZK -force` deletes one znode after the other, and fails if one comes back at once. */
+const RESTORE_AFTER_MS = 500
+
+/**
+ * Watches the breadcrumb while our NameNode is active, and writes it again if somebody deletes it.
+ * Without it, the next controller would fence nobody.
+ *
+ * Creating a breadcrumb that names an active NameNode is safe even if the lock has just been lost:
+ * a successor that has written its own keeps it, and one that has not will fence our NameNode.
+ */
+export class BreadcrumbGuard {
+  readonly #options: BreadcrumbGuardOptions
+  /** The client of the session in which the breadcrumb is guarded, if it is. */
+  #client: ZooKeeper | undefined
+  #cancelTimer: Cancel = () => {}
+
+  constructor(options: BreadcrumbGuardOptions) {
+    this.#options = options
+  }
+
+  /** Call this after each step of the controller's core, and with false at the end. */
+  follow(isNeeded: boolean): void {
+    const client = isNeeded ? this.#options.zk.client : undefined
+    if (client === this.#client) return
+    this.#client = client
+    this.#cancelTimer()
+    this.#check()
+  }
+
+  readonly #watch: Watch = () => {
+    this.#options.onChanged()
+    this.#check()
+  }
+
+  #check(): void {
+    const client = this.#client
+    const { path } = this.#options
+    client?.submit({ kind: 'exists', path, watch: this.#watch }, (error, stat) => {
+      if (client !== this.#client || stat !== undefined) return
+      this.#later(error === undefined ? () => this.#restore() : () => this.#check())
+    })
+  }
+
+  #restore(): void {
+    const { zk, ownData, events } = this.#options
+    zk.createBreadcrumb(ownData(), result => {
+      if (!result.ok) return this.#check()
+      events.send({ kind: 'breadcrumbWritten', cause: 'somebody had deleted it' })
+    })
+  }
+
+  #later(run: () => void): void {
+    this.#cancelTimer()
+    this.#cancelTimer = this.#options.clock.after(RESTORE_AFTER_MS, run)
+  }
+}

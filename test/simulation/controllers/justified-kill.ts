@@ -1,0 +1,109 @@
+import { HUNG_LIMIT_MS } from './cluster-conf.ts'
+
+const CLIENTS_WAITING_MS = 20_000
+/** A controller acts on an answer that may have been under way for this long. */
+const ANSWER_MS = 2500
+
+/**
+ * A controller kills its NameNode only if the true state of the simulated world justifies that.
+ * This checker shares no code with `kill-decision.ts`, and believes nothing that a controller says.
+ */
+export class JustifiedKillChecker {
+  #violation
+  #cluster
+  /** What is known about each NameNode process, by pid. */
+  #processes = new Map()
+  /** When each NameNode was last a standby with a running controller. */
+  #readyMs = new Map()
+  #breadcrumb = []
+  #promisedEpoch = 0
+  #isPaused = false
+
+  constructor(violation, cluster) {
+    this.#violation = violation
+    this.#cluster = cluster
+  }
+
+  on(seen) {
+    const { now } = this.#cluster.sim
+    const process = this.#processes.get(seen.pid)
+    switch (seen.kind) {
+      case 'nameNodeStarted':
+        return void this.#processes.set(seen.pid, { ownEpoch: 0 })
+      case 'nameNodeState':
+        if (seen.state === 'active') process.ownEpoch = this.#promisedEpoch
+        else process.steppedDownMs = now
+        return
+      case 'epochPromised':
+        this.#promisedEpoch = seen.epoch
+        return
+      case 'treeChanged':
+        this.#breadcrumb = seen.after.crumb?.split('+') ?? []
+        return
+      case 'paused':
+      case 'pauseOver':
+        this.#isPaused = seen.kind === 'paused'
+        return
+      case 'polled':
+        return this.#noteSuccessors()
+      case 'nameNodeSignalled':
+        if (seen.signal === 'stop') process.frozenMs ??= now
+        if (seen.signal === 'continue') process.frozenMs = undefined
+        if (seen.signal === 'kill') this.#judge(seen.node, process)
+        return
+      default:
+    }
+  }
+
+  #noteSuccessors() {
+    const { sim, nodes, runningNameNodes, runningControllers } = this.#cluster
+    for (const id of nodes) {
+      const isReady = runningNameNodes.get(id)?.state === 'standby' && runningControllers.has(id)
+      if (isReady) this.#readyMs.set(id, sim.now)
+    }
+  }
+
+  #judge(id, process) {
+    this.#noteSuccessors()
+    const reasons = {
+      replaced: this.#wasReplaced(id, process),
+      'clients stuck': !this.#isPaused && this.#areClientsStuck(id, process),
+      hung: !this.#isPaused && this.#isHungWithSuccessor(id),
+    }
+    const reason = Object.keys(reasons).find(name => reasons[name])
+    if (reason !== undefined) return this.#cluster.count(`justified kill: ${reason}`)
+    const state = this.#cluster.runningNameNodes.get(id)?.state
+    this.#violation(`the controller of ${id} killed its NameNode (${state}) without a proof`)
+  }
+
+  #wasReplaced(id, { ownEpoch, steppedDownMs = -Infinity, frozenMs = Infinity }) {
+    const { runningNameNodes, stalledMs } = this.#cluster
+    // A standby is spared only if it had the time to say that it is one before it was frozen.
+    const hadNoTime = Math.min(frozenMs, stalledMs.get(id) ?? Infinity) < steppedDownMs + 1000
+    if (runningNameNodes.get(id)?.state !== 'active' && !hadNoTime) return false
+    const isUnnamed = this.#breadcrumb.length > 0 && !this.#breadcrumb.includes(id)
+    return this.#promisedEpoch > ownEpoch || isUnnamed
+  }
+
+  #areClientsStuck(id, { frozenMs = Infinity }) {
+    const cluster = this.#cluster
+    const { sim } = cluster
+    const mayBeActive = other =>
+      cluster.runningNameNodes.get(other)?.state === 'active' || !cluster.canAsk(id, other)
+    return (
+      sim.now - frozenMs >= CLIENTS_WAITING_MS &&
+      cluster.hasWaitingRequests(id) &&
+      cluster.nodes.some(other => other !== id && mayBeActive(other))
+    )
+  }
+
+  #isHungWithSuccessor(id) {
+    const { sim, nodes, stalledMs, nameNodes } = this.#cluster
+    // The controller first samples the process a second after its unanswered request.
+    const isHung =
+      nameNodes.get(id).process.paused && sim.now - stalledMs.get(id) >= HUNG_LIMIT_MS - 1000
+    return (
+      isHung && nodes.some(other => other !== id && sim.now - this.#readyMs.get(other) <= ANSWER_MS)
+    )
+  }
+}
