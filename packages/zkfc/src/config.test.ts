@@ -23,3 +23,9 @@ test('the state is below a directory that may be given as a file: URI', async ()
   // Java's controller does not read it, and starts.
   expect((await read({ 'hadoop.tmp.dir': 'file://srv/tmp' })).stateDirectory).toBe('/tmp/baton')
 })
+
+test('the limit of an activation counts as set even if it has the value of the default', async () => {
+  const key = 'ha.failover-controller.new-active.rpc-timeout.ms'
+  expect((await read({})).isNewActiveTimeoutSet).toBe(false)
+  expect((await read({ [key]: '60000' })).isNewActiveTimeoutSet).toBe(true)
+})

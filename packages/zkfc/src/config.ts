@@ -47,6 +47,8 @@ export interface ZkfcConfig extends Readonly<ValuesOf<typeof KEYS>> {
   readonly sasl?: BeginSaslLogin
   /** Of calls and their answers. */
   readonly frameLimits: Pick<IpcClientOptions, 'requestBytesMax' | 'responseBytesMax'>
+  /** `newActiveTimeoutMs` comes from a file or from the command line, and is not the default. */
+  readonly isNewActiveTimeoutSet: boolean
   readonly sharedEdits: string
   readonly stateDirectory: string
   /** Where version 0.1.0 had it: it took a `file:` URI for a relative path. */
@@ -99,6 +101,7 @@ export async function readZkfcConfig(
     frameLimits: conf.readAll(FRAME_KEYS, problems),
     // 0: a dead NameNode is fenced like any other.
     processEvidenceMs: values.fencesDeadProcess ? 0 : values.processEvidenceMs,
+    isNewActiveTimeoutSet: conf.sourceOf(KEYS.newActiveTimeoutMs.key) !== 'default',
     sharedEdits: conf.getTrimmed('dfs.namenode.shared.edits.dir') ?? '',
     stateDirectory: problems.read(() => {
       return conf.getPath(STATE_DIRECTORY.key) ?? `${temporaryDirectory(conf)}/baton`

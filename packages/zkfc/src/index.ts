@@ -12,6 +12,7 @@ export type {
   ControllerReport,
   FailureReport,
   FencingReport,
+  TransitionReport,
   LastFailover,
   LeaseReport,
   PlaceReport,

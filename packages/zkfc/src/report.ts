@@ -2,6 +2,7 @@ import type { Identity } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import type { Pause } from './control/pause-requests.ts'
 import { pauseOf } from './core/pauses.ts'
+import type { TransitionWatch } from './core/transition-watch.ts'
 import type { ZkFailoverController } from './core/zk-failover-controller.ts'
 import { describeSilence, HANG_PROOFS } from './events.ts'
 import type {
@@ -58,6 +59,8 @@ export interface ControllerReport {
   readonly fencing?: FencingReport | null
   /** Its NameNode owes an answer; null: it does not. Absent: an earlier release. */
   readonly silence?: SilenceReport | null
+  /** A transition that its NameNode is carrying out; null: none. Absent: an earlier release. */
+  readonly transition?: TransitionReport | null
   /** Where its files have each NameNode and controller. Absent: an earlier release. */
   readonly places?: readonly PlaceReport[]
   /** What is wrong with the controller itself, beside what is under way. */
@@ -88,6 +91,21 @@ export interface FencingReport {
   /** Who is being fenced. */
   readonly namenodeId: string
   readonly sinceMs: number
+}
+
+/** An activation, or the step-down of a switchover. */
+export interface TransitionReport {
+  readonly to: 'active' | 'standby'
+  readonly runningMs: number
+  /** How long ago the NameNode was last seen to work. */
+  readonly idleMs: number
+  /** The controller gives up after this time, unless progress extends it. */
+  readonly leftMs: number
+  /** Progress does not extend it, because the operator has configured the limit. */
+  readonly isLimitFixed: boolean
+  /** null, for both: the web port of the NameNode has not reported it. */
+  readonly txid: number | null
+  readonly fileCount: number | null
 }
 
 export interface SilenceReport {
@@ -133,6 +151,8 @@ export interface ReportSources {
   /** All NameNodes of the nameservice. */
   readonly targets: readonly Pick<HaServiceTarget, 'ref' | 'address' | 'zkfcAddress'>[]
   readonly wallTime: () => number
+  /** The monotonic clock of the core. */
+  readonly now: () => number
   readonly problems: () => readonly string[]
   readonly fencingProofs: () => readonly FencingProof[]
   readonly lease: () => LeaseReport | null
@@ -205,6 +225,7 @@ export class Reporter {
       failure: failureOf(this.#view),
       fencing: fencingOf(this.#view),
       silence: silenceOf(this.#view),
+      transition: transitionOf(nameNode.watch, this.#sources.now()),
       places: this.#sources.targets.map(({ ref, address, zkfcAddress }) => ({
         namenodeId: ref.namenodeId,
         address: formatAddress(address),
@@ -235,6 +256,20 @@ function fencingOf(view: ControllerView | undefined): FencingReport | null {
   if (view?.fencing === undefined) return null
   const { namenodeId, at: sinceMs } = view.fencing
   return { namenodeId, sinceMs }
+}
+
+function transitionOf(watch: TransitionWatch, now: number): TransitionReport | null {
+  const { transition } = watch.state
+  if (transition === null) return null
+  return {
+    to: transition.to,
+    runningMs: Math.round(now - transition.sinceMs),
+    idleMs: Math.round(now - transition.workedMs),
+    leftMs: Math.max(0, Math.round(watch.limitAtMs - now)),
+    isLimitFixed: watch.giveUpAtMs === Infinity,
+    txid: transition.sample?.txid ?? null,
+    fileCount: transition.sample?.fileCount ?? null,
+  }
 }
 
 function silenceOf(view: ControllerView | undefined): SilenceReport | null {

@@ -21,7 +21,8 @@ import { RunFailure } from '../until.ts'
 import { lookAhead } from '../switchover/look-ahead.ts'
 import type { Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from '../switchover/render-preflight.ts'
-import { askForRole, eventsOf, type Tools } from '../switchover/tools.ts'
+import { moveRole } from '../switchover/move-role.ts'
+import { eventsOf, type Tools } from '../switchover/tools.ts'
 import { EXIT } from '../exit-codes.ts'
 import { signalProcess } from '../own-processes.ts'
 import { pageOf } from '../text-page.ts'
@@ -208,8 +209,9 @@ async function faultOf(
     begin: async () => {
       if (kind === 'hang' || kind === 'isolate') freeze = new Freeze(victims, withinMs)
       if (kind === 'kill') for (const { pid } of victims) signalProcess(pid, 'SIGKILL')
-      const refusal = kind === 'switchover' ? await askForRole(tools, next) : undefined
-      if (refusal !== undefined) throw new RunFailure(`the role was not moved: ${refusal}`)
+      if (kind !== 'switchover') return
+      const { error } = await moveRole(tools, { from, to: next })
+      if (error !== undefined) throw new RunFailure(`the role was not moved: ${error}`)
     },
     end: () => freeze?.thaw(),
     settleMs: SETTLE_MS,

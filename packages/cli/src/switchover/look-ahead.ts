@@ -1,7 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NameserviceStatus } from '@baton/console/status'
 import type { ControllerEvent } from '@baton/zkfc'
-import { preflight, refused, type Preflight } from '../core/switchover/preflight.ts'
+import {
+  preflight,
+  refused,
+  withStepDownCheck,
+  type Preflight,
+} from '../core/switchover/preflight.ts'
 import { eventsOf, isActive, refusalOf, type Tools } from './tools.ts'
 
 /** An answer may be late on a busy host, and a part may be on its way back. */
@@ -20,7 +25,11 @@ export async function lookAhead(tools: Tools, to: string | undefined): Promise<O
   for (let looks = 1; ; looks++) {
     const [status, events] = await Promise.all([tools.watch.look(), eventsOf(tools)])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
-    const found = preflight(status, to, pauses)
+    const first = preflight(status, to, pauses)
+    const found =
+      typeof first === 'string'
+        ? first
+        : withStepDownCheck(first, await tools.watch.askIsSaving(first.from.id))
     const refusal = typeof found === 'string' ? undefined : await refusalOf(tools, found.to.id)
     const plan = typeof found === 'string' || !refusal ? found : refused(found, refusal)
     const isReady = typeof plan !== 'string' && plan.isReady

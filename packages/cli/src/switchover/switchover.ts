@@ -16,7 +16,8 @@ import { expectedOutage, outageText, type ExpectedOutage } from './expected-outa
 import { lookAhead } from './look-ahead.ts'
 import { preflight, type Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from './render-preflight.ts'
-import { askForRole, eventsOf, isActive, withTools, type Tools } from './tools.ts'
+import { moveRole } from './move-role.ts'
+import { eventsOf, isActive, withTools, type Tools } from './tools.ts'
 
 interface Options {
   readonly ns?: string
@@ -64,6 +65,8 @@ interface Outcome {
   readonly error?: string
   /** How long no NameNode was active. */
   readonly withoutActiveMs?: number
+  /** The method that fenced the old active NameNode, if it did not step down. */
+  readonly fencedBy?: string
   readonly status: NameserviceStatus
 }
 
@@ -145,7 +148,7 @@ class Switchover {
     if (outcome === undefined) return EXIT.interrupted
     if (json) printJson(io, { ...recordOf(nameservice, plan), ...outcome })
     else io.stdout(this.#textOf(plan, outcome))
-    return outcome.isDone ? EXIT.ok : EXIT.problem
+    return outcome.isDone && outcome.fencedBy === undefined ? EXIT.ok : EXIT.problem
   }
 
   #show(plan: Plan): void {
@@ -160,22 +163,21 @@ class Switchover {
 
   /** undefined: interrupted. */
   async #act({ from, to }: Plan): Promise<Outcome | undefined> {
-    const { io, runtime, conf, nameservice, client, watch } = this.#tools
-    let isInterrupted = false
+    const { io, runtime, conf, nameservice, client } = this.#tools
+    const interrupt = new AbortController()
     const cancel = io.onSignal(INTERRUPTS, () => {
-      isInterrupted = true
+      interrupt.abort()
       client.close()
     })
     const startedAt = runtime.clock.wallTime()
-    const error = await askForRole(this.#tools, to.id)
+    const move = { from: from.id, to: to.id }
+    const { error, status } = await moveRole(this.#tools, move, interrupt.signal)
     cancel()
-    if (isInterrupted) {
+    if (interrupt.signal.aborted) {
       io.stderr(`Interrupted: the controller of ${to.id} continues by itself. See baton status\n`)
       return undefined
     }
-    const status = await watch.look()
-    const isDone = isActive(status, to.id) && !isActive(status, from.id)
-    if (!isDone) return { isDone, error: error ?? 'the controller said that it is done', status }
+    if (error !== undefined) return { isDone: false, error, status }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
     // Clocks of hosts differ a little; the newest change is the one.
     const change = roleChanges(await eventsOf(this.#tools), nodes).findLast(
@@ -183,17 +185,28 @@ class Switchover {
     )
     const isIt = change?.to === to.id && change.at > startedAt - CLOCKS_MS
     const withoutActiveMs = isIt ? change.withoutActive?.durationMs : undefined
-    return { isDone, status, ...(withoutActiveMs === undefined ? {} : { withoutActiveMs }) }
+    const fencedBy = isIt ? change.fencedBy : undefined
+    return {
+      isDone: true,
+      status,
+      ...(withoutActiveMs === undefined ? {} : { withoutActiveMs }),
+      ...(fencedBy === undefined ? {} : { fencedBy }),
+    }
   }
 
-  #textOf({ from, to }: Plan, { isDone, error, withoutActiveMs, status }: Outcome): string {
+  #textOf({ from, to }: Plan, outcome: Outcome): string {
+    const { isDone, error, withoutActiveMs, fencedBy, status } = outcome
     if (isDone) {
       const old = status.nameNodes.find(({ id }) => id === from.id)?.state ?? 'not answering'
       const outage =
         withoutActiveMs === undefined
           ? ''
           : `. No NameNode was active for ${durationText(withoutActiveMs)}`
-      return `${to.id} is active, ${from.id} is ${old}${outage}\n`
+      const fenced =
+        fencedBy === undefined
+          ? ''
+          : `${from.id} did not step down and was fenced by ${fencedBy}. Start it again if it has ended\n`
+      return `${to.id} is active, ${from.id} is ${old}${outage}\n${fenced}`
     }
     const lines = [
       `the role was not moved: ${error}`,

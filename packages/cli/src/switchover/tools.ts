@@ -1,12 +1,6 @@
 /** What it takes to look at a nameservice, to ask its controllers, and to have them move the role. */
 import type { NameserviceStatus, NameserviceWatch } from '@baton/console/status'
-import {
-  HAADMIN_KEYS,
-  requireOffered,
-  zkfcAddress,
-  type Configuration,
-  type IpcClient,
-} from '@baton/hadoop'
+import { requireOffered, zkfcAddress, type Configuration, type IpcClient } from '@baton/hadoop'
 import { assert, type Runtime } from '@baton/runtime'
 import { contextOf, ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
@@ -17,7 +11,7 @@ import { loadNearest } from '../load-nearest.ts'
 import { oneNameservice } from '../named-nameservice.ts'
 import { withWatches } from '../status/watches.ts'
 
-const CONTROL_LIMITS = { rpcTimeoutMs: 2_000, connectTimeoutMs: 2_000 }
+export const CONTROL_LIMITS = { rpcTimeoutMs: 2_000, connectTimeoutMs: 2_000 }
 
 export interface Tools {
   readonly io: CliIo
@@ -51,17 +45,6 @@ export async function withTools<T>(
       client.close()
     }
   })
-}
-
-/** Has the controller of that NameNode make it active; a text: why it did not. */
-export async function askForRole(
-  { conf, nameservice, client }: Tools,
-  namenodeId: string,
-): Promise<string | undefined> {
-  const rpcTimeoutMs = conf.read(HAADMIN_KEYS.newActiveTimeoutMs)
-  const address = zkfcAddress(conf, nameservice, namenodeId)
-  const answer = await new ControlClient(client, { rpcTimeoutMs }).gracefulFailover(address)
-  return answer.kind === 'told' ? undefined : answer.why
 }
 
 /** Of all who can be asked, and of this host's files; oldest first. */

@@ -58,6 +58,21 @@ async function askLastTxid(tools: NameNodeTools, target: HaServiceTarget): Promi
   return txid
 }
 
+/**
+ * Whether an active NameNode is saving its namespace; undefined: its web port does not say. Its edit log
+ * has no open segment meanwhile (Hadoop 3.5 `FSImage.saveNamespace`).
+ */
+export async function askIsSaving(
+  tools: NameNodeTools,
+  target: HaServiceTarget,
+): Promise<boolean | undefined> {
+  const answer = await answerOf(askInfo(tools, target, 'NameJournalStatus'))
+  if (answer.kind !== 'told') return undefined
+  const streams = [...answer.value.matchAll(/"stream":"([^"]*)/g)].map(([, stream]) => stream)
+  const working = streams.filter(stream => stream !== 'Failed')
+  return working.length > 0 && working.every(stream => stream === 'not currently writing')
+}
+
 async function askInfo(
   { web }: NameNodeTools,
   target: HaServiceTarget,

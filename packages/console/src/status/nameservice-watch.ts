@@ -26,7 +26,7 @@ import type { EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
 import { answerOfController, CALL_LIMITS } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes } from './ask-journal-nodes.ts'
-import { askNameNode, askState, type NameNodeTools } from './ask-name-node.ts'
+import { askIsSaving, askNameNode, askState, type NameNodeTools } from './ask-name-node.ts'
 import { changedEnsemble } from './changed-ensemble.ts'
 import { ElectionWatch } from './election-watch.ts'
 import type {
@@ -164,6 +164,12 @@ export class NameserviceWatch {
     if (part === undefined || this.#coordination === undefined) return undefined
     const answer = await this.#control.getEvents(part.target.zkfcAddress, request)
     return answer.kind === 'told' ? answer.value : undefined
+  }
+
+  /** Whether that active NameNode is saving its namespace; undefined where it does not say. */
+  async askIsSaving(namenodeId: string): Promise<boolean | undefined> {
+    const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
+    return part && askIsSaving(this.#tools, part.target)
   }
 
   async close(): Promise<void> {

@@ -52,6 +52,14 @@ export class ControlClient {
     return this.#ask(address, ControlProtocol.retry, {})
   }
 
+  /**
+   * Tells the controller that the next request to cede is part of a switchover, so that it waits for a
+   * slow step-down and its NameNode is not fenced. `isExpected: false` withdraws the announcement.
+   */
+  announceSwitchover(address: Address, isExpected: boolean): Promise<ControllerAnswer<Empty>> {
+    return this.#ask(address, ControlProtocol.announceSwitchover, { isExpected })
+  }
+
   /** Has it make its NameNode active; Hadoop's own does that, too, as the next one. */
   gracefulFailover(address: Address): Promise<ControllerAnswer<Empty>> {
     return this.#ask(address, ZKFCProtocol.gracefulFailover, {})

@@ -15,8 +15,13 @@ export const ControlProtocol = {
     'getControllerStatus',
   ),
   getEvents: defineJsonMethod<EventsRequest, EventsPage>(CONTROL_PROTOCOL, 'getEvents'),
-  /** For administrators alone, as `gracefulFailover` is; so are the next two. */
+  /** For administrators alone, as `gracefulFailover` is; so are the next three. */
   pause: defineJsonMethod<PauseRequest, ControllerReport>(CONTROL_PROTOCOL, 'pause'),
   resume: defineJsonMethod<ResumeRequest, ControllerReport>(CONTROL_PROTOCOL, 'resume'),
   retry: defineJsonMethod<Empty, ControllerReport>(CONTROL_PROTOCOL, 'retry'),
+  /** Sent to the controller of the active NameNode, before and after `baton switchover` moves the role. */
+  announceSwitchover: defineJsonMethod<{ readonly isExpected: boolean }, Empty>(
+    CONTROL_PROTOCOL,
+    'announceSwitchover',
+  ),
 } as const

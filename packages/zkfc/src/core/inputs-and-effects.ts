@@ -121,6 +121,22 @@ export interface Called {
   readonly outcome: CallOutcome
 }
 
+/** What the web port of our NameNode reports during a transition. */
+export interface ProgressSample {
+  readonly txid: number
+  /** Files and directories. */
+  readonly fileCount: number
+  /** Processor time since the process started. */
+  readonly cpuMs: number
+}
+
+export interface ProgressSampled {
+  readonly kind: 'progressSampled'
+  readonly id: number
+  /** undefined: the web port did not answer. */
+  readonly sample: ProgressSample | undefined
+}
+
 export interface SessionChanged {
   readonly kind: 'session'
   readonly handle: number
@@ -164,6 +180,7 @@ export type ServiceRequest =
     })
   | (ServiceCaller & { readonly kind: 'resumeRequested'; readonly namenodeId?: string })
   | (ServiceCaller & { readonly kind: 'retryRequested' })
+  | (ServiceCaller & { readonly kind: 'switchoverAnnounced'; readonly isExpected: boolean })
 
 export interface ServiceCaller {
   readonly request: number
@@ -187,6 +204,7 @@ export type InputBody =
   | ZooKeeperInput
   | Called
   | Fenced
+  | ProgressSampled
   | { readonly kind: 'processRecorded'; readonly id: number; readonly identity?: ProcessIdentity }
   | {
       readonly kind: 'evidence'
@@ -252,6 +270,7 @@ export type Effect =
       readonly kind: 'call'
       readonly id: number
       readonly call: 'transitionToStandby' | 'getServiceStatus'
+      /** 0, here and for `transitionToActive`: the core decides how long it waits. */
       readonly limitMs: number
       readonly callerContext?: string
     }
@@ -259,6 +278,7 @@ export type Effect =
   | { readonly kind: 'openForActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'transitionToActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'closeForActive' }
+  | { readonly kind: 'sampleProgress'; readonly id: number }
   | Question<'gracefulFence'>
   /** What is it? Answered by `called`. */
   | Question<'askState'>

@@ -1,8 +1,9 @@
 import { assert } from '@baton/runtime'
 import type { ServiceState } from '@baton/hadoop'
-import type { Called, CallOutcome } from './inputs-and-effects.ts'
+import type { Called, CallOutcome, ProgressSampled } from './inputs-and-effects.ts'
 import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
+import { TransitionWatch } from './transition-watch.ts'
 
 /*
  * Our own NameNode: what it was told, what it reports, and the calls to it.
@@ -19,6 +20,8 @@ export interface NameNodeCall {
   readonly attempt?: number
   /** Of a `cede`: the request to be answered, and for how long. */
   readonly cede?: { readonly request: number; readonly periodMs: number }
+  /** Of a `standby`: it has no time-out, and `TransitionWatch` decides how long to wait. */
+  readonly isForSwitchover?: boolean
   readonly callerContext?: string | undefined
 }
 
@@ -58,6 +61,7 @@ const CALLS_MAX = 80
 
 /** While a transition is out, silence is not taken for death. */
 export interface TransitionListener {
+  /** Called again whenever `untilMs` moves. */
   onTransitionStarted(untilMs: number): void
   onTransitionEnded(isAlive: boolean): void
 }
@@ -79,6 +83,7 @@ export class LocalNameNode {
     isOpened: false,
     callerContext: undefined,
   }
+  readonly watch: TransitionWatch
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #listener: TransitionListener
@@ -87,6 +92,7 @@ export class LocalNameNode {
     this.#settings = settings
     this.#context = context
     this.#listener = listener
+    this.watch = new TransitionWatch(settings, context)
   }
 
   expect(state: ServiceState): void {
@@ -189,7 +195,7 @@ export class LocalNameNode {
     this.#start(next, s.currentId)
   }
 
-  #start({ call, callerContext }: NameNodeCall, id: number): void {
+  #start({ call, callerContext, isForSwitchover }: NameNodeCall, id: number): void {
     const { gracefulFenceTimeoutMs, connectTimeoutMs, newActiveTimeoutMs } = this.#settings
     const context = this.#context
     const more = {
@@ -202,6 +208,10 @@ export class LocalNameNode {
         return context.emit({ kind: 'call', call: 'getServiceStatus', ...more })
       case 'standby':
         context.event({ kind: 'standbyStarted' })
+        if (isForSwitchover === true) {
+          this.#watchTransition('standby')
+          return context.emit({ kind: 'call', call: 'transitionToStandby', ...more, limitMs: 0 })
+        }
         this.#listener.onTransitionStarted(context.now + gracefulFenceTimeoutMs)
         return context.emit({ kind: 'call', call: 'transitionToStandby', ...more })
       case 'open': {
@@ -209,14 +219,45 @@ export class LocalNameNode {
         this.state.isOpened = false
         return context.emit({ kind: 'openForActive', id, limitMs })
       }
-      case 'active':
+      case 'active': {
         this.state.isOpened = false
         this.state.isReportOld = true
         this.state.hasSteppedDown = false
         context.event({ kind: 'activationStarted' })
-        this.#listener.onTransitionStarted(context.now + newActiveTimeoutMs)
-        return context.emit({ kind: 'transitionToActive', id, limitMs: newActiveTimeoutMs })
+        this.#watchTransition('active')
+        const limitMs = this.#settings.isNewActiveTimeoutSet ? newActiveTimeoutMs : 0
+        return context.emit({ kind: 'transitionToActive', id, limitMs })
+      }
     }
+  }
+
+  #watchTransition(to: 'active' | 'standby'): void {
+    this.watch.begin(to)
+    this.#listener.onTransitionStarted(this.watch.limitAtMs)
+  }
+
+  onProgressSampled(input: ProgressSampled): void {
+    if (this.watch.state.transition === null) return
+    this.watch.onSampled(input)
+    this.#listener.onTransitionStarted(this.watch.limitAtMs)
+  }
+
+  /** Returns the end of the current transition if the controller has waited long enough for it. */
+  onTick(): Called | undefined {
+    const { now } = this.#context
+    if (now >= this.watch.giveUpAtMs) {
+      const waitedMs = Math.round(now - this.state.currentSinceMs)
+      return this.giveUp(`no answer within ${waitedMs} ms, and the NameNode shows no progress`)
+    }
+    this.watch.onTick()
+    return undefined
+  }
+
+  /** Stops waiting for the current transition. Returns the input that ends its call. */
+  giveUp(text: string): Called {
+    const { current, currentId: id } = this.state
+    if (current?.call === 'active') this.#closeOpened()
+    return { kind: 'called', id, outcome: { ok: false, how: 'noAnswer', text } }
   }
 
   /** The call that has ended; undefined where `id` is not that of the one under way. */
@@ -226,6 +267,7 @@ export class LocalNameNode {
     const ended = { ...s.current, outcome, durationMs: this.#context.now - s.currentSinceMs }
     s.current = null
     s.currentId = 0
+    this.watch.end()
     if (ended.call === 'open') s.isOpened = outcome.ok
     if (ended.call === 'standby' || ended.call === 'active') this.#onTransitionEnded(ended)
     return ended

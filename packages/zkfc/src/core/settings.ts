@@ -20,6 +20,8 @@ export interface FailoverSettings extends Readonly<Pick<Configured, Used>> {
   readonly others: readonly NodeRef[]
   /** The shared edits are in a journal quorum, whose epochs fence a writer. */
   readonly sharedEditsFenced: boolean
+  /** The operator has configured `newActiveTimeoutMs`, so progress does not extend it. */
+  readonly isNewActiveTimeoutSet: boolean
   readonly threadDumps: boolean
   readonly parentPath: string
   readonly lockPath: string

@@ -58,6 +58,8 @@ const LINES = [
   'kept ok',
   'cede 5000',
   'cede -1',
+  'switchover',
+  'sampled txid=5',
   'failover',
   'activeRead ok data=nn2',
   'activeRead ok data=own',

@@ -28,6 +28,14 @@ import {
  *   breadcrumb kept, the lock released; no clean hand-over before the next success, because the
  *   call may still be carried out
  *   (`activation-unknown`, `activation-hung`, `cede-after-unknown`; `activation-times-out`)
+ * - give up on an activation: the configured limit is over, or the default one since the NameNode's
+ *   last progress
+ *   (`activation-catching-up`, `activation-stuck`, `activation-only-busy`, `activation-limit-set`)
+ * - leave its NameNode to be fenced in a switchover: it has not worked for the busy limit, or another
+ *   request to cede has come
+ *   (`switchover-*`)
+ * - demote its NameNode when it is stopped: another NameNode and its controller are ready
+ *   (`stop-hand-over`, `stop-while-activating`)
  * - the next step after a lost ZooKeeper write: it was read back
  *   (`create-lost`, `crumb-write-lost`; `connection-loss`)
  * - go on with a fence or an activation: the session lives: each stage asks anew. Its loss stops

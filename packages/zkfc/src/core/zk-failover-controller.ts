@@ -65,6 +65,7 @@ const REQUEST_NAMES: Readonly<Record<ServiceRequest['kind'], string>> = {
   pauseRequested: 'pause',
   resumeRequested: 'resume',
   retryRequested: 'retry',
+  switchoverAnnounced: 'announceSwitchover',
 }
 
 /** Why the election was left; decides what follows once the session is closed. */
@@ -78,6 +79,8 @@ interface Quit {
 export interface ControllerState {
   /** Until when it stays out of the election. */
   delayUntilMs: number
+  /** Until when the next request to cede counts as part of `baton switchover`. */
+  switchoverUntilMs: number
   quits: Quit[]
   stopping: 'no' | 'keep' | 'handOver'
   /** The stop has been requested and has not begun. */
@@ -94,6 +97,7 @@ export class ZkFailoverController
 {
   readonly state: ControllerState = {
     delayUntilMs: -Infinity,
+    switchoverUntilMs: -Infinity,
     quits: [],
     stopping: 'no',
     isStopDeferred: false,
@@ -135,6 +139,7 @@ export class ZkFailoverController
     return Math.min(
       delayUntilMs === -Infinity ? Infinity : delayUntilMs,
       this.health.deadline,
+      this.nameNode.watch.deadline,
       this.process.deadline,
       this.elector.deadline,
       this.graceful.deadline,
@@ -190,6 +195,10 @@ export class ZkFailoverController
         return this.health.step(input)
       case 'called':
         return this.#onCalled(input)
+      case 'progressSampled':
+        return this.nameNode.onProgressSampled(input)
+      case 'switchoverAnnounced':
+        return this.#onSwitchoverAnnounced(input)
       case 'fenced':
         return this.activation.onFenced(input)
       case 'processRecorded':
@@ -228,6 +237,8 @@ export class ZkFailoverController
       s.delayUntilMs = -Infinity
       this.#recheckElectability()
     }
+    const overdue = this.nameNode.onTick()
+    if (overdue !== undefined) this.#onCalled(overdue)
     this.graceful.onTick()
     this.health.onTick()
     this.keeper.look()
@@ -489,7 +500,12 @@ export class ZkFailoverController
         return this.activation.onCalled(ended)
       case 'cede':
         this.state.delayUntilMs = this.#context.now + (ended.cede?.periodMs ?? 0)
-        return this.#quit('cede', proof, ended.cede?.request)
+        this.#quit('cede', proof, ended.cede?.request)
+        // A pause that began during a long step-down holds the successor back, so ours has to return.
+        if (ended.isForSwitchover === true && this.pauses.ours !== undefined) {
+          this.keeper.onFailoverFailed()
+        }
+        return
       case 'handOver':
         return this.#quit('stop', proof)
       case 'read':
@@ -504,13 +520,35 @@ export class ZkFailoverController
     if (periodMs > 0 && this.#refuseWhilePaused(input)) return
     this.#context.event({ kind: 'cedeRequested', periodMs, caller })
     this.nameNode.onBehalfOf(callerContext)
-    if (periodMs > 0) {
-      const cede = { request, periodMs }
-      return this.nameNode.call({ call: 'standby', purpose: 'cede', cede, callerContext })
-    }
+    if (periodMs > 0) return this.#cede({ request, periodMs }, callerContext)
     this.state.delayUntilMs = -Infinity
     this.#context.emit({ kind: 'answer', request })
     this.#recheckElectability()
+  }
+
+  /**
+   * Hadoop's `cedeActive` gives the lock up when the step-down times out, and the successor then fences
+   * a NameNode that may only be saving its namespace. For a switchover the lock is kept until the
+   * NameNode has stepped down. Any other request to cede ends that wait: the operator wants a fence.
+   */
+  #cede(cede: NonNullable<EndedCall['cede']>, callerContext: string | undefined): void {
+    const { nameNode } = this
+    const isForSwitchover = this.#context.now < this.state.switchoverUntilMs
+    this.state.switchoverUntilMs = -Infinity
+    if (!isForSwitchover && nameNode.state.current?.isForSwitchover === true) {
+      this.#onCalled(
+        nameNode.giveUp('a failover was requested that does not wait for the step-down'),
+      )
+    }
+    nameNode.call({ call: 'standby', purpose: 'cede', cede, isForSwitchover, callerContext })
+  }
+
+  #onSwitchoverAnnounced(input: Extract<ServiceRequest, { kind: 'switchoverAnnounced' }>): void {
+    const { others, gracefulFenceTimeoutMs } = this.#settings
+    // The successor's controller asks the others to cede one after the other, this one last.
+    const withinMs = (others.length + 1) * 2 * gracefulFenceTimeoutMs
+    this.state.switchoverUntilMs = input.isExpected ? this.#context.now + withinMs : -Infinity
+    this.#context.emit({ kind: 'answer', request: input.request })
   }
 
   onActiveRead(result: ZkResult): void {

@@ -28,6 +28,7 @@ const CARRY_OUT: Carriers = {
   openForActive: (p, e) => p.nameNode.openForActive(e.id, e.limitMs),
   transitionToActive: (p, e) => p.nameNode.transitionToActive(e.id, e.limitMs),
   closeForActive: p => p.nameNode.closeForActive(),
+  sampleProgress: (p, e) => void p.process.sampleProgress(e.id),
   gracefulFence: (p, e) => p.fence.graceful(e.id, e.node, e.limitMs),
   askState: (p, e) => p.remoteNodes.askState(e),
   askController: (p, e) => p.remoteNodes.askController(e),

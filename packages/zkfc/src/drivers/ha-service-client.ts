@@ -125,7 +125,8 @@ export class HaServiceClient {
     limitMs: number,
     callerContext: string | undefined,
   ): void {
-    const options = { rpcTimeoutMs: limitMs, connectTimeoutMs: limitMs, callerContext }
+    const connectLimit = limitMs === 0 ? {} : { connectTimeoutMs: limitMs }
+    const options = { rpcTimeoutMs: limitMs, ...connectLimit, callerContext }
     const done =
       call === 'transitionToStandby'
         ? this.#ipc
@@ -151,8 +152,8 @@ export class HaServiceClient {
   }
 
   transitionToActive(id: number, limitMs: number): void {
+    // It stays in `#active`, so that `closeForActive` ends a call that has no time-out.
     const connection = this.#active
-    this.#active = undefined
     if (connection === undefined) {
       const text = 'the connection to the NameNode was closed before the call was sent'
       return this.#finish(id, Promise.resolve({ ok: false, how: 'notConnected', text }))

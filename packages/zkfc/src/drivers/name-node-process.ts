@@ -5,7 +5,7 @@ import type { EventSender } from './event-sender.ts'
 import type { HaServiceClient } from './ha-service-client.ts'
 import type { LocalProcesses } from './local-processes.ts'
 import type { RemoteNodes } from './remote-nodes.ts'
-import { fetchThreadDump, fetchTxid } from './thread-dump.ts'
+import { fetchProgress, fetchThreadDump, fetchTxid } from './thread-dump.ts'
 import type { NameNodeWeb } from './thread-dump.ts'
 
 export interface NameNodeProcessOptions {
@@ -90,6 +90,11 @@ export class NameNodeProcess {
     if (localProcesses.signal(identity, 'kill') !== 'refused') return
     const text = `process ${identity.pid} hangs and cannot be ended from here: it has to be fenced`
     events.send({ kind: 'decision', text })
+  }
+
+  async sampleProgress(id: number): Promise<void> {
+    const { web, step } = this.#options
+    step({ kind: 'progressSampled', id, sample: await fetchProgress(web) })
   }
 
   async dumpThreads(): Promise<void> {

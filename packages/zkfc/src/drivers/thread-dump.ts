@@ -2,6 +2,7 @@
 import { HttpError, requestHttp } from '@baton/runtime'
 import type { GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config.ts'
+import type { ProgressSample } from '../core/inputs-and-effects.ts'
 import type { HaServiceTarget } from '../ha-service-target.ts'
 
 export interface NameNodeWeb {
@@ -39,10 +40,36 @@ const TXID_LIMITS: Limits = { timeoutMs: 500, bytesMax: 4096 }
 const TXID_BEAN = '/jmx?get=Hadoop:service=NameNode,name=NameNodeInfo::JournalTransactionInfo'
 
 /** Of the newest edit that it wrote or read. It needs no lock for that, nor a thread that serves RPC. */
-export async function fetchTxid(web: NameNodeWeb): Promise<number | undefined> {
-  const text = await fetchText(web, TXID_BEAN, TXID_LIMITS)
+export async function fetchTxid(
+  web: NameNodeWeb,
+  limits = TXID_LIMITS,
+): Promise<number | undefined> {
+  const text = await fetchText(web, TXID_BEAN, limits)
   const txid = /LastAppliedOrWrittenTxId\W+(\d+)/.exec(text ?? '')?.[1]
   return txid === undefined ? undefined : Number(txid)
+}
+
+const PROGRESS_LIMITS: Limits = { timeoutMs: 5000, bytesMax: 4096 }
+
+/** Reads single attributes, because other attributes of these beans wait for the namespace lock. */
+export async function fetchProgress(web: NameNodeWeb): Promise<ProgressSample | undefined> {
+  const [txid, fileCount, cpuNanos] = await Promise.all([
+    fetchTxid(web, PROGRESS_LIMITS),
+    fetchNumber(web, 'Hadoop:service=NameNode,name=FSNamesystemState', 'FilesTotal'),
+    fetchNumber(web, 'java.lang:type=OperatingSystem', 'ProcessCpuTime'),
+  ])
+  if (txid === undefined || fileCount === undefined || cpuNanos === undefined) return undefined
+  return { txid, fileCount, cpuMs: cpuNanos / 1e6 }
+}
+
+async function fetchNumber(
+  web: NameNodeWeb,
+  bean: string,
+  attribute: string,
+): Promise<number | undefined> {
+  const text = await fetchText(web, `/jmx?get=${bean}::${attribute}`, PROGRESS_LIMITS)
+  const digits = new RegExp(`"${attribute}"\\s*:\\s*(\\d+)`).exec(text ?? '')?.[1]
+  return digits === undefined ? undefined : Number(digits)
 }
 
 /** What has come of it will do, where the time or the bytes run out. */

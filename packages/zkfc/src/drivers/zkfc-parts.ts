@@ -160,6 +160,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     core: owner.core,
     targets: allTargets,
     wallTime: () => clock.wallTime(),
+    now: () => clock.now(),
     problems: () => [pauses.problem, ...fencers.problems].filter(text => text !== ''),
     fencingProofs: () => fence.proofs(),
     lease: () => lease?.keeper.report ?? null,

@@ -95,6 +95,13 @@ export class ZkfcRpcServer {
           ...base,
         })),
       ),
+      announceSwitchover: implement(ControlProtocol.announceSwitchover, (request, context) =>
+        this.#serve('announceSwitchover', context, base => ({
+          kind: 'switchoverAnnounced',
+          isExpected: request.isExpected === true,
+          ...base,
+        })),
+      ),
       retry: implement(ControlProtocol.retry, (_request, context) =>
         this.#act('retry', context, base => ({ kind: 'retryRequested', ...base })),
       ),

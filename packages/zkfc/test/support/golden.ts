@@ -34,6 +34,7 @@ export const SETTINGS: FailoverSettings = {
   busyLimitMs: 0,
   connectTimeoutMs: 20_000,
   newActiveTimeoutMs: 60_000,
+  isNewActiveTimeoutSet: true,
   gracefulFenceTimeoutMs: 5000,
   sessionTimeoutMs: 10_000,
   backoffBaseMs: 1000,
@@ -301,6 +302,21 @@ const INPUTS: Readonly<Record<string, (core: ZkFailoverController, args: Args) =
     kind: 'successorFound',
     id: id(args, core.state.successorQueryId),
     isReady: args[0] === 'ready',
+  }),
+  sampled: (core, args) => ({
+    kind: 'progressSampled',
+    id: id(args, core.nameNode.watch.state.transition?.sampleId ?? 0),
+    sample: {
+      txid: Number(option(args, 'txid') ?? 1),
+      fileCount: Number(option(args, 'files') ?? 1),
+      cpuMs: Number(option(args, 'cpuMs') ?? 0),
+    },
+  }),
+  switchover: (_core, args) => ({
+    kind: 'switchoverAnnounced',
+    request: 905,
+    caller: 'hdfs at admin',
+    isExpected: args[0] !== 'withdrawn',
   }),
   kept: (core, args) => ({
     kind: 'sessionKept',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { preflight, refused } from './preflight.ts'
+import { preflight, refused, withStepDownCheck } from './preflight.ts'
 
 function node(id, state, more = {}) {
   return {
@@ -94,6 +94,18 @@ test('a controller that refuses whoever asks keeps the role where it is', () => 
   const plan = refused(preflight(status([nn1, nn2]), undefined, []), 'Disallowed')
   expect(plan.isReady).toBe(false)
   expect(plan.findings).toMatchObject([{ about: 'controller of nn2', why: 'Disallowed' }])
+})
+
+test.each([
+  ['is idle', false, null, true],
+  ['does not say whether it saves', undefined, null, null],
+  ['saves its namespace', true, null, false],
+  ['owes its controller an answer', false, { text: 'it works' }, false],
+])('the step-down check of an active NameNode that %s', (_, isSaving, silence, isOk) => {
+  const active = { ...nn1, controller: { ...nn1.controller, report: { silence } } }
+  const plan = withStepDownCheck(preflight(status([active, nn2]), undefined, []), isSaving)
+  expect(plan.checks.at(-1)).toMatchObject({ name: 'step-down of nn1', isOk })
+  expect(plan.isReady).toBe(isOk !== false)
 })
 
 test('what nobody could tell does not, and of several the one that lacks least is chosen', () => {

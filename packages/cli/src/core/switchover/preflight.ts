@@ -71,6 +71,35 @@ export function refused(plan: Preflight, why: string): Preflight {
   }
 }
 
+/**
+ * Adds the check that the active NameNode can step down in time. `isSaving`: it is saving its namespace;
+ * undefined: it does not say.
+ */
+export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined): Preflight {
+  const { id, controller } = plan.from
+  const name = `step-down of ${id}`
+  const obstacle = isSaving ? 'it is saving its namespace' : controller?.report?.silence?.text
+  if (obstacle === undefined) {
+    const isOk = isSaving === undefined ? null : true
+    const value = isOk ? 'possible now' : 'not known: its web port does not answer'
+    return { ...plan, checks: [...plan.checks, { name, value, isOk }] }
+  }
+  const finding: Finding = {
+    rule: 'cannot-step-down',
+    severity: 'error',
+    about: id,
+    why: `it cannot step down now, and clients would wait until it can: ${obstacle}`,
+    remedy: 'wait until it has finished, and run baton switchover again',
+  }
+  const value = isSaving ? 'not during saveNamespace' : 'not while it is busy'
+  return {
+    ...plan,
+    checks: [...plan.checks, { name, value, isOk: false }],
+    findings: [finding, ...plan.findings],
+    isReady: false,
+  }
+}
+
 /** The one that lacks least. */
 function bestOf(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | undefined {
   const behind = (node: NameNodeStatus): number => node.behindTxns ?? Infinity

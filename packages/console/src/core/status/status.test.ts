@@ -157,6 +157,11 @@ const fencing = (forMs: number) =>
     'standby',
     told('nn2', { fencing: { namenodeId: 'nn1', sinceMs: SINCE - forMs } }),
   )
+const inTransition = (to: string) => {
+  const times = { runningMs: 70_000, idleMs: 1000, leftMs: 59_000, isLimitFixed: false }
+  const transition = { to, txid: 40, fileCount: 30, ...times }
+  return { ...down('nn1', NO_ANSWER), ...told('nn1', { transition }) }
+}
 const MEETS = { role: 'standby', session: { state: 'connected' } }
 const atPort = (port: number) => `nn1.example.com:${port}`
 const places = [{ namenodeId: 'nn1', address: atPort(8020), controllerAddress: atPort(8019) }]
@@ -212,6 +217,22 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'NO NameNode says that it is active: nn1 is being fenced',
     finding: 'critical fencing-runs fencing of nn1',
     advice: /^wait: nn2 takes over/,
+    never: FORCE,
+  },
+  'the next one is catching up': {
+    differs: { nameNodes: [inTransition('active'), down('nn2')] },
+    outcome: 'noneActive',
+    says: 'NO NameNode says that it is active: nn1 is catching up',
+    finding: 'critical transition-runs nn1',
+    advice: /^wait\. Its controller waits as long as it works/,
+    never: FORCE,
+  },
+  'the active one is slow to step down': {
+    differs: { nameNodes: [inTransition('standby'), nn2] },
+    outcome: 'noneActive',
+    says: 'NO NameNode says that it is active: nn1 is stepping down',
+    finding: 'critical transition-runs nn1',
+    advice: /^wait\..* baton haadmin -failover nn1 nn2$/,
     never: FORCE,
   },
   'the fencing method hangs': {

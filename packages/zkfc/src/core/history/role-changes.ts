@@ -292,7 +292,7 @@ class ChangeFinder {
       ...(from === undefined ? {} : { from }),
       ...(to === undefined ? {} : { to }),
       ...(isUnseen && seenAt !== undefined ? { lastActiveAt: seenAt } : {}),
-      why: whyOf(events, from) + heldBack(events, from, to),
+      why: whyOf(events, from, to) + heldBack(events, from, to),
       ...(withoutActive === undefined ? {} : { withoutActive }),
       failedCount: events.filter(isFailedTry).length,
       ...(fencedBy === undefined ? {} : { fencedBy }),
@@ -350,13 +350,19 @@ function finderIn(events: readonly ControllerEvent[]): Find {
 }
 
 /** The first row that knows something wins: who asked for it, then what its own controller saw. */
-function whyOf(events: readonly ControllerEvent[], from: string | undefined): string {
+function whyOf(
+  events: readonly ControllerEvent[],
+  from: string | undefined,
+  to: string | undefined,
+): string {
   const find = finderIn(events)
   const because = (cause: string | undefined): string => (cause === undefined ? '' : `: ${cause}`)
   const request = find('gracefulFailoverRequested')
   if (request !== undefined) {
     const ended = find('gracefulFailoverEnded')
-    const failed = ended?.ok === false ? `, which failed${because(ended.cause)}` : ''
+    // A request times out during a long step-down, and the role moves all the same.
+    const isMoved = to === request.namenodeId && !events.some(isFailedTry)
+    const failed = ended?.ok === false && !isMoved ? `, which failed${because(ended.cause)}` : ''
     const reason = request.reason === undefined ? '' : ` (${request.reason})`
     return `${request.caller} asked for a failover to ${request.namenodeId}${reason}${failed}`
   }
@@ -456,8 +462,9 @@ interface Begin {
  * | fell silent                | it was heard last, or later                                     |
  * | was frozen, being cut off  | its controller froze it                                         |
  * | ended                      | its connection ended                                            |
- * | was told to be standby     | it said so: to its own controller, or to the next one's first   |
- * |                            | question. A later yes may be that of a NameNode started anew    |
+ * | was told to be standby     | its own controller told it: clients wait during the step-down   |
+ * | stepped down for the next  | it said so to the first question of the next controller. A      |
+ * |                            | later yes may be that of a NameNode started anew                |
  * | none of these is told here | earlier than the lock was free                                  |
  */
 function beginOf(events: readonly ControllerEvent[], from: string | undefined): Begin | undefined {
@@ -476,9 +483,13 @@ function beginOf(events: readonly ControllerEvent[], from: string | undefined): 
     if (ended !== undefined) return { at: ended.at, precision: 'exact' }
   }
   const stepped = find('standbyEnded', from)
+  const asked = find('standbyStarted', from)
+  const free = find('lockAcquired')
+  if (asked !== undefined && asked.at <= (free?.at ?? Infinity)) {
+    return { at: asked.at, precision: stepped?.ok === true ? 'exact' : 'most' }
+  }
   const said = stepped?.ok === true ? stepped : find('gracefulFenceEnded')
   if (said?.ok === true) return { at: said.at, precision: 'exact' }
-  const free = find('lockAcquired')
   return free && { at: free.at, precision: 'least' }
 }
 

@@ -1,8 +1,8 @@
 /** No NameNode is active: why, by what the controllers say and by what answers. */
 import { ageText } from '@baton/runtime'
 import { adviceOn } from '@baton/zkfc'
-import type { FailureReport, FencingReport } from '@baton/zkfc'
-import { hostOf, idsOf, reportOf, whyNot } from '../answers.ts'
+import type { FailureReport, FencingReport, TransitionReport } from '@baton/zkfc'
+import { hostOf, idsOf, reportOf, told as valueOf, whyNot } from '../answers.ts'
 import { NO_ANSWER, REFUSED, toStart, type NameNodeFacts } from '../facts.ts'
 import { answersOf, type View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
@@ -34,6 +34,11 @@ export const OUTAGE_RULES: readonly Rule[] = [
     find: view => fencesIn(view).map(fence => beingFenced(view, fence)),
   },
   {
+    name: 'transition-runs',
+    severity: 'critical',
+    find: view => transitionsIn(view).map(found => inTransition(view, found)),
+  },
+  {
     name: 'active-hangs',
     severity: 'critical',
     find: view => hanging(view).map(node => hangs(view, node)),
@@ -60,6 +65,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
         frozen(view).length > 0 ||
         hanging(view).length > 0 ||
         fencesIn(view).length > 0 ||
+        transitionsIn(view).length > 0 ||
         failuresIn(view).some(({ failure }) => failure.unfenced !== null)
       if (active.length > 0 || isNamed) return []
       const silent = nameNodes.filter(({ status }) => status.kind !== 'told')
@@ -75,7 +81,8 @@ export function isExplained(view: View, id: string): boolean {
   const isUnfenced = failuresIn(view).some(({ failure }) => failure.unfenced === id)
   const isFenced = fencesIn(view).some(({ fencing }) => fencing.namenodeId === id)
   if (isUnfenced || isFenced || isBeingReplaced(view, id)) return true
-  return [...hanging(view), ...frozen(view)].some(node => node.id === id)
+  const moving = transitionsIn(view).map(({ node }) => node)
+  return [...hanging(view), ...frozen(view), ...moving].some(node => node.id === id)
 }
 
 /** Whether another NameNode has the lock already, and is about to become active in its place. */
@@ -178,6 +185,49 @@ function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
   return { about: `fencing of ${id}`, why, remedy, never: FORCED, gist: `${id} is being fenced` }
 }
 
+interface Transition {
+  readonly node: NameNodeFacts
+  readonly transition: TransitionReport
+}
+
+/** NameNodes that answer no RPC because they are becoming active, or stepping down for a switchover. */
+function transitionsIn({ active, nameNodes }: View): readonly Transition[] {
+  if (active.length > 0) return []
+  return nameNodes.flatMap(node => {
+    const transition = reportOf(node.controller)?.transition
+    return transition ? [{ node, transition }] : []
+  })
+}
+
+function inTransition(view: View, { node, transition }: Transition): Found {
+  const { id } = node
+  const { to, runningMs, leftMs, isLimitFixed } = transition
+  const limit = isLimitFixed
+    ? `Its controller gives up in ${ageText(leftMs)}, because ha.failover-controller.new-active.rpc-timeout.ms is set`
+    : `Its controller waits as long as it works, and otherwise gives up in ${ageText(leftMs)}`
+  const progress = progressText(view, transition)
+  if (to === 'active') {
+    const why = `it has been becoming active for ${ageText(runningMs)}, and reads the edits that it lacks. ${progress}`
+    return { about: id, why, remedy: `wait. ${limit}`, never: FORCED, gist: `${id} is catching up` }
+  }
+  const why = `it has been stepping down for a switchover for ${ageText(runningMs)}, and has to finish other work first, such as saveNamespace. ${progress}`
+  const next = view.candidates[0]?.id ?? 'OTHER'
+  const remedy = `wait. ${limit}. To fence it now, which may kill it: baton haadmin -failover ${id} ${next}`
+  return { about: id, why, remedy, never: FORCED, gist: `${id} is stepping down` }
+}
+
+function progressText(
+  { journalNodes = [] }: View,
+  { to, txid, fileCount, idleMs }: TransitionReport,
+): string {
+  if (txid === null) return 'Its web port has reported no progress yet'
+  const worked = `was last seen to work ${ageText(idleMs)} ago`
+  if (to === 'standby') return `It ${worked}`
+  const lastTxid = Math.max(0, ...journalNodes.map(({ answer }) => valueOf(answer)?.lastTxid ?? 0))
+  const total = lastTxid >= txid ? ` of ${lastTxid}` : ''
+  return `It has finished the segments up to txid ${txid}${total}, has ${fileCount} files and directories, and ${worked}`
+}
+
 function toStartAnew(node: NameNodeFacts): string {
   const start = toStart(node)
   return whyNot(node.status) === REFUSED ? start : `end its process (kill -9), then ${start}`
@@ -209,7 +259,7 @@ function hanging(view: View): readonly NameNodeFacts[] {
   if (active.length > 0 || pauses.length > 0) return stuck
   return nameNodes.filter(node => {
     const isSilent = whyNot(node.status) === NO_ANSWER && !frozen(view).includes(node)
-    return node.id === told?.lock?.namenodeId && isSilent
+    return node.id === told?.lock?.namenodeId && isSilent && !reportOf(node.controller)?.transition
   })
 }
 
