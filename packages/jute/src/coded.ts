@@ -1,6 +1,7 @@
 /**
- * Records that go by with every write have code of their own beside their row: several times as
- * fast, since the engine sees one shape at each place. A test holds the code against the row.
+ * Hand-written readers and writers for the records that every write request uses. They are several
+ * times faster than the generic table-driven code, because V8 sees only one object shape at each
+ * call site. A test checks that they match the record definitions.
  */
 import { ustring } from './types.ts'
 import type { Fields, RecordOf, RecordType, Type } from './types.ts'
@@ -45,7 +46,7 @@ interface SetData {
   readonly version: number
 }
 
-/** Of the request and of the txn. */
+/** The codec for both `SetDataRequest` and `SetDataTxn`, which have the same fields. */
 export const setDataCode: Code<SetData> = {
   read: reader => ({
     path: ustring.read(reader),

@@ -1,6 +1,6 @@
-/** Numbers of ZooKeeper's protocol (3.9 `ZooDefs`, `Watcher`), by name. */
+/** The numeric constants of ZooKeeper's protocol (3.9 `ZooDefs`, `Watcher`). */
 
-/** Transaction ids that are not a client's own count. */
+/** Reserved xids for special packets. Ordinary requests are numbered by the client. */
 export const Xid = {
   notification: -1,
   ping: -2,

@@ -1,6 +1,6 @@
 /**
- * Errors are rows: name, code, and whether the same request may succeed when it is sent again
- * (ZooKeeper 3.9 `KeeperException.Code`).
+ * ZooKeeper's error codes (3.9 `KeeperException.Code`). Each row has the name, the code, and
+ * whether a retry of the same request can succeed.
  */
 export const errorRows = [
   ['ok', 0, false],
@@ -39,7 +39,7 @@ export const errorRows = [
 
 export type ErrorName = (typeof errorRows)[number][0]
 
-/** Code by name. */
+/** Maps each error name to its numeric code. */
 export const ErrorCode = Object.fromEntries(errorRows.map(([name, code]) => [name, code])) as {
   readonly [N in ErrorName]: Extract<(typeof errorRows)[number], readonly [N, number, boolean]>[1]
 }
@@ -50,7 +50,7 @@ export function errorName(code: number): string {
   return byCode.get(code)?.[0] ?? `error ${code}`
 }
 
-/** The row's name, or undefined for a code this table does not know. */
+/** Returns the name of an error code, or undefined if the code is unknown. */
 export function knownErrorName(code: number): ErrorName | undefined {
   return byCode.get(code)?.[0]
 }

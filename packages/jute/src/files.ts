@@ -1,15 +1,19 @@
-/** File headers and the stat that snapshots keep (`persistence.FileHeader`, `StatPersisted`). */
+/**
+ * The header of log and snapshot files, and the stat in snapshots (`FileHeader`, `StatPersisted`).
+ */
 import { int, long, long64, record } from './types.ts'
 import type { TypeOf } from './types.ts'
 
 export const FileHeader = record('FileHeader', { magic: int, version: int, dbid: long64 })
 
-/** "ZKLG" */
+/** The first four bytes of a transaction log file: "ZKLG" in ASCII. */
 export const TXN_LOG_MAGIC = 0x5a4b4c47
-/** "ZKSN" */
+/** The first four bytes of a snapshot file: "ZKSN" in ASCII. */
 export const SNAPSHOT_MAGIC = 0x5a4b534e
 
-/** 60 bytes: a Stat without what the tree knows by itself. */
+/**
+ * The 60-byte stat in a snapshot. It omits `dataLength` and `numChildren`, which the tree derives.
+ */
 export const StatPersisted = record('StatPersisted', {
   czxid: long,
   mzxid: long,

@@ -1,14 +1,16 @@
 import { JuteError } from './reader.ts'
 import { StreamDecoder } from './stream-decoder.ts'
 
-/** Largest frame a stock server or client takes: `jute.maxbuffer`. */
+/**
+ * The default of `jute.maxbuffer`, the largest frame that ZooKeeper's servers and clients accept.
+ */
 export const FRAME_BYTES_MAX = 0xfffff
 
 const LENGTH_BYTES = 4
 
 /**
- * Gives the payloads of frames, which have a four-byte big-endian length in front. Refuses one that is
- * negative or above the limit.
+ * Splits a stream into the payloads of frames, each of which starts with a four-byte big-endian
+ * length. Throws `JuteError` if a length is negative or exceeds the limit.
  */
 export class FrameDecoder extends StreamDecoder<Buffer> {
   readonly frameBytesMax: number
@@ -18,7 +20,7 @@ export class FrameDecoder extends StreamDecoder<Buffer> {
     this.frameBytesMax = frameBytesMax
   }
 
-  /** Whole frames among the bytes that wait; counting ends at a length that is not allowed. */
+  /** Counts the complete frames in the buffered bytes. Counting stops at a negative length. */
   countPending(): number {
     const all = Buffer.concat(this.pending)
     let count = 0
@@ -49,7 +51,7 @@ export class FrameDecoder extends StreamDecoder<Buffer> {
   }
 }
 
-/** A payload with its length in front. */
+/** Creates a frame by putting the four-byte length in front of a payload. */
 export function frame(payload: Uint8Array): Buffer {
   const out = Buffer.allocUnsafe(LENGTH_BYTES + payload.byteLength)
   out.writeInt32BE(payload.byteLength, 0)

@@ -1,6 +1,6 @@
 /**
- * A 64-bit integer as two 32-bit halves. `Buffer` reads and writes BigInts by shifting them, which
- * makes several on the way; a session's id goes through here with every txn.
+ * Converts between a 64-bit BigInt and its two 32-bit halves. `Buffer`'s own BigInt methods create
+ * several temporary BigInts, which is too slow for the session ID in every txn.
  */
 const view = new DataView(new ArrayBuffer(8))
 
@@ -10,13 +10,13 @@ export function bigIntOf(high: number, low: number): bigint {
   return view.getBigInt64(0)
 }
 
-/** As signed 32 bits. */
+/** Returns the upper 32 bits as a signed integer. */
 export function highHalf(value: bigint): number {
   view.setBigInt64(0, value)
   return view.getInt32(0)
 }
 
-/** As signed 32 bits. */
+/** Returns the lower 32 bits as a signed integer. */
 export function lowHalf(value: bigint): number {
   view.setBigInt64(0, value)
   return view.getInt32(4)

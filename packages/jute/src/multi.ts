@@ -1,6 +1,7 @@
 /**
- * multi and multiRead: repeated {MultiHeader, body}, ended by a header of type -1. The header's
- * type chooses the body's table (ZooKeeper 3.9 `MultiOperationRecord`, `MultiResponse`).
+ * The requests and responses of multi and multiRead (ZooKeeper 3.9 `MultiOperationRecord`,
+ * `MultiResponse`). Each is a sequence of MultiHeader and body pairs, ended by a header of type -1.
+ * The type in a header determines the record type of its body.
  */
 import { OpCode, wireOperations } from './operations.ts'
 import { JuteError } from './reader.ts'
@@ -35,13 +36,15 @@ export type MultiResult =
 
 const NOTHING: Type<undefined> = { name: 'nothing', read: () => undefined, write() {} }
 
-/** Of a part that asks. */
+/** Returns the request record of an operation, or undefined if a multi may not contain it. */
 function requestOf(type: number): AnyType | undefined {
   const row = wireOperations[type]
   return row?.listedAs === undefined ? undefined : row.request
 }
 
-/** Of a part that answers; some are answered as another operation. */
+/**
+ * Returns the response record for a result type. createContainer and createTTL respond as create2.
+ */
 function responseOf(type: number): AnyType | undefined {
   const row = wireOperations[type]
   return row?.listedAs === type ? (row.response ?? NOTHING) : undefined

@@ -1,8 +1,8 @@
 /**
- * ZooKeeper's operations: the number of each, and a row with the records that carry it over the wire
- * and into the log. Lists of operations (`multi.ts`), the log and a server's answers come from here. An
- * operation that only reads, and that no list may hold, has no row: its few fields are read and written
- * where it is answered.
+ * ZooKeeper's operations: their op codes, and a table of the records that represent each operation
+ * on the wire and in the transaction log. `multi.ts`, the log and the server's responses use this
+ * table. Read operations that a multi cannot contain have no row; their handlers encode and decode
+ * them directly.
  */
 import * as records from './records.ts'
 import * as txns from './txns.ts'
@@ -53,13 +53,16 @@ export function opCodeName(code: number): string {
 }
 
 export interface WireOperation {
-  /** The request's body; absent: it has none. */
+  /** The record of the request body. Absent if the request has no body. */
   readonly request?: RecordType<Fields>
-  /** Absent: the reply is its header. */
+  /** The record of the response body. Absent if the reply consists of only a header. */
   readonly response?: RecordType<Fields>
-  /** What the log keeps of it. */
+  /** The record that the transaction log stores for this operation. */
   readonly txn?: AnyType
-  /** The type that its answer has in the answer to a list; absent: no list may hold it. */
+  /**
+   * The op code of this operation's result in a multi response. Absent if a multi may not contain
+   * it.
+   */
   readonly listedAs?: OpCode
 }
 
@@ -115,7 +118,7 @@ export const wireOperations: Readonly<Record<number, WireOperation>> = {
     response: records.GetDataResponse,
     txn: txns.SetDataTxn,
   },
-  // What a learner forwards; clients have a connect request.
+  // Only learners send this request, to the leader. Clients send a ConnectRequest instead.
   [OpCode.createSession]: { request: txns.CreateSessionTxn, txn: txns.CreateSessionTxn },
   [OpCode.closeSession]: { txn: txns.CloseSessionTxn },
   [OpCode.error]: { response: records.ErrorResponse, txn: txns.ErrorTxn, listedAs: OpCode.error },

@@ -1,10 +1,11 @@
 /**
- * What servers of an ensemble tell each other once one leads (ZooKeeper 3.9 `QuorumPacket`,
- * `Leader`, `LearnerInfo`). Packets follow one another on the stream without a length before them:
+ * The packets between a leader and its learners (ZooKeeper 3.9 `QuorumPacket`, `Leader`,
+ * `LearnerInfo`). A packet has this layout:
  *
- *   type i32, zxid i64, data buffer, authinfo vector of Id (-1: none)
+ *   type i32, zxid i64, data buffer, authinfo vector of Id (-1 if absent)
  *
- * so that only the parser knows where one ends, and a snapshot may lie between two of them.
+ * Packets have no length prefix, so the end of a packet is found only by parsing it. A snapshot can
+ * be sent on the same stream between two packets.
  */
 import { JuteError, Reader } from './reader.ts'
 import { Id } from './records.ts'
@@ -49,63 +50,69 @@ const packetNames = new Map<number, string>(
   Object.entries(PacketType).map(([name, type]) => [type, name.toUpperCase()]),
 )
 
-/** PROPOSAL, ACK, … as ZooKeeper's logs have them. */
+/** Returns the name of a packet type as in ZooKeeper's logs, such as PROPOSAL or ACK. */
 export function packetTypeName(type: number): string {
   return packetNames.get(type) ?? `type ${type}`
 }
 
 export interface QuorumPacket {
   readonly type: number
-  /** -1 where a type has none. */
+  /** This is -1 for packet types that have no zxid. */
   readonly zxid: number
   readonly data: Buffer | null
   readonly authinfo: readonly Id[] | null
 }
 
-/** The protocol since ZooKeeper 3.4 ("ZAB 1.0"). */
+/** The protocol version since ZooKeeper 3.4 ("ZAB 1.0"). */
 export const ZAB_PROTOCOL_VERSION = 0x10000
 
-/*
- * The data of packets. What stands last and may be missing is said by servers of ours alone; Java's
- * read what they know and pass over the rest.
+/**
+ * The records below are the data of packets. Except for `configVersion`, the `trailing` fields are
+ * Baton's extensions. Java servers do not send them, and ignore them when they receive them.
  */
 
-/** Of FOLLOWERINFO and OBSERVERINFO. The packet's zxid has the epoch it accepted. */
+/**
+ * The data of FOLLOWERINFO and OBSERVERINFO. The packet's zxid carries the learner's
+ * `acceptedEpoch`.
+ */
 export const LearnerInfo = record('LearnerInfo', {
   serverId: long64,
   protocolVersion: int,
-  /** Since 3.5. */
+  /** The version of the learner's quorum configuration. ZooKeeper sends it since 3.5. */
   configVersion: trailing(long),
-  /** Its history is its own, also where that is empty. */
+  /** True if the learner's history is valid even if it is empty, as in a newly founded ensemble. */
   isFounded: trailing(boolean),
 })
 
-/** Of LEADERINFO. The packet's zxid has the new epoch. */
+/** The data of LEADERINFO. The packet's zxid carries the new epoch. */
 export const LeaderInfo = record('LeaderInfo', {
   protocolVersion: int,
-  /** No leader served between that epoch and this one. */
+  /** Sent only by a Baton leader. No leader has served between `historyEpoch` and the new epoch. */
   ours: trailing(record('OurLeaderInfo', { isOurs: boolean, historyEpoch: int })),
-  /** When its ensemble was founded, in ms since 1970, where that is known. */
+  /** The time at which the leader's ensemble was founded, in ms since 1970, if it is known. */
   foundedAtMs: trailing(long),
 })
 
-/** For `currentEpoch` in ACKEPOCH: the promise does not count, it was given before. */
+/**
+ * The `currentEpoch` in ACKEPOCH if the learner had already accepted the new epoch. Such an
+ * acknowledgement does not count toward the quorum.
+ */
 export const PROMISED_BEFORE = -1
 
-/** Of ACKEPOCH. The packet's zxid is the end of the learner's log. */
+/** The data of ACKEPOCH. The packet's zxid is the last zxid in the learner's log. */
 export const AckEpoch = record('AckEpoch', {
   currentEpoch: int,
-  /** Nothing up to there can be taken back by a TRUNC: it is in the oldest snapshot. */
+  /** The zxid of the learner's oldest snapshot. TRUNC cannot remove txns up to this zxid. */
   baseZxid: trailing(long),
 })
 
 /**
- * Of COMMITANDACTIVATE and INFORMANDACTIVATE: who is to lead from then on and, in the latter, the txn
- * that INFORM has.
+ * The data of COMMITANDACTIVATE and INFORMANDACTIVATE, which commit a reconfiguration. `leader` is
+ * the designated leader. Only INFORMANDACTIVATE has a `txn`, in the same format as INFORM.
  */
 export const Activation = record('Activation', { leader: long64, txn: rest })
 
-/** Of REQUEST, with who asks as the packet's authinfo. */
+/** The data of REQUEST. The packet's authinfo carries the identities of the client. */
 export const ForwardedRequest = record('ForwardedRequest', {
   sessionId: long64,
   cxid: int,
@@ -113,33 +120,39 @@ export const ForwardedRequest = record('ForwardedRequest', {
   body: rest,
 })
 
-/** Of REVALIDATE to a leader. `keeps`: for a connection that has the session already. */
+/**
+ * The data of a REVALIDATE from a learner to the leader. `keeps` is true if an existing connection
+ * wants to keep its session, and false if a client has reconnected.
+ */
 export const Revalidate = record('Revalidate', {
   sessionId: long64,
   timeoutMs: int,
   keeps: trailing(boolean),
 })
 
-/** Of REVALIDATE, the leader's answer. */
+/** The data of the leader's response to REVALIDATE. */
 export const Revalidated = record('Revalidated', {
   sessionId: long64,
   isValid: boolean,
   keeps: trailing(boolean),
 })
 
-/** Of PING to a leader: whom the learner heard since the last one. */
+/** The data of a learner's PING: the sessions that have been active since its previous PING. */
 export const TouchedSessions = toTheEnd(
   record('TouchedSession', { sessionId: long64, timeoutMs: int }),
 )
 
 const AuthInfo = nullableVector(Id)
 const NONE = -1
-/** type, zxid, and the length of data. */
+/** The size of the type, the zxid and the data length at the start of a packet. */
 const HEAD_BYTES = 16
 const ZXID_AT = 4
 const DATA_LENGTH_AT = 12
 const INT_BYTES = 4
-/** Of all identities in a packet: Java's learners pass on as many as a client likes to prove. */
+/**
+ * The size limit for a packet's authinfo. It is large because Java learners forward any number of
+ * identities that a client has added.
+ */
 const AUTHINFO_BYTES_MAX = 16 * 1024 * 1024
 
 export function writeQuorumPacket(
@@ -156,7 +169,7 @@ export function writeQuorumPacket(
   else AuthInfo.write(writer, authinfo)
 }
 
-/** Cuts a stream into packets; a snapshot between them is taken over by `takeRest`. */
+/** Splits a stream into packets. To read a snapshot between packets, stop and call `takeRest`. */
 export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
   readonly #dataBytesMax: number
 
@@ -184,7 +197,7 @@ export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
     }
   }
 
-  /** undefined where the packet is not whole yet. */
+  /** Returns the end offset of the packet at `at`, or undefined if it is incomplete. */
   #packetEnd(all: Buffer, at: number): number | undefined {
     const left = all.length - at
     if (left < HEAD_BYTES) return this.#need(HEAD_BYTES)
@@ -222,7 +235,9 @@ export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
   }
 }
 
-/** A zxid no server of ours can have is garbage, but the parser does not judge that: -2. */
+/**
+ * Reads a zxid. A value beyond 2^53 becomes `UNREADABLE_ZXID`, and the caller decides how to react.
+ */
 function readZxid(buffer: Buffer, at: number): number {
   const value = buffer.readInt32BE(at) * 0x1_0000_0000 + buffer.readUInt32BE(at + 4)
   return Number.isSafeInteger(value) ? value : UNREADABLE_ZXID

@@ -1,13 +1,13 @@
 import { bigIntOf } from './long64.ts'
 
-/** The bytes are not what the table says they should be; the message names the type. */
+/** The bytes are not a valid encoding of the expected type. The message names the type. */
 export class JuteError extends Error {
   override readonly name = 'JuteError'
 }
 
 /**
- * Reads jute's big-endian primitives from one buffer. Every length is checked against what is left,
- * so hostile bytes end in a `JuteError` and never in a large allocation.
+ * Reads jute's big-endian primitives from one buffer. Every length is checked against the remaining
+ * bytes, so malicious input causes a `JuteError` instead of a large allocation.
  */
 export class Reader {
   readonly buffer: Buffer
@@ -21,7 +21,7 @@ export class Reader {
     this.end = end
   }
 
-  /** Of the same bytes as `buffer`. */
+  /** A `DataView` over the same memory as `buffer`. */
   get view(): DataView {
     if (this.#view !== undefined) return this.#view
     const { buffer, byteOffset, byteLength } = this.buffer
@@ -32,7 +32,7 @@ export class Reader {
     return this.end - this.offset
   }
 
-  /** Moves on by `length` bytes and returns where they begin. */
+  /** Advances by `length` bytes and returns the offset at which they start. */
   take(length: number, what: string): number {
     const at = this.offset
     if (length < 0 || length > this.end - at) {
@@ -46,7 +46,7 @@ export class Reader {
     return intAt(this.buffer, this.take(4, 'int'))
   }
 
-  /** A long that fits a double; zxids, times and versions do. */
+  /** Reads a long that must be a safe integer, such as a zxid, a time or a version. */
   long(): number {
     const at = this.take(8, 'long')
     const value = intAt(this.buffer, at) * 0x1_0000_0000 + (intAt(this.buffer, at + 4) >>> 0)
@@ -63,7 +63,7 @@ export class Reader {
     return this.buffer[this.take(1, 'boolean')] !== 0
   }
 
-  /** A view, not a copy; null for length -1. */
+  /** Reads a length-prefixed buffer without copying it. Returns null if the length is -1. */
   bytes(): Uint8Array | null {
     const length = this.int()
     if (length === -1) return null
@@ -71,7 +71,7 @@ export class Reader {
     return this.buffer.subarray(at, at + length)
   }
 
-  /** null for length -1. Bytes that are not UTF-8 become U+FFFD, as in Java. */
+  /** Reads a string, or null if the length is -1. Invalid UTF-8 becomes U+FFFD, as in Java. */
   string(): string | null {
     const length = this.int()
     if (length === -1) return null
@@ -80,13 +80,13 @@ export class Reader {
   }
 }
 
-/** The same memory. */
+/** Returns a `Buffer` that shares its memory with `bytes`. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   if (Buffer.isBuffer(bytes)) return bytes
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** `readInt32BE` checks again what `take` has checked. */
+/** Reads a big-endian int. Unlike `readInt32BE`, it does not repeat the bounds check of `take`. */
 function intAt(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) << 24) |

@@ -1,4 +1,4 @@
-/** Frames of a Java controller and an Apache ZooKeeper 3.8, as they went over the wire. */
+/** Frames recorded between a Java failover controller and Apache ZooKeeper 3.8. */
 import { describe, expect, test } from 'vitest'
 import * as jute from './index.ts'
 import { encode, frame, OpCode, Reader, Writer } from './index.ts'
@@ -27,7 +27,7 @@ const rootStat = {
   pzxid: 5,
 }
 
-/** Frame in hex, and its records in order. */
+/** Each row has a name, the frame in hex, and the frame's records in order. */
 const captured: readonly (readonly [string, string, readonly Part[]])[] = [
   [
     'connect request',

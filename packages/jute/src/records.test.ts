@@ -6,7 +6,7 @@ import { vector, Writer } from './index.ts'
 import type { AnyType, RecordType } from './index.ts'
 import { allRecords, multiRequests, multiResponses, valuesOf } from '../test/arbitrary.ts'
 
-/** Reads or throws `JuteError`; anything else is the decoder's own fault. */
+/** Decodes the bytes and ignores a `JuteError`. Any other error is a bug in the decoder. */
 function survive(type: AnyType, bytes: Uint8Array): void {
   try {
     decode(type, bytes)

@@ -1,6 +1,7 @@
 /**
- * The client protocol as tables (ZooKeeper 3.9 `zookeeper.jute`, modules `data` and `proto`). One
- * line a field, in wire order; the type, the reader and the writer come from the one table.
+ * The records of the client protocol (ZooKeeper 3.9 `zookeeper.jute`, modules `data` and `proto`).
+ * Each definition lists its fields in wire order, and provides the TypeScript type, the reader and
+ * the writer.
  */
 import { coded, setDataCode } from './coded.ts'
 import {
@@ -23,7 +24,7 @@ export type Id = TypeOf<typeof Id>
 export const ACL = record('ACL', { perms: int, id: Id })
 export type ACL = TypeOf<typeof ACL>
 
-/** 68 bytes. `ephemeralOwner` is the session id, or 0n. */
+/** The 68-byte stat of a znode. `ephemeralOwner` is the owner's session ID, or 0n. */
 export const Stat = record('Stat', {
   czxid: long,
   mzxid: long,
@@ -39,7 +40,7 @@ export const Stat = record('Stat', {
 })
 export type Stat = TypeOf<typeof Stat>
 
-/** The first 44 bytes of both connect messages; one more byte, `readOnly`, may follow (3.4). */
+/** A client's handshake. Since ZooKeeper 3.4, a `readOnly` byte can follow it and its response. */
 export const ConnectRequest = record('ConnectRequest', {
   protocolVersion: int,
   lastZxidSeen: long,
@@ -95,11 +96,14 @@ export type DeleteRequest = TypeOf<typeof DeleteRequest>
 export const CheckVersionRequest = record('CheckVersionRequest', { path: ustring, version: int })
 export type CheckVersionRequest = TypeOf<typeof CheckVersionRequest>
 
-/** exists, getData, getChildren and getChildren2 all ask with this shape. */
+/** The request body of exists, getData, getChildren and getChildren2. */
 export const PathAndWatchRequest = record('PathAndWatchRequest', { path: ustring, watch: boolean })
 export type PathAndWatchRequest = TypeOf<typeof PathAndWatchRequest>
 
-/** getACL, sync, getEphemerals (a prefix), getAllChildrenNumber, deleteContainer. */
+/**
+ * The request body of getACL, sync, getEphemerals (where `path` is a prefix), getAllChildrenNumber
+ * and deleteContainer.
+ */
 export const PathRequest = record('PathRequest', { path: ustring })
 export type PathRequest = TypeOf<typeof PathRequest>
 
@@ -155,7 +159,7 @@ export type SetWatches2 = TypeOf<typeof SetWatches2>
 export const AddWatchRequest = record('AddWatchRequest', { path: ustring, mode: int })
 export type AddWatchRequest = TypeOf<typeof AddWatchRequest>
 
-/** checkWatches and removeWatches. */
+/** The request body of checkWatches and removeWatches. */
 export const WatcherTypeRequest = record('WatcherTypeRequest', { path: ustring, type: int })
 export type WatcherTypeRequest = TypeOf<typeof WatcherTypeRequest>
 
@@ -188,10 +192,10 @@ export type ReconfigRequest = TypeOf<typeof ReconfigRequest>
 
 export const MultiHeader = record('MultiHeader', { type: int, done: boolean, err: int })
 
-/** `world:anyone` with every permission. */
+/** Grants every permission to `world:anyone`. */
 export const OPEN_ACL_UNSAFE: readonly ACL[] = [
   { perms: 31, id: { scheme: 'world', id: 'anyone' } },
 ]
 export const READ_ACL_UNSAFE: readonly ACL[] = [{ perms: 1, id: { scheme: 'world', id: 'anyone' } }]
-/** Every permission to whoever the connection authenticated as. */
+/** Grants every permission to the identities as which the connection has authenticated. */
 export const CREATOR_ALL_ACL: readonly ACL[] = [{ perms: 31, id: { scheme: 'auth', id: '' } }]

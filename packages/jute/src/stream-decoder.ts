@@ -1,22 +1,28 @@
 import { asBuffer } from './reader.ts'
 
-/** Cuts a byte stream into units. Holds at most one unit's bytes more than what was last pushed. */
+/**
+ * Splits a byte stream into units, such as frames or packets. It buffers at most one incomplete
+ * unit in addition to the bytes of the last push.
+ */
 export abstract class StreamDecoder<Unit> {
-  /** What has come of the next unit, in the pieces it came in: they are joined once. */
+  /** The buffered chunks. They are concatenated only when enough bytes have arrived. */
   protected pending: Buffer[] = []
-  /** How many bytes the next unit takes as far as is known; nothing can be cut before. */
+  /**
+   * The minimum size of the next unit. Decoding is not attempted until this many bytes are
+   * buffered.
+   */
   protected neededBytes = 0
   #pendingBytes = 0
 
-  /** Bytes that wait for the rest of their unit, or for a reader that stopped. */
+  /** The number of buffered bytes, from an incomplete unit or left over after `onUnit` stopped. */
   get pendingBytes(): number {
     return this.#pendingBytes
   }
 
   /**
-   * Calls `onUnit` with each whole unit, whose bytes are a view that stays valid. `onUnit` returns
-   * false to stop; what is left is kept for the next push. Throws `JuteError` on what cannot be a
-   * unit; the stream is then beyond repair.
+   * Calls `onUnit` for each complete unit. The unit's bytes are a view that stays valid. If
+   * `onUnit` returns false, decoding stops and the remaining bytes are kept for the next push.
+   * Throws `JuteError` on malformed input, after which the stream is unusable.
    */
   push(bytes: Uint8Array, onUnit: (unit: Unit) => boolean | void): void {
     this.keep(bytes)
@@ -29,13 +35,13 @@ export abstract class StreamDecoder<Unit> {
     this.#pendingBytes = all.length - at
   }
 
-  /** Keeps bytes without cutting them: the next push begins with them. */
+  /** Buffers bytes without decoding them. The next `push` decodes them first. */
   keep(bytes: Uint8Array): void {
     if (bytes.byteLength > 0) this.pending.push(asBuffer(bytes))
     this.#pendingBytes += bytes.byteLength
   }
 
-  /** What has come and was not handed over; the decoder forgets it. */
+  /** Removes and returns all buffered bytes that have not been decoded. */
   takeRest(): Buffer {
     const rest = Buffer.concat(this.pending)
     this.pending = []
@@ -44,6 +50,9 @@ export abstract class StreamDecoder<Unit> {
     return rest
   }
 
-  /** Returns where the first unit begins that was not handed over; may set `neededBytes`. */
+  /**
+   * Decodes units from `all` and returns the offset of the first unused byte. May set
+   * `neededBytes`.
+   */
   protected abstract cut(all: Buffer, onUnit: (unit: Unit) => boolean | void): number
 }

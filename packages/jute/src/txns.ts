@@ -1,4 +1,6 @@
-/** What the txn log and proposals carry (`zookeeper.jute`, modules `txn` and `persistence`). */
+/**
+ * The records in the transaction log and in proposals (`zookeeper.jute`, `txn` and `persistence`).
+ */
 import { coded, setDataCode, txnHeaderCode } from './coded.ts'
 import { ACL } from './records.ts'
 import {
@@ -14,7 +16,9 @@ import {
 } from './types.ts'
 import type { TypeOf } from './types.ts'
 
-/** 32 bytes before every txn. `clientId` is the session; `cxid` the client's xid. */
+/**
+ * The 32-byte header of every txn. `clientId` is the session ID, and `cxid` is the request's xid.
+ */
 export const TxnHeader = coded(
   record('TxnHeader', { clientId: long64, cxid: int, zxid: long, time: long, type: int }),
   txnHeaderCode,
@@ -24,7 +28,7 @@ export type TxnHeader = TypeOf<typeof TxnHeader>
 export const TxnDigest = record('TxnDigest', { version: int, treeDigest: long64 })
 export type TxnDigest = TypeOf<typeof TxnDigest>
 
-/** For create and create2. `parentCVersion` is the parent's new one. */
+/** The txn of create and create2. `parentCVersion` is the parent's cversion after the create. */
 export const CreateTxn = record('CreateTxn', {
   path: ustring,
   data: buffer,
@@ -54,7 +58,7 @@ export type CreateTTLTxn = TypeOf<typeof CreateTTLTxn>
 export const DeleteTxn = record('DeleteTxn', { path: ustring })
 export type DeleteTxn = TypeOf<typeof DeleteTxn>
 
-/** `version` is the new one. */
+/** The txn of setData. `version` is the znode's version after the write. */
 export const SetDataTxn = coded(
   record('SetDataTxn', { path: ustring, data: buffer, version: int }),
   setDataCode,
@@ -74,14 +78,16 @@ export type CheckVersionTxn = TypeOf<typeof CheckVersionTxn>
 export const CreateSessionTxn = record('CreateSessionTxn', { timeOut: int })
 export type CreateSessionTxn = TypeOf<typeof CreateSessionTxn>
 
-/** The ephemerals to delete (since 3.6; the record may be absent in older logs). */
+/**
+ * Lists the session's ephemeral znodes, which are deleted. Logs from before 3.6 lack this record.
+ */
 export const CloseSessionTxn = record('CloseSessionTxn', { paths2Delete: vector(ustring) })
 export type CloseSessionTxn = TypeOf<typeof CloseSessionTxn>
 
 export const ErrorTxn = record('ErrorTxn', { err: int })
 export type ErrorTxn = TypeOf<typeof ErrorTxn>
 
-/** One part of a multi: its type and its own record's bytes. */
+/** One operation in a multi txn: its op code and its encoded txn record. */
 export const SubTxn = record('Txn', { type: int, data: buffer })
 export type SubTxn = TypeOf<typeof SubTxn>
 

@@ -1,7 +1,7 @@
 import { JuteError, Reader } from './reader.ts'
 import { Writer } from './writer.ts'
 
-/** One row's type: a reader and a writer that are each other's inverse. */
+/** A jute type: a reader and a writer that are inverses of each other. */
 export interface Type<T> {
   readonly name: string
   read(reader: Reader): T
@@ -16,14 +16,16 @@ export const int: Type<number> = {
   write: (writer, value) => writer.int(value),
 }
 
-/** 64 bits that fit a double: zxids, times, counts. */
+/** A 64-bit integer that is represented as a number. It is used for zxids, times and counts. */
 export const long: Type<number> = {
   name: 'long',
   read: reader => reader.long(),
   write: (writer, value) => writer.long(value),
 }
 
-/** 64 bits that need all of them: session ids, digests, TTL owners. */
+/**
+ * A 64-bit integer that is represented as a BigInt. It is used for session IDs, digests and owners.
+ */
 export const long64: Type<bigint> = {
   name: 'long64',
   read: reader => reader.long64(),
@@ -36,14 +38,14 @@ export const boolean: Type<boolean> = {
   write: (writer, value) => writer.boolean(value),
 }
 
-/** May be null, which is not the same as empty. Reading gives a view of the frame. */
+/** A byte array or null, which differs from an empty array. Reading does not copy the bytes. */
 export const buffer: Type<Uint8Array | null> = {
   name: 'buffer',
   read: reader => reader.bytes(),
   write: (writer, value) => writer.bytes(value),
 }
 
-/** A string that must be there: null on the wire is an error. */
+/** A string that must not be null. Reading a null throws `JuteError`. */
 export const ustring: Type<string> = {
   name: 'ustring',
   read(reader) {
@@ -54,20 +56,25 @@ export const ustring: Type<string> = {
   write: (writer, value) => writer.string(value),
 }
 
-/** A string that may be empty, for which kazoo writes null. */
+/**
+ * A string for which null is read as empty, because the kazoo client writes empty strings as null.
+ */
 export const emptiable: Type<string> = {
   name: 'ustring',
   read: reader => reader.string() ?? '',
   write: (writer, value) => writer.string(value),
 }
 
-/** The element's type is kept, so that tests and tools can walk the tables. */
+/**
+ * A vector type. It exposes its element type so that tests and tools can inspect record
+ * definitions.
+ */
 export interface VectorType<T, V> extends Type<V> {
   readonly element: Type<T>
   readonly nullable: boolean
 }
 
-/** A vector that must be there. */
+/** A vector that must not be null. */
 export function vector<T>(element: Type<T>): VectorType<T, readonly T[]> {
   const inner = nullableVector(element)
   return {
@@ -92,7 +99,7 @@ export function nullableVector<T>(element: Type<T>): VectorType<T, readonly T[] 
     read(reader) {
       const count = reader.int()
       if (count === -1) return null
-      // Every element takes at least one byte, so a count beyond what is left is a lie.
+      // Every element takes at least one byte, so a count above the remaining bytes is invalid.
       if (count < 0 || count > reader.remaining) throw new JuteError(`${name}: count ${count}`)
       const values: T[] = []
       for (let i = 0; i < count; i++) values.push(element.read(reader))
@@ -106,7 +113,7 @@ export function nullableVector<T>(element: Type<T>): VectorType<T, readonly T[] 
   }
 }
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- a table mixes any types of rows
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- fields can have any type
 export type AnyType = Type<any>
 export type Fields = Readonly<Record<string, AnyType>>
 export type RecordOf<F extends Fields> = { readonly [K in keyof F]: TypeOf<F[K]> }
@@ -115,7 +122,7 @@ export interface RecordType<F extends Fields> extends Type<RecordOf<F>> {
   readonly fields: F
 }
 
-/** A record is its fields in the order written; the wire has no tags. */
+/** Defines a record. Its fields are encoded in the order listed, without tags. */
 export function record<F extends Fields>(name: string, fields: F): RecordType<F> {
   const rows = Object.entries(fields) as [string, Type<unknown>][]
   return {
@@ -137,7 +144,7 @@ export interface TrailingType<T> extends Type<T | undefined> {
   readonly present: Type<T>
 }
 
-/** What may be missing at the end: later versions, or servers of ours, say more than others. */
+/** An optional field at the end of a record, which only newer versions or Baton's servers send. */
 export function trailing<T>(type: Type<T>): TrailingType<T> {
   return {
     name: `${type.name}?`,
@@ -149,7 +156,7 @@ export function trailing<T>(type: Type<T>): TrailingType<T> {
   }
 }
 
-/** As many as there are up to the end, without a count before them. */
+/** A list that has no count and extends to the end of the input. */
 export function toTheEnd<T>(type: Type<T>): VectorType<T, readonly T[]> {
   return {
     name: `${type.name}...`,
@@ -166,21 +173,21 @@ export function toTheEnd<T>(type: Type<T>): VectorType<T, readonly T[]> {
   }
 }
 
-/** All bytes up to the end. Reading gives a view. */
+/** All remaining bytes of the input. Reading does not copy them. */
 export const rest: Type<Uint8Array> = {
   name: 'rest',
   read: reader => reader.buffer.subarray(reader.take(reader.remaining, 'rest'), reader.end),
   write: (writer, value) => writer.raw(value),
 }
 
-/** The bytes of one value. */
+/** Encodes one value into a new buffer. */
 export function encode<T>(type: Type<T>, value: T): Buffer {
   const writer = new Writer()
   type.write(writer, value)
   return writer.finish()
 }
 
-/** The same, and undefined for null and for bytes that are no such value. */
+/** Like `decode`, but returns undefined if `bytes` is null or malformed. */
 export function decodeIfValid<T>(type: Type<T>, bytes: Uint8Array | null): T | undefined {
   if (bytes === null) return undefined
   try {
@@ -191,7 +198,7 @@ export function decodeIfValid<T>(type: Type<T>, bytes: Uint8Array | null): T | u
   }
 }
 
-/** Reads one value; what follows it is left alone. Throws `JuteError`. */
+/** Decodes one value and ignores any bytes after it. Throws `JuteError` if it is malformed. */
 export function decode<T>(type: Type<T>, bytes: Uint8Array): T {
   return type.read(new Reader(bytes))
 }

@@ -11,7 +11,7 @@ export class Writer {
     this.buffer = Buffer.allocUnsafe(initialBytes)
   }
 
-  /** Makes room for `length` bytes, moves on, and returns where they begin. */
+  /** Reserves `length` bytes at the current position and returns the offset at which they start. */
   reserve(length: number): number {
     const at = this.offset
     const needed = at + length
@@ -61,13 +61,13 @@ export class Writer {
     this.buffer.write(value, at, length, 'utf8')
   }
 
-  /** Bytes as they are, without a length. */
+  /** Writes bytes without a length prefix. */
   raw(value: Uint8Array): void {
     const at = this.reserve(value.byteLength)
     this.buffer.set(value, at)
   }
 
-  /** What was written, as a view. The writer must not be used afterwards. */
+  /** Returns the written bytes without copying them. The writer must not be used afterwards. */
   finish(): Buffer {
     return this.buffer.subarray(0, this.offset)
   }

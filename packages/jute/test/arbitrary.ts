@@ -1,9 +1,9 @@
-/** Any value of any type of the tables, made from the tables themselves. */
+/** Generators of random values for property tests, derived from the record definitions. */
 import fc from 'fast-check'
 import * as jute from '../src/index.ts'
 import type { AnyType } from '../src/index.ts'
 
-/** U+FEFF, where a text begins with it, is no mark of an encoding. */
+/** Some strings start with U+FEFF, which must not be stripped as a byte-order mark. */
 const text = fc
   .tuple(fc.constantFrom('', '\ufeff'), fc.string({ unit: 'grapheme', maxLength: 12 }))
   .map(([begin, rest]) => begin + rest)
