@@ -1,19 +1,19 @@
 /**
- * Resolves once no microtask is left: node runs `nextTick` callbacks only when that queue is empty,
- * however many promises settled promises made.
+ * Resolves when the microtask queue is empty, however long the chain of promises is. This works
+ * because Node runs a `nextTick` callback only after draining that queue.
  */
 export function microtasksEnd(): Promise<void> {
   return new Promise(atNextTick)
 }
 
-/** Lets the real event loop turn once. */
+/** Yields to the real event loop for one iteration. */
 export function breathe(): Promise<void> {
   return new Promise(resolve => {
     setImmediate(resolve)
   })
 }
 
-/** Hears of promises that were rejected and that nobody awaits; the answer stops it. */
+/** Calls `run` for each unhandled promise rejection. Returns a function that stops watching. */
 export function watchRejections(run: (error: unknown) => void): () => void {
   process.on('unhandledRejection', run)
   return () => process.off('unhandledRejection', run)

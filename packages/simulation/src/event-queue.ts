@@ -1,4 +1,4 @@
-/** What is to happen at a virtual time; `run` is undefined once cancelled or done. */
+/** An action scheduled at a virtual time. `run` is undefined once it has been cancelled or run. */
 export interface SimEvent {
   readonly at: number
   readonly order: number
@@ -7,7 +7,7 @@ export interface SimEvent {
 
 const COMPACT_COUNT_MIN = 1024
 
-/** A binary heap by time, then by the order of scheduling. */
+/** A binary heap of events, ordered by time and then by the order in which they were scheduled. */
 export class EventQueue {
   #heap: SimEvent[] = []
   #order = 0
@@ -34,7 +34,7 @@ export class EventQueue {
     }
   }
 
-  /** The next event that was not cancelled, left in place. */
+  /** Returns the next event that was not cancelled, without removing it. */
   peek(): SimEvent | undefined {
     for (;;) {
       const first = this.#heap[0]
@@ -50,7 +50,7 @@ export class EventQueue {
     return first
   }
 
-  /** Sorted is a heap too. */
+  /** Removes the cancelled events. A sorted array is a valid heap. */
   #compact(): void {
     this.#heap = this.#heap.filter(event => event.run !== undefined)
     this.#heap.sort((a, b) => (before(a, b) ? -1 : 1))

@@ -1,9 +1,11 @@
 /**
- * One end of a simulated link. The kernel's part (`arrive`, `fail`, `abandon`) goes on while the
- * process is stopped; handlers are called in turns of the process only.
+ * One end of a simulated TCP connection. The kernel's side (`arrive`, `fail`, `abandon`) keeps
+ * working while the process is paused. Handlers are called only in turns of the process. The states
+ * are:
  *
- * open: both ways.  closing: closed by this side or after the peer's FIN; what still comes is read
- * and dropped.  dead: no such socket in the kernel; what comes is answered by RST.
+ * - open: data flows in both directions.
+ * - closing: this side has sent FIN. Data that still arrives is discarded.
+ * - dead: the kernel no longer has the socket, and answers incoming segments with RST.
  */
 import {
   type Address,
@@ -17,11 +19,11 @@ import type { SimEvent } from './event-queue.ts'
 import type { LinkEnd, SimNetwork } from './sim-network.ts'
 import type { Owner } from './world.ts'
 
-/** What the sender's kernel takes off the program's hands. */
+/** The size of the kernel's send buffer. */
 const KERNEL_BYTES = 256 * 1024
-/** What a receiver's kernel takes before its window closes. */
+/** The size of the kernel's receive buffer. The TCP window closes when it is full. */
 const RECEIVE_BYTES_MAX = 256 * 1024
-/** libuv reads so much at once. */
+/** The most bytes that libuv reads at once. */
 const READ_BYTES_MAX = 64 * 1024
 
 type Segment = { at: number } & (
@@ -90,7 +92,7 @@ export class SimConnection implements Connection, LinkEnd {
     return this.#state === 'dead'
   }
 
-  /** The machine that would retransmit is off. */
+  /** True if this end's host has lost power, so that lost segments are not retransmitted. */
   get isPowerless(): boolean {
     return this.#powerless
   }
@@ -128,7 +130,7 @@ export class SimConnection implements Connection, LinkEnd {
     this.#sendReset('ECONNRESET')
   }
 
-  // The kernel's part.
+  // The kernel's side of the connection.
 
   arrive(segment: Segment): void {
     if (segment.kind === 'reset') return this.fail(segment.reason)
@@ -149,7 +151,7 @@ export class SimConnection implements Connection, LinkEnd {
     this.#wake()
   }
 
-  /** The link is broken at this end: RST came, or TCP gave up. */
+  /** Breaks this end of the connection, because a RST arrived or retransmission timed out. */
   fail(reason: string): void {
     if (this.#state === 'dead') return
     this.#die()
@@ -159,13 +161,15 @@ export class SimConnection implements Connection, LinkEnd {
     this.#wake()
   }
 
-  /** Broken at both ends at once. */
+  /** Breaks both ends of the connection at once. */
   breakLink(reason: string): void {
     this.fail(reason)
     this.peer?.fail(reason)
   }
 
-  /** The process is gone. */
+  /**
+   * Closes the socket of a terminated process with RST, with FIN, or silently after a power loss.
+   */
   abandon(how: 'reset' | 'end' | 'silent'): void {
     if (this.#state === 'dead') return
     if (how === 'reset') this.#sendReset('ECONNRESET')
@@ -174,7 +178,7 @@ export class SimConnection implements Connection, LinkEnd {
     this.#die()
   }
 
-  /** Data left for the receiver's kernel: there may be room again. */
+  /** Called when data has reached the receiver's kernel. Runs `onDrain` if there is room again. */
   onMoved(): void {
     if (!this.#drainDue || this.queuedBytes > SEND_MARK_BYTES / 2) return
     this.#drainDue = false
@@ -212,7 +216,7 @@ export class SimConnection implements Connection, LinkEnd {
     }
   }
 
-  // The process's part.
+  // The process's side of the connection.
 
   #hasWork(): boolean {
     if (this.#settled || this.#paused || this.#data === undefined) return false
@@ -222,7 +226,8 @@ export class SimConnection implements Connection, LinkEnd {
   #wake(): void {
     if (this.#turnDue || !this.#hasWork()) return
     this.#turnDue = true
-    // A turn of its own: the handler that resumed or was just set is not re-entered.
+    // Deliver in a new turn, so that a handler that calls `resume` or sets `onData` is not
+    // re-entered.
     this.process.sim.event(0, () => {
       this.process.turn('data', () => {
         this.#turnDue = false
@@ -247,7 +252,7 @@ export class SimConnection implements Connection, LinkEnd {
     }
   }
 
-  /** As one read gives it: all that is there up to 64 KiB, or by chance only a part of it. */
+  /** Takes the data for one read: all buffered bytes up to 64 KiB, or at random only a prefix. */
   #take(): Uint8Array {
     const { splitChance } = this.#network
     const here = this.process.host
@@ -293,9 +298,9 @@ function localCause(reason: string | undefined): CloseCause {
   return reason === undefined ? { kind: 'local' } : { kind: 'local', reason }
 }
 
-/** One direction of a link: segments under way, in order. */
+/** One direction of a connection: an ordered queue of the segments in flight. */
 class SimFlow {
-  /** Bytes of data not yet in the receiver's kernel. */
+  /** The number of data bytes that have not yet reached the receiver's kernel. */
   queuedBytes = 0
   readonly #network: SimNetwork
   readonly #from: SimConnection
@@ -315,7 +320,7 @@ class SimFlow {
     const { sim } = this.#network
     const delayMs = this.#network.sampleDelayMs(this.#from.process.host, this.#to().process.host)
     if (delayMs === undefined) {
-      // Given up as TCP does after its last retransmission.
+      // The segment was lost too often, so time out as TCP does after its last retransmission.
       sim.event(0, () => this.#from.breakLink('ETIMEDOUT'))
       return
     }
@@ -325,7 +330,7 @@ class SimFlow {
     this.#arm()
   }
 
-  /** Forgets what has not arrived. */
+  /** Discards all segments that have not arrived yet. */
   drop(): void {
     this.#queue = []
     this.queuedBytes = 0
@@ -340,7 +345,7 @@ class SimFlow {
     this.#givingUp = undefined
   }
 
-  /** The wire is whole again: what was held is retransmitted. */
+  /** Retransmits the segments that were held back, if the link is no longer cut. */
   kick(): void {
     const head = this.#queue[0]
     if (head === undefined || this.#pumping !== undefined || this.#isBlocked()) return
@@ -352,7 +357,7 @@ class SimFlow {
     this.#arm()
   }
 
-  /** The receiver's window is open again. */
+  /** Resumes delivery after the receiver's window has reopened. */
   onWindow(): void {
     this.#arm()
   }
@@ -389,7 +394,10 @@ class SimFlow {
     if (head !== undefined && head.at > sim.now) this.#arm()
   }
 
-  /** Nobody retransmits for a machine that is off, nor RST; a living kernel does for a while. */
+  /**
+   * Holds segments back during a cut, until the TCP timeout. A RST and the segments of a host
+   * without power are dropped, because they are never retransmitted.
+   */
   #hold(): void {
     if (this.#from.isPowerless || this.#queue[0]?.kind === 'reset') return this.drop()
     if (this.#givingUp !== undefined) return

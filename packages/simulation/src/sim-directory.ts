@@ -1,4 +1,4 @@
-/** Names: as programs see them, and as power loss would leave them. */
+/** A simulated directory, with the entries that programs see and the entries that are durable. */
 import type { SimInode } from './sim-inode.ts'
 import type { Machine } from './world.ts'
 

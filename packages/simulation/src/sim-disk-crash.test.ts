@@ -6,7 +6,9 @@ import { rejectionCode } from '../../../test/acceptance/world.ts'
 const OLD = new TextEncoder().encode('the old content')
 const NEW = new TextEncoder().encode('a new and longer content')
 
-/** Runs a program on a fresh host to its end, or cuts the power at `crashAtMs`. */
+/**
+ * Runs a program on a new host, and cuts the power at `crashAtMs` or when the program has finished.
+ */
 async function runAndCrash(
   seed: number,
   main: (runtime: Runtime) => Promise<void>,

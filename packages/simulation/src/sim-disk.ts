@@ -1,10 +1,10 @@
 /**
- * A disk: what programs see, and what power loss would leave of it.
+ * A simulated disk, which tracks both what programs see and what would survive a power loss.
  *
- * Each directory has its entries as seen and as durable. Changes of names go into one log for the
- * disk; `syncDirectory` makes those that touch that directory durable, and power loss keeps a
- * prefix of the rest, chosen by the seed (as a journalling file system does). Content is the
- * inode's affair. Faults are set as fields, or chosen per operation by `onOperation`.
+ * Each directory has visible entries and durable entries. Changes to entries are appended to one
+ * log per disk. `syncDirectory` makes the changes to that directory durable. A power loss keeps a
+ * random prefix of the remaining changes, like a journaling file system. `SimInode` handles file
+ * content. Tests inject faults through fields, `fail` or `onOperation`.
  */
 import { DiskError, type OpenMode } from '@baton/runtime'
 import { applyTo, makeDurable, SimDirectory } from './sim-directory.ts'
@@ -34,10 +34,10 @@ export type DiskOperationKind =
 
 export interface DiskOperation {
   readonly kind: DiskOperationKind
-  /** As it is on this disk, without the mount point. */
+  /** The path on this disk, without the mount point. */
   readonly path: string
   readonly host: Machine
-  /** Counts the operations of this disk from 0. */
+  /** The sequence number of the operation on this disk, starting at 0. */
   readonly index: number
 }
 
@@ -50,11 +50,11 @@ export interface DiskLatency {
 
 export interface DiskFault {
   readonly code: string
-  /** All kinds where absent. */
+  /** The kinds of operations that fail. If absent, all kinds fail. */
   readonly kinds?: readonly DiskOperationKind[]
-  /** Paths that hold this text; all where absent. */
+  /** Only paths that contain this text fail. If absent, all paths fail. */
   readonly pathPart?: string
-  /** How often; for ever where absent. */
+  /** How many operations fail. If absent, there is no limit. */
   readonly times?: number
 }
 
@@ -81,7 +81,9 @@ export class SimDisk {
   latency: DiskLatency = { minMs: 0.01, maxMs: 0.1, syncMinMs: 0.1, syncMaxMs: 2 }
   capacityBytes = Number.POSITIVE_INFINITY
   readOnly = false
-  /** A code fails this operation with it; called before each operation takes effect. */
+  /**
+   * Called before each operation takes effect. If it returns an error code, the operation fails.
+   */
   onOperation: ((operation: DiskOperation) => string | undefined) | undefined
   operationCount = 0
   readonly #root = new SimDirectory()
@@ -96,9 +98,9 @@ export class SimDisk {
     this.random = sim.random.fork(`disk/${name}`)
   }
 
-  // For tests.
+  // Methods for tests.
 
-  /** Fails matching operations; the answer takes the fault away. */
+  /** Makes matching operations fail. Returns a function that removes the fault. */
   fail(fault: DiskFault): () => void {
     const entry = { ...fault, left: fault.times ?? Number.POSITIVE_INFINITY }
     this.#faults.push(entry)
@@ -111,13 +113,13 @@ export class SimDisk {
     this.latency = { ...this.latency, ...latency }
   }
 
-  /** The content programs see now; undefined where no file is. */
+  /** Returns the content that programs currently see, or undefined if there is no such file. */
   peek(path: string): Uint8Array | undefined {
     const { node } = this.#find(path, path)
     return node instanceof SimInode ? node.read(0, node.size) : undefined
   }
 
-  /** Puts a durable file there, with its directories. */
+  /** Creates a file and its parent directories, all of which are immediately durable. */
   put(path: string, bytes: Uint8Array): void {
     const parts = partsOf(path)
     const name = parts.pop() as string
@@ -135,7 +137,7 @@ export class SimDisk {
     directory.durable.set(name, file)
   }
 
-  /** All files, as paths, sorted. */
+  /** Returns the sorted paths of all files. */
   paths(): readonly string[] {
     const found: string[] = []
     const walk = (directory: SimDirectory, at: string): void => {
@@ -148,7 +150,7 @@ export class SimDisk {
     return found.sort()
   }
 
-  /** Every file gone, durably: a disk replaced by an empty one. */
+  /** Durably removes all files, as if the disk had been replaced by an empty disk. */
   wipe(): void {
     this.#root.entries.clear()
     this.#root.durable.clear()
@@ -156,9 +158,9 @@ export class SimDisk {
     this.sim.note(`disk ${this.name}`, 'wiped')
   }
 
-  // From here on: for the parts of the simulation. `shown` is the path as the program gave it.
+  // The methods below are internal to the simulation. `shown` is the path as the program passed it.
 
-  /** Throws where a fault is set on this operation. */
+  /** Throws a `DiskError` if an injected fault applies to this operation. */
   admit(kind: DiskOperationKind, path: string, shown: string, host: Machine): void {
     const index = this.operationCount++
     const code = this.onOperation?.({ kind, path, host, index }) ?? this.#faultOf(kind, path)
@@ -178,7 +180,7 @@ export class SimDisk {
     return fault.code
   }
 
-  /** How many of `bytes` still fit. */
+  /** Returns how many of `bytes` additional bytes fit on the disk. */
   room(bytes: number): number {
     if (this.capacityBytes === Number.POSITIVE_INFINITY) return bytes
     let used = 0
@@ -303,7 +305,9 @@ export class SimDisk {
     for (const [inode, by] of this.#locks) if (by === owner) this.#locks.delete(inode)
   }
 
-  /** Power loss at a host that has this disk mounted. */
+  /**
+   * Applies a power loss of `host`, which has this disk mounted, to that host's unsynced changes.
+   */
   losePower(host: Machine): void {
     const own = this.#nameChanges.filter(change => change.by === host)
     const others = this.#nameChanges.filter(change => change.by !== host)
@@ -351,7 +355,7 @@ export class SimDisk {
     return directory
   }
 
-  /** All that is reachable by a name seen, durable, or changed and not yet durable. */
+  /** Returns every file and directory that a visible, durable or pending entry refers to. */
   #nodes(): ReadonlySet<SimNode> {
     const found = new Set<SimNode>([this.#root])
     for (const { sets } of this.#nameChanges) {
@@ -360,7 +364,7 @@ export class SimDisk {
         if (node !== undefined) found.add(node)
       }
     }
-    // A set takes in what is added while it is walked.
+    // Iterating over a Set also visits the elements that are added during the iteration.
     for (const node of found) {
       if (node instanceof SimInode) continue
       for (const child of node.entries.values()) found.add(child)

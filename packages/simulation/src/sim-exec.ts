@@ -7,15 +7,17 @@ import {
 } from '@baton/runtime'
 import type { Owner } from './world.ts'
 
-/** What a simulated program sees of the one who started it. */
+/** The context in which a simulated program runs. */
 export interface ProgramContext {
   readonly caller: Owner
-  /** True once the program was killed: by its time limit or an abort. It must then do nothing. */
+  /**
+   * True once a timeout, an abort or a power loss has killed the program. It must then do nothing.
+   */
   readonly killed: boolean
   line(text: string, stream?: 'stdout' | 'stderr'): void
 }
 
-/** What answers in place of the program. */
+/** A function that simulates an external program. */
 export type Program = (
   command: readonly string[],
   options: ExecOptions,
@@ -26,7 +28,7 @@ const START_MS_MIN = 1
 const START_MS_MAX = 3
 const KILLED_EXIT_CODE = 137
 
-/** A caller that dies leaves its programs running, as a real one does. */
+/** Runs simulated programs. As on a real host, they keep running if the calling process dies. */
 export class SimExec implements Exec {
   readonly #process: Owner
   readonly #program: () => Program | undefined
@@ -72,7 +74,8 @@ export class SimExec implements Exec {
           if (!ended) caller.turn('exec', () => options.onLine?.(text, stream))
         },
       }
-      // A timer of the caller: nobody kills at the limit while that is stopped or once it is dead.
+      // The timeout is a timer in the calling process, so it does not fire if that is paused or
+      // dead.
       const cancelLimit = caller.runtime.clock.after(options.timeoutMs, () => kill(true))
       if (options.signal?.aborted === true) onAbort()
       else options.signal?.addEventListener('abort', onAbort, { once: true })

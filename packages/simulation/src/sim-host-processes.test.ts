@@ -7,12 +7,12 @@ interface Linked {
   readonly sim: Simulation
   readonly server: SimProcess
   readonly client: SimProcess
-  /** The client's end. */
+  /** The client's end of the connection. */
   readonly link: Recorder
   readonly atServer: Recorder[]
 }
 
-/** A client on host a, linked to a server on host b. */
+/** Connects a client on host a to a server on host b. */
 export async function linked(seed: number): Promise<Linked> {
   const sim = new Simulation({ seed })
   const atServer: Recorder[] = []

@@ -1,10 +1,10 @@
 /**
- * A machine: a name on the network, a disk, clocks, and processes: code of its own that sees the
- * world through one `Runtime`.
+ * Simulated hosts and processes. A host has a network name, a disk and clocks. A process runs code
+ * that accesses the outside world only through its `Runtime`.
  *
- * All code of a process runs in turns. A stopped process (`pause`) takes no turns: what falls due
- * waits in its inbox, as timers and readable sockets wait in a real one. A dead process takes no
- * turns ever again, and what its left-over promises still call has no effect: every way out asks
+ * All code of a process runs in turns. A paused process takes no turns. Its events wait in an
+ * inbox, as timers and readable sockets do in a real stopped process. A dead process never runs
+ * again, and calls from its leftover promises have no effect, because every runtime method checks
  * `alive`.
  */
 import type { Cancel, Clock, ExecOptions, ExecResult, Logger, Runtime } from '@baton/runtime'
@@ -24,7 +24,7 @@ export interface LogLine {
   readonly message: string
 }
 
-/** What hosts and their processes need of the simulation. */
+/** The parts of the simulation that hosts and processes use. */
 export interface HostWorld extends World {
   readonly network: SimNetwork
   readonly wallTimeAtStartMs: number
@@ -34,7 +34,7 @@ export interface HostWorld extends World {
   noteCrash(crashed: SimProcess, error: unknown): void
 }
 
-/** A program of a host. What it does to other hosts and processes is up to the test. */
+/** Simulates the external programs of a host. The test decides what effects they have. */
 export type ExecHandler = (
   command: readonly string[],
   options: ExecOptions,
@@ -43,12 +43,12 @@ export type ExecHandler = (
 ) => ExecResult | Promise<ExecResult>
 
 export interface LagOptions {
-  /** Chance that a turn comes late. */
+  /** The probability that a turn is delayed. */
   readonly chance: number
   readonly maxMs: number
 }
 
-/** A machine: a name on the network, a disk, processes, clocks. */
+/** A simulated machine with a network name, a disk, clocks and processes. */
 export class SimHost implements Machine {
   readonly sim: HostWorld
   readonly name: string
@@ -57,7 +57,10 @@ export class SimHost implements Machine {
   readonly cutTo = new Set<Machine>()
   nextClientPort = 32_768
   up = true
-  /** Where the monotonic clock starts: other for each host and boot, as on real machines. */
+  /**
+   * The starting value of the monotonic clock. As on real machines, it differs for each host and
+   * boot.
+   */
   monotonicOffsetMs: number
   wallOffsetMs = 0
   bootCount = 1
@@ -81,7 +84,7 @@ export class SimHost implements Machine {
     return [...this.#processes]
   }
 
-  /** Starts a process; its main runs as its first turn, at this virtual time. */
+  /** Starts a process. `main` runs as its first turn, at the current virtual time. */
   spawn(name: string, main: Main, options: SpawnOptions = {}): SimProcess {
     if (!this.up) throw this.sim.failure(`${this.name} is off: nothing can be started on it`)
     const owner = new SimProcess(this, name, options)
@@ -94,7 +97,7 @@ export class SimHost implements Machine {
     this.#processes.delete(owner)
   }
 
-  /** Paths below `at` are on that disk; several hosts may mount one. */
+  /** Mounts `disk` at the path `at`. Several hosts can mount the same disk. */
   mount(at: string, disk: SimDisk): void {
     const mounts = [...this.#mounts, { at, disk }]
     this.#mounts = mounts.sort((a, b) => b.at.length - a.at.length)
@@ -104,7 +107,9 @@ export class SimHost implements Machine {
     return this.#mounts
   }
 
-  /** Answers every program this host is asked to run; without one each ends with 127. */
+  /**
+   * Sets the handler for all programs that run on this host. Without a handler, they exit with 127.
+   */
   onExec(handler: ExecHandler): void {
     this.#execHandler = handler
   }
@@ -115,7 +120,10 @@ export class SimHost implements Machine {
     return (command, options, context) => handler(command, options, this, context)
   }
 
-  /** Power loss: processes end at once, unsynced data is lost or torn, peers hear nothing. */
+  /**
+   * Cuts the power. Processes end at once, unsynced data is lost or torn, and peers get no FIN or
+   * RST.
+   */
   crash(): void {
     if (!this.up) return
     this.sim.note(this.name, 'power lost')
@@ -124,7 +132,7 @@ export class SimHost implements Machine {
     for (const { disk } of this.#mounts) disk.losePower(this)
   }
 
-  /** Power back, nothing started yet. */
+  /** Restores the power, without starting any process. */
   restart(): void {
     if (this.up) return
     this.sim.note(this.name, 'power back')
@@ -140,7 +148,7 @@ export class SimHost implements Machine {
     this.sim.note(this.name, 'wall clock stepped', deltaMs)
   }
 
-  /** From now on turns of its processes come late by chance. */
+  /** Randomly delays the turns of this host's processes from now on. */
   lag(options: LagOptions): void {
     this.#lag = options
   }
@@ -160,11 +168,11 @@ export interface Exited {
 }
 
 export interface SpawnOptions {
-  /** An exception that escapes ends the process but not the run. */
+  /** If true, an uncaught exception ends only the process instead of failing the simulation. */
   readonly mayCrash?: boolean
 }
 
-/** `end`: the kernel closes with FIN what had no unread bytes; `reset`: RST to every peer. */
+/** `sockets` selects whether the peers of a killed process receive RST (`reset`) or FIN (`end`). */
 export interface KillOptions {
   readonly sockets?: 'reset' | 'end'
 }
@@ -191,7 +199,7 @@ export class SimProcess implements Owner {
   readonly disk: SimProcessDisk
   exited: Exited | undefined
   turnCount = 0
-  /** When it last went on after a pause. */
+  /** The virtual time at which the process was last resumed after a pause. */
   resumedAtMs = -Infinity
   #paused = false
   #frozen = false
@@ -237,24 +245,27 @@ export class SimProcess implements Owner {
     })
   }
 
-  /** kill -9. Nothing of it runs again; its sockets, listeners, timers and locks are gone. */
+  /**
+   * Simulates kill -9. The process never runs again, and its sockets, timers and locks are
+   * released.
+   */
   kill(options: KillOptions = {}): void {
     this.#end('kill', 137, options.sockets ?? 'reset')
   }
 
-  /** An orderly end: what was sent still goes out, then FIN. */
+  /** Exits normally. Data that was already sent is still delivered, followed by FIN. */
   exit(code = 0): void {
     this.#end('exit', code, 'end')
   }
 
-  /** An exception escaped. */
+  /** Ends the process because of an uncaught exception. */
   crash(error: unknown): void {
     if (!this.alive) return
     this.#end('crash', 1, 'reset')
     this.sim.noteCrash(this, error)
   }
 
-  /** The power of the host failed: its peers hear nothing. */
+  /** Ends the process because its host lost power. Its peers receive no FIN or RST. */
   powerOff(): void {
     this.#end('power', 137, 'silent')
   }
@@ -275,14 +286,14 @@ export class SimProcess implements Owner {
     for (const watch of this.#exitWatchers) watch(exited)
   }
 
-  /** SIGSTOP, from the next turn on. */
+  /** Simulates SIGSTOP, which takes effect before the next turn. */
   pause(): void {
     if (!this.alive || this.#paused) return
     this.#paused = true
     this.sim.note(this.label, 'paused')
   }
 
-  /** SIGCONT: what fell due runs now, timers and the rest in an order chosen by the seed. */
+  /** Simulates SIGCONT. Waiting events run now, and the seed decides whether timers come first. */
   resume(): void {
     if (!this.alive || !this.#paused) return
     this.#paused = false
@@ -296,7 +307,7 @@ export class SimProcess implements Owner {
     this.#wake()
   }
 
-  /** SIGSTOP by a program of the cluster: a pause of the world does not end it. */
+  /** Simulates a SIGSTOP from a program in the cluster. Only `thaw` ends it, not `resume`. */
   freeze(): void {
     if (!this.alive || this.#frozen) return
     this.#frozen = true
@@ -310,14 +321,17 @@ export class SimProcess implements Owner {
     this.#wake()
   }
 
-  /** The event loop stands still for so long: a pause that ends by itself. */
+  /** Pauses the process and resumes it after `durationMs`, like a blocked event loop. */
   stall(durationMs: number): void {
     if (this.#paused) return
     this.pause()
     this.sim.event(durationMs, () => this.resume())
   }
 
-  /** One turn of its event loop, now if it can, else once it goes on. */
+  /**
+   * Runs one turn of the process's event loop, or queues it if the process is paused or has a
+   * backlog.
+   */
   turn(kind: TurnKind, run: () => void, cancelled = NEVER_CANCELLED): void {
     if (!this.alive) return
     if (!this.paused && this.#inbox.length === 0) {

@@ -1,22 +1,25 @@
 import type { SimRandom } from './sim-random.ts'
 import type { Machine } from './world.ts'
 
-/** A change not yet durable, with what it takes to undo it. `bytes` undefined: a truncation. */
+/** An unsynced write or truncation, with the data to undo it. A truncation has no `bytes`. */
 interface Pending {
   readonly by: Machine
   readonly at: number
   readonly bytes: Uint8Array | undefined
   sizeBefore: number
   overwritten: Uint8Array
-  /** A sync that should have covered it failed: no later sync makes it durable. */
+  /** True if a sync of this change failed. No later sync makes the change durable. */
   doomed: boolean
 }
 
 const CAPACITY_MIN = 256
 
-/** The content of a file: what programs read, and what of it power loss would leave. */
+/** The content of a file, together with the unsynced changes that a power loss can undo. */
 export class SimInode {
-  /** All zeros from `#size` on; a file grown without a write is longer than this. */
+  /**
+   * The file's bytes, with zeros from `#size` on. It can be shorter than a file that `truncate`
+   * grew.
+   */
   #bytes = new Uint8Array(0)
   #size = 0
   #pending: Pending[] = []
@@ -46,7 +49,7 @@ export class SimInode {
     this.#resize(size)
   }
 
-  /** A whole new content, durable at once. */
+  /** Replaces the whole content and makes it durable immediately. */
   fill(bytes: Uint8Array): void {
     this.#resize(0)
     this.#put(0, bytes)
@@ -54,8 +57,9 @@ export class SimInode {
   }
 
   /**
-   * Every change so far is durable, but for the doomed: their bytes fall back, as far as nothing was
-   * written over them since, and the size stays.
+   * Makes all changes durable, except those whose earlier sync failed. After a power loss, their
+   * bytes revert to the old content unless they have been overwritten since. The file size does not
+   * revert.
    */
   sync(): void {
     const changes = this.#pending
@@ -72,14 +76,14 @@ export class SimInode {
     }
   }
 
-  /** The sync failed: the kernel forgets that these pages are dirty. */
+  /** Records a failed sync. Like Linux, the kernel then no longer treats these pages as dirty. */
   syncFailed(): void {
     for (const change of this.#pending) change.doomed = true
   }
 
   /**
-   * Power loss at one host: of its changes a prefix survives, the next may be torn: cut short, or
-   * grown with zeros where its bytes should be. Changes of other hosts stay.
+   * Applies a power loss of one host. A random prefix of its unsynced changes survives. The next
+   * change may be torn: cut short, or padded with zeros. The changes of other hosts are kept.
    */
   losePower(host: Machine, random: SimRandom): void {
     const changes = this.#pending
@@ -108,7 +112,7 @@ export class SimInode {
   #undo(change: Pending): void {
     this.#resize(change.sizeBefore)
     const kept = change.overwritten.subarray(0, Math.max(0, this.#size - change.at))
-    // It may begin behind all that was ever written.
+    // The change may start beyond the old end of the file, and then there is nothing to restore.
     if (kept.length > 0) this.#put(change.at, kept)
   }
 
@@ -139,14 +143,18 @@ export class SimInode {
   }
 }
 
-/** Puts what `bytes`, from `at` on, have in common with `under`, from `underAt` on, there. */
+/**
+ * Copies the overlapping part of `bytes` (at file offset `at`) into `under` (at offset `underAt`).
+ */
 function overlay(under: Uint8Array, underAt: number, bytes: Uint8Array, at: number): void {
   const from = Math.max(at, underAt)
   const to = Math.min(at + bytes.length, underAt + under.length)
   if (from < to) under.set(bytes.subarray(from - at, to - at), from - underAt)
 }
 
-/** How many of `count` unsynced changes survive: none, all, or some, a third of the time each. */
+/**
+ * Picks how many of `count` unsynced changes survive: none, all or a random number, equally often.
+ */
 export function sampleSurvivors(count: number, random: SimRandom): number {
   const kind = random.int(3)
   if (kind === 0) return 0

@@ -182,7 +182,9 @@ test('names resolve to addresses and back', async () => {
   expect(found).toEqual([['10.0.0.1'], ['10.0.0.1'], 'nn1', 'localhost'])
 })
 
-/** Faults by the seed while both ends talk; what arrives is always a prefix of what was sent. */
+/**
+ * Injects random faults while both ends send, and checks that each receives a prefix of the data.
+ */
 async function storm(seed: number): Promise<{ readonly whole: boolean; readonly reset: boolean }> {
   const { sim, atA, atB } = await link(seed)
   const random = sim.random.fork('storm')

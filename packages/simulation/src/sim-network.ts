@@ -1,9 +1,10 @@
 /**
- * The wires between hosts: delay, loss, cuts, as TCP shows them to a program.
+ * The network between hosts. It simulates delay, packet loss and cuts as a program sees them over
+ * TCP.
  *
- * Inside a live stream no byte is ever dropped: loss is delay, then in the worst case a reset. A
- * cut holds what is under way; after `heal` it arrives late, as retransmitted data does, or the
- * sender gave up in between (`tcpTimeoutMs`). An order of arrival is kept per direction only.
+ * An open connection never loses bytes. Packet loss appears as a delay, or at worst as a reset. A
+ * cut holds back the data in flight. After `heal`, that data arrives late, like retransmitted data,
+ * unless the sender has timed out (`tcpTimeoutMs`). Order is preserved only within each direction.
  */
 import type { Address, Connection } from '@baton/runtime'
 import type { SimRandom } from './sim-random.ts'
@@ -12,26 +13,28 @@ import type { Machine, Owner, World } from './world.ts'
 export interface LinkOptions {
   readonly minMs: number
   readonly maxMs: number
-  /** Chance that a segment is lost: it then comes at least 200 ms later, doubling. */
+  /**
+   * The probability that a segment is lost. A loss adds 200 ms, doubling with each further loss.
+   */
   readonly loss: number
 }
 
 export interface CutOptions {
-  /** Only what goes from the first to the second is cut. */
+  /** If true, only the direction from the first host to the second is cut. */
   readonly oneWay?: boolean
 }
 
-/** Where the network learns of its hosts. */
+/** The part of the simulation in which the network looks up hosts. */
 interface Hosts extends World {
   readonly hosts: readonly Machine[]
   host(name: string): Machine
 }
 
-/** One end of a connection, as the wires see it. */
+/** One end of a connection, as the network sees it. */
 export interface LinkEnd {
   readonly process: Owner
   readonly peer: LinkEnd | undefined
-  /** What is under way from here. */
+  /** The queue of segments in flight from this end. */
   readonly out: { kick(): void }
   breakLink(reason: string): void
   abandon(how: 'reset' | 'end' | 'silent'): void
@@ -55,9 +58,9 @@ const SPLIT_CHANCE = 0.05
 
 export class SimNetwork {
   readonly sim: Hosts
-  /** Unacknowledged data that long ends a link with a reset at its sender. */
+  /** If data stays unacknowledged for this long, the connection is reset at the sender. */
   tcpTimeoutMs = TCP_TIMEOUT_MS
-  /** Chance that data arrives in two pieces. */
+  /** The probability that a read returns only a part of the available data. */
   splitChance = SPLIT_CHANCE
   readonly connections = new Set<LinkEnd>()
   readonly listening = new Set<Listening>()
@@ -72,12 +75,12 @@ export class SimNetwork {
     this.random = sim.random.fork('network')
   }
 
-  /** For every pair of hosts without options of its own. */
+  /** Sets the delay and loss for all pairs of hosts that have no options from `setLink`. */
   setDefault(options: Partial<LinkOptions>): void {
     this.#defaultLink = { ...this.#defaultLink, ...options }
   }
 
-  /** Both directions between two hosts. */
+  /** Sets the delay and loss for both directions between two hosts. */
   setLink(a: Machine | string, b: Machine | string, options: Partial<LinkOptions>): void {
     for (const [from, to] of bothWays(this.#host(a), this.#host(b))) {
       const links = this.#links.get(from) ?? new Map<Machine, LinkOptions>()
@@ -87,8 +90,8 @@ export class SimNetwork {
   }
 
   /**
-   * The links of this host take their chances from a stream of their own: how much it sends and
-   * receives does not change those of the others.
+   * Gives this host's links their own random generator, so that its traffic does not change the
+   * random delays on other links.
    */
   setApart(host: Machine | string): void {
     const found = this.#host(host)
@@ -108,7 +111,7 @@ export class SimNetwork {
     this.sim.note('network', options.oneWay === true ? 'cut one way' : 'cut', pair(from, to))
   }
 
-  /** Both directions. */
+  /** Removes the cuts in both directions between two hosts. */
   heal(a: Machine | string, b: Machine | string): void {
     for (const [from, to] of bothWays(this.#host(a), this.#host(b))) from.cutTo.delete(to)
     this.sim.note('network', 'healed', pair(this.#host(a), this.#host(b)))
@@ -136,7 +139,7 @@ export class SimNetwork {
     })
   }
 
-  /** Resets every link between two hosts, at both ends. */
+  /** Resets both ends of every connection between two hosts. */
   reset(a: Machine | string, b: Machine | string): void {
     const one = this.#host(a)
     const two = this.#host(b)
@@ -149,31 +152,33 @@ export class SimNetwork {
     }
   }
 
-  /** Another name for a host. */
+  /** Adds another host name for a host. */
   alias(name: string, host: Machine | string): void {
     this.#aliases.set(name, this.#host(host))
   }
 
-  // From here on: for the parts of the simulation.
+  // The methods below are internal to the simulation.
 
-  /** The host behind a name or an IP literal. */
+  /** Finds a host by its name, alias or IP address. */
   find(name: string): Machine | undefined {
     const alias = this.#aliases.get(name)
     if (alias !== undefined) return alias
     return this.sim.hosts.find(host => host.name === name || host.ip === name)
   }
 
-  /** Nothing passes from one to the other right now. */
+  /** True if no packets can currently pass from `from` to `to`. */
   blocked(from: Machine, to: Machine): boolean {
     return !to.up || (from.cutTo.size > 0 && from.cutTo.has(to))
   }
 
-  /** What decides on the link between two hosts. */
+  /** Returns the random generator for the link between two hosts. */
   randomOf(a: Machine, b: Machine): SimRandom {
     return this.#apart.get(a) ?? this.#apart.get(b) ?? this.random
   }
 
-  /** Time on the wire; undefined where the segment was lost too often and the link breaks. */
+  /**
+   * Picks a segment's delay. Returns undefined if it is lost so often that the connection breaks.
+   */
   sampleDelayMs(from: Machine, to: Machine): number | undefined {
     const link = this.link(from, to)
     const random = this.randomOf(from, to)
@@ -186,12 +191,12 @@ export class SimNetwork {
     return delayMs
   }
 
-  /** Retransmission after a cut comes with a delay of its own. */
+  /** Picks the delay until held data is retransmitted after a cut. */
   sampleRetransmitMs(): number {
     return this.random.between(1, RETRANSMIT_MS_MIN)
   }
 
-  /** A cut ended or a host is back: what was held goes on. */
+  /** Resumes delivery of held data after a cut has healed or a host has restarted. */
   kick(): void {
     for (const connection of this.connections) connection.out.kick()
   }

@@ -1,15 +1,18 @@
-/** The disks of a host as one process sees them: names, open files, and what was under way when it died. */
+/**
+ * Implements the runtime's `Disk` for a simulated process, including operations in flight at its
+ * death.
+ */
 import { type Disk, DiskError, type DiskFile, type DiskLock, type OpenMode } from '@baton/runtime'
 import { partsOf, type DiskOperationKind, type SimDisk } from './sim-disk.ts'
 import type { SimEvent } from './event-queue.ts'
 import { sampleSurvivors, type SimInode } from './sim-inode.ts'
 import type { Owner } from './world.ts'
 
-/** An operation given to the kernel; it takes effect at `event`. */
+/** An operation that was submitted to the kernel. It takes effect when `event` runs. */
 interface InFlight {
   readonly event: SimEvent
   readonly effect: () => unknown
-  /** Does a part of it: a write that the process did not live to see whole. */
+  /** Applies only a part of a write, for a process that dies while the write is in flight. */
   readonly tear: (() => void) | undefined
 }
 
@@ -25,22 +28,25 @@ interface Located {
 }
 
 interface OperationOptions {
-  /** Not before this virtual time: operations of one handle keep their order. */
+  /**
+   * The earliest virtual time for the operation. It keeps the operations of one file handle in
+   * order.
+   */
   readonly notBeforeMs?: number
   readonly tear?: () => void
-  /** Told at the moment of the failure, before the process hears of it. */
+  /** Called at the moment of the failure, before the error is delivered to the process. */
   readonly onError?: (error: DiskError) => void
 }
 
 /** The disks of the host as one process sees them. */
 export class SimProcessDisk implements Disk {
   readonly process: Owner
-  /** When the operation given last takes effect. */
+  /** The virtual time at which the most recently submitted operation takes effect. */
   lastDueMs = 0
   readonly #mounts: () => readonly Mount[]
   readonly #inFlight = new Set<InFlight>()
 
-  /** `mounts`: those of the host, the longest path first; the last is the root's. */
+  /** `mounts` returns the host's mounts, longest path first, so that the last is the root. */
   constructor(owner: Owner, mounts: () => readonly Mount[]) {
     this.process = owner
     this.#mounts = mounts
@@ -113,7 +119,7 @@ export class SimProcessDisk implements Disk {
     return this.#mustExist(path).then(() => path)
   }
 
-  /** Nor have they modes and owners. */
+  /** Only checks that both files exist, because simulated disks have no modes or owners. */
   async copyAccess(from: string, to: string): Promise<void> {
     await this.#mustExist(from)
     await this.#mustExist(to)
@@ -136,7 +142,9 @@ export class SimProcessDisk implements Disk {
     })
   }
 
-  /** One operation: after its latency it takes effect, then the process hears of it. */
+  /**
+   * Runs one operation. It takes effect after its latency, and then the process gets the result.
+   */
   operate<T>(
     kind: DiskOperationKind,
     place: Located,
@@ -171,8 +179,8 @@ export class SimProcessDisk implements Disk {
   }
 
   /**
-   * The process ended: of what it had given to the kernel a prefix takes effect, the next
-   * operation perhaps in part.
+   * Called when the process ends. A random prefix of its operations in flight takes effect, and the
+   * next operation may take effect in part.
    */
   end(): void {
     const operations = [...this.#inFlight]
@@ -201,7 +209,9 @@ export class SimProcessDisk implements Disk {
   }
 }
 
-/** Keeps the promises of the real file; `NodeDiskFile` says why errors of appends, syncs stay. */
+/**
+ * A simulated open file. It keeps failing after an append or sync error; `NodeDiskFile` says why.
+ */
 class SimDiskFile implements DiskFile {
   readonly path: string
   readonly #disk: SimProcessDisk
@@ -287,7 +297,9 @@ class SimDiskFile implements DiskFile {
     return closing
   }
 
-  /** A full disk takes the part that fits, as `write` does. */
+  /**
+   * Writes the bytes. Like a real `write`, a full disk stores the part that fits and then fails.
+   */
   #put(at: number, bytes: Uint8Array): void {
     this.#mustBeWritable()
     const { host } = this.#disk.process
@@ -332,7 +344,7 @@ function attempt<T>(
   }
 }
 
-/** Nobody is left to hear how it ended. */
+/** Discards the result of an operation whose process has ended. */
 function ignore(): void {}
 
 function sampleLatencyMs(disk: SimDisk, kind: DiskOperationKind): number {

@@ -113,12 +113,12 @@ export class SimProcessNetwork implements Network {
     })
   }
 
-  /** Nobody listens in the simulation: its links stay plain. */
+  /** TLS is not simulated, so this returns the plain network. */
   secured(): Network {
     return this
   }
 
-  /** The process ended. */
+  /** Closes the listeners and connections of a process that has ended. */
   end(sockets: 'reset' | 'end' | 'silent'): void {
     const { connections, listening } = this.#network
     for (const entry of listening) {
@@ -167,7 +167,7 @@ function startAttempt(attempt: Attempt): void {
   sendSyn(attempt, target, 0)
 }
 
-/** SYN, and again after 1, 3, 7, … seconds while nothing comes back. */
+/** Sends a SYN, and repeats it after 1, 3, 7, … seconds until there is a response. */
 function sendSyn(attempt: Attempt, target: Machine, tries: number): void {
   if (attempt.done()) return
   const { network, owner } = attempt
@@ -187,7 +187,7 @@ function sendSyn(attempt: Attempt, target: Machine, tries: number): void {
   })
 }
 
-/** A packet outside any stream: it arrives, or is lost. */
+/** Sends a single handshake packet, which either arrives after a delay or is lost. */
 function crossWire({ network }: Attempt, from: Machine, to: Machine, arrive: () => void): void {
   const link = network.link(from, to)
   if (network.blocked(from, to) || network.random.chance(link.loss)) return
@@ -234,7 +234,10 @@ function isLocal(network: SimNetwork, host: Machine, name: string): boolean {
 
 type Match = (bound: string, wanted: string) => boolean
 
-/** A listener bound to loopback is not reached from outside, nor the other way round. */
+/**
+ * A listener on loopback accepts only loopback connections, and vice versa. A wildcard accepts
+ * both.
+ */
 const accepts: Match = (bound, wanted) =>
   WILDCARDS.has(bound) || isLoopback(bound) === isLoopback(wanted)
 

@@ -1,8 +1,9 @@
 import type { Random } from '@baton/runtime'
 
 /**
- * A seeded generator (sfc32, 128 bits of state). Children are forked by name from the seed, not
- * from the state: a new consumer, or one that takes more, does not change what the others get.
+ * A seeded random generator (sfc32, 128 bits of state). `fork` derives a child from the seed and a
+ * name, not from the current state. Adding a consumer or drawing more numbers therefore does not
+ * change the numbers that other consumers get.
  */
 export class SimRandom implements Random {
   readonly #seed: string
@@ -33,7 +34,7 @@ export class SimRandom implements Random {
     return sum >>> 0
   }
 
-  /** In [0, 1), 53 bits. */
+  /** Returns a number in [0, 1) with 53 random bits. */
   float(): number {
     return ((this.#next() >>> 5) * 67_108_864 + (this.#next() >>> 6)) / 9_007_199_254_740_992
   }
@@ -62,7 +63,7 @@ export class SimRandom implements Random {
   }
 }
 
-/** Three 32-bit words of a text (FNV-1a with three offsets, finished by a multiply-xor mix). */
+/** Hashes a string into three 32-bit words (FNV-1a with three offsets, then a multiply-xor mix). */
 function hashWords(text: string): [number, number, number] {
   const word = (offset: number): number => {
     let hash = offset

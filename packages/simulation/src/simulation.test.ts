@@ -3,7 +3,7 @@ import { Simulation, SimulationFailure } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { elapse } from '../../../test/acceptance/world.ts'
 
-/** Clients and a server under loss, cuts, stalls, lag and power loss: all that depends on chance. */
+/** Runs clients and a server with every random feature: loss, cuts, stalls, lag and power loss. */
 async function busyRun(seed: number): Promise<Simulation> {
   const sim = new Simulation({ seed })
   sim.network.setDefault({ minMs: 0.1, maxMs: 4, loss: 0.02 })
@@ -168,7 +168,7 @@ test('the wall clock steps, the monotonic clock of a host does not', async () =>
 })
 
 test('an exception in an async handler ends the run too', async () => {
-  // The test runner has a watcher of its own, which would call this test failed.
+  // Remove the test runner's own listener, which would fail this test on the rejection.
   const watchers = process.listeners('unhandledRejection')
   process.removeAllListeners('unhandledRejection')
   try {

@@ -1,11 +1,11 @@
 /**
- * A world in one thread, made from one seed.
+ * A deterministic simulation of a cluster in a single thread.
  *
- * Everything that happens is an event in one queue ordered by virtual time. Between two events the
- * microtask queue is emptied, so promises inside simulated processes settle at the virtual moment
- * that caused them: see `microtasksEnd`. Chance comes from
- * generators forked by name; nothing reads the real clock. So one seed repeats everything, as long
- * as the code under test touches the world through its `Runtime` alone.
+ * All events are in one queue, ordered by virtual time. The microtask queue is drained between
+ * events (see `microtasksEnd`), so a promise in a simulated process settles at the virtual time of
+ * its cause. All randomness comes from generators that are forked from the seed, and nothing reads
+ * the real clock. The same seed therefore repeats a run exactly, provided that the code under test
+ * accesses the outside world only through its `Runtime`.
  */
 import { breathe, microtasksEnd, watchRejections } from './event-loop.ts'
 import { EventQueue, type SimEvent } from './event-queue.ts'
@@ -20,18 +20,18 @@ export interface SimulationOptions {
   readonly seed: number | string
   /** Wall time at virtual time 0, in ms since 1970. */
   readonly wallTimeAtStartMs?: number
-  /** Events kept for the failure report. */
+  /** How many recent events are kept for the failure report. */
   readonly traceMax?: number
-  /** Processes that throw end the run with a failure; true where absent. */
+  /** Whether an uncaught exception in a process fails the run. Default: true. */
   readonly failOnCrash?: boolean
 }
 
 export interface RunOptions {
-  /** Virtual time this call may take. */
+  /** The maximum virtual time that this call may take. */
   readonly limitMs?: number
 }
 
-/** Carries the seed and the last events in its message. */
+/** A failed run. The message includes the seed and the most recent events. */
 export class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure'
 }
@@ -40,7 +40,9 @@ const LIMIT_MS = 600_000
 const EVENTS_MAX = 20_000_000
 const TRACE_MAX = 2_000
 const REPORT_LINES = 80
-/** The real event loop is let in once in so many events (the test runner lives on it). */
+/**
+ * Yield to the real event loop after this many events, so that the test runner stays responsive.
+ */
 const BREATH_EVENTS = 8_192
 const WALL_TIME_MS = 1_750_000_000_000
 
@@ -51,8 +53,8 @@ export class Simulation implements HostWorld {
   readonly network: SimNetwork
   readonly wallTimeAtStartMs: number
   /**
-   * Called before each turn of each process; may pause or kill it, and the turn is then held or
-   * lost. `index` counts the turns of that process from 0.
+   * Called before each turn of each process. If it pauses the process, the turn is postponed; if it
+   * kills the process, the turn is dropped. `index` counts that process's turns from 0.
    */
   beforeTurn: ((process: SimProcess, kind: TurnKind, index: number) => void) | undefined
   onLog: ((line: LogLine) => void) | undefined
@@ -84,7 +86,7 @@ export class Simulation implements HostWorld {
     return [...this.#hosts.values()]
   }
 
-  /** The host of that name, made on first use; its network address is its name. */
+  /** Returns the host with this name, creating it on first use. The name is also its host name. */
   host(name: string): SimHost {
     let host = this.#hosts.get(name)
     if (host === undefined) {
@@ -94,7 +96,9 @@ export class Simulation implements HostWorld {
     return host
   }
 
-  /** A disk of its own life, for `host.mount`: it survives its hosts. */
+  /**
+   * Returns a disk that belongs to no host, creating it on first use. Attach it with `host.mount`.
+   */
   sharedDisk(name: string): SimDisk {
     let disk = this.#disks.get(name)
     if (disk === undefined) {
@@ -104,7 +108,9 @@ export class Simulation implements HostWorld {
     return disk
   }
 
-  /** Runs `run` outside all processes at a virtual time (now, where that has passed). */
+  /**
+   * Calls `run` outside of any process at a virtual time, or right away if that time has passed.
+   */
   schedule(atMs: number, run: () => void): () => void {
     const event = this.event(Math.max(0, atMs - this.#now), () => {
       this.#codeRan = true
@@ -113,7 +119,9 @@ export class Simulation implements HostWorld {
     return () => this.cancel(event)
   }
 
-  /** For simulated programs and scripts of a test; processes use their clock. */
+  /**
+   * Waits in virtual time. It is for tests and simulated programs; processes use their own clock.
+   */
   sleep(delayMs: number): Promise<void> {
     return new Promise(resolve => {
       this.schedule(this.#now + delayMs, resolve)
@@ -124,8 +132,8 @@ export class Simulation implements HostWorld {
   async runUntil(goal: number | (() => boolean), options: RunOptions = {}): Promise<void> {
     if (this.#running) throw new SimulationFailure('runUntil is already under way')
     this.#running = true
-    // In production an exception of an async handler ends the process; here it ends the run. Node
-    // tells of it when its own loop turns, so not always at the event that caused it.
+    // In production, an unhandled rejection ends the process; here it fails the run. Node reports
+    // it only when the real event loop runs, which can be after the event that caused it.
     const unwatch = watchRejections(error => this.fail('an async handler', error))
     try {
       if (typeof goal === 'number') await this.#runToTime(goal)
@@ -188,14 +196,14 @@ export class Simulation implements HostWorld {
     if (failure !== undefined) throw failure
   }
 
-  /** An error that carries seed, time and the last events. */
+  /** Creates an error that includes the seed, the virtual time and the most recent events. */
   failure(message: string, cause?: unknown): SimulationFailure {
     const head = `${message} (seed ${this.seed}, at ${this.#now.toFixed(3)} ms)`
     const text = `${head}\n${this.trace.text(REPORT_LINES)}`
     return new SimulationFailure(text, cause === undefined ? {} : { cause })
   }
 
-  // From here on: for the parts of the simulation.
+  // The methods below are internal to the simulation.
 
   event(delayMs: number, run: () => void): SimEvent {
     return this.#queue.push(this.#now + delayMs, run)
@@ -205,7 +213,9 @@ export class Simulation implements HostWorld {
     this.#queue.cancel(event)
   }
 
-  /** Code of a process ran: its microtasks come before the next event. */
+  /**
+   * Records that process code has run, so that its microtasks are drained before the next event.
+   */
   noteCodeRan(): void {
     this.#codeRan = true
   }
@@ -225,7 +235,7 @@ export class Simulation implements HostWorld {
     this.#failure ??= this.failure(`${crashed.label} crashed: ${text}`, error)
   }
 
-  /** Ends the run: something outside the processes under test went wrong. */
+  /** Fails the run because of an error outside the simulated processes, such as in a checker. */
   fail(what: string, error: unknown): void {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     this.#failure ??= this.failure(`${what} failed: ${text}`, error)

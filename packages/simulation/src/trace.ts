@@ -6,8 +6,8 @@ export interface TraceEntry {
 }
 
 /**
- * The last events of a run in a ring, and a running hash over all of them: two runs of one seed
- * have the same hash, or the simulation is not deterministic.
+ * Keeps the most recent events of a run in a ring buffer, and a running hash of all events. Two
+ * runs with the same seed must have the same hash, or the simulation is not deterministic.
  */
 export class Trace {
   readonly #entriesMax: number
@@ -29,7 +29,7 @@ export class Trace {
     else if (typeof detail === 'string') this.#mixText(detail)
   }
 
-  /** Events of the whole run, those that left the ring included. */
+  /** The total number of events, including those that the ring buffer no longer holds. */
   get count(): number {
     return this.#count
   }
@@ -44,7 +44,7 @@ export class Trace {
     return [...this.#ring.slice(at), ...this.#ring.slice(0, at)]
   }
 
-  /** The last `linesMax` events, one a line. */
+  /** Formats the last `linesMax` events, one per line. */
   text(linesMax = this.#entriesMax): string {
     const lines = this.entries().slice(-linesMax).map(formatEntry)
     return lines.join('\n')

@@ -1,30 +1,34 @@
-/** What the parts of the simulation know of the rest: all of them stand on this, not on each other. */
+/**
+ * The interfaces through which the simulation's components use each other without circular imports.
+ */
 import type { Runtime } from '@baton/runtime'
 import type { SimEvent } from './event-queue.ts'
 import type { SimRandom } from './sim-random.ts'
 
-/** Virtual time, chance, and the record of what happened. */
+/** The simulation's virtual time, random generator and event trace. */
 export interface World {
   /** Virtual milliseconds since the start. */
   readonly now: number
   readonly random: SimRandom
   event(delayMs: number, run: () => void): SimEvent
   cancel(event: SimEvent): void
-  /** Code of a process ran: its microtasks come before the next event. */
+  /**
+   * Records that process code has run, so that its microtasks are drained before the next event.
+   */
   noteCodeRan(): void
   note(who: string, what: string, detail?: unknown): void
-  /** An error that carries seed, time and the last events. */
+  /** Creates an error that includes the seed, the virtual time and the most recent events. */
   failure(message: string, cause?: unknown): Error
-  /** Ends the run: something outside the processes under test went wrong. */
+  /** Fails the run because of an error outside the simulated processes, such as in a checker. */
   fail(what: string, error: unknown): void
 }
 
-/** A host, as disks and wires see it. */
+/** A host, as the simulated disks and network see it. */
 export interface Machine {
   readonly name: string
   readonly ip: string
   readonly up: boolean
-  /** Power-ons so far, the first included. */
+  /** How often the host has been powered on, including the first time. */
   readonly bootCount: number
   /** Links from this host to these are cut; set through `sim.network`. */
   readonly cutTo: Set<Machine>
@@ -40,6 +44,6 @@ export interface Owner {
   readonly label: string
   readonly alive: boolean
   readonly runtime: Runtime
-  /** One turn of its event loop, now if it can, else once it goes on. */
+  /** Runs one turn of the process's event loop, or queues it if the process is paused. */
   turn(kind: TurnKind, run: () => void): void
 }
