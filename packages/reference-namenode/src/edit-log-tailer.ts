@@ -1,41 +1,45 @@
 /**
- * Reads the journal and keeps a namespace by it. A standby takes only edits that a majority has,
- * so that none is ever taken back; who becomes active takes all, once they were recovered.
+ * Reads edits from the journal and applies them to a namespace. A standby applies only edits that a
+ * majority of JournalNodes has, so it never has to undo an edit. A NameNode that becomes active
+ * first recovers the journal and then applies all edits.
  */
 import type { EditsChunk, QuorumJournal, ReadOptions } from '@baton/journal'
 import { DamagedEditsError, decodeEditLogOps, type EditLogOp } from './core/edit-log-op.ts'
 import { Namespace } from './core/namespace.ts'
 
-/** While somebody else may write. */
+/** The read options for a standby, while another NameNode may be writing. */
 const BEHIND_A_WRITER: ReadOptions = { inProgressOk: true, onlyDurable: true }
-/** What is finalized counts, and after a recovery there is nothing else. */
+/** Reads only finalized segments. After a recovery, all segments are finalized. */
 const FINALIZED: ReadOptions = { inProgressOk: false, onlyDurable: false }
 
 export class EditLogTailer {
   readonly namespace = new Namespace()
   #lastTxid = 0
 
-  /** 0: none yet. */
+  /** The txid of the last applied edit, or 0 if there is none. */
   get lastTxid(): number {
     return this.#lastTxid
   }
 
-  /** Applies what is new. Rejects with `QuorumError`, or `DamagedEditsError`. */
+  /** Applies new committed edits. Rejects with `QuorumError` or `DamagedEditsError`. */
   async catchUp(journal: QuorumJournal): Promise<void> {
     await this.#read(journal, BEHIND_A_WRITER)
   }
 
-  /** The same as far as segments are finalized: for who recovered the journal, all of it. */
+  /** Applies new edits from finalized segments. After a recovery, this covers the whole journal. */
   async readFinalized(journal: QuorumJournal): Promise<void> {
     await this.#read(journal, FINALIZED)
   }
 
-  /** The active one applies its own ops, having planned them. The simulation tells them from read ones here. */
+  /**
+   * Applies the ops that the active NameNode has planned itself. The simulation hooks this method
+   * to distinguish them from ops that were read from the journal.
+   */
   apply(ops: readonly EditLogOp[]): void {
     for (const op of ops) this.namespace.apply(op)
   }
 
-  /** What was applied by `apply` stands in the journal, up to here. */
+  /** Continues tailing after `lastTxid`. The edits up to it were already applied with `apply`. */
   resumeAfter(lastTxid: number): void {
     this.#lastTxid = lastTxid
   }

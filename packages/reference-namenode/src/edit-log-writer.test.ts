@@ -6,7 +6,10 @@ import { EditLogWriter } from './edit-log-writer.ts'
 
 const OP: EditLogOp = { kind: 'mkdir', inodeId: 16_386, path: '/a', timeMs: 1 }
 
-/** A journal that takes the begin of a segment at once, and everything else when told. */
+/**
+ * A journal that accepts the first op of a segment, and leaves later writes pending until it
+ * closes.
+ */
 class FakeJournal {
   readonly epoch = 1
   readonly whenEnded = new Promise<Error>(() => {})

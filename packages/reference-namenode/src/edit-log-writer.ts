@@ -1,15 +1,15 @@
 /**
- * The writing end of the journal in the one epoch this NameNode has: ops gather while one
- * `journal()` is under way, share the next, and are acknowledged when a majority of the
+ * Writes edits to the journal during one writer epoch. Ops that arrive while a `journal()` call is
+ * in progress are batched into the next call. They are acknowledged when a majority of the
  * JournalNodes has them.
  *
- * A segment begins with its first op alone, acknowledged before anything follows: with it the
- * segment is on a majority, and whoever takes over sees it (`@baton/journal` says why recovery
- * rests on that). It is ended and the next begun when it has grown long, and when a JournalNode
- * that missed edits is back, which may take part from the next segment on.
+ * The first op of a segment is sent alone, and must be acknowledged before more ops follow. This
+ * ensures that the segment exists on a majority, so that the next writer finds it during recovery
+ * (see `@baton/journal`). The segment is rolled when it gets long. It is also rolled when a
+ * JournalNode that missed edits returns, because that JournalNode can rejoin only in a new segment.
  *
- * The first failure is the last thing a writer does: after it nobody knows what is in the journal
- * before somebody has recovered it.
+ * The writer stops at its first failure, because the journal's content is then unknown until it has
+ * been recovered.
  */
 import type { QuorumJournal } from '@baton/journal'
 import { ServiceException } from '@baton/hadoop'
@@ -18,18 +18,20 @@ import type { Logger } from '@baton/runtime'
 import { encodeEditLogOp, LAYOUT_VERSION, type EditLogOp } from './core/edit-log-op.ts'
 
 export interface EditLogWriterOptions {
-  /** Recovered; it belongs to the writer from now on. */
+  /** A journal that has been recovered. The writer takes ownership of it. */
   readonly journal: QuorumJournal
   readonly logger: Logger
-  /** A segment with so many txns is ended at the next edit. */
+  /** A segment is rolled when it reaches this number of txns. */
   readonly segmentTxnsMax: number
-  /** With so much waiting, no more is admitted: the journal takes it at once. */
+  /**
+   * New edits are refused while this many bytes are queued, because the queue is sent as one batch.
+   */
   readonly batchBytesMax: number
-  /** Once; nothing is acknowledged afterwards. */
+  /** Called once, on the first failure. No edit is acknowledged afterwards. */
   readonly onFailure: (error: Error) => void
 }
 
-/** Ops of one call of a client. */
+/** The queued ops of one client request. */
 interface Waiting {
   readonly kind: 'edit'
   readonly firstTxid: number
@@ -39,15 +41,15 @@ interface Waiting {
   readonly reject: (error: Error) => void
 }
 
-/** The segment ends with this txid; where another one follows, that begins with the next. */
+/** A queued request to end the segment at `endTxid`. A `roll` then starts the next segment. */
 interface SegmentEnd {
   readonly kind: 'roll' | 'close'
   readonly endTxid: number
 }
 
-/** An edit, and the promise that it is safe. */
+/** A logged edit. `safe` resolves when a majority of the JournalNodes has it. */
 export interface Logged {
-  /** Of its last op. */
+  /** The txid of the edit's last op. */
   readonly txid: number
   readonly safe: Promise<void>
 }
@@ -61,13 +63,13 @@ export class EditLogWriter {
   #waitingBytes = 0
   #round: Promise<void> | undefined
   #failure: Error | undefined
-  /** The edit logged last. */
+  /** The most recently logged edit. */
   #last: Logged = { txid: 0, safe: Promise.resolve() }
-  /** Of the op logged next. */
+  /** The txid for the next op. */
   #nextTxid = 0
-  /** Of the segment in which it will stand. */
+  /** The first txid of the segment to which the next op will belong. */
   #nextSegmentTxid = 0
-  /** Of the segment that is open in the journal. */
+  /** The first txid of the segment that is currently open on the JournalNodes. */
   #segmentTxid = 0
   #isClosing = false
 
@@ -76,7 +78,7 @@ export class EditLogWriter {
     this.#journal = options.journal
   }
 
-  /** Begins a segment. Rejects with `QuorumError`. */
+  /** Creates a writer and starts a segment at `firstTxid`. Rejects with `QuorumError`. */
   static async open(options: EditLogWriterOptions, firstTxid: number): Promise<EditLogWriter> {
     const writer = new EditLogWriter(options)
     writer.#nextTxid = firstTxid + 1
@@ -95,12 +97,12 @@ export class EditLogWriter {
     return epoch
   }
 
-  /** Of the last op logged, safe or not. */
+  /** The txid of the last logged op, which may not have been acknowledged yet. */
   get lastTxid(): number {
     return this.#nextTxid - 1
   }
 
-  /** There is room for one more edit; else `ServiceException`, to be tried again. */
+  /** Throws a retriable `ServiceException` if the queue has no room for another edit. */
   admit(): void {
     const { batchBytesMax } = this.#options
     if (this.#queue.length < WAITING_COUNT_MAX && this.#waitingBytes < batchBytesMax) return
@@ -108,7 +110,9 @@ export class EditLogWriter {
     throw new ServiceException('org.apache.hadoop.ipc.RetriableException', message)
   }
 
-  /** Ops are logged in the order of the calls. None: safe is what was logged before. */
+  /**
+   * Queues ops in the order of the calls. If `ops` is empty, it returns the previously logged edit.
+   */
   log(ops: readonly EditLogOp[]): Logged {
     if (this.#failure !== undefined) {
       return { txid: this.lastTxid, safe: Promise.reject(this.#failure) }
@@ -128,7 +132,7 @@ export class EditLogWriter {
     return this.#last
   }
 
-  /** Ends the segment behind what was logged, and begins the next. */
+  /** Ends the segment after the ops that are already queued, and starts a new segment. */
   roll(): void {
     const isOver = this.#isClosing || this.#failure !== undefined
     if (isOver || this.#queue.some(({ kind }) => kind === 'roll')) return
@@ -138,7 +142,7 @@ export class EditLogWriter {
     this.#add({ kind: 'roll', endTxid })
   }
 
-  /** Waits for every edit logged so far, and finalizes the segment. Rejects where that failed. */
+  /** Waits for all logged edits and finalizes the segment. Rejects if either fails. */
   async close(): Promise<void> {
     assert(!this.#isClosing, 'a writer closes once')
     this.#isClosing = true
@@ -152,7 +156,7 @@ export class EditLogWriter {
     if (this.#failure !== undefined) throw this.#failure
   }
 
-  /** At once: what waits fails, and the next writer recovers the segment. */
+  /** Stops immediately and fails the pending edits. The next writer recovers the open segment. */
   abandon(): void {
     this.#isClosing = true
     this.#failure ??= new Error('the NameNode has ended')
@@ -166,7 +170,7 @@ export class EditLogWriter {
   }
 
   async #rounds(): Promise<void> {
-    // What is logged in the same turn shares the first round.
+    // Wait one microtask, so that edits logged at the same time share the first batch.
     await Promise.resolve()
     while (this.#queue.length > 0 && this.#failure === undefined) {
       const batch = this.#takeEdits()
@@ -182,7 +186,7 @@ export class EditLogWriter {
     this.#round = undefined
   }
 
-  /** Up to the end of the segment, or all. */
+  /** Removes and returns the queued edits up to the next segment end. */
   #takeEdits(): readonly Waiting[] {
     const end = this.#queue.findIndex(({ kind }) => kind !== 'edit')
     const count = end === -1 ? this.#queue.length : end

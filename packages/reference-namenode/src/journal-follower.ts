@@ -1,7 +1,7 @@
 /**
- * How a standby and an observer keep up: they read the journal again and again (Java
- * `EditLogTailer`). It runs beside health checks and transitions, which must not wait for a
- * JournalNode that is silent.
+ * Keeps a standby or observer up to date by polling the journal (Java `EditLogTailer`). It runs
+ * independently of health checks and transitions, which must not wait for an unresponsive
+ * JournalNode.
  */
 import { QuorumError, type QuorumJournal } from '@baton/journal'
 import type { Clock, Logger } from '@baton/runtime'
@@ -15,13 +15,13 @@ export interface JournalFollowerOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly intervalMs: number
-  /** Once: what is in the journal cannot be followed. */
+  /** Called once if the journal contains invalid edits. Polling then stops. */
   readonly onDamaged: (error: DamagedEditsError) => void
 }
 
 export class JournalFollower {
   readonly #options: JournalFollowerOptions
-  /** undefined: it does not follow. */
+  /** The journal that is being polled, or undefined while polling is stopped. */
   #reader: QuorumJournal | undefined
   #reading: Promise<void> = Promise.resolve()
   #cancel: () => void = () => {}
@@ -30,12 +30,13 @@ export class JournalFollower {
     this.#options = options
   }
 
-  /** All there is now, before anything is served. Rejects with why it cannot be had. */
+  /** Reads all existing edits at startup. Rejects if the journal cannot be read. */
   async readAll(): Promise<void> {
     const { shared, tailer } = this.#options
     const reader = shared.open()
     try {
-      // Also where all of it could be had from memory: this asks whether there is a journal.
+      // Read the finalized segments even if the edit cache has everything, because this call also
+      // checks that the journal is formatted.
       await tailer.readFinalized(reader)
       await tailer.catchUp(reader)
     } finally {
@@ -49,7 +50,7 @@ export class JournalFollower {
     this.#arm(reader)
   }
 
-  /** Breaks off what is under way; once this resolves nothing more is applied. */
+  /** Stops polling and aborts a read in progress. No edits are applied after this has resolved. */
   async stop(): Promise<void> {
     this.#cancel()
     this.#reader?.close()

@@ -1,19 +1,19 @@
 import { jmxText } from '@baton/journal'
 import type { HttpAnswer } from '@baton/runtime'
 
-/** By the names of Hadoop's bean `NameNodeInfo`. */
+/** Two attributes of Hadoop's JMX bean `NameNodeInfo`. */
 export interface NameNodeInfo {
-  /** Why; empty outside of safe mode. */
+  /** The reason for safe mode, or an empty string if safe mode is off. */
   readonly Safemode: string
-  /** JSON with `LastAppliedOrWrittenTxId`. */
+  /** A JSON text with the field `LastAppliedOrWrittenTxId`. */
   readonly JournalTransactionInfo: string
 }
 
 const BEAN = 'Hadoop:service=NameNode,name=NameNodeInfo'
 
 /**
- * `/jmx` with the one bean that there is: `qry=BEAN`, or `get=BEAN::ATTRIBUTE` for one attribute of
- * it. `target`: path and query of a GET.
+ * Answers a GET request for `/jmx`, which has a single bean. It supports `qry=BEAN`, and
+ * `get=BEAN::ATTRIBUTE` for one attribute. `target` is the path and query of the request.
  */
 export function answerWeb(info: NameNodeInfo, target: string): HttpAnswer {
   const base = 'http://namenode'

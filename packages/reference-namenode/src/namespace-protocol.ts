@@ -1,4 +1,4 @@
-/** What a writer and a reader may ask of the reference NameNode. */
+/** The RPC protocol with which clients read and write the reference NameNode's namespace. */
 import { defineMethod, emptyShape, javaShape } from '@baton/hadoop'
 import {
   AppendRequestSchema,
@@ -15,12 +15,12 @@ import {
 import type { ListedEntry } from './core/namespace.ts'
 
 export interface PathRequest {
-  /** Absolute, with `/`. */
+  /** An absolute path, starting with `/`. */
   readonly path: string
 }
 
 export interface AppendRequest extends PathRequest {
-  /** One line of text, kept as it is. */
+  /** One line of text, which is stored unchanged. */
   readonly entry: string
 }
 
@@ -30,34 +30,34 @@ export interface ReadRequest extends PathRequest {
 }
 
 export interface ReadResponse {
-  /** Of the whole file. */
+  /** The total number of entries in the file. */
   readonly entryCount: number
   readonly entries: readonly string[]
 }
 
 const NAME = 'org.baton.reference.NamespaceProtocol'
 
-/** An edit that is safe: a majority of the JournalNodes has it, up to this txid. */
+/** Acknowledges an edit. A majority of the JournalNodes has all edits up to `txid`. */
 export interface MkdirResponse {
   readonly txid: number
 }
 
 export interface AppendResponse extends MkdirResponse {
-  /** Entries of the file, this one included. */
+  /** The number of entries in the file, including the new entry. */
   readonly entryCount: number
 }
 
-/** Our own; there is no such protocol in Hadoop. */
+/** This protocol is Baton's own and does not exist in Hadoop. */
 export const NamespaceProtocol = {
   name: NAME,
-  /** Makes missing parents; nothing is wrong where it exists. */
+  /** Creates a directory and its missing parents. It succeeds if the directory already exists. */
   mkdir: defineMethod(
     NAME,
     'mkdir',
     javaShape<PathRequest>(MkdirRequestSchema),
     javaShape<MkdirResponse>(MkdirResponseSchema),
   ),
-  /** Adds one entry to a file, which is made where missing (its directory must exist). */
+  /** Appends one entry to a file, creating the file if needed. Its directory must exist. */
   append: defineMethod(
     NAME,
     'append',

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { World } from '../test/world.ts'
 
-/** Real NameNodes in a simulated world: one active that writes, stopped or cut off at each turn. */
+/** Starts two reference NameNodes as standbys in a simulated cluster. */
 async function begun(seed: number): Promise<World> {
   const world = await World.create(seed)
   await world.start('nn1')
@@ -9,7 +9,7 @@ async function begun(seed: number): Promise<World> {
   return world
 }
 
-/** nn1 becomes active and appends until a call fails; what was acknowledged goes to `kept`. */
+/** Makes a NameNode active and appends entries. Each acknowledged entry is added to `kept`. */
 async function writeAt(world: World, name: string, kept: string[]): Promise<void> {
   await world.transition(name, 'Active')
   await world.mkdir(name, '/d')
@@ -20,7 +20,7 @@ async function writeAt(world: World, name: string, kept: string[]): Promise<void
   }
 }
 
-/** The active's work, from the first turn after start to its last write, in turns. */
+/** Counts the event loop turns that a NameNode needs to become active and write its entries. */
 async function turnsOfOneWriter(seed: number): Promise<number> {
   const world = await begun(seed)
   const process = world.processes.get('nn1')
@@ -37,7 +37,7 @@ async function checkAll(world: World, kept: readonly string[]): Promise<void> {
   expect(found.filter(entry => kept.includes(entry))).toEqual(kept)
 }
 
-/** `npm test` takes every 17th turn, `npm run test:full` every one. */
+/** `npm test` injects the fault at every 17th turn, and `npm run test:full` at every turn. */
 const STEP = import.meta.env.MODE === 'full' ? 1 : 17
 
 function sampled(turns: number): readonly number[] {
@@ -45,7 +45,7 @@ function sampled(turns: number): readonly number[] {
   return Array.from({ length: Math.floor(turns / STEP) }, (_, at) => (at + 1) * STEP - 1)
 }
 
-const swallow = (): void => {} // the call's fate is not what is looked at
+const swallow = (): void => {} // the tests do not depend on how the interrupted call ends
 
 describe('a NameNode that is', () => {
   test('stopped before each of its turns loses nothing, then ends itself', async () => {
@@ -112,7 +112,7 @@ describe('a NameNode that is', () => {
   })
 })
 
-/** Whoever claimed first wrote first. */
+/** Orders the entries of two writers. The writer with the lower epoch wrote first. */
 function inOrder(early: string[], late: string[], earlyClaimedFirst: boolean): string[] {
   return earlyClaimedFirst ? [...early, ...late] : [...late, ...early]
 }

@@ -1,11 +1,11 @@
 /**
- * The reference NameNode: HAServiceProtocol with the state rules of Hadoop's NameNode, over a tiny
- * namespace whose edits are on a quorum of JournalNodes. It stands where a real NameNode would, for
- * the demo, the simulation and the tests.
+ * The reference NameNode, which replaces a real NameNode in the demo, the simulation and the tests.
+ * It implements HAServiceProtocol with Hadoop's state rules, and has a small namespace whose edits
+ * are stored on a quorum of JournalNodes.
  *
- * As in Hadoop, health, status and transitions are answered one after the other, so a health check
- * waits while a transition runs; a failure inside a transition, a lost majority of JournalNodes and
- * a newer writer each end the process.
+ * As in Hadoop, health checks, status requests and transitions run one at a time, so a health check
+ * waits while a transition runs. The process exits if a transition fails, if it loses the majority
+ * of JournalNodes, or if a newer writer fences it.
  */
 import {
   effectiveKey,
@@ -60,29 +60,35 @@ import { TakeOver } from './take-over.ts'
 
 export interface ReferenceNameNodeOptions {
   readonly runtime: JournalRuntime
-  /** Names the JournalNodes: `dfs.namenode.shared.edits.dir`. */
+  /** The configuration, in which `dfs.namenode.shared.edits.dir` names the JournalNodes. */
   readonly conf: Configuration
   readonly nameserviceId: string
   readonly namenodeId: string
-  /** Who may ask for health and transitions; absent: everybody. Also its name at JournalNodes. */
+  /**
+   * The only user who may request health checks and transitions. If absent, any user may. The
+   * NameNode also calls the JournalNodes as this user.
+   */
   readonly superuser?: string
-  /** Starts in safe mode; left by `setSafeMode`. */
+  /** If true, the NameNode starts in safe mode. Call `setSafeMode` to leave it. */
   readonly safeMode?: boolean
   /** How often a standby or observer reads new edits. Default 500. */
   readonly tailIntervalMs?: number
-  /** A segment of the journal with so many txns is ended, and the next begun. Default 20,000. */
+  /** A journal segment is rolled when it reaches this number of txns. Default 20,000. */
   readonly segmentTxnsMax?: number
   /**
-   * The JournalNodes are told at once what is committed. Else those who read over HTTP see the last
-   * edit with the next one only; those who read from the JournalNodes' memory see it anyway.
-   * Default true.
+   * Whether to send the committed txid to the JournalNodes immediately. Otherwise a standby that
+   * reads over HTTP sees each edit only after the next edit. A standby that reads from the
+   * JournalNodes' edit cache is not affected. Default true.
    */
   readonly updateCommittedTxid?: boolean
-  /** Serves `/jmx` where `dfs.namenode.http-address` is set; absent: it has no web port. */
+  /**
+   * Starts the web server for `/jmx` if `dfs.namenode.http-address` is set. If absent, there is
+   * none.
+   */
   readonly startHttp?: StartHttp
 }
 
-/** Why the NameNode ended, and with which exit code its process should. */
+/** The reason why the NameNode stopped, and the exit code for its process. */
 export interface Ended {
   readonly exitCode: number
   readonly reason: string
@@ -90,7 +96,9 @@ export interface Ended {
 
 const TAIL_INTERVAL_MS = 500
 const SEGMENT_TXNS_MAX = 20_000
-/** As long as Hadoop's scripts wait before they kill. */
+/**
+ * The time limit for a clean shutdown. Hadoop's scripts wait this long before they kill a daemon.
+ */
 const STOP_MS_MAX = 5_000
 const USER = 'hdfs'
 const NOT_ACTIVE_IN_SAFE_MODE = 'dfs.ha.nn.not-become-active-in-safemode'
@@ -104,22 +112,25 @@ export class ReferenceNameNode {
   readonly #servers: readonly IpcServer[]
   readonly #automaticFailover: boolean
   readonly #notActiveInSafeMode: boolean
-  /** When it ended itself, or was stopped. */
+  /** Resolves when the NameNode has aborted or has been stopped. */
   readonly whenEnded: Promise<Ended>
   #tellEnded: (ended: Ended) => void = () => {}
   #ended = false
   #state: RoleState = 'standby'
   #safeMode: boolean
-  /** The attempt under way. */
+  /** The transition to active that is in progress, if any. */
   #takeOver: TakeOver | undefined
   #writer: EditLogWriter | undefined
   #web: Awaited<ReturnType<StartHttp>> | undefined
-  /** Java's `synchronized`: status, health and transitions never run side by side. */
+  /**
+   * Runs status requests, health checks and transitions one at a time, like Java's `synchronized`.
+   */
   readonly #oneByOne = oneByOne()
 
   /**
-   * Starts as standby. Rejects with `ConfigurationError`, `QuorumError` where the journal cannot be
-   * read, `DamagedEditsError` where it is none of ours, `NetworkError` for an address.
+   * Starts a NameNode as standby. Rejects with `ConfigurationError`, with `QuorumError` if the
+   * journal cannot be read, with `DamagedEditsError` if the journal has invalid or foreign edits,
+   * and with `NetworkError` if it cannot listen on an address.
    */
   static async start(options: ReferenceNameNodeOptions): Promise<ReferenceNameNode> {
     const node = new ReferenceNameNode(options)
@@ -129,8 +140,8 @@ export class ReferenceNameNode {
   }
 
   /**
-   * Makes the journal on the JournalNodes, once in the life of a nameservice. False, with nothing
-   * changed, where one of them holds data and `force` is not given. Rejects as `start`.
+   * Formats the journal on the JournalNodes, which is needed once per nameservice. Returns false
+   * and changes nothing if a JournalNode has data and `force` is false. Rejects like `start`.
    */
   static format(options: ReferenceNameNodeOptions, force = false): Promise<boolean> {
     const { superuser: user = USER } = options
@@ -168,17 +179,19 @@ export class ReferenceNameNode {
     return this.#state
   }
 
-  /** The epoch this NameNode writes in; undefined where it is not active. */
+  /** The epoch in which this NameNode writes, or undefined if it is not active. */
   get writerEpoch(): number | undefined {
     return this.#writer?.epoch
   }
 
-  /** As `hdfs dfsadmin -safemode enter | leave`. */
+  /** Enters or leaves safe mode, like `hdfs dfsadmin -safemode`. */
   setSafeMode(on: boolean): void {
     this.#safeMode = on
   }
 
-  /** Ends in good order where the JournalNodes let it: edits so far are safe, the segment ended. */
+  /**
+   * Shuts down. If the JournalNodes respond in time, it first flushes and finalizes the segment.
+   */
   async stop(): Promise<void> {
     const { clock } = this.#options.runtime
     const left = this.#oneByOne(async () => {
@@ -286,7 +299,9 @@ export class ReferenceNameNode {
     return { entryCount: all.length, entries }
   }
 
-  /** Applied in memory at once, as in HDFS; to be acknowledged when `safe` resolves. */
+  /**
+   * Applies an edit in memory immediately, as HDFS does. Acknowledge it only after `safe` resolves.
+   */
   #log(operation: EditOperation): Logged {
     throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
     const writer = this.#writer
@@ -303,7 +318,10 @@ export class ReferenceNameNode {
     throw refuseUser(context.user, operation)
   }
 
-  /** A failure on the way ends the NameNode: half a transition is no state to serve from. */
+  /**
+   * Changes the state. A failure aborts the NameNode, which must not serve after a partial
+   * transition.
+   */
   async #become(target: RoleState, source: RequestSource): Promise<void> {
     const from = this.#state
     try {
@@ -338,7 +356,7 @@ export class ReferenceNameNode {
     this.#state = 'active'
   }
 
-  /** New edits are refused from this turn on; those already logged become safe first. */
+  /** Leaves the active state. New edits are refused immediately, and logged edits are flushed. */
   async #leaveActive(target: RoleState): Promise<void> {
     const writer = this.#writer
     assert(writer !== undefined, 'an active NameNode has a writer')
@@ -361,14 +379,14 @@ export class ReferenceNameNode {
   async #listenForWeb(): Promise<void> {
     const { conf, nameserviceId, namenodeId, startHttp } = this.#options
     const key = effectiveKey(conf, 'dfs.namenode.http-address', nameserviceId, namenodeId)
-    // Hadoop's default port is one for all, and several of these run on one host.
+    // Do not use Hadoop's default port, because several reference NameNodes can run on one host.
     if (startHttp === undefined || conf.sourceOf(key) === 'default') return
     const address = httpAddress(conf, nameserviceId, namenodeId)
     try {
       this.#web = await startHttp(address, async target => answerWeb(this.#info, target))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      // The one part that nothing rests on: another NameNode on this host may have the same address.
+      // The web port is optional, and another NameNode on this host may already be using it.
       const why = conf.describe(key, `there is no web port: ${error.message}`)
       this.#logger.warn({ code: error.code }, why)
     }
@@ -410,7 +428,7 @@ function throwIf(refusal: Error | undefined): void {
   if (refusal !== undefined) throw refusal
 }
 
-/** RPC, service RPC and lifeline address, each once, the RPC address first. */
+/** Returns the distinct RPC, service RPC and lifeline addresses, with the RPC address first. */
 function listenAddresses(conf: Configuration, ns: string, nn: string): readonly Address[] {
   const key = 'dfs.namenode.rpc-address'
   const value = conf.getTrimmed(key)

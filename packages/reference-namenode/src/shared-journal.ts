@@ -1,7 +1,7 @@
 /**
- * The journal that all NameNodes of a nameservice share: where it is, by Hadoop's own keys, and
- * whose it is. This NameNode has no image, so what its namespace is called is not chosen when it is
- * formatted and kept in a file, but follows from the nameservice.
+ * The journal that all NameNodes of a nameservice share. Its location comes from Hadoop's keys.
+ * This NameNode has no fsimage in which to store the namespace ID and the cluster ID, so it derives
+ * them from the nameservice ID.
  */
 import { httpFetch, parseQuorumUri, qjournalOptions, QuorumJournal } from '@baton/journal'
 import type { QuorumJournalOptions } from '@baton/journal'
@@ -11,7 +11,7 @@ import type { Runtime } from '@baton/runtime'
 import { LAYOUT_VERSION } from './core/edit-log-op.ts'
 
 const SHARED_EDITS = 'dfs.namenode.shared.edits.dir'
-/** The version of Hadoop whose edit log this is. */
+/** The Hadoop version whose edit log format this NameNode writes. */
 const SOFTWARE_VERSION = '3.4.3'
 
 export type JournalRuntime = Pick<Runtime, 'clock' | 'network' | 'random' | 'logger'>
@@ -19,20 +19,22 @@ export type JournalRuntime = Pick<Runtime, 'clock' | 'network' | 'random' | 'log
 export interface SharedJournalOptions extends Identity {
   readonly runtime: JournalRuntime
   readonly conf: Configuration
-  /** Whom to be at the JournalNodes. */
+  /** The user as whom to call the JournalNodes. */
   readonly user: string
   /** See `ReferenceNameNodeOptions`. */
   readonly updateCommittedTxid?: boolean | undefined
 }
 
-/** Makes writers and readers of one journal. */
+/** Creates the clients that read or write one journal. */
 export class SharedJournal {
   readonly #options: Omit<QuorumJournalOptions, 'onRollWanted'>
-  /** What may be written at once. */
+  /** The size limit for one batch of edits. */
   readonly batchBytesMax: number
   readonly namespace: NamespaceInfo
 
-  /** Throws `ConfigurationError` naming the key. */
+  /**
+   * Throws a `ConfigurationError` that names the key if the journal is not configured correctly.
+   */
   constructor(options: SharedJournalOptions) {
     const { runtime, conf, user, nameserviceId, namenodeId, updateCommittedTxid = true } = options
     const promoted = promoteKeys(conf, nameserviceId, namenodeId)
@@ -53,14 +55,14 @@ export class SharedJournal {
     }
   }
 
-  /** To be closed by the caller. One that wrote is not used again: the next writer gets its own. */
+  /** Opens a journal client, which the caller must close. Each writer needs a new client. */
   open(onRollWanted: () => void = () => {}): QuorumJournal {
     return new QuorumJournal({ ...this.#options, onRollWanted })
   }
 
   /**
-   * Makes the journal on every JournalNode. False, and nothing is changed, where one of them has
-   * data and `force` does not say that it may go. Rejects with `QuorumError`.
+   * Formats the journal on every JournalNode. Returns false and changes nothing if a JournalNode
+   * has data and `force` is false. Rejects with `QuorumError`.
    */
   async format(force: boolean): Promise<boolean> {
     const journal = this.open()
@@ -92,7 +94,9 @@ function quorumOf(conf: Configuration): ReturnType<typeof parseQuorumUri> {
   }
 }
 
-/** The same for all NameNodes of the nameservice, at every start. */
+/**
+ * Derives the namespace's IDs from the nameservice ID, so that all NameNodes always agree on them.
+ */
 function namespaceOf(nameserviceId: string): NamespaceInfo {
   const namespceID = numberOf(nameserviceId)
   return {
@@ -109,7 +113,7 @@ function namespaceOf(nameserviceId: string): NamespaceInfo {
   }
 }
 
-/** FNV-1a, made positive: Java reads it as a signed number. */
+/** Returns a 31-bit FNV-1a hash, which stays positive when Java reads it as a signed int. */
 function numberOf(text: string): number {
   let hash = 0x811c_9dc5
   for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x0100_0193)

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest'
 import { World } from '../test/world.ts'
 
-/** The longest a NameNode waits for the JournalNodes when it is told to stop, and a little. */
+/** Slightly longer than a NameNode waits for the JournalNodes when it shuts down. */
 const STOPPED_MS = 6_000
 
-/** nn2 waits for a majority of the JournalNodes, which is silent. */
+/** Creates a cluster in which nn2 is becoming active, but two of three JournalNodes are paused. */
 async function waiting(seed: number): Promise<World> {
   const world = await World.create(seed)
   await world.start('nn2', {}, true)
   for (const name of ['j1', 'j2']) world.journalNodes.get(name)?.pause()
-  world.transition('nn2', 'Active').catch(() => {}) // the NameNode ends meanwhile
+  world.transition('nn2', 'Active').catch(() => {}) // the NameNode stops before it responds
   await world.sim.runFor(1_000)
   return world
 }
@@ -21,7 +21,7 @@ async function stop(world: World): Promise<void> {
   expect(await node?.whenEnded).toMatchObject({ exitCode: 0 })
 }
 
-/** The JournalNodes are back: it does nothing any more, and another one can write. */
+/** Resumes the JournalNodes, and checks that nn2 stays idle and that nn1 can write. */
 async function expectNothingLeft(world: World): Promise<void> {
   for (const name of ['j1', 'j2']) world.journalNodes.get(name)?.resume()
   await world.sim.runFor(5_000)
@@ -46,7 +46,7 @@ describe('a NameNode that ended while it took the journal over', () => {
   test('takes no transition that waited in the queue', async () => {
     const world = await waiting(32)
     for (const target of ['Standby', 'Active'] as const) {
-      world.transition('nn2', target).catch(() => {}) // the NameNode ends meanwhile
+      world.transition('nn2', target).catch(() => {}) // the NameNode stops before it responds
     }
     await world.sim.runFor(1_000)
     await stop(world)
@@ -65,13 +65,15 @@ describe('a NameNode that ended while it took the journal over', () => {
   )
 })
 
-/** Stops them when the first op of a segment is to be written; true once both are. */
+/**
+ * Pauses JournalNodes as they write a segment's first op. The result tells whether all are paused.
+ */
 function stopAtFirstOp(world: World, names: readonly string[]): () => boolean {
   for (const name of names) {
     let writes = 0
     world.sim.host(name).disk.onOperation = ({ kind, path }) => {
       if (kind === 'write' && path.includes('inprogress')) writes += 1
-      // The first one is the header of the file.
+      // The first write is the file header.
       if (writes === 2) world.journalNodes.get(name)?.pause()
       return undefined
     }

@@ -1,7 +1,7 @@
 /**
- * Becoming the one writer: take an epoch and finish the last writer's segment, know every edit of
- * it, and only then begin a segment of one's own. From the first of these on the writers before
- * are fenced: no majority of the JournalNodes takes their edits any more.
+ * Makes this NameNode the journal's only writer. It takes a new epoch, recovers the previous
+ * writer's segment, reads all edits, and only then starts its own segment. The new epoch fences all
+ * earlier writers, because a majority of the JournalNodes now rejects their edits.
  */
 import type { QuorumJournal } from '@baton/journal'
 import type { Logger } from '@baton/runtime'
@@ -11,19 +11,19 @@ import type { SharedJournal } from './shared-journal.ts'
 
 export interface TakeOverOptions {
   readonly shared: SharedJournal
-  /** Brought up to date with every edit of the journal. */
+  /** The takeover applies all edits of the journal to this tailer. */
   readonly tailer: EditLogTailer
   readonly logger: Logger
   readonly segmentTxnsMax: number
   readonly onFailure: (error: Error) => void
 }
 
-/** One attempt. It may wait long for JournalNodes that are silent, and is broken off meanwhile. */
+/** One takeover attempt. It can wait a long time for JournalNodes, so `abandon` can cancel it. */
 export class TakeOver {
   readonly #options: TakeOverOptions
   readonly #journal: QuorumJournal
   #writer: EditLogWriter | undefined
-  /** A JournalNode came back while the first op of the segment was under way. */
+  /** True if a JournalNode returned and requested a roll before the writer was ready. */
   #isRollDue = false
 
   constructor(options: TakeOverOptions) {
@@ -32,8 +32,8 @@ export class TakeOver {
   }
 
   /**
-   * Once. Rejects with `QuorumError`: of kind `fenced` where another one took a newer epoch
-   * meanwhile, of kind `ended` where it was abandoned.
+   * Runs the takeover; call it only once. Rejects with a `QuorumError` of kind `fenced` if another
+   * NameNode has taken a newer epoch, or of kind `ended` if the attempt was abandoned.
    */
   async run(): Promise<EditLogWriter> {
     const { shared, tailer, ...others } = this.#options
@@ -52,7 +52,10 @@ export class TakeOver {
     }
   }
 
-  /** At once: nothing more is sent, and no timer or connection of it is left. */
+  /**
+   * Cancels the attempt immediately. Nothing more is sent, and its timers and connections are
+   * closed.
+   */
   abandon(): void {
     this.#journal.close()
   }

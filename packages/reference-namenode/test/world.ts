@@ -24,7 +24,7 @@ export function conf(extra: readonly (readonly [string, string])[] = []): Config
   ])
 }
 
-/** A simulated world of NameNodes over three JournalNodes, and a client beside them. */
+/** A simulated cluster with reference NameNodes, three JournalNodes and a client. */
 export class World {
   readonly sim: Simulation
   readonly nodes = new Map<string, ReferenceNameNode>()
@@ -39,7 +39,7 @@ export class World {
     })
   }
 
-  /** JournalNodes that hold a formatted journal. */
+  /** Creates a cluster whose JournalNodes have a formatted journal. */
   static async create(seed: number): Promise<World> {
     const world = new World(seed)
     for (const name of JOURNAL_HOSTS) await world.startJournalNode(name)
@@ -47,7 +47,7 @@ export class World {
     return world
   }
 
-  /** JournalNodes that hold nothing. */
+  /** Creates a cluster whose JournalNodes are not formatted. */
   static async unformatted(seed: number): Promise<World> {
     const world = new World(seed)
     for (const name of JOURNAL_HOSTS) await world.startJournalNode(name)
@@ -80,8 +80,9 @@ export class World {
   }
 
   /**
-   * Starts one and waits until it serves. Rejects as it does. `lingers`: its process does not end
-   * with it, so that what it left behind is seen.
+   * Starts a NameNode and waits until it serves, or rejects with its startup error. With `lingers`,
+   * the process stays alive after the NameNode stops, so that tests can detect leaked timers and
+   * connections.
    */
   async start(
     name: string,
@@ -113,7 +114,7 @@ export class World {
     if (failure !== undefined) throw failure
   }
 
-  /** Runs the world until a promise settles, and gives its outcome. */
+  /** Runs the simulation until the promise settles, and returns its result. */
   async settle<T>(promise: Promise<T>): Promise<T> {
     let settled = false
     const noted = promise.finally(() => {
@@ -161,7 +162,7 @@ export class World {
     return this.client.call({ host: name, port: 8020 }, NamespaceProtocol.ls, { path }, CALL)
   }
 
-  /** Names of the segments a JournalNode holds. */
+  /** Returns the file names of the segments on a JournalNode. */
   segments(name: string): readonly string[] {
     const paths = this.sim.host(name).disk.paths()
     return paths.flatMap(path => /\/current\/(edits_.*)$/.exec(path)?.[1] ?? [])

@@ -8,7 +8,7 @@ import {
   type EditLogOp,
 } from './edit-log-op.ts'
 
-/** `OP_MKDIR` of Hadoop 3.4.3, as it stood on the disk of a JournalNode. */
+/** An `OP_MKDIR` that Hadoop 3.4.3 wrote, copied from the disk of a JournalNode. */
 const JAVA_MKDIR = [
   '030000003f0000000000000002000000000000400200022f61000001a203f47a08000001a203f47a080468646673',
   '0a737570657267726f757001ed0000000000e8384fe2',
@@ -73,7 +73,7 @@ describe('ops of the edit log', () => {
   })
 })
 
-/** The same frame under another number, its checksum made right. */
+/** Returns a copy of an op with a different opcode and a corrected checksum. */
 function withOpcode(bytes: Uint8Array, opcode: number): Uint8Array {
   const forged = Uint8Array.from(bytes)
   forged[0] = opcode

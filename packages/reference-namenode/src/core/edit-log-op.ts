@@ -1,14 +1,14 @@
 /**
- * The ops of Hadoop's edit log that this NameNode writes and reads (Java `FSEditLogOp`, layout
- * -67), so that `hdfs oev` shows them:
+ * Encodes and decodes the edit log ops that this NameNode uses. They have Hadoop's format (Java
+ * `FSEditLogOp`, layout version -67), so that `hdfs oev` can display them:
  *
- *   OP_START_LOG_SEGMENT, OP_END_LOG_SEGMENT   nothing but the frame
- *   OP_MKDIR           one directory; its parent exists
- *   OP_ADD, OP_CLOSE   an empty file, begun and ended
- *   OP_SET_XATTR       one entry more in a file: attribute user.entry.<n>, counted from 1
+ * - OP_START_LOG_SEGMENT and OP_END_LOG_SEGMENT have no body.
+ * - OP_MKDIR creates one directory in an existing parent.
+ * - OP_ADD and OP_CLOSE create and close an empty file.
+ * - OP_SET_XATTR appends an entry to a file, as the attribute `user.entry.<n>` (n starts at 1).
  *
- * Owner, group and modes are always the same: this NameNode has none. There are no RPC ids,
- * because it does not recognise retries.
+ * Owner, group and mode are constants, because this NameNode has no permissions. Ops have no RPC
+ * IDs, because it has no retry cache.
  */
 import { opcodeName, readOp } from '@baton/journal'
 import { unreachable } from '@baton/runtime'
@@ -16,10 +16,10 @@ import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 import CRC32 from 'crc-32'
 import { FieldError, FieldReader, FieldWriter } from './op-fields.ts'
 
-/** Of the files these ops stand in. */
+/** The layout version of the edit log files that contain these ops. */
 export const LAYOUT_VERSION = -67
 
-/** Times in ms since 1970. */
+/** One edit log op. `timeMs` is in milliseconds since 1970. */
 export type EditLogOp =
   | { readonly kind: 'startLogSegment' | 'endLogSegment' }
   | {
@@ -28,7 +28,7 @@ export type EditLogOp =
       readonly path: string
       readonly timeMs: number
     }
-  /** `count`: how many entries the file has with this one. */
+  /** `count` is the number of entries in the file, including the new entry. */
   | {
       readonly kind: 'addEntry'
       readonly path: string
@@ -36,7 +36,7 @@ export type EditLogOp =
       readonly entry: string
     }
 
-/** The journal holds what no reference NameNode writes. */
+/** The journal is corrupt, or contains an op that a reference NameNode never writes. */
 export class DamagedEditsError extends Error {
   override readonly name = 'DamagedEditsError'
 }
@@ -64,16 +64,16 @@ const REPLICATION = 3
 const BLOCK_BYTES = 128 * 1024 * 1024
 const CALL_ID_NONE = -2
 const USER_NAMESPACE = 0
-/** A text may begin with U+FEFF: here it is no mark of the encoding. */
+/** `ignoreBOM` keeps a leading U+FEFF, which is part of the text here and not a byte-order mark. */
 const TEXT = new TextDecoder('utf-8', { ignoreBOM: true })
 const ENTRY_NAME = /^entry\.([1-9]\d{0,14})$/
-/** Opcode, length, txid; and the checksum behind the body. */
+/** An op starts with its opcode, length and txid. The checksum follows the body. */
 const HEAD_BYTES = 13
 const CHECKSUM_BYTES = 4
-/** Of what an op's length counts, its body apart: itself and the txid. */
+/** An op's length field counts itself (4 bytes) and the txid (8 bytes) in addition to the body. */
 const UNBODIED_BYTES = 12
 
-/** The whole op, frame and checksum included. */
+/** Encodes a complete op, including its header and checksum. */
 export function encodeEditLogOp(op: EditLogOp, txid: number): Uint8Array {
   const body = bodyOf(op)
   const fields = new FieldWriter().byte(OPCODES[op.kind]).int(UNBODIED_BYTES + body.length)
@@ -98,14 +98,14 @@ function bodyOf(op: EditLogOp): Uint8Array {
   }
 }
 
-/** `MkdirOp.writeFields`: no ACL, no attributes. */
+/** Encodes the body like Java's `MkdirOp.writeFields`, without ACLs or extended attributes. */
 function mkdirBody({ inodeId, path, timeMs }: InodeOp): Uint8Array {
   const fields = new FieldWriter().long(inodeId).string(path).long(timeMs).long(timeMs)
   fields.shortText(OWNER).shortText(GROUP).short(DIRECTORY_MODE)
   return fields.int(0).byte(0).finish()
 }
 
-/** `AddCloseOp.writeFields`: no blocks, no ACL, no attributes. */
+/** Encodes the body like Java's `AddCloseOp.writeFields`, without blocks, ACLs or attributes. */
 function fileBody({ kind, inodeId, path, timeMs }: InodeOp): Uint8Array {
   const fields = new FieldWriter().long(inodeId).string(path).short(REPLICATION)
   fields.long(timeMs).long(timeMs).long(BLOCK_BYTES).int(0)
@@ -117,7 +117,7 @@ function fileBody({ kind, inodeId, path, timeMs }: InodeOp): Uint8Array {
   return withoutRpcIds(fields).finish()
 }
 
-/** `SetXAttrOp.writeFields`: an `XAttrEditLogProto` with its length before it. */
+/** Encodes the body like Java's `SetXAttrOp.writeFields`: a length-prefixed `XAttrEditLogProto`. */
 function entryBody({ path, count, entry }: EntryOp): Uint8Array {
   const attribute = new BinaryWriter().tag(1, 0).int32(USER_NAMESPACE)
   attribute.tag(2, 2).string(`entry.${count}`)
@@ -136,7 +136,7 @@ export interface LoggedOp {
   readonly op: EditLogOp
 }
 
-/** Whole ops one after the other. Throws `DamagedEditsError`. */
+/** Decodes a sequence of complete ops. Throws `DamagedEditsError` if an op is invalid. */
 export function* decodeEditLogOps(records: Uint8Array): Generator<LoggedOp> {
   for (let at = 0; at < records.length;) {
     const found = readOp(records, at)
@@ -198,7 +198,7 @@ function readEntry(body: Uint8Array): EntryOp {
   return { kind: 'addEntry', path, count: Number(name[1]), entry }
 }
 
-/** Those of a length of their own, the last of each number. */
+/** Returns the length-delimited fields of a protobuf message by number. The last duplicate wins. */
 function fieldsOf(message: Uint8Array): ReadonlyMap<number, Uint8Array> {
   const reader = new BinaryReader(message)
   const found = new Map<number, Uint8Array>()

@@ -1,10 +1,11 @@
 /**
- * What a NameNode may do in which state, and in which words it refuses: the rules of Hadoop 3.4's
- * `NameNode`, `HAState` and `NameNodeRpcServer`, as a pure function from the facts to a refusal.
+ * Decides which requests a NameNode accepts in which state. These pure functions follow Hadoop
+ * 3.4's `NameNode`, `HAState` and `NameNodeRpcServer`, and return the same exceptions. A transition
+ * is checked in this order:
  *
- *   request source    first: user is refused where failover is automatic, zkfc where it is not
- *   superuser         second
- *   observer, safe mode, active -> observer    then, per transition
+ * 1. The request source: `user` is refused with automatic failover, and `zkfc` without it.
+ * 2. The caller must be the superuser.
+ * 3. The transition must be allowed from the current state and, if it is on, in safe mode.
  */
 import { ServiceException, type RequestSource, type ServiceState } from '@baton/hadoop'
 
@@ -13,7 +14,7 @@ export type RoleState = Exclude<ServiceState, 'initializing'>
 export interface StateFacts {
   readonly state: RoleState
   readonly safeMode: boolean
-  /** dfs.ha.nn.not-become-active-in-safemode */
+  /** The value of `dfs.ha.nn.not-become-active-in-safemode`. */
   readonly notActiveInSafeMode: boolean
   readonly automaticFailover: boolean
 }
@@ -27,7 +28,7 @@ const SAFE_MODE = 'org.apache.hadoop.hdfs.server.namenode.SafeModeException'
 const SAFE_MODE_TIP =
   'It was turned on manually. Use "hdfs dfsadmin -safemode leave" to turn safe mode off.'
 
-/** `remoteHost` is named in the refusal of a controller. */
+/** Returns the error if `source` may not request transitions. The error can name `remoteHost`. */
 export function refuseSource(
   facts: StateFacts,
   source: RequestSource,
@@ -54,7 +55,7 @@ export function refuseUser(user: string, operation: string): ServiceException {
   return new ServiceException(ACCESS_CONTROL, message)
 }
 
-/** Going where one is already is never refused. */
+/** Returns the error if the NameNode may not go to the state `target`, otherwise undefined. */
 export function refuseTransition(
   facts: StateFacts,
   target: RoleState,
@@ -78,21 +79,23 @@ export function refuseTransition(
   }
 }
 
-/** undefined: healthy. */
+/** Returns the error for a failed health check, or undefined if the NameNode is healthy. */
 export function refuseHealth(facts: StateFacts): ServiceException | undefined {
   if (!facts.notActiveInSafeMode || !facts.safeMode) return undefined
   const message = 'The NameNode is configured to report UNHEALTHY to ZKFC in Safemode.'
   return new ServiceException(HEALTH_CHECK_FAILED, message)
 }
 
-/** undefined: ready to become active. */
+/** Returns the reason why the NameNode cannot become active, or undefined if it is ready. */
 export function notReadyReason(facts: StateFacts): string | undefined {
   if (facts.state === 'observer') return 'State is observer'
   if (facts.state === 'active' || !facts.safeMode) return undefined
   return `The NameNode is in safemode. ${SAFE_MODE_TIP}`
 }
 
-/** Namespace calls: all at the active one, reads also at an observer. */
+/**
+ * Checks a namespace call. An active NameNode serves all calls, and an observer serves only reads.
+ */
 export function refuseNamespaceCall(
   facts: StateFacts,
   category: 'READ' | 'WRITE',

@@ -1,7 +1,7 @@
 /**
- * The tiny namespace: directories, and files that are lists of short entries. Pure: what is asked
- * for is planned as ops of the edit log, and these are applied; the same ops in the same order give
- * the same namespace, here and at whoever reads the log.
+ * A small in-memory namespace of directories and files, where a file is a list of short entries. A
+ * request is first planned as edit log ops, which are then applied. Applying the same ops in the
+ * same order produces the same namespace on every NameNode.
  */
 import { ServiceException } from '@baton/hadoop'
 import { unreachable } from '@baton/runtime'
@@ -14,7 +14,7 @@ export type EditOperation =
 export interface ListedEntry {
   readonly name: string
   readonly directory: boolean
-  /** Children of a directory, entries of a file. */
+  /** The number of children of a directory, or the number of entries of a file. */
   readonly entryCount: number
 }
 
@@ -25,7 +25,9 @@ type Node =
 const PATH_CHARS_MAX = 1_000
 const DEPTH_MAX = 64
 export const ENTRY_CHARS_MAX = 4_096
-/** Nodes and entries together: what one process keeps in memory. */
+/**
+ * The limit on the total number of directories, files and entries, which are all kept in memory.
+ */
 const THINGS_MAX = 2_000_000
 /** Java `INodeId.ROOT_INODE_ID`. */
 const ROOT_INODE_ID = 16_385
@@ -37,8 +39,9 @@ export class Namespace {
   #lastInodeId = ROOT_INODE_ID
 
   /**
-   * The ops that do it, none where it is done already; to be applied before the next plan. Changes
-   * nothing. Throws `ServiceException` where it must be refused. `timeMs`: now, since 1970.
+   * Returns the ops that carry out `operation`, or no ops if there is nothing to do. It does not
+   * change the namespace, so apply the ops before planning the next operation. `timeMs` is the
+   * current wall time. Throws `ServiceException` if the operation is not allowed.
    */
   plan(operation: EditOperation, timeMs: number): readonly EditLogOp[] {
     const { path } = operation
@@ -63,7 +66,9 @@ export class Namespace {
     return [{ kind: 'add', ...made }, { kind: 'close', ...made }, added]
   }
 
-  /** It was planned here, or stands in the log because it once was. Else `DamagedEditsError`. */
+  /**
+   * Applies a planned or logged op. Throws `DamagedEditsError` if it does not fit the namespace.
+   */
   apply(op: EditLogOp): void {
     switch (op.kind) {
       case 'startLogSegment':
@@ -90,7 +95,7 @@ export class Namespace {
     }
   }
 
-  /** Children of a directory in the order of their names; a file gives itself. */
+  /** Lists a directory's children sorted by name. For a file, it lists the file itself. */
   ls(path: string): readonly ListedEntry[] {
     const names = parsePath(path)
     const node = this.#find(names)
@@ -100,7 +105,7 @@ export class Namespace {
     return children.sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** All entries of a file; the array is the namespace's own. */
+  /** Returns all entries of a file. The array is not a copy, so the caller must not modify it. */
   entries(path: string): readonly string[] {
     const node = this.#find(parsePath(path))
     if (node === undefined) throw notFound(path)
@@ -108,7 +113,7 @@ export class Namespace {
     return node.entries
   }
 
-  /** One op for each directory that is missing, as HDFS logs it. */
+  /** Plans one op for each missing directory in the path, as HDFS does. */
   #planMkdir(names: readonly string[], path: string, timeMs: number): readonly EditLogOp[] {
     const ops: EditLogOp[] = []
     for (let depth = 1; depth <= names.length; depth += 1) {
@@ -147,7 +152,7 @@ function listed(name: string, node: Node): ListedEntry {
   return { name, directory: node.directory, entryCount }
 }
 
-/** undefined: no path of this namespace. */
+/** Splits a path into its components. Returns undefined if the path is invalid. */
 function namesOf(path: string): readonly string[] | undefined {
   if (path === '/') return []
   const names = path.split('/').slice(1)

@@ -1,16 +1,16 @@
 /**
- * Fields of an edit log op as Java writes them (`DataOutputStream`, `FSImageSerialization`,
- * `WritableUtils`): big-endian numbers, strings with a length of two bytes before them.
+ * Reads and writes the fields of an edit log op in Java's format (`DataOutputStream`,
+ * `FSImageSerialization`, `WritableUtils`): big-endian numbers, and strings with a two-byte length.
  */
 
-/** What was read is no field of that kind. */
+/** A field of an op is malformed or too long. */
 export class FieldError extends Error {
   override readonly name = 'FieldError'
 }
 
 const UINT32 = 0x1_0000_0000
 const UTF8_BYTES_MAX = 0xffff
-/** Hadoop's `UTF8` writes each UTF-16 unit by itself, and no zero byte. */
+/** Hadoop's `UTF8` class encodes each UTF-16 code unit separately, and U+0000 as two bytes. */
 const TWO_BYTES_FROM = 0x80
 const THREE_BYTES_FROM = 0x800
 
@@ -30,7 +30,7 @@ export class FieldWriter {
     return this.short(value >> 16).short(value)
   }
 
-  /** A whole number up to 2^53. */
+  /** Writes an integer of up to 2^53 as 8 bytes. */
   long(value: number): this {
     return this.int(Math.floor(value / UINT32)).int(value % UINT32)
   }
@@ -40,7 +40,9 @@ export class FieldWriter {
     return this
   }
 
-  /** `FSImageSerialization.writeString`. Throws `FieldError` where it takes too many bytes. */
+  /**
+   * Writes a string like `FSImageSerialization.writeString`. Throws `FieldError` if it is too long.
+   */
   string(text: string): this {
     const bytes: number[] = []
     for (let at = 0; at < text.length; at += 1) {
@@ -57,7 +59,10 @@ export class FieldWriter {
     return this
   }
 
-  /** `Text.writeString`; only for short ones, whose length is one byte. */
+  /**
+   * Writes a string like `Text.writeString`. It supports at most 127 bytes, so the length is one
+   * byte.
+   */
   shortText(text: string): this {
     const bytes = new TextEncoder().encode(text)
     if (bytes.length > 127) throw new FieldError(`"${text}" is longer than 127 bytes`)
@@ -69,7 +74,9 @@ export class FieldWriter {
   }
 }
 
-/** Throws `FieldError` where the bytes end too early, or are no string. */
+/**
+ * Reads the fields of an op. Throws `FieldError` if the data is truncated or a string is malformed.
+ */
 export class FieldReader {
   readonly #bytes: Uint8Array
   readonly #view: DataView
@@ -85,7 +92,7 @@ export class FieldReader {
     return this.#view.getInt32(at) * UINT32 + this.#view.getUint32(at + 4)
   }
 
-  /** `FSImageSerialization.readString`. */
+  /** Reads a string like `FSImageSerialization.readString`. */
   string(): string {
     const length = this.#view.getUint16(this.#take(2))
     const from = this.#take(length)

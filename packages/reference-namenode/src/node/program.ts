@@ -1,11 +1,11 @@
 /**
- * The reference NameNode as a process of its own:
+ * Runs the reference NameNode as a process:
  *
  *   baton reference-namenode --conf DIR --id nn1 [--ns ID] [--safemode]
  *   baton reference-namenode --conf DIR --id nn1 [--ns ID] --format [--force]
  *
- * Ends with 0 on SIGTERM and SIGINT and after a format, 1 when it ends itself, cannot start or may
- * not format, 2 on wrong options.
+ * The exit code is 0 after SIGTERM, SIGINT or a successful format. It is 1 if the NameNode aborts,
+ * cannot start or refuses to format, and 2 for invalid options.
  */
 import { userInfo } from 'node:os'
 import { Command, CommanderError, Option } from 'commander'
@@ -30,7 +30,7 @@ interface MainOptions {
   readonly force: boolean
 }
 
-/** undefined: the options are wrong, and the problem was printed. */
+/** Parses the command line. If it is invalid, prints the problem and returns undefined. */
 function readOptions(argv: readonly string[]): MainOptions | undefined {
   const parser = new Command('reference-namenode')
     .requiredOption('--conf <directory>')
@@ -96,7 +96,7 @@ async function format(options: MainOptions): Promise<number> {
 
 const TOLD = [ConfigurationError, NetworkError, DiskError, QuorumError, DamagedEditsError]
 
-/** Runs until it ends itself or is told to; resolves with the exit code of the process. */
+/** Runs the NameNode until it aborts or receives a signal, and returns the exit code. */
 export async function runReferenceNameNode(argv: readonly string[]): Promise<number> {
   const options = readOptions(argv)
   if (options === undefined) return 2

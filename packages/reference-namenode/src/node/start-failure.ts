@@ -1,4 +1,6 @@
-/** Why a reference NameNode cannot start, in words that name the keys at fault. */
+/**
+ * Explains why a reference NameNode cannot start, naming the configuration key that is responsible.
+ */
 import {
   ConfigurationError,
   getNameNodeIds,
@@ -13,7 +15,7 @@ const SERVICE_RPC_ADDRESS = 'dfs.namenode.servicerpc-address'
 const ADDRESS_KEYS = [RPC_ADDRESS, SERVICE_RPC_ADDRESS, 'dfs.namenode.lifeline.rpc-address']
 const PORT_DEFAULT = 8020
 
-/** Throws `ConfigurationError` where no address of this NameNode is in the site files. */
+/** Throws a `ConfigurationError` if the site files have no RPC address for this NameNode. */
 export function requireAddress(conf: Configuration, identity: Identity, directory: string): void {
   const { nameserviceId, namenodeId } = identity
   const key = suffixed(RPC_ADDRESS, nameserviceId, namenodeId)
@@ -27,7 +29,7 @@ export function requireAddress(conf: Configuration, identity: Identity, director
   ])
 }
 
-/** undefined: the error's own message has to do. */
+/** Explains a failure to listen on a configured address. Returns undefined for any other error. */
 export function listenFailure(
   conf: Configuration,
   { nameserviceId, namenodeId }: Identity,
