@@ -19,14 +19,14 @@ test('a stream split at any byte gives the same frames', () => {
   }
 })
 
-test('a stream byte by byte gives the same frames and leaves nothing behind', () => {
+test('a stream that arrives byte by byte gives the same frames and leaves nothing buffered', () => {
   const decoder = new FrameDecoder()
   const bytes = [...stream].map(byte => Uint8Array.of(byte))
   expect(cut(bytes, decoder)).toEqual(expected)
   expect(decoder.pendingBytes).toBe(0)
 })
 
-test('a stream in any pieces gives the same frames', () => {
+test('a stream that arrives in random chunks gives the same frames', () => {
   const pieces = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 60, maxLength: 60 })
   fc.assert(
     fc.property(pieces, lengths => {
@@ -37,13 +37,13 @@ test('a stream in any pieces gives the same frames', () => {
   )
 })
 
-test('a frame that has not come whole is kept, and counted', () => {
+test('an incomplete frame stays buffered and is counted in pendingBytes', () => {
   const decoder = new FrameDecoder()
   expect(cut([frame(Buffer.from('half')).subarray(0, 6)], decoder)).toEqual([])
   expect(decoder.pendingBytes).toBe(6)
 })
 
-test('the longest frame allowed passes, one byte more does not', () => {
+test('a frame at the size limit is accepted, and a frame one byte longer is rejected', () => {
   const decoder = () => new FrameDecoder(8)
   expect(cut([frame(Buffer.from('12345678'))], decoder())).toEqual(['12345678'])
   expect(() => cut([frame(Buffer.from('123456789'))], decoder())).toThrow(
@@ -55,7 +55,7 @@ test('a negative length is refused', () => {
   expect(() => cut([Buffer.from('ffffffff', 'hex')])).toThrow(JuteError)
 })
 
-test('a reader that stops gets the next frame with the next push', () => {
+test('after the callback stops decoding, the next push delivers the next frame', () => {
   const decoder = new FrameDecoder()
   const found: string[] = []
   const stop = (payload: Buffer): boolean => {
@@ -68,7 +68,7 @@ test('a reader that stops gets the next frame with the next push', () => {
   expect(found).toEqual(['', 'a'])
 })
 
-test('bytes that are kept are counted as frames, and cut with the next push', () => {
+test('bytes buffered with keep are counted as frames and decoded by the next push', () => {
   const decoder = new FrameDecoder()
   const stream = Buffer.concat([
     frame(Buffer.from('one')),
@@ -83,5 +83,5 @@ test('bytes that are kept are counted as frames, and cut with the next push', ()
   decoder.push(stream.subarray(-1), payload => void seen.push(payload.toString()))
   expect([seen, decoder.pendingBytes]).toEqual([['one', '', 'three'], 0])
   decoder.keep(Buffer.concat([frame(Buffer.from('one')), Buffer.from('ffffffff00', 'hex')]))
-  expect(decoder.countPending(), 'behind a length that cannot be, nothing is').toBe(1)
+  expect(decoder.countPending(), 'counting stops at a negative length').toBe(1)
 })

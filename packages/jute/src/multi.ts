@@ -37,7 +37,7 @@ export type MultiResult =
 const NOTHING: Type<undefined> = { name: 'nothing', read: () => undefined, write() {} }
 
 /** Returns the request record of an operation, or undefined if a multi may not contain it. */
-function requestOf(type: number): AnyType | undefined {
+function requestRecord(type: number): AnyType | undefined {
   const row = wireOperations[type]
   return row?.listedAs === undefined ? undefined : row.request
 }
@@ -45,7 +45,7 @@ function requestOf(type: number): AnyType | undefined {
 /**
  * Returns the response record for a result type. createContainer and createTTL respond as create2.
  */
-function responseOf(type: number): AnyType | undefined {
+function responseRecord(type: number): AnyType | undefined {
   const row = wireOperations[type]
   return row?.listedAs === type ? (row.response ?? NOTHING) : undefined
 }
@@ -59,7 +59,8 @@ function list<T extends Tagged>(
 ): Type<readonly T[]> {
   const bodyOf = (type: number): Type<unknown> => {
     const body = find(type)
-    if (body === undefined) throw new JuteError(`${name}: type ${type} is not allowed in it`)
+    if (body === undefined)
+      throw new JuteError(`${name}: operation type ${type} is not allowed in a multi`)
     return body
   }
   return {
@@ -87,8 +88,8 @@ function errOf(op: Tagged): number {
   return op.type === OpCode.error ? (op.body as records.ErrorResponse).err : 0
 }
 
-export const MultiRequest = list<MultiRequestOp>('MultiRequest', requestOf, true)
+export const MultiRequest = list<MultiRequestOp>('MultiRequest', requestRecord, true)
 export type MultiRequest = readonly MultiRequestOp[]
 
-export const MultiResponse = list<MultiResult>('MultiResponse', responseOf, false)
+export const MultiResponse = list<MultiResult>('MultiResponse', responseRecord, false)
 export type MultiResponse = readonly MultiResult[]

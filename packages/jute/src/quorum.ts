@@ -110,7 +110,7 @@ export const AckEpoch = record('AckEpoch', {
  * The data of COMMITANDACTIVATE and INFORMANDACTIVATE, which commit a reconfiguration. `leader` is
  * the designated leader. Only INFORMANDACTIVATE has a `txn`, in the same format as INFORM.
  */
-export const Activation = record('Activation', { leader: long64, txn: rest })
+export const ConfigActivation = record('ConfigActivation', { leader: long64, txn: rest })
 
 /** The data of REQUEST. The packet's authinfo carries the identities of the client. */
 export const ForwardedRequest = record('ForwardedRequest', {
@@ -203,7 +203,7 @@ export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
     if (left < HEAD_BYTES) return this.#need(HEAD_BYTES)
     const dataLength = all.readInt32BE(at + DATA_LENGTH_AT)
     if (!packetNames.has(all.readInt32BE(at))) {
-      throw new JuteError(`quorum packet: there is no type ${all.readInt32BE(at)}`)
+      throw new JuteError(`quorum packet: unknown type ${all.readInt32BE(at)}`)
     }
     if (dataLength < NONE || dataLength > this.#dataBytesMax) {
       throw new JuteError(
@@ -215,13 +215,13 @@ export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
     const count = all.readInt32BE(end - INT_BYTES)
     const endMax = end + AUTHINFO_BYTES_MAX
     if (count < NONE || end + 2 * INT_BYTES * count > endMax) {
-      throw new JuteError(`quorum packet: ${count} identities`)
+      throw new JuteError(`quorum packet: invalid number of identities: ${count}`)
     }
     for (let string = 0; string < 2 * count; string++) {
       if (all.length < end + INT_BYTES) return this.#need(end + INT_BYTES - at)
       const length = all.readInt32BE(end)
       if (length < NONE || end + length > endMax) {
-        throw new JuteError(`quorum packet: an identity of ${length} bytes`)
+        throw new JuteError(`quorum packet: invalid length of an identity: ${length} bytes`)
       }
       end += INT_BYTES + Math.max(0, length)
       if (all.length < end) return this.#need(end - at)

@@ -50,7 +50,7 @@ export class Reader {
   long(): number {
     const at = this.take(8, 'long')
     const value = intAt(this.buffer, at) * 0x1_0000_0000 + (intAt(this.buffer, at + 4) >>> 0)
-    if (!Number.isSafeInteger(value)) throw new JuteError('long: beyond 2^53')
+    if (!Number.isSafeInteger(value)) throw new JuteError('long: the value exceeds 2^53')
     return value
   }
 

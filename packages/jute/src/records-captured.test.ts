@@ -154,20 +154,20 @@ const captured: readonly (readonly [string, string, readonly Part[]])[] = [
 describe.each(captured)('%s', (_name, hex, parts) => {
   const bytes = Buffer.from(hex, 'hex')
 
-  test('is written byte for byte', () => {
+  test('encoding the records produces the recorded frame', () => {
     const writer = new Writer()
     for (const [type, value] of parts) type.write(writer, value)
     expect(frame(writer.finish()).toString('hex')).toBe(hex)
   })
 
-  test('is read to the last byte', () => {
+  test('decoding the recorded frame yields the records and consumes every byte', () => {
     const reader = new Reader(bytes, 4)
     for (const [type, value] of parts) expect(type.read(reader)).toEqual(value)
     expect(reader.remaining).toBe(0)
   })
 })
 
-test('a Stat has 68 bytes, the one in files 60', () => {
+test('a Stat has 68 bytes on the wire and 60 bytes in a snapshot', () => {
   expect(encode(jute.Stat, rootStat)).toHaveLength(68)
   expect(encode(jute.StatPersisted, rootStat)).toHaveLength(60)
 })

@@ -15,12 +15,12 @@ function survive(type: AnyType, bytes: Uint8Array): void {
   }
 }
 
-test('the tables hold every record of the client protocol, the txns and the files', () => {
+test('the package exports at least 50 record types, so the tests below cover them', () => {
   expect(allRecords.length).toBeGreaterThanOrEqual(50)
 })
 
 describe.each(allRecords.map(type => [type.name, type] as const))('%s', (_name, type) => {
-  test('is read back as it was written, to the last byte', () => {
+  test('decoding an encoded value returns the same value and consumes every byte', () => {
     fc.assert(
       fc.property(valuesOf(type), value => {
         const bytes = encode(type, value)
@@ -31,7 +31,7 @@ describe.each(allRecords.map(type => [type.name, type] as const))('%s', (_name, 
     )
   })
 
-  test('code of its own does what its row says', () => {
+  test('a hand-written codec matches the generic codec for the same fields', () => {
     const row = record(type.name, (type as RecordType<Record<string, AnyType>>).fields)
     fc.assert(
       fc.property(valuesOf(type), value => {
@@ -42,11 +42,11 @@ describe.each(allRecords.map(type => [type.name, type] as const))('%s', (_name, 
     )
   })
 
-  test('any bytes are a value or a JuteError', () => {
+  test('decoding arbitrary bytes yields a value or a JuteError', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 96 }), bytes => survive(type, bytes)))
   })
 
-  test('a value cut short or with one byte changed is a value or a JuteError', () => {
+  test('decoding a truncated or corrupted value yields a value or a JuteError', () => {
     const damage = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }))
     fc.assert(
       fc.property(valuesOf(type), damage, (value, [position, byte]) => {
@@ -70,21 +70,23 @@ describe('multi', () => {
     fc.assert(fc.property(multiResponses, check(MultiResponse)))
   })
 
-  test('an empty one is only the closing header', () => {
+  test('an empty multi request consists of only the closing header', () => {
     expect(encode(MultiRequest, []).toString('hex')).toBe('ffffffff01ffffffff')
   })
 
-  test('a failed part carries its code in the header and in the body', () => {
+  test('a failed operation has its error code in both the header and the body', () => {
     const bytes = encode(MultiResponse, [{ type: OpCode.error, body: { err: -103 } }])
     expect(bytes.toString('hex')).toBe('ffffffff00ffffff99ffffff99ffffffff01ffffffff')
   })
 
-  test('a part of a type that is not allowed in it is refused by name', () => {
+  test('rejects an operation type that a multi may not contain', () => {
     const bytes = Buffer.from('0000000b00ffffffff', 'hex')
-    expect(() => decode(MultiRequest, bytes)).toThrow('MultiRequest: type 11 is not allowed in it')
+    expect(() => decode(MultiRequest, bytes)).toThrow(
+      'MultiRequest: operation type 11 is not allowed in a multi',
+    )
   })
 
-  test('any bytes are a list or a JuteError', () => {
+  test('decoding arbitrary bytes as a multi yields a list or a JuteError', () => {
     const anyBytes = fc.uint8Array({ maxLength: 200 })
     fc.assert(
       fc.property(anyBytes, bytes => {
@@ -95,17 +97,21 @@ describe('multi', () => {
   })
 })
 
-test('a count that the bytes cannot hold is refused before anything is allocated', () => {
+test('a vector count above the remaining bytes is rejected before allocating', () => {
   const bytes = Buffer.from('7fffffff', 'hex')
-  expect(() => decode(vector(ErrorResponse), bytes)).toThrow('vector<ErrorResponse>: count')
+  expect(() => decode(vector(ErrorResponse), bytes)).toThrow(
+    'vector<ErrorResponse>: invalid element count',
+  )
 })
 
-test('a length beyond the end is refused with what was expected and what is left', () => {
+test('the error for truncated input gives the expected and remaining byte counts', () => {
   expect(() => decode(Stat, Buffer.alloc(3))).toThrow('long: 8 bytes expected, 3 left')
 })
 
-test('a long beyond 2^53 is refused, since a double would change it', () => {
-  expect(() => decode(long, Buffer.from('0020000000000001', 'hex'))).toThrow('long: beyond 2^53')
+test('a long above 2^53 is rejected, because a number cannot represent it exactly', () => {
+  expect(() => decode(long, Buffer.from('0020000000000001', 'hex'))).toThrow(
+    'long: the value exceeds 2^53',
+  )
 })
 
 test('negative longs keep their sign across the 32-bit halves', () => {
@@ -116,11 +122,11 @@ test('negative longs keep their sign across the 32-bit halves', () => {
   }
 })
 
-test('a code that no row knows is still told', () => {
+test('errorName formats an unknown error code as a number', () => {
   expect(errorName(-999)).toBe('error -999')
 })
 
-test('an identity without a name is empty, also where a client writes null for that', () => {
+test('an Id whose id is null on the wire is read with an empty id', () => {
   const auth = { scheme: 'auth', id: '' }
   const bytes = encode(Id, auth)
   bytes.writeInt32BE(-1, bytes.length - 4)

@@ -50,7 +50,7 @@ export const ustring: Type<string> = {
   name: 'ustring',
   read(reader) {
     const value = reader.string()
-    if (value === null) throw new JuteError('ustring: null')
+    if (value === null) throw new JuteError('ustring: the value must not be null')
     return value
   },
   write: (writer, value) => writer.string(value),
@@ -83,7 +83,7 @@ export function vector<T>(element: Type<T>): VectorType<T, readonly T[]> {
     nullable: false,
     read(reader) {
       const value = inner.read(reader)
-      if (value === null) throw new JuteError(`${inner.name}: null`)
+      if (value === null) throw new JuteError(`${inner.name}: the value must not be null`)
       return value
     },
     write: inner.write,
@@ -100,7 +100,8 @@ export function nullableVector<T>(element: Type<T>): VectorType<T, readonly T[] 
       const count = reader.int()
       if (count === -1) return null
       // Every element takes at least one byte, so a count above the remaining bytes is invalid.
-      if (count < 0 || count > reader.remaining) throw new JuteError(`${name}: count ${count}`)
+      if (count < 0 || count > reader.remaining)
+        throw new JuteError(`${name}: invalid element count ${count}`)
       const values: T[] = []
       for (let i = 0; i < count; i++) values.push(element.read(reader))
       return values

@@ -12,7 +12,7 @@
  */
 import {
   AckEpoch,
-  Activation,
+  ConfigActivation,
   decodeIfValid,
   encode,
   LeaderInfo,
@@ -335,7 +335,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
    * lead, and waits until its followers are gone.
    */
   #onReconfigured({ type, zxid, data }: QuorumPacket): void {
-    const said = decodeIfValid(Activation, data)
+    const said = decodeIfValid(ConfigActivation, data)
     if (said === undefined) return this.#end(`${packetTypeName(type)} does not say who leads`)
     if (type === PacketType.commitAndActivate) this.#onCommit(zxid)
     else this.#onInform(zxid, said.txn)

@@ -5,7 +5,7 @@
  * proposal is committed when a quorum has logged it and every smaller one is committed; this server
  * counts itself as far as its own log is synced.
  */
-import { Activation, encode, PacketType } from '@baton/jute'
+import { ConfigActivation, encode, PacketType } from '@baton/jute'
 import { assert, sameAddress } from '@baton/runtime'
 import type { Effects } from '@baton/runtime'
 import type { LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
@@ -87,8 +87,8 @@ export class OutstandingProposals {
       return
     }
     const leader = BigInt(this.#leaderOf(change))
-    const toFollowers = encode(Activation, { leader, txn: NOTHING })
-    const toObservers = encode(Activation, { leader, txn: Buffer.from(data) })
+    const toFollowers = encode(ConfigActivation, { leader, txn: NOTHING })
+    const toObservers = encode(ConfigActivation, { leader, txn: Buffer.from(data) })
     this.#send(followers, { type: PacketType.commitAndActivate, zxid, data: toFollowers })
     this.#send(observers, { type: PacketType.informAndActivate, zxid, data: toObservers })
   }
