@@ -7,7 +7,7 @@ export function microtasksEnd(): Promise<void> {
 }
 
 /** Yields to the real event loop for one iteration. */
-export function breathe(): Promise<void> {
+export function yieldToEventLoop(): Promise<void> {
   return new Promise(resolve => {
     setImmediate(resolve)
   })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EventQueue, type SimEvent } from './event-queue.ts'
 
-test('events come by time, then by the order of scheduling, and cancelled ones never', () => {
+test('events are ordered by time and then by scheduling order, and cancelled events are skipped', () => {
   const plan = fc.array(fc.tuple(fc.integer({ min: 0, max: 20 }), fc.boolean()), { maxLength: 200 })
   fc.assert(
     fc.property(plan, items => {

@@ -43,7 +43,7 @@ async function contents(
   return seen
 }
 
-test('a synced append survives power loss, its file too where its name was durable', async () => {
+test('a synced append to a durable file survives a power loss', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     await file.append(Uint8Array.of(33))
@@ -52,7 +52,7 @@ test('a synced append survives power loss, its file too where its name was durab
   expect([...seen]).toEqual(['the old content!'])
 })
 
-test('an unsynced append is kept, lost or torn, and nothing else', async () => {
+test('after a power loss, an unsynced append is complete, lost or torn', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     await file.append(NEW)
@@ -67,7 +67,7 @@ test('an unsynced append is kept, lost or torn, and nothing else', async () => {
   }
 })
 
-test('of several unsynced writes a prefix survives', async () => {
+test('a power loss keeps a prefix of several unsynced writes', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     for (const digit of '0123') await file.append(new TextEncoder().encode(digit))
@@ -78,7 +78,7 @@ test('of several unsynced writes a prefix survives', async () => {
   expect(seen.size).toBeGreaterThan(3)
 })
 
-test('an unsynced overwrite leaves old bytes or new ones, at their place', async () => {
+test('after a power loss, each byte of an unsynced overwrite is either old or new', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     await file.write(0, new TextEncoder().encode('THE'))
@@ -87,7 +87,7 @@ test('an unsynced overwrite leaves old bytes or new ones, at their place', async
   expect(seen.size).toBeGreaterThan(2)
 })
 
-test('a new file without its directory synced may be gone, with it it stays', async () => {
+test('a new file is guaranteed to survive a power loss only if its directory was synced', async () => {
   const make =
     (syncDirectory: boolean) =>
     async ({ disk }: Runtime): Promise<void> => {
@@ -108,7 +108,7 @@ test('an unsynced rename and remove may be undone by power loss', async () => {
   expect(remove).toEqual(new Set(['the old content', undefined]))
 })
 
-test('replaceFile leaves the old content or the new at any moment of power loss', async () => {
+test('replaceFile leaves either the old or the new content, whenever the power fails', async () => {
   const seen = new Set<string | undefined>()
   const main = ({ disk }: Runtime): Promise<void> => replaceFile(disk, '/d/state', NEW)
   for (let seed = 0; seed < 20; seed++) {
@@ -120,7 +120,7 @@ test('replaceFile leaves the old content or the new at any moment of power loss'
   expect(seen).toEqual(new Set(['the old content', 'a new and longer content']))
 })
 
-test('a killed process leaves a prefix of what it had given to the kernel', async () => {
+test('when a process is killed, a prefix of its writes in flight takes effect', async () => {
   const seen = new Set<string | undefined>()
   for (let seed = 0; seed < 60; seed++) {
     const sim = new Simulation({ seed })
@@ -140,7 +140,7 @@ test('a killed process leaves a prefix of what it had given to the kernel', asyn
   expect(seen.size).toBeGreaterThan(4)
 })
 
-test('a kill alone loses nothing that was written', async () => {
+test('killing a process loses no completed write, even without a sync', async () => {
   const sim = new Simulation({ seed: 1 })
   const process = sim.host('a').spawn('p', async ({ disk }) => {
     await (await disk.open('/f', 'write')).append(NEW)
@@ -150,7 +150,7 @@ test('a kill alone loses nothing that was written', async () => {
   expect(content(sim, '/f')).toBe('a new and longer content')
 })
 
-test('hosts on a shared disk see one directory, and lose their own writes only', async () => {
+test("hosts share the directory of a shared disk, and a crash loses only that host's writes", async () => {
   for (let seed = 0; seed < 20; seed++) {
     const sim = new Simulation({ seed })
     const shared = sim.sharedDisk('edits')
@@ -184,7 +184,7 @@ async function codes(
   return found
 }
 
-test('a full disk takes what fits, and appends stay refused until a truncate', async () => {
+test('a full disk stores the bytes that fit, and then rejects appends until a truncate', async () => {
   const found = await codes(
     sim => (sim.host('a').disk.capacityBytes = OLD.length + 10),
     async ({ disk }, note) => {
@@ -200,7 +200,7 @@ test('a full disk takes what fits, and appends stay refused until a truncate', a
   expect(found).toEqual(['resolved', 'ENOSPC', 'ENOSPC', '10', 'resolved'])
 })
 
-test('a read-only disk refuses every change and still reads', async () => {
+test('a read-only disk rejects every change but allows reads', async () => {
   const found = await codes(
     sim => (sim.host('a').disk.readOnly = true),
     async ({ disk }, note) => {
@@ -215,7 +215,7 @@ test('a read-only disk refuses every change and still reads', async () => {
   expect(found).toEqual(['EROFS', 'EROFS', 'EROFS', 'EROFS', 'resolved'])
 })
 
-test('a failed sync is not made good by the next, and its bytes are not durable', async () => {
+test('a later sync does not make the bytes of a failed sync durable', async () => {
   const sim = new Simulation({ seed: 3 })
   const { disk } = sim.host('a')
   disk.put('/f', OLD)
@@ -236,7 +236,7 @@ test('a failed sync is not made good by the next, and its bytes are not durable'
   expect(new TextDecoder().decode(left)).not.toContain('longer content')
 })
 
-test('what a failed sync lost is durable once it was written again and synced', async () => {
+test('bytes of a failed sync become durable when they are rewritten and synced', async () => {
   const sim = new Simulation({ seed: 3 })
   const { disk } = sim.host('a')
   disk.put('/f', OLD)
@@ -274,7 +274,7 @@ test('onOperation can fail each single operation of a run', async () => {
   }
 })
 
-test('a slow disk is slow', async () => {
+test('disk operations take the configured latency', async () => {
   const sim = new Simulation({ seed: 1 })
   sim.host('a').disk.setLatency({ minMs: 500, maxMs: 500, syncMinMs: 3_000, syncMaxMs: 3_000 })
   let endedAtMs = 0

@@ -38,7 +38,7 @@ function connectFrom(sim: Simulation, timeoutMs: number): Promise<string> {
   })
 }
 
-test('a killed process resets its links, and its port refuses', async () => {
+test('killing a process resets its connections, and its port refuses new ones', async () => {
   const { sim, server, link } = await linked(1)
   server.kill()
   await sim.runFor(10)
@@ -48,7 +48,7 @@ test('a killed process resets its links, and its port refuses', async () => {
   expect(await code).toBe('ECONNREFUSED')
 })
 
-test('a process that exits sends what is queued, then the end', async () => {
+test('a process that exits sends its queued data and then FIN', async () => {
   const { sim, server, link, atServer } = await linked(2)
   atServer[0]?.connection.send(Uint8Array.of(1, 2, 3))
   server.exit(0)
@@ -57,7 +57,7 @@ test('a process that exits sends what is queued, then the end', async () => {
   expect(link.causes).toEqual([{ kind: 'end' }])
 })
 
-test('what a dead process still calls has no effect', async () => {
+test('runtime calls from a dead process have no effect', async () => {
   const { sim, client, link, atServer } = await linked(3)
   const effects: string[] = []
   const { clock, disk, network, exec, logger } = client.runtime
@@ -91,7 +91,7 @@ test('what a dead process still calls has no effect', async () => {
   expect(sim.host('a').disk.peek('/f')).toEqual(Uint8Array.of(0))
 })
 
-test('a process that ends itself does nothing after it, not even in its microtasks', async () => {
+test('a process has no effects after calling exit, even from its remaining microtasks', async () => {
   const sim = new Simulation({ seed: 4 })
   const process = sim.host('a').spawn('p', async (runtime, self) => {
     await elapse(runtime, 1)
@@ -104,7 +104,7 @@ test('a process that ends itself does nothing after it, not even in its microtas
   expect(sim.host('a').disk.paths()).toEqual([])
 })
 
-test('locks of a killed process are free, those of a stopped one are not', async () => {
+test('a killed process releases its file locks, but a paused process does not', async () => {
   const sim = new Simulation({ seed: 5 })
   const host = sim.host('a')
   const owner = host.spawn('owner', async ({ disk }) => void (await disk.lock('/lock')))
@@ -123,7 +123,7 @@ test('locks of a killed process are free, those of a stopped one are not', async
   expect(await tryLock()).toBe('resolved')
 })
 
-test('a stopped process accepts links and bytes, and answers once it goes on', async () => {
+test('connections and data for a paused process are accepted, and delivered when it resumes', async () => {
   const { sim, server, link, atServer } = await linked(6)
   server.pause()
   link.connection.send(Uint8Array.of(1))
@@ -142,7 +142,7 @@ test('a stopped process accepts links and bytes, and answers once it goes on', a
   expect(atServer.map(end => end.bytes)).toEqual([[1], [2]])
 })
 
-test('timers of a stopped process run late, an interval once', async () => {
+test("a paused process's timers fire when it resumes, and a missed interval fires only once", async () => {
   const sim = new Simulation({ seed: 7 })
   const ran: string[] = []
   const process = sim.host('a').spawn('p', ({ clock }) => {
@@ -162,7 +162,7 @@ test('timers of a stopped process run late, an interval once', async () => {
   expect(ran.slice(1).sort()).toEqual(['timer at 1000', 'turn at 1000', 'turn at 1050'])
 })
 
-test('killed while stopped, it never goes on', async () => {
+test('a process that is killed while paused never runs again', async () => {
   const sim = new Simulation({ seed: 8 })
   let ran = false
   const process = sim.host('a').spawn('p', ({ clock }) => {
@@ -201,7 +201,7 @@ test('beforeTurn can stop a process at each of its turns', async () => {
   }
 })
 
-test('lag makes turns late', async () => {
+test('lag delays the turns of a process', async () => {
   const sim = new Simulation({ seed: 10 })
   sim.host('a').lag({ chance: 1, maxMs: 100 })
   const lateMs: number[] = []

@@ -86,7 +86,7 @@ export class SimHost implements Machine {
 
   /** Starts a process. `main` runs as its first turn, at the current virtual time. */
   spawn(name: string, main: Main, options: SpawnOptions = {}): SimProcess {
-    if (!this.up) throw this.sim.failure(`${this.name} is off: nothing can be started on it`)
+    if (!this.up) throw this.sim.failure(`${this.name} is powered off and cannot start a process`)
     const owner = new SimProcess(this, name, options)
     this.#processes.add(owner)
     this.sim.event(0, () => owner.start(main))
@@ -345,7 +345,7 @@ export class SimProcess implements Owner {
   #hold(item: Waiting): void {
     this.#inbox.push(item)
     if (this.#inbox.length > INBOX_MAX) {
-      throw this.sim.failure(`${this.label}: more than ${INBOX_MAX} turns wait`)
+      throw this.sim.failure(`${this.label}: more than ${INBOX_MAX} turns are queued`)
     }
   }
 

@@ -9,7 +9,7 @@ interface Pending {
   sizeBefore: number
   overwritten: Uint8Array
   /** True if a sync of this change failed. No later sync makes the change durable. */
-  doomed: boolean
+  isSyncFailed: boolean
 }
 
 const CAPACITY_MIN = 256
@@ -38,14 +38,21 @@ export class SimInode {
     const overwritten = this.read(at, bytes.length)
     const own = bytes.slice()
     const sizeBefore = this.#size
-    this.#pending.push({ by, at, bytes: own, sizeBefore, overwritten, doomed: false })
+    this.#pending.push({ by, at, bytes: own, sizeBefore, overwritten, isSyncFailed: false })
     this.#put(at, own)
   }
 
   truncate(by: Machine, size: number): void {
     const overwritten = this.#bytes.slice(size, this.#size)
     const sizeBefore = this.#size
-    this.#pending.push({ by, at: size, bytes: undefined, sizeBefore, overwritten, doomed: false })
+    this.#pending.push({
+      by,
+      at: size,
+      bytes: undefined,
+      sizeBefore,
+      overwritten,
+      isSyncFailed: false,
+    })
     this.#resize(size)
   }
 
@@ -63,12 +70,12 @@ export class SimInode {
    */
   sync(): void {
     const changes = this.#pending
-    this.#pending = changes.filter(change => change.doomed)
+    this.#pending = changes.filter(change => change.isSyncFailed)
     for (const change of this.#pending) {
       const before = new Uint8Array(change.bytes?.length ?? change.overwritten.length)
       before.set(change.overwritten)
       for (const later of changes.slice(changes.indexOf(change) + 1)) {
-        if (!later.doomed && later.bytes !== undefined)
+        if (!later.isSyncFailed && later.bytes !== undefined)
           overlay(before, change.at, later.bytes, later.at)
       }
       change.overwritten = before
@@ -78,7 +85,7 @@ export class SimInode {
 
   /** Records a failed sync. Like Linux, the kernel then no longer treats these pages as dirty. */
   syncFailed(): void {
-    for (const change of this.#pending) change.doomed = true
+    for (const change of this.#pending) change.isSyncFailed = true
   }
 
   /**
@@ -98,7 +105,7 @@ export class SimInode {
         else this.write(change.by, change.at, change.bytes)
         continue
       }
-      if (seen < lostFrom && !change.doomed) this.#redo(change)
+      if (seen < lostFrom && !change.isSyncFailed) this.#redo(change)
       else if (seen === lostFrom) this.#tear(change, random)
       seen++
     }

@@ -37,7 +37,7 @@ async function connect(sim: Simulation, timeoutMs: number): Promise<string> {
   return code as unknown as string
 }
 
-test('a cut holds what is sent, both ways, and heal brings it in order', async () => {
+test('a cut holds back data in both directions, and heal delivers it in order', async () => {
   const { sim, atA, atB } = await link(1)
   sim.network.cut('a', 'b')
   for (let byte = 0; byte < 20; byte++) atA.connection.send(Uint8Array.of(byte))
@@ -71,7 +71,7 @@ test('a connect through a cut succeeds when the cut heals before its time-out', 
   expect(await connect(sim, 10_000)).toBe('resolved')
 })
 
-test('after a partition only groups of one side talk', async () => {
+test('after a partition, only hosts in the same group can communicate', async () => {
   const { sim } = await link(4)
   sim.host('c')
   sim.network.partition([['a'], ['b', 'c']])
@@ -80,7 +80,7 @@ test('after a partition only groups of one side talk', async () => {
   expect(sim.network.blocked(sim.host('c'), sim.host('a'))).toBe(true)
 })
 
-test('a cut longer than TCP retransmits resets the sender only', async () => {
+test("a cut that outlasts the TCP timeout resets only the sender's end", async () => {
   const { sim, atA, atB } = await link(5)
   sim.network.tcpTimeoutMs = 20_000
   sim.network.cut('a', 'b')
@@ -101,7 +101,7 @@ test('a reset reaches both ends at once', async () => {
   expect([atA.causes[0]?.kind, atB.causes[0]?.kind]).toEqual(['reset', 'reset'])
 })
 
-test('loss delays, keeps order, and drops no byte inside a live stream', async () => {
+test('packet loss delays data, but never reorders or drops bytes of an open connection', async () => {
   let slowest = 0
   for (let seed = 100; seed < 120; seed++) {
     const { sim, atA, atB } = await link(seed)
@@ -116,7 +116,7 @@ test('loss delays, keeps order, and drops no byte inside a live stream', async (
   expect(slowest).toBeGreaterThan(200)
 })
 
-test('a host without power is silent: connects time out, links hang', async () => {
+test('a host without power is silent, so new connections time out and existing ones hang', async () => {
   const { sim, atA } = await link(7)
   sim.host('b').crash()
   atA.connection.send(Uint8Array.of(1))
@@ -125,7 +125,7 @@ test('a host without power is silent: connects time out, links hang', async () =
   expect(await connect(sim, 500)).toBe('ETIMEDOUT')
 })
 
-test('back with power, the host answers old links with a reset and its ports refuse', async () => {
+test('a restarted host resets old connections and refuses new ones', async () => {
   const { sim, atA } = await link(8)
   sim.host('b').crash()
   atA.connection.send(Uint8Array.of(1))
@@ -136,7 +136,7 @@ test('back with power, the host answers old links with a reset and its ports ref
   expect(await connect(sim, 500)).toBe('ECONNREFUSED')
 })
 
-test('a killed process behind a cut is noticed by what is sent after the heal', async () => {
+test('a peer that was killed during a cut is noticed on the first send after the cut heals', async () => {
   const { sim, atA } = await link(9)
   sim.network.cut('a', 'b')
   sim.host('b').processes[0]?.kill()
@@ -149,7 +149,7 @@ test('a killed process behind a cut is noticed by what is sent after the heal', 
   expect(atA.causes[0]?.kind).toBe('reset')
 })
 
-test('a listener on loopback is out of reach from outside, and the other way round', async () => {
+test("a listener on loopback is unreachable at the host's address, and vice versa", async () => {
   const sim = new Simulation({ seed: 10 })
   const codes: string[] = []
   sim.host('a').spawn('p', async ({ network }) => {
@@ -224,7 +224,7 @@ async function storm(seed: number): Promise<{ readonly whole: boolean; readonly 
   return { whole, reset }
 }
 
-test('no storm of cuts, pauses, stalls and losses makes a hole in a stream', async () => {
+test('random cuts, pauses, stalls and packet loss never leave a gap in a stream', async () => {
   let wholeCount = 0
   for (let seed = 1_000; seed < 1_060; seed++) {
     if ((await storm(seed)).whole) wholeCount++

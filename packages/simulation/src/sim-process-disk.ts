@@ -317,7 +317,7 @@ class SimDiskFile implements DiskFile {
 
   #mustBeWritable(): void {
     if (!this.#writable)
-      throw new DiskError('EBADF', this.path, `${this.path} is open to read only`)
+      throw new DiskError('EBADF', this.path, `${this.path} is open for reading only`)
   }
 
   #operate<T>(kind: DiskOperationKind, run: () => T, options: OperationOptions = {}): Promise<T> {

@@ -52,7 +52,7 @@ export class SimRandom implements Random {
   }
 
   pick<T>(items: readonly T[]): T {
-    if (items.length === 0) throw new RangeError('nothing to pick from')
+    if (items.length === 0) throw new RangeError('cannot pick from an empty list')
     return items[this.int(items.length)] as T
   }
 

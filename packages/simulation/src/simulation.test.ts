@@ -70,7 +70,7 @@ async function chatter({ network, clock, random, exec, logger }: Runtime): Promi
   }
 }
 
-test('one seed gives the same trace byte for byte, another seed another', async () => {
+test('the same seed produces the same trace, and a different seed a different trace', async () => {
   const first = await busyRun(1)
   const again = await busyRun(1)
   const other = await busyRun(2)
@@ -81,12 +81,12 @@ test('one seed gives the same trace byte for byte, another seed another', async 
   expect(other.trace.hash).not.toBe(first.trace.hash)
 })
 
-test('the seed is enough also when two runs are interleaved', async () => {
+test('two interleaved runs with the same seed produce the same trace', async () => {
   const [one, two] = await Promise.all([busyRun(3), busyRun(3)])
   expect(one?.trace.hash).toBe(two?.trace.hash)
 })
 
-test('a new consumer of chance does not change what the others get', () => {
+test('a new consumer of random numbers does not change the numbers of other consumers', () => {
   const plain = new Simulation({ seed: 5 })
   const busy = new Simulation({ seed: 5 })
   busy.random.fork('newcomer').int(10)
@@ -98,7 +98,7 @@ test('a new consumer of chance does not change what the others get', () => {
   expect(sample(busy)).toEqual(sample(plain))
 })
 
-test('microtasks of one event end before the next event of the same time', async () => {
+test('the microtasks of an event finish before the next event at the same time', async () => {
   const sim = new Simulation({ seed: 1 })
   const order: string[] = []
   sim.host('a').spawn('p', ({ clock }) => {
@@ -112,7 +112,7 @@ test('microtasks of one event end before the next event of the same time', async
   expect(order).toEqual(['microtasks of the first', 'the second'])
 })
 
-test('running to a time stops there, though nothing happens at it', async () => {
+test('runUntil advances to the given time even if no event is scheduled', async () => {
   const sim = new Simulation({ seed: 1 })
   await sim.runUntil(123.5)
   expect(sim.now).toBe(123.5)
@@ -131,12 +131,12 @@ test('a goal that is not reached fails with the seed and the last events', async
   expect((failure as Error).message).toContain('a/p log info still waiting {"mood":"bored"}')
 })
 
-test('a goal fails at once where nothing is left to happen', async () => {
+test('runUntil fails immediately if the goal is not reached and no events are left', async () => {
   const sim = new Simulation({ seed: 1 })
-  await expect(sim.runUntil(() => false)).rejects.toThrow('nothing is left')
+  await expect(sim.runUntil(() => false)).rejects.toThrow('no events are left')
 })
 
-test('an exception in a process fails the run, unless it may crash', async () => {
+test('an exception in a process fails the run, unless mayCrash is set', async () => {
   const strict = new Simulation({ seed: 1 })
   const main = async (runtime: Runtime): Promise<void> => {
     await elapse(runtime, 5)
@@ -150,13 +150,13 @@ test('an exception in a process fails the run, unless it may crash', async () =>
   expect(process.exited).toEqual({ kind: 'crash', code: 1, atMs: 5 })
 })
 
-test('a checker that finds something ends the run', async () => {
+test('a checker can fail the run with sim.fail', async () => {
   const sim = new Simulation({ seed: 9 })
   sim.schedule(5, () => sim.fail('checker', new Error('two actives')))
   await expect(sim.runUntil(10)).rejects.toThrow('checker failed: Error: two actives')
 })
 
-test('the wall clock steps, the monotonic clock of a host does not', async () => {
+test("stepping a host's wall clock does not affect its monotonic clock", async () => {
   const sim = new Simulation({ seed: 1 })
   const host = sim.host('a')
   const { clock } = host.spawn('p', () => {}).runtime
@@ -167,7 +167,7 @@ test('the wall clock steps, the monotonic clock of a host does not', async () =>
   expect(clock.wallTime() - before.wall).toBe(1_000 - 3_600_000)
 })
 
-test('an exception in an async handler ends the run too', async () => {
+test('an exception in an async handler fails the run', async () => {
   // Remove the test runner's own listener, which would fail this test on the rejection.
   const watchers = process.listeners('unhandledRejection')
   process.removeAllListeners('unhandledRejection')
@@ -184,7 +184,7 @@ test('an exception in an async handler ends the run too', async () => {
   }
 })
 
-test('what a host set apart sends does not change when the others hear of each other', async () => {
+test('the traffic of a host marked with setApart does not change the delays of other hosts', async () => {
   const heard = async (otherSends: number): Promise<readonly number[]> => {
     const sim = new Simulation({ seed: 17 })
     const at: number[] = []

@@ -7,7 +7,7 @@
  * the real clock. The same seed therefore repeats a run exactly, provided that the code under test
  * accesses the outside world only through its `Runtime`.
  */
-import { breathe, microtasksEnd, watchRejections } from './event-loop.ts'
+import { yieldToEventLoop, microtasksEnd, watchRejections } from './event-loop.ts'
 import { EventQueue, type SimEvent } from './event-queue.ts'
 import { SimDisk } from './sim-disk.ts'
 import { SimHost, type HostWorld, type LogLine, type SimProcess } from './sim-host.ts'
@@ -43,7 +43,7 @@ const REPORT_LINES = 80
 /**
  * Yield to the real event loop after this many events, so that the test runner stays responsive.
  */
-const BREATH_EVENTS = 8_192
+const EVENTS_PER_YIELD = 8_192
 const WALL_TIME_MS = 1_750_000_000_000
 
 export class Simulation implements HostWorld {
@@ -138,7 +138,7 @@ export class Simulation implements HostWorld {
     try {
       if (typeof goal === 'number') await this.#runToTime(goal)
       else await this.#runToGoal(goal, options)
-      await breathe()
+      await yieldToEventLoop()
       this.#throwFailure()
     } finally {
       this.#running = false
@@ -166,20 +166,20 @@ export class Simulation implements HostWorld {
     const endMs = this.#now + limitMs
     for (let count = 0; !goal(); count++) {
       const next = this.#queue.peek()
-      if (next === undefined) throw this.failure('the goal is not reached and nothing is left')
+      if (next === undefined) throw this.failure('the goal is not reached and no events are left')
       if (next.at > endMs) throw this.failure(`the goal is not reached within ${limitMs} ms`)
       await this.#step(count)
     }
   }
 
   async #step(count: number): Promise<void> {
-    if (count >= EVENTS_MAX) throw this.failure(`more than ${EVENTS_MAX} events`)
+    if (count >= EVENTS_MAX) throw this.failure(`the run exceeds the limit of ${EVENTS_MAX} events`)
     const event = this.#queue.pop() as SimEvent
     const { run } = event
     event.run = undefined
     this.#now = event.at
     run?.()
-    if (count % BREATH_EVENTS === BREATH_EVENTS - 1) await breathe()
+    if (count % EVENTS_PER_YIELD === EVENTS_PER_YIELD - 1) await yieldToEventLoop()
     if (this.#codeRan) await this.#settle()
   }
 
