@@ -47,7 +47,7 @@ test('refuses wrong options with 2 and a configuration that is not there with 1'
   expect(options.stderr).toContain("required option '--conf <directory>' not specified")
   const force = await nameNode('--id=nn1', '--conf=/none', '--force')
   expect(force).toMatchObject({ exitCode: 2 })
-  expect(force.stderr).toContain('--force belongs to --format')
+  expect(force.stderr).toContain('--force can be used only with --format')
   const configuration = await nameNode('--id=nn1', '--conf=/none')
   expect(configuration).toMatchObject({ exitCode: 1 })
   expect(configuration.stderr).toContain('/none')

@@ -106,7 +106,7 @@ export class EditLogWriter {
   admit(): void {
     const { batchBytesMax } = this.#options
     if (this.#queue.length < WAITING_COUNT_MAX && this.#waitingBytes < batchBytesMax) return
-    const message = `${this.#queue.length} edits wait for the JournalNodes already`
+    const message = `${this.#queue.length} edits are already waiting for the JournalNodes; retry later`
     throw new ServiceException('org.apache.hadoop.ipc.RetriableException', message)
   }
 
@@ -117,7 +117,7 @@ export class EditLogWriter {
     if (this.#failure !== undefined) {
       return { txid: this.lastTxid, safe: Promise.reject(this.#failure) }
     }
-    assert(!this.#isClosing, 'nothing is logged by who leaves')
+    assert(!this.#isClosing, 'no edit is logged after the writer has started to close')
     if (ops.length === 0) return this.#last
     const firstTxid = this.#nextTxid
     this.#nextTxid += ops.length

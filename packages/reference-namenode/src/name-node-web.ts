@@ -18,7 +18,7 @@ const BEAN = 'Hadoop:service=NameNode,name=NameNodeInfo'
 export function answerWeb(info: NameNodeInfo, target: string): HttpAnswer {
   const base = 'http://namenode'
   const url = URL.canParse(target, base) ? new URL(target, base) : undefined
-  if (url?.pathname !== '/jmx') return json({ message: 'there is /jmx alone' }, 404)
+  if (url?.pathname !== '/jmx') return json({ message: 'not found: only /jmx is available' }, 404)
   const [name, attribute] = url.searchParams.get('get')?.split('::') ?? []
   const isAsked = [name, url.searchParams.get('qry') ?? BEAN].includes(BEAN)
   const entries = Object.entries(info).filter(

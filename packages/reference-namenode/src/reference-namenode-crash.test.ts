@@ -47,8 +47,8 @@ function sampled(turns: number): readonly number[] {
 
 const swallow = (): void => {} // the tests do not depend on how the interrupted call ends
 
-describe('a NameNode that is', () => {
-  test('stopped before each of its turns loses nothing, then ends itself', async () => {
+describe('faults at each turn of an active NameNode', () => {
+  test('a paused NameNode loses no acknowledged edit, and cannot write after a takeover', async () => {
     const turns = await turnsOfOneWriter(11)
     for (const turn of sampled(turns)) {
       const world = await begun(11)
@@ -73,7 +73,7 @@ describe('a NameNode that is', () => {
     }
   })
 
-  test('without power at each of its turns loses nothing it acknowledged', async () => {
+  test('a NameNode that loses power loses no acknowledged edit', async () => {
     const turns = await turnsOfOneWriter(12)
     for (const turn of sampled(turns)) {
       const world = await begun(12 + turn)
@@ -93,7 +93,7 @@ describe('a NameNode that is', () => {
     }
   })
 
-  test('killed at each of its turns loses nothing it acknowledged', async () => {
+  test('a NameNode that is killed loses no acknowledged edit', async () => {
     const turns = await turnsOfOneWriter(13)
     for (const turn of sampled(turns)) {
       const world = await begun(200 + turn)

@@ -6,7 +6,7 @@ const SERVICE_FAILED = 'org.apache.hadoop.ha.ServiceFailedException'
 const ACCESS_CONTROL = 'org.apache.hadoop.security.AccessControlException'
 
 describe('the reference NameNode', () => {
-  test('starts standby, becomes active, and keeps what it acknowledged', async () => {
+  test('starts as standby, becomes active, and its acknowledged edits survive a failover', async () => {
     const world = await World.create(1)
     await world.start('nn1')
     await world.start('nn2')
@@ -26,7 +26,7 @@ describe('the reference NameNode', () => {
     ])
   })
 
-  test('there and back again: each takes over what the other wrote', async () => {
+  test('in repeated failovers, each NameNode sees the edits of the other', async () => {
     const world = await World.create(2)
     await world.start('nn1')
     await world.start('nn2')
@@ -42,7 +42,7 @@ describe('the reference NameNode', () => {
     expect(world.nodes.get('nn2')?.writerEpoch).toBe(4)
   })
 
-  test('an active that finds a higher epoch ends itself', async () => {
+  test('an active NameNode exits when it finds that a newer writer has fenced it', async () => {
     const world = await World.create(3)
     await world.start('nn1')
     await world.start('nn2')
@@ -56,10 +56,10 @@ describe('the reference NameNode', () => {
   })
 })
 
-describe('state rules, in Hadoop’s words', () => {
+describe("state rules with Hadoop's error messages", () => {
   const refusal = (className: string, message: string) => ({ className, message })
 
-  test('manual requests are refused where failover is automatic, and conversely', async () => {
+  test('manual transitions are refused with automatic failover, and ZKFC transitions without it', async () => {
     const world = await World.create(4)
     await world.start('nn1')
     await expect(world.settle(world.transition('nn1', 'Active', 'user'))).rejects.toMatchObject(
@@ -123,7 +123,7 @@ describe('state rules, in Hadoop’s words', () => {
     })
   })
 
-  test('a standby refuses the namespace, reads too', async () => {
+  test('a standby refuses both reads and writes', async () => {
     const world = await World.create(7)
     await world.start('nn1')
     for (const [category, call] of [
@@ -140,7 +140,7 @@ describe('state rules, in Hadoop’s words', () => {
     }
   })
 
-  test('safe mode: not ready, unhealthy and not electable only where so configured', async () => {
+  test('safe mode fails health checks and blocks activation only if that is configured', async () => {
     const world = await World.create(8)
     const strict = conf([['dfs.ha.nn.not-become-active-in-safemode', 'true']])
     await world.start('nn1', { safeMode: true, conf: strict })

@@ -114,7 +114,7 @@ export class ReferenceNameNode {
   readonly #notActiveInSafeMode: boolean
   /** Resolves when the NameNode has aborted or has been stopped. */
   readonly whenEnded: Promise<Ended>
-  #tellEnded: (ended: Ended) => void = () => {}
+  #resolveEnded: (ended: Ended) => void = () => {}
   #ended = false
   #state: RoleState = 'standby'
   #safeMode: boolean
@@ -169,7 +169,7 @@ export class ReferenceNameNode {
     this.#notActiveInSafeMode = conf.getBoolean(NOT_ACTIVE_IN_SAFE_MODE, false)
     this.#safeMode = options.safeMode ?? false
     this.whenEnded = new Promise(resolve => {
-      this.#tellEnded = resolve
+      this.#resolveEnded = resolve
     })
     const addresses = listenAddresses(conf, nameserviceId, namenodeId)
     this.#servers = addresses.map(address => this.#server(address))
@@ -197,7 +197,7 @@ export class ReferenceNameNode {
     const left = this.#oneByOne(async () => {
       if (!this.#ended && this.#state === 'active') await this.#leaveActive('standby')
     }).catch((error: Error) => {
-      this.#logger.warn({ why: error.message }, 'the last segment of the journal stays open')
+      this.#logger.warn({ why: error.message }, 'could not finalize the last journal segment')
     })
     await within(clock, STOP_MS_MAX, left)
     await this.#end({ exitCode: 0, reason: 'stopped' })
@@ -345,7 +345,10 @@ export class ReferenceNameNode {
       logger: this.#logger,
       segmentTxnsMax: this.#options.segmentTxnsMax ?? SEGMENT_TXNS_MAX,
       onFailure: ({ message }) => {
-        void this.#end({ exitCode: 1, reason: `the edits cannot be made safe: ${message}` })
+        void this.#end({
+          exitCode: 1,
+          reason: `cannot write edits to a majority of the JournalNodes: ${message}`,
+        })
       },
     })
     const writer = await this.#takeOver.run()
@@ -387,7 +390,7 @@ export class ReferenceNameNode {
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
       // The web port is optional, and another NameNode on this host may already be using it.
-      const why = conf.describe(key, `there is no web port: ${error.message}`)
+      const why = conf.describe(key, `the web server was not started: ${error.message}`)
       this.#logger.warn({ code: error.code }, why)
     }
   }
@@ -407,11 +410,11 @@ export class ReferenceNameNode {
   async #end(ended: Ended): Promise<void> {
     if (this.#ended) return
     this.#ended = true
-    if (ended.exitCode === 0) this.#logger.info(ended, 'NameNode ends')
-    else this.#logger.error(ended, 'NameNode ends itself')
+    if (ended.exitCode === 0) this.#logger.info(ended, 'NameNode is shutting down')
+    else this.#logger.error(ended, 'NameNode is aborting')
     this.#takeOver?.abandon()
     this.#writer?.abandon()
-    this.#tellEnded(ended)
+    this.#resolveEnded(ended)
     for (const server of this.#servers) await server.close()
     await this.#web?.close()
     await this.#follower.stop()

@@ -5,7 +5,7 @@ import { World } from '../test/world.ts'
 const FINALIZED = /^edits_\d+-\d+$/
 
 describe('the journal of a reference NameNode', () => {
-  test('a journal that holds data is formatted by force only', async () => {
+  test('formatting a journal that has data requires force', async () => {
     const world = await World.create(1)
     expect(await world.format()).toBe(false)
     await world.start('nn1')
@@ -18,12 +18,12 @@ describe('the journal of a reference NameNode', () => {
     expect((await world.settle(world.ls('nn1', '/'))).entries).toEqual([])
   })
 
-  test('does not start on JournalNodes that hold none', async () => {
+  test('the NameNode does not start if the JournalNodes are not formatted', async () => {
     const world = await World.unformatted(2)
     await expect(world.start('nn1')).rejects.toThrow(/JournalNotFormattedException/)
   })
 
-  test('standby and stop finalize the segment on a majority', async () => {
+  test('becoming standby and shutting down both finalize the segment on a majority', async () => {
     const world = await World.create(3)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))
@@ -38,7 +38,7 @@ describe('the journal of a reference NameNode', () => {
     expect(whole.length).toBeGreaterThanOrEqual(2)
   })
 
-  test('a long segment is ended while edits go on', async () => {
+  test('a long segment is rolled while edits continue', async () => {
     const world = await World.create(4)
     await world.start('nn1', { segmentTxnsMax: 10 })
     await world.settle(world.transition('nn1', 'Active'))
@@ -52,7 +52,7 @@ describe('the journal of a reference NameNode', () => {
     expect((await world.settle(world.ls('nn2', '/'))).entries).toHaveLength(60)
   })
 
-  test('edits that come together share one trip to the JournalNodes', async () => {
+  test('concurrent edits are sent to the JournalNodes in batches', async () => {
     const world = await World.create(5)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))
@@ -79,7 +79,7 @@ describe('the journal of a reference NameNode', () => {
     }
   })
 
-  test('goes on without one JournalNode, which takes part again once it is back', async () => {
+  test('writes continue while one JournalNode is down, and it rejoins when it returns', async () => {
     const world = await World.create(7)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))
@@ -94,7 +94,7 @@ describe('the journal of a reference NameNode', () => {
     expect((await world.settle(world.ls('nn2', '/'))).entries).toHaveLength(2)
   })
 
-  test('ends itself where a majority is lost, and was unhealthy at no time', async () => {
+  test('without a majority of JournalNodes, the NameNode stays active until a write makes it exit', async () => {
     const world = await World.create(8)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))
@@ -105,7 +105,7 @@ describe('the journal of a reference NameNode', () => {
     await world.sim.runUntil(() => world.processes.get('nn1')?.alive === false)
   })
 
-  test('a directory that exists is acknowledged without an edit, once it is safe', async () => {
+  test('mkdir of an existing directory logs no edit and returns the txid of the earlier edit', async () => {
     const world = await World.create(9)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))

@@ -38,10 +38,10 @@ export class SharedJournal {
   constructor(options: SharedJournalOptions) {
     const { runtime, conf, user, nameserviceId, namenodeId, updateCommittedTxid = true } = options
     const promoted = promoteKeys(conf, nameserviceId, namenodeId)
-    const { journalId, all } = quorumOf(promoted)
+    const { journalId, all } = readQuorumUri(promoted)
     const configured = qjournalOptions(promoted)
     this.batchBytesMax = Math.floor(configured.queuedEditsBytesMax / 2)
-    this.namespace = namespaceOf(nameserviceId)
+    this.namespace = deriveNamespaceInfo(nameserviceId)
     this.#options = {
       runtime,
       journalNodes: all,
@@ -76,13 +76,13 @@ export class SharedJournal {
   }
 }
 
-function quorumOf(conf: Configuration): ReturnType<typeof parseQuorumUri> {
+function readQuorumUri(conf: Configuration): ReturnType<typeof parseQuorumUri> {
   const value = conf.getTrimmed(SHARED_EDITS) ?? ''
   const { resolvesJournalNodes } = COMMON_KEYS
   if (conf.read(resolvesJournalNodes)) {
     throw conf.problem(
       resolvesJournalNodes.key,
-      'this NameNode needs each JournalNode by its own name',
+      'the reference NameNode does not support this; list each JournalNode by its own name',
     )
   }
   try {
@@ -97,8 +97,8 @@ function quorumOf(conf: Configuration): ReturnType<typeof parseQuorumUri> {
 /**
  * Derives the namespace's IDs from the nameservice ID, so that all NameNodes always agree on them.
  */
-function namespaceOf(nameserviceId: string): NamespaceInfo {
-  const namespceID = numberOf(nameserviceId)
+function deriveNamespaceInfo(nameserviceId: string): NamespaceInfo {
+  const namespceID = hashToPositiveInt(nameserviceId)
   return {
     buildVersion: 'reference',
     unused: 0,
@@ -114,7 +114,7 @@ function namespaceOf(nameserviceId: string): NamespaceInfo {
 }
 
 /** Returns a 31-bit FNV-1a hash, which stays positive when Java reads it as a signed int. */
-function numberOf(text: string): number {
+function hashToPositiveInt(text: string): number {
   let hash = 0x811c_9dc5
   for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x0100_0193)
   return hash >>> 1

@@ -36,14 +36,14 @@ async function expectNothingLeft(world: World): Promise<void> {
   await world.settle(world.mkdir('nn1', '/a'))
 }
 
-describe('a NameNode that ended while it took the journal over', () => {
-  test('writes nothing and holds nothing open once the JournalNodes are back', async () => {
+describe('a NameNode that is stopped during a takeover', () => {
+  test('the stopped NameNode writes nothing and leaks nothing when the JournalNodes return', async () => {
     const world = await waiting(31)
     await stop(world)
     await expectNothingLeft(world)
   })
 
-  test('takes no transition that waited in the queue', async () => {
+  test('the stopped NameNode does not carry out queued transitions', async () => {
     const world = await waiting(32)
     for (const target of ['Standby', 'Active'] as const) {
       world.transition('nn2', target).catch(() => {}) // the NameNode stops before it responds
@@ -54,7 +54,7 @@ describe('a NameNode that ended while it took the journal over', () => {
   })
 
   test.each([0, 1, 2, 3, 5, 8, 13, 21])(
-    'writes nothing where it is stopped %i ms after they are back',
+    'the NameNode writes nothing after being stopped %i ms after the JournalNodes return',
     async ms => {
       const world = await waiting(33)
       for (const name of ['j1', 'j2']) world.journalNodes.get(name)?.resume()
@@ -81,7 +81,7 @@ function stopAtFirstOp(world: World, names: readonly string[]): () => boolean {
   return () => names.every(name => world.journalNodes.get(name)?.paused === true)
 }
 
-test('a JournalNode that came back while the first segment was begun is in the next', async () => {
+test('a JournalNode that returns while the first segment is starting joins the next segment', async () => {
   const world = await World.create(34)
   await world.start('nn1')
   world.journalNodes.get('j3')?.kill()

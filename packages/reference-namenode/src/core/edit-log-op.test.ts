@@ -41,7 +41,7 @@ function decoded(bytes: Uint8Array) {
 }
 
 describe('ops of the edit log', () => {
-  test('a directory is written byte for byte as Hadoop writes it, and read', () => {
+  test('OP_MKDIR is encoded with the same bytes as in Hadoop, and decoded again', () => {
     const timeMs = 0x1a2_03f4_7a08
     const made = { kind: 'mkdir', inodeId: 16_386, path: '/a', timeMs } as const
     const bytes = encodeEditLogOp(made, 2)
@@ -49,7 +49,7 @@ describe('ops of the edit log', () => {
     expect(decoded(Buffer.from(JAVA_MKDIR, 'hex'))).toEqual([{ txid: 2, op: made }])
   })
 
-  test('whatever is written is read back', () => {
+  test('arbitrary ops survive encoding and decoding', () => {
     const check = (ops: readonly EditLogOp[]): void => {
       const bytes = Buffer.concat(ops.map((one, at) => encodeEditLogOp(one, at + 7)))
       expect(decoded(bytes)).toEqual(ops.map((one, at) => ({ txid: at + 7, op: one })))
@@ -57,19 +57,19 @@ describe('ops of the edit log', () => {
     fc.assert(fc.property(fc.array(op, { maxLength: 8 }), check))
   })
 
-  test('an op of a real NameNode is refused by its name', () => {
+  test('an op that only a real NameNode writes is rejected with its name', () => {
     const bytes = Uint8Array.from(Buffer.from('090000000c0000000000000005', 'hex'))
     expect(() => decoded(bytes)).toThrow(DamagedEditsError)
     const renamed = encodeEditLogOp({ kind: 'startLogSegment' }, 9)
     const forged = withOpcode(renamed, 1)
-    expect(() => decoded(forged)).toThrow(/txid 9, OP_RENAME_OLD, is none that a reference/)
+    expect(() => decoded(forged)).toThrow(/txid 9, OP_RENAME_OLD, is never written by a reference/)
   })
 
-  test('a body that is cut or damaged is refused', () => {
+  test('an op with a truncated or malformed body is rejected', () => {
     const bytes = withOpcode(encodeEditLogOp({ kind: 'endLogSegment' }, 9), 3)
-    expect(() => decoded(bytes)).toThrow(/OP_MKDIR, cannot be read: it ends 8 bytes too early/)
+    expect(() => decoded(bytes)).toThrow(/OP_MKDIR, cannot be read: the op is 8 bytes too short/)
     const whole = encodeEditLogOp({ kind: 'addEntry', path: '/f', count: 1, entry: 'e' }, 9)
-    expect(() => decoded(whole.subarray(0, -1))).toThrow(/is not whole/)
+    expect(() => decoded(whole.subarray(0, -1))).toThrow(/is truncated/)
   })
 })
 

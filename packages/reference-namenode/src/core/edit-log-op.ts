@@ -71,17 +71,17 @@ const ENTRY_NAME = /^entry\.([1-9]\d{0,14})$/
 const HEAD_BYTES = 13
 const CHECKSUM_BYTES = 4
 /** An op's length field counts itself (4 bytes) and the txid (8 bytes) in addition to the body. */
-const UNBODIED_BYTES = 12
+const LENGTH_AND_TXID_BYTES = 12
 
 /** Encodes a complete op, including its header and checksum. */
 export function encodeEditLogOp(op: EditLogOp, txid: number): Uint8Array {
-  const body = bodyOf(op)
-  const fields = new FieldWriter().byte(OPCODES[op.kind]).int(UNBODIED_BYTES + body.length)
+  const body = encodeBody(op)
+  const fields = new FieldWriter().byte(OPCODES[op.kind]).int(LENGTH_AND_TXID_BYTES + body.length)
   const bytes = fields.long(txid).raw(body).finish()
   return new FieldWriter().raw(bytes).int(CRC32.buf(bytes, 0)).finish()
 }
 
-function bodyOf(op: EditLogOp): Uint8Array {
+function encodeBody(op: EditLogOp): Uint8Array {
   switch (op.kind) {
     case 'startLogSegment':
     case 'endLogSegment':
@@ -141,7 +141,7 @@ export function* decodeEditLogOps(records: Uint8Array): Generator<LoggedOp> {
   for (let at = 0; at < records.length;) {
     const found = readOp(records, at)
     if (found.kind !== 'op') {
-      const why = found.kind === 'damaged' ? found.why : 'is not whole'
+      const why = found.kind === 'damaged' ? found.why : 'is truncated'
       throw new DamagedEditsError(`an op of the journal ${why}`)
     }
     const { txid, end } = found
@@ -155,7 +155,7 @@ function decodeOp(opcode: number, txid: number, body: Uint8Array): EditLogOp {
   const kind = KINDS.get(opcode)
   const name = opcodeName(opcode)
   if (kind === undefined) {
-    const why = 'is none that a reference NameNode writes: this journal belongs to a real NameNode'
+    const why = 'is never written by a reference NameNode: this journal belongs to a real NameNode'
     throw new DamagedEditsError(`txid ${txid}, ${name}, ${why}`)
   }
   try {
@@ -190,16 +190,17 @@ function readBody(kind: Kind, body: Uint8Array): EditLogOp {
 }
 
 function readEntry(body: Uint8Array): EntryOp {
-  const edit = fieldsOf(new BinaryReader(body).bytes())
-  const attribute = fieldsOf(edit.get(2) ?? new Uint8Array(0))
-  const name = ENTRY_NAME.exec(textOf(attribute.get(2)))
-  if (name === null) throw new FieldError(`"${textOf(attribute.get(2))}" is no entry of a file`)
-  const [path, entry] = [textOf(edit.get(1)), textOf(attribute.get(3))]
+  const edit = readDelimitedFields(new BinaryReader(body).bytes())
+  const attribute = readDelimitedFields(edit.get(2) ?? new Uint8Array(0))
+  const name = ENTRY_NAME.exec(decodeText(attribute.get(2)))
+  if (name === null)
+    throw new FieldError(`"${decodeText(attribute.get(2))}" is not the name of a file entry`)
+  const [path, entry] = [decodeText(edit.get(1)), decodeText(attribute.get(3))]
   return { kind: 'addEntry', path, count: Number(name[1]), entry }
 }
 
 /** Returns the length-delimited fields of a protobuf message by number. The last duplicate wins. */
-function fieldsOf(message: Uint8Array): ReadonlyMap<number, Uint8Array> {
+function readDelimitedFields(message: Uint8Array): ReadonlyMap<number, Uint8Array> {
   const reader = new BinaryReader(message)
   const found = new Map<number, Uint8Array>()
   while (reader.pos < reader.len) {
@@ -210,6 +211,6 @@ function fieldsOf(message: Uint8Array): ReadonlyMap<number, Uint8Array> {
   return found
 }
 
-function textOf(bytes: Uint8Array | undefined): string {
+function decodeText(bytes: Uint8Array | undefined): string {
   return TEXT.decode(bytes ?? new Uint8Array(0))
 }

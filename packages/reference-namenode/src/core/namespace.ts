@@ -28,14 +28,14 @@ export const ENTRY_CHARS_MAX = 4_096
 /**
  * The limit on the total number of directories, files and entries, which are all kept in memory.
  */
-const THINGS_MAX = 2_000_000
+const OBJECTS_MAX = 2_000_000
 /** Java `INodeId.ROOT_INODE_ID`. */
 const ROOT_INODE_ID = 16_385
 export const READ_COUNT_MAX = 10_000
 
 export class Namespace {
   readonly #root: Node = { directory: true, children: new Map() }
-  #thingCount = 0
+  #objectCount = 0
   #lastInodeId = ROOT_INODE_ID
 
   /**
@@ -46,13 +46,16 @@ export class Namespace {
   plan(operation: EditOperation, timeMs: number): readonly EditLogOp[] {
     const { path } = operation
     const names = parsePath(path)
-    if (this.#thingCount + names.length + 1 > THINGS_MAX) {
-      throw new ServiceException('java.io.IOException', `the namespace is full (${THINGS_MAX})`)
+    if (this.#objectCount + names.length + 1 > OBJECTS_MAX) {
+      throw new ServiceException(
+        'java.io.IOException',
+        `the namespace is full (limit: ${OBJECTS_MAX} objects)`,
+      )
     }
     if (operation.kind === 'mkdir') return this.#planMkdir(names, path, timeMs)
     const { entry } = operation
     if (entry.length > ENTRY_CHARS_MAX) {
-      const message = `an entry has at most ${ENTRY_CHARS_MAX} characters`
+      const message = `an entry can have at most ${ENTRY_CHARS_MAX} characters`
       throw new ServiceException('java.io.IOException', message)
     }
     const parent = this.#find(names.slice(0, -1))
@@ -82,12 +85,14 @@ export class Namespace {
         this.#lastInodeId = Math.max(this.#lastInodeId, op.inodeId)
         return this.#make(op.path, { directory: false, entries: [] })
       case 'addEntry': {
-        const file = this.#find(namesOf(op.path) ?? [])
+        const file = this.#find(splitPath(op.path) ?? [])
         if (file?.directory !== false || file.entries.length + 1 !== op.count) {
-          throw new DamagedEditsError(`${op.path} is no file that lacks its entry ${op.count}`)
+          throw new DamagedEditsError(
+            `an edit adds entry ${op.count} to ${op.path}, which is not a file with ${op.count - 1} entries`,
+          )
         }
         file.entries.push(op.entry)
-        this.#thingCount += 1
+        this.#objectCount += 1
         return
       }
       default:
@@ -130,14 +135,16 @@ export class Namespace {
   }
 
   #make(path: string, made: Node): void {
-    const names = namesOf(path) ?? []
+    const names = splitPath(path) ?? []
     const name = names.at(-1) ?? ''
     const parent = this.#find(names.slice(0, -1))
     if (name === '' || parent?.directory !== true || parent.children.has(name)) {
-      throw new DamagedEditsError(`${path} is made where it cannot be`)
+      throw new DamagedEditsError(
+        `an edit creates ${path}, which already exists or has no parent directory`,
+      )
     }
     parent.children.set(name, made)
-    this.#thingCount += 1
+    this.#objectCount += 1
   }
 
   #find(names: readonly string[]): Node | undefined {
@@ -153,7 +160,7 @@ function listed(name: string, node: Node): ListedEntry {
 }
 
 /** Splits a path into its components. Returns undefined if the path is invalid. */
-function namesOf(path: string): readonly string[] | undefined {
+function splitPath(path: string): readonly string[] | undefined {
   if (path === '/') return []
   const names = path.split('/').slice(1)
   const bad = names.some(name => name === '' || name === '.' || name === '..')
@@ -162,7 +169,7 @@ function namesOf(path: string): readonly string[] | undefined {
 }
 
 function parsePath(path: string): readonly string[] {
-  const names = namesOf(path)
+  const names = splitPath(path)
   if (names !== undefined) return names
   const className = 'org.apache.hadoop.fs.InvalidPathException'
   throw new ServiceException(className, `Invalid path name ${path.slice(0, 100)}`)

@@ -106,7 +106,7 @@ export class FieldReader {
   #take(length: number): number {
     const at = this.#at
     if (at + length > this.#bytes.length) {
-      throw new FieldError(`it ends ${at + length - this.#bytes.length} bytes too early`)
+      throw new FieldError(`the op is ${at + length - this.#bytes.length} bytes too short`)
     }
     this.#at += length
     return at
@@ -118,7 +118,8 @@ function decodeUtf8(bytes: Uint8Array): string {
   for (let at = 0; at < bytes.length;) {
     const first = bytes[at] ?? 0
     const length = first < 0x80 ? 1 : first >> 5 === 0b110 ? 2 : first >> 4 === 0b1110 ? 3 : 0
-    if (length === 0 || at + length > bytes.length) throw new FieldError('a string is damaged')
+    if (length === 0 || at + length > bytes.length)
+      throw new FieldError('a string is not valid UTF-8')
     const low = (offset: number): number => (bytes[at + offset] ?? 0) & 0x3f
     if (length === 1) units.push(first)
     else if (length === 2) units.push(((first & 0x1f) << 6) | low(1))

@@ -45,7 +45,7 @@ function readOptions(argv: readonly string[]): MainOptions | undefined {
     .configureOutput({ outputError: text => process.stderr.write(`${text}${USAGE}\n`) })
   try {
     const options = parser.parse(argv, { from: 'user' }).opts<MainOptions>()
-    if (options.force && !options.format) parser.error('--force belongs to --format alone')
+    if (options.force && !options.format) parser.error('--force can be used only with --format')
     return options
   } catch (error) {
     if (error instanceof CommanderError) return undefined
@@ -89,12 +89,18 @@ async function start(options: MainOptions): Promise<ReferenceNameNode> {
 async function format(options: MainOptions): Promise<number> {
   const made = await ReferenceNameNode.format(await nameNodeOptions(options), options.force)
   if (made) return 0
-  const text = 'a JournalNode holds data of this journal: nothing was formatted'
-  process.stderr.write(`${text}; --format --force removes every edit of it\n`)
+  const text = 'nothing was formatted, because a JournalNode already has data for this journal'
+  process.stderr.write(`${text}; use --format --force to delete all of its edits\n`)
   return 1
 }
 
-const TOLD = [ConfigurationError, NetworkError, DiskError, QuorumError, DamagedEditsError]
+const EXPECTED_ERRORS = [
+  ConfigurationError,
+  NetworkError,
+  DiskError,
+  QuorumError,
+  DamagedEditsError,
+]
 
 /** Runs the NameNode until it aborts or receives a signal, and returns the exit code. */
 export async function runReferenceNameNode(argv: readonly string[]): Promise<number> {
@@ -106,13 +112,13 @@ export async function runReferenceNameNode(argv: readonly string[]): Promise<num
     if (options.format) return await format(options)
     node = await start(options)
   } catch (error) {
-    if (!TOLD.some(kind => error instanceof kind)) throw error
+    if (!EXPECTED_ERRORS.some(kind => error instanceof kind)) throw error
     const what = options.format ? 'cannot format' : 'cannot start'
     process.stderr.write(`NameNode ${id} ${what}: ${(error as Error).message}\n`)
     return 1
   }
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void node.stop())
   const { exitCode, reason } = await node.whenEnded
-  if (exitCode !== 0) process.stderr.write(`NameNode ${id} ends: ${reason}\n`)
+  if (exitCode !== 0) process.stderr.write(`NameNode ${id} is exiting: ${reason}\n`)
   return exitCode
 }

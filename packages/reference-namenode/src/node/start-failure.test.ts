@@ -11,12 +11,12 @@ const conf = Configuration.fromEntries([
 ])
 const nn1 = { nameserviceId: 'c1', namenodeId: 'nn1' }
 
-test('a NameNode without an address is told its key, the file and the known ids', () => {
+test('the error for a NameNode without an address names the key, the file and the known IDs', () => {
   requireAddress(conf, nn1, '/conf')
   const nn3 = { nameserviceId: 'c1', namenodeId: 'nn3' }
   expect(() => requireAddress(conf, nn3, '/conf/')).toThrow(
     'dfs.namenode.rpc-address.c1.nn3 is not set: set it in /conf/hdfs-site.xml,' +
-      ' or name another --id (dfs.ha.namenodes.c1 names nn1, nn2)',
+      ' or pass another --id (dfs.ha.namenodes.c1 lists nn1, nn2)',
   )
 })
 
@@ -25,12 +25,12 @@ test.each([
   [8021, 'EADDRINUSE', /^dfs\.namenode\.servicerpc-address\.c1\.nn1 .*: port 8021 is in use/],
   [8020, 'ENOTFOUND', /the host name "h" does not resolve$/],
   [8020, 'EMFILE', /: too many$/],
-])('port %i, %s: the key and the cause are named', (port, code, text) => {
+])('a listen failure on port %i with %s names the key and the cause', (port, code, text) => {
   const error = new NetworkError(code, { host: 'h', port }, 'too many')
   expect(listenFailure(conf, nn1, error)).toMatch(text)
 })
 
-test('an address that no key holds, and other errors, are left to their own message', () => {
+test('other errors and addresses that are not configured get no extra explanation', () => {
   const other = new NetworkError('EADDRINUSE', { host: 'h', port: 1 }, '')
   expect(listenFailure(conf, nn1, other)).toBeUndefined()
   expect(listenFailure(conf, nn1, new Error('x'))).toBeUndefined()

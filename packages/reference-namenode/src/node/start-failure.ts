@@ -23,9 +23,9 @@ export function requireAddress(conf: Configuration, identity: Identity, director
   const file = `${directory.replace(/\/+$/, '')}/hdfs-site.xml`
   const list = suffixed('dfs.ha.namenodes', nameserviceId)
   const ids = getNameNodeIds(conf, nameserviceId)
-  const named = ids.length === 0 ? 'names none' : `names ${ids.join(', ')}`
+  const named = ids.length === 0 ? 'lists no IDs' : `lists ${ids.join(', ')}`
   throw new ConfigurationError([
-    `${key} is not set: set it in ${file}, or name another --id (${list} ${named})`,
+    `${key} is not set: set it in ${file}, or pass another --id (${list} ${named})`,
   ])
 }
 
@@ -44,7 +44,7 @@ export function listenFailure(
     EADDRINUSE: `port ${port} is in use by another process`,
     EACCES: `this user may not listen on port ${port}`,
     ENOTFOUND: `the host name "${host}" does not resolve`,
-    EADDRNOTAVAIL: `"${host}" is no address of this machine`,
+    EADDRNOTAVAIL: `"${host}" is not an address of this machine`,
   }
   return conf.describe(key, causes[error.code] ?? error.message)
 }
