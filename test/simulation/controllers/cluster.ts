@@ -179,6 +179,9 @@ export class Cluster {
     this.#pauses.clear()
     const lies = this.fenceMode() === 'lies'
     if (!this.options.lease) this.fenceMode = () => (lies ? 'lies' : 'really')
+    // A controller without its lease file cannot know that it has frozen the NameNode. An operator
+    // has to restart that NameNode.
+    for (const process of this.#unkept) if (process?.frozen) process.kill()
     const healedMs = sim.now
     const why = () => whyNotConverged(this, healedMs)
     try {

@@ -29,9 +29,12 @@ export class JustifiedKillChecker {
     const process = this.#processes.get(seen.pid)
     switch (seen.kind) {
       case 'nameNodeStarted':
-        return void this.#processes.set(seen.pid, { ownEpoch: 0 })
+        return void this.#processes.set(seen.pid, { mayBeActive: false })
+      case 'transitionReceived':
+        return this.#onTransition(seen)
       case 'nameNodeState':
-        if (seen.state === 'active') process.ownEpoch = this.#promisedEpoch
+        process.mayBeActive = seen.state === 'active'
+        if (process.mayBeActive) process.ownEpoch = this.#promisedEpoch
         else process.steppedDownMs = now
         return
       case 'epochPromised':
@@ -55,6 +58,14 @@ export class JustifiedKillChecker {
     }
   }
 
+  /** Until the activation has ended, any new epoch may be the NameNode's own. */
+  #onTransition({ call, node }) {
+    const process = this.#processes.get(this.#cluster.nameNodes.get(node).process.pid)
+    if (call !== 'transitionToActive' || process.mayBeActive) return
+    process.mayBeActive = true
+    process.ownEpoch = Infinity
+  }
+
   #noteSuccessors() {
     const { sim, nodes, runningNameNodes, runningControllers } = this.#cluster
     for (const id of nodes) {
@@ -76,11 +87,12 @@ export class JustifiedKillChecker {
     this.#violation(`the controller of ${id} killed its NameNode (${state}) without a proof`)
   }
 
-  #wasReplaced(id, { ownEpoch, steppedDownMs = -Infinity, frozenMs = Infinity }) {
-    const { runningNameNodes, stalledMs } = this.#cluster
+  #wasReplaced(id, { mayBeActive, ownEpoch, steppedDownMs = -Infinity, frozenMs = Infinity }) {
+    const { stalledMs } = this.#cluster
     // A standby is spared only if it had the time to say that it is one before it was frozen.
-    const hadNoTime = Math.min(frozenMs, stalledMs.get(id) ?? Infinity) < steppedDownMs + 1000
-    if (runningNameNodes.get(id)?.state !== 'active' && !hadNoTime) return false
+    const isSoonAfter = atMs => atMs >= steppedDownMs && atMs < steppedDownMs + 1000
+    const hadNoTime = isSoonAfter(frozenMs) || isSoonAfter(stalledMs.get(id))
+    if (!mayBeActive && !hadNoTime) return false
     const isUnnamed = this.#breadcrumb.length > 0 && !this.#breadcrumb.includes(id)
     return this.#promisedEpoch > ownEpoch || isUnnamed
   }
