@@ -236,24 +236,17 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       expect(exitCode, stderr).toBeLessThan(2)
       if (tool === 'baton') expect(stderr).toContain(`controller of ${active}`)
       // Java's tool deletes one znode after the other, so it may delete the breadcrumb that the
-      // controller has just written again, and only then fail. People must be told of that.
-      const isLossTold = async (): Promise<boolean> =>
-        tool === 'java' &&
-        exitCode === 1 &&
-        (await cluster.baton('status', [])).stdout.includes(`fence nobody in place of ${active}`)
+      // controller has just written again, and only then fail. The controller restores it.
       const isBack = async (): Promise<boolean> => (await lock.breadcrumb()) === crumb
       // The controller may also end after it has taken the lock once.
       await until(
         `lock and breadcrumb are back, after exit code ${exitCode} of the tool`,
-        async () => (await isTakenAgain(active, before)) && ((await isBack()) || isLossTold()),
+        async () => (await isTakenAgain(active, before)) && isBack(),
       )
       expect((await lock.read())?.data).toBe(before?.data)
       await cluster.untilActive(active)
       await edits(5)
       cluster.startController('baton', otherThan(active))
-      if (await isBack()) return
-      await cluster.failOver('baton', otherThan(active))
-      expect(await lock.breadcrumb()).toBe((await lock.read())?.data)
     })
 
     test('formatting by force leaves the znodes that Java leaves, and others alone', async () => {
