@@ -1,4 +1,6 @@
-/** What a caller's `signal` and `timeoutMs` mean for a call that consists of many requests. */
+/**
+ * Applies a caller's `signal` and `timeoutMs` to a recipe call that consists of several requests.
+ */
 import { AbortError, CALL_OPTIONS, ErrorCode, onAbort, optionsProblem } from '@baton/client'
 import { ZooKeeperError } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
@@ -6,14 +8,15 @@ import type { CallOptions, ZooKeeper } from '@baton/client'
 export interface Subject {
   readonly operation: string
   readonly path: string
-  /** The call changes something, so the caller is told whether that may have happened. */
+  /** True if the call writes, so that its timeout error can report `mayHaveHappened`. */
   readonly isWrite?: boolean
 }
 
 /**
- * Runs `work` with a signal that aborts when the caller's own does, or its time is over. The call then
- * rejects with a `ZooKeeperError` of code `requestTimeout`, or an `AbortError` after the caller's signal.
- * Reads in a `work` that writes go through `orAbort`: whatever else has no answer was a write.
+ * Runs `work` with a signal that aborts when the caller's signal aborts or the timeout expires. The
+ * call then rejects with an `AbortError` or with a `ZooKeeperError` of code `requestTimeout`. If
+ * `work` writes, it must wrap its reads in `orAbort`, because any other unanswered request is taken
+ * for a write that may have happened.
  */
 export async function withCallOptions<T>(
   zk: ZooKeeper,
@@ -52,7 +55,10 @@ export async function withCallOptions<T>(
   }
 }
 
-/** The value, or a rejection as soon as the signal aborts; `late` gets a value that comes after. */
+/**
+ * Waits for `promise`, but rejects as soon as the signal aborts. A later result is passed to
+ * `late`.
+ */
 export function orAbort<T>(
   signal: AbortSignal,
   promise: Promise<T>,
@@ -83,7 +89,7 @@ export function untilAnyAborts(...signals: readonly AbortSignal[]): Promise<void
       resolve()
     }
     for (const signal of signals) forget.push(onAbort(signal, end))
-    // One of the signals was aborted before we listened to the others.
+    // If a signal was already aborted, `end` ran before all listeners were added. Remove them now.
     if (signals.some(signal => signal.aborted)) end()
   })
 }

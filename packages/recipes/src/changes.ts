@@ -1,4 +1,4 @@
-/** Waiting for a znode to change, without losing a change and without leaving a watch behind. */
+/** Waits for a znode to change, without missing a change and without leaking a watch. */
 import { onAbort } from '@baton/client'
 import type { ReadOptions, WatchedEvent, ZooKeeper } from '@baton/client'
 import type { Cancel } from '@baton/runtime'
@@ -9,13 +9,14 @@ export interface Waiting<T> {
   readonly signal: AbortSignal
   read(options: ReadOptions): Promise<T>
   isDone(value: T): boolean
-  /** The event alone tells that it is done, without another look. */
+  /** Returns true if the watch event alone ends the wait, without reading the znode again. */
   isDoneBy?(event: WatchedEvent): boolean
 }
 
 /**
- * Reads with a watch and, unless `isDone`, waits until the watch fires. True: it is done. False:
- * something has changed, or the session is gone, so read again.
+ * Reads with a watch, and waits for the watch to fire unless `isDone` accepts the value. Returns
+ * true if the wait is over. Returns false if the znode changed or the session was lost; the caller
+ * should then call it again.
  */
 export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Promise<boolean> {
   const { path, signal, read, isDone } = waiting
@@ -38,7 +39,7 @@ export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Prom
   }
 }
 
-/** As `waitForChange`. True: there is no such znode. */
+/** Like `waitForChange`, but returns true if the znode does not exist. */
 export function waitForAbsence(zk: ZooKeeper, path: string, signal: AbortSignal): Promise<boolean> {
   const read = (options: ReadOptions): Promise<unknown> => zk.exists(path, options)
   return waitForChange(zk, { path, signal, read, isDone: stat => stat === undefined })

@@ -1,8 +1,8 @@
 /**
- * A number that many programs count on (Curator `DistributedAtomicLong`, 64 bits).
+ * A 64-bit counter that several programs share (Curator `DistributedAtomicLong`).
  *
- * Guaranteed: what resolved has happened, and once. Where the connection breaks just then and nobody
- * can tell whether it has, the call rejects with `mayHaveHappened`.
+ * If a call resolves, its change was applied exactly once. If the connection breaks and the outcome
+ * cannot be determined, the call rejects with `mayHaveHappened`.
  */
 import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
@@ -17,7 +17,7 @@ export interface Counted {
 
 interface Present {
   readonly value: bigint
-  /** undefined: there is no znode yet, which counts as 0. */
+  /** The znode's version. It is undefined if the znode does not exist, and the value is then 0. */
   readonly version: number | undefined
 }
 
@@ -54,7 +54,7 @@ export class DistributedAtomicLong {
     return this.#change(() => BigInt(value), options) as Promise<Counted>
   }
 
-  /** False: it was another one than expected, and stays. */
+  /** Sets the value if it equals `expected`. Otherwise returns false and leaves it unchanged. */
   async compareAndSet(
     expected: bigint | number,
     value: bigint | number,
@@ -70,7 +70,7 @@ export class DistributedAtomicLong {
     const found = await orAbort(signal, read)
     if (found === undefined) return { value: 0n, version: undefined }
     const data = Buffer.from(found.data ?? [])
-    // As Curator has it: made by hand, or as the parent of another.
+    // As in Curator, an empty znode counts as 0. It may have been created by hand or as a parent.
     if (data.length === 0) return { value: 0n, version: found.stat.version }
     if (data.length !== 8) {
       throw new TypeError(`${this.#path} holds ${data.length} bytes; a number has 8`)
@@ -78,7 +78,10 @@ export class DistributedAtomicLong {
     return { value: data.readBigInt64BE(), version: found.stat.version }
   }
 
-  /** `next` gives undefined to leave it as it is. */
+  /**
+   * Replaces the value with `next(value)`, retrying on conflicts. If that is undefined, does
+   * nothing.
+   */
   #change(
     next: (value: bigint) => bigint | undefined,
     options: CallOptions,
@@ -96,7 +99,9 @@ export class DistributedAtomicLong {
     })
   }
 
-  /** False: somebody was faster, or it surely did not happen. */
+  /**
+   * Returns false if another client wrote first or the write certainly failed, so a retry is safe.
+   */
   async #write(value: bigint, version: number | undefined, signal: AbortSignal): Promise<boolean> {
     const data = Buffer.alloc(8)
     data.writeBigInt64BE(value)
@@ -108,19 +113,22 @@ export class DistributedAtomicLong {
       }
       return true
     } catch (error) {
-      // The number was made, changed or deleted since we read it.
+      // Another client created, changed or deleted the znode since it was read.
       const isOvertaken =
         version === undefined ? isCode(error, 'nodeExists') : isCode(error, 'badVersion', 'noNode')
       if (isOvertaken) return false
       if (!isOutage(this.#zk, error)) throw error
       if (!error.mayHaveHappened) return false
-      // Who cannot look does not know: the first error says so.
+      // If this check fails too, the outcome stays unknown, so throw the original error.
       if (await this.#isStillAt(version, signal).catch(() => false)) return false
       throw error
     }
   }
 
-  /** At the old version: a write has not happened, and will not over a link that is gone. */
+  /**
+   * True if the znode still has `version` after a sync. The lost write then can no longer be
+   * applied.
+   */
   async #isStillAt(version: number | undefined, signal: AbortSignal): Promise<boolean> {
     await keepTrying(this.#zk, () => this.#zk.sync(this.#path, { signal }))
     return (await this.#read(signal)).version === version

@@ -1,6 +1,6 @@
 /**
- * All wait until somebody opens (Curator `DistributedBarrier`). The barrier stands while its znode
- * does.
+ * Blocks all waiting programs until the barrier is removed (Curator `DistributedBarrier`). The
+ * barrier is set as long as its znode exists.
  */
 import { CreateMode } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
@@ -18,7 +18,7 @@ export class DistributedBarrier {
     this.#path = path
   }
 
-  /** From now on all wait. One that stands already will do. */
+  /** Sets the barrier. It also succeeds if the barrier is already set. */
   setBarrier(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'setBarrier', path: this.#path, isWrite: true }
     return withCallOptions(this.#zk, subject, options, async signal => {
@@ -26,7 +26,7 @@ export class DistributedBarrier {
     })
   }
 
-  /** Lets everybody through. */
+  /** Removes the barrier, which releases all waiting programs. */
   removeBarrier(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'removeBarrier', path: this.#path, isWrite: true }
     return withCallOptions(this.#zk, subject, options, signal => {
@@ -34,7 +34,7 @@ export class DistributedBarrier {
     })
   }
 
-  /** Resolves as soon as there is no barrier. */
+  /** Resolves as soon as the barrier is not set. */
   waitOnBarrier(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'waitOnBarrier', path: this.#path }
     return withCallOptions(this.#zk, subject, options, async signal => {

@@ -1,7 +1,9 @@
 /**
- * So many begin together, and end together (Curator `DistributedDoubleBarrier`).
+ * Lets a fixed number of members start and finish a task together (Curator
+ * `DistributedDoubleBarrier`).
  *
- * Guaranteed: nobody is let in before all have come, nor out before all have left or died.
+ * No member passes `enter` before all have arrived, and no member passes `leave` before all have
+ * left or died.
  */
 import { CreateMode, EventType } from '@baton/client'
 import type { CallOptions, ReadOptions, WatchedEvent, ZooKeeper } from '@baton/client'
@@ -26,11 +28,11 @@ export class DistributedDoubleBarrier {
     this.#own = join(path, uuid(zk))
   }
 
-  /** Resolves when all members have come. */
+  /** Resolves when all members have arrived. */
   async enter(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk
     const ready = join(this.#path, READY)
-    // A new name each time: the znode of a call that was given up may be deleted late.
+    // Use a new name for each call, because an aborted call's znode may be deleted later.
     const own = join(this.#path, uuid(zk))
     this.#own = own
     const subject = { operation: 'enter', path: this.#path }
@@ -41,11 +43,12 @@ export class DistributedDoubleBarrier {
           signal,
           read: (watched: ReadOptions) => zk.exists(ready, watched),
           isDone: (stat: unknown) => stat !== undefined,
-          // Quick members may have left already, and deleted the ready znode.
+          // Fast members may already have left and deleted the ready znode.
           isDoneBy: (event: WatchedEvent) => event.type === EventType.nodeCreated,
         }
         do {
-          // Again in a new session: the others count on it. One that exists already is ours, or as good.
+          // Recreate our znode if the session was lost, so that the other members count us. If it
+          // already exists, it is ours.
           await createIfAbsent(zk, own, null, CreateMode.ephemeral, { signal })
           if ((await this.#members(signal)).length >= this.#memberCount) {
             await createIfAbsent(zk, ready, null, CreateMode.persistent, { signal })
@@ -60,8 +63,8 @@ export class DistributedDoubleBarrier {
   }
 
   /**
-   * Resolves when all members have left. The one whose name is the smallest waits for the greatest,
-   * and leaves last; the others leave at once and wait for the smallest.
+   * Resolves when all members have left. The member with the lowest name waits for the member with
+   * the highest name, and leaves last. The others leave immediately and wait for the lowest.
    */
   leave(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk

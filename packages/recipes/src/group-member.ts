@@ -1,9 +1,9 @@
 /**
- * Who is there: every member has a znode of its own while it lives, and sees all the others (Curator
- * `GroupMember`).
+ * Group membership (Curator `GroupMember`). Each running member has an ephemeral znode, and sees
+ * all other members.
  *
- * Guaranteed: a member that dies is gone from the group when its session has expired; one that lives
- * comes back after any outage. Not guaranteed: that two members see the same group at one moment.
+ * A member that dies leaves the group when its session expires. A running member rejoins after any
+ * outage. Two members do not necessarily see the same group at the same moment.
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -16,7 +16,7 @@ import type { Listener } from './report.ts'
 export type Members = ReadonlyMap<string, Data>
 
 export interface GroupMemberOptions {
-  /** What the others see beside the name. */
+  /** Data that the other members see together with this member's ID. */
   readonly data?: Data
   readonly onChange?: Listener<[Members]>
 }
@@ -27,9 +27,9 @@ export class GroupMember {
   readonly #cache: PathChildrenCache
   readonly #listeners: Listeners<[Members]>
 
-  /** `id` is the member's name in the group. Throws `RangeError` on one with a slash. */
+  /** `id` is the member's name in the group. Throws `RangeError` if it contains a slash. */
   constructor(zk: ZooKeeper, path: string, id: string, options: GroupMemberOptions = {}) {
-    // The znode would be a level further down, where no member looks.
+    // With a slash, the znode would not be a direct child, and no member would see it.
     if (id.includes('/')) throw new RangeError(`the id "${id}" of a group member has a slash`)
     checkOptions(`GroupMember ${path}`, options, { data: true, onChange: true })
     this.id = id
@@ -39,18 +39,18 @@ export class GroupMember {
     this.#cache.onSettled(() => this.#listeners.tell(this.members))
   }
 
-  /** Resolves when it is a member and knows the others. */
+  /** Joins the group. Resolves when this member is registered and the member list has been read. */
   async start(options: CallOptions = {}): Promise<void> {
     await this.#node.start(options)
     await this.#cache.start()
   }
 
-  /** By their ids, each with its data. */
+  /** Maps the ID of each current member to its data. */
   get members(): Members {
     return new Map([...this.#cache.children].map(([id, { data }]) => [id, data]))
   }
 
-  /** Is told of every later change, until the returned function is called. */
+  /** Calls `listener` after each later change. Returns a function that removes the listener. */
   onChange(listener: Listener<[Members]>): () => void {
     return this.#listeners.add(listener)
   }

@@ -1,4 +1,4 @@
-/** What programs build on a coordination service: all that `baton-ha/recipes` has to give. */
+/** The public exports of `baton-ha/recipes`. */
 export { InterProcessMultiLock } from './inter-process-multi-lock.ts'
 export type { MultiLease } from './inter-process-multi-lock.ts'
 export { InterProcessMutex } from './inter-process-mutex.ts'

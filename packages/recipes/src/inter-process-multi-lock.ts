@@ -1,7 +1,7 @@
 /**
- * Several locks as one: all are held, or none (Curator `InterProcessMultiLock`). They are taken in
- * the order given, so name them in the same order everywhere, or two programs may wait for each
- * other.
+ * Acquires several locks together: either all are held or none (Curator `InterProcessMultiLock`).
+ * The locks are acquired in the given order. Use the same order in every program to avoid
+ * deadlocks.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { InterProcessMutex } from './inter-process-mutex.ts'
@@ -14,7 +14,7 @@ export class InterProcessMultiLock {
   readonly #zk: ZooKeeper
   readonly #locks: readonly InterProcessLock[]
 
-  /** Of paths, mutexes are made. */
+  /** Each string in `locks` is the path of an `InterProcessMutex`. */
   constructor(zk: ZooKeeper, locks: readonly (string | InterProcessLock)[]) {
     this.#zk = zk
     this.#locks = locks.map(lock => {
@@ -47,7 +47,7 @@ export class InterProcessMultiLock {
 }
 
 export class MultiLease {
-  /** In the order of the locks, each with a fencing token of its own. */
+  /** One lease per lock, in the order of the locks. Each has its own fencing token. */
   readonly leases: readonly Lease[]
 
   /** @internal */

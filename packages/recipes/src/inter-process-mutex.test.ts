@@ -1,4 +1,4 @@
-/** What the mutex alone promises; `locks.test.ts` puts all locks under faults. */
+/** Tests that are specific to the mutex. `locks.test.ts` tests all locks under faults. */
 import { expect, test } from 'vitest'
 import { FencedStore, Holders, SESSION_TIMEOUT_MS, World } from '../test/world.ts'
 import { InterProcessMutex } from './index.ts'
@@ -50,7 +50,7 @@ test('within run it is refused, not waited for, when it may have been lost', asy
   world.run('a', async (zk, wait) => {
     const mutex = new InterProcessMutex(zk, '/l')
     await mutex.run(async outer => {
-      // Its session lives on, and so does its znode.
+      // The session survives the restart, and so does the lock's znode.
       world.restartServer(3 * SESSION_TIMEOUT_MS)
       while (!outer.signal.aborted) await wait(100)
       expect((await failure(mutex.acquire())).message).toContain('may be lost')
@@ -109,7 +109,7 @@ test('a holder that stands still is told, and a store refuses its old token', as
     const lease = await new InterProcessMutex(zk, '/l').acquire()
     store.write('a', lease.fencingToken)
     await wait(100)
-    // It wakes up here, long after b has got the lock.
+    // The process resumes here, long after b has acquired the lock.
     expect(lease.isHeld).toBe(false)
     store.write('a', lease.fencingToken)
     await wait(SESSION_TIMEOUT_MS)

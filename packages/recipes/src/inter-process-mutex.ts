@@ -1,10 +1,10 @@
 /**
- * A lock that one holder has at a time, over all processes and hosts (Curator `InterProcessMutex`;
- * Java programs contend for the same lock).
+ * An exclusive lock across processes and hosts. It is compatible with Curator's
+ * `InterProcessMutex`, so Java programs can contend for the same lock.
  *
- * Guaranteed: holders come in the order in which they asked; a release wakes one waiter; a holder
- * that dies gives the lock back with its session. Not guaranteed: that a holder which stands still
- * for longer than its session time-out notices before it writes. `Lease.fencingToken` is for that.
+ * The lock is granted in request order, and a release wakes only one waiter. If the holder dies,
+ * the lock is released when its session expires. A holder that pauses for longer than its session
+ * timeout may write before it notices the loss. Use `Lease.fencingToken` to reject such writes.
  */
 import type { ZooKeeper } from '@baton/client'
 import { dataOf, QueueLock } from './lock.ts'

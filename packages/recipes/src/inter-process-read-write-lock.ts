@@ -1,9 +1,10 @@
 /**
- * Many may read at a time, one alone may write (Curator `InterProcessReadWriteLock`).
+ * A lock for many readers or one writer (Curator `InterProcessReadWriteLock`).
  *
- * Guaranteed: what `InterProcessMutex` does, and that a writer is not passed by readers who asked
- * later. Within `writeLock.run` the read lock is had at once, and kept when the write lock is given
- * back. The other way round waits for ever: a reader that wants to write gives its lock back first.
+ * It has the guarantees of `InterProcessMutex`, and later readers do not overtake a waiting writer.
+ * Inside `writeLock.run`, the read lock is granted immediately and can be kept after the write lock
+ * is released. Upgrading deadlocks, so a reader must release its lock before requesting the write
+ * lock.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { CreateMode } from '@baton/client'
@@ -46,7 +47,9 @@ class ReadLock extends QueueLock {
     this.#writeLock = writeLock
   }
 
-  /** The writer's own: it stands at the writer's place, so that nobody gets in between. */
+  /**
+   * Inside the write lock, this reuses the writer's sequence number, so no writer gets in between.
+   */
   override async acquire(options: CallOptions = {}): Promise<Lease> {
     const writer = this.#writeLock.outer
     if (writer === undefined || this.outer !== undefined) return super.acquire(options)
@@ -56,7 +59,7 @@ class ReadLock extends QueueLock {
     const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
     const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, options)
     try {
-      // With the writer's session its place has gone, and another one may write.
+      // If the writer's session expired meanwhile, another writer may now hold the lock.
       writer.assertHeld()
       return lease
     } catch (error) {

@@ -1,9 +1,9 @@
 /**
- * So many holders at a time and no more (Curator `InterProcessSemaphoreV2`). All who use one path
- * name the same number.
+ * A semaphore with at most `leasesMax` holders at a time (Curator `InterProcessSemaphoreV2`). All
+ * programs that use the same path must pass the same `leasesMax`.
  *
- * Guaranteed: order and return as with `InterProcessMutex`. Not guaranteed: what a holder does after
- * it has stood still for too long.
+ * Ordering and release work as for `InterProcessMutex`. As there, a holder that pauses for too long
+ * can lose its lease without noticing.
  */
 import { orAbsent } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -22,7 +22,9 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   readonly #path: string
   readonly #leasesMax: number
   readonly #data: Data
-  /** Who holds it lines up for the next free lease; the others wait behind. */
+  /**
+   * Only the holder of this mutex waits for the next free lease. Other programs wait for the mutex.
+   */
   readonly #mutex: InterProcessMutex
 
   constructor(zk: ZooKeeper, path: string, leasesMax: number, options?: LockOptions) {
@@ -52,8 +54,9 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
   }
 
   /**
-   * undefined: our znode is gone with its session, and so is our place at the head of the queue. Two
-   * who waited there at one time would count each other as holders, and wait for ever.
+   * Waits for a free lease while holding the mutex. Returns undefined if the session expired,
+   * because the mutex is then lost too. Without the mutex, two waiters could count each other as
+   * holders and wait forever.
    */
   async #take(first: Lease, signal: AbortSignal): Promise<Lease | undefined> {
     const zk = this.#zk
@@ -74,7 +77,7 @@ export class InterProcessSemaphoreV2 implements InterProcessLock {
     }
   }
 
-  /** False: our znode is gone, with its session. */
+  /** Waits until a lease is free. Returns false if our znode was lost with its session. */
   async #waitForRoom(directory: string, own: OwnZnode, signal: AbortSignal): Promise<boolean> {
     for (;;) {
       let isGone = false

@@ -1,17 +1,17 @@
 /**
- * What every recipe does when the connection breaks: it asks again. The client itself waits for a
- * server and paces its tries, so no pause is needed here.
+ * Retries requests after a lost connection or session. No delay is needed here, because the client
+ * waits for a server and paces its own reconnects.
  */
 import { isCode, orAbsent } from '@baton/client'
 import type { CallOptions, ZooKeeper, ZooKeeperError } from '@baton/client'
 
-/** The connection or the session was lost, and the client goes on. */
+/** True if the error is a lost connection or session from which the client will recover. */
 export function isOutage(zk: ZooKeeper, error: unknown): error is ZooKeeperError {
   if (zk.isOver) return false
   return isCode(error, 'connectionLoss', 'operationTimeout', 'sessionMoved', 'sessionExpired')
 }
 
-/** For what may happen twice: reads, and writes that find their work done. */
+/** Retries `ask` through outages. Use it only for reads and for writes that are safe to repeat. */
 export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
@@ -22,12 +22,12 @@ export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promi
   }
 }
 
-/** The same; undefined where there is no such znode. */
+/** Like `keepTrying`, but returns undefined if the znode does not exist. */
 export function ifThere<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T | undefined> {
   return keepTrying(zk, () => orAbsent(ask()))
 }
 
-/** Their names; none where there is no such znode. */
+/** Lists a znode's children, retrying through outages. A missing znode has no children. */
 export async function childrenOf(
   zk: ZooKeeper,
   path: string,
@@ -36,7 +36,7 @@ export async function childrenOf(
   return (await ifThere(zk, () => zk.getChildren(path, options)))?.children ?? []
 }
 
-/** Deletes a znode through any outage; one that is gone already is what we want. */
+/** Deletes a znode, retrying through outages. It succeeds if the znode does not exist. */
 export async function remove(
   zk: ZooKeeper,
   path: string,

@@ -1,9 +1,11 @@
 /**
- * One of many leads until it ends or is lost; then the next one does (Curator `LeaderLatch`).
+ * Elects a leader, which leads until it closes the latch or loses its session (Curator
+ * `LeaderLatch`).
  *
- * Guaranteed: at most one leader among those whose clock runs; the longest waiting comes next; who
- * loses its session lines up again by itself. Not guaranteed: that a leader which stands still for
- * longer than its session time-out notices before it acts; its lease has a fencing token for that.
+ * Among the participants that are not paused, at most one is the leader. The longest-waiting
+ * participant leads next, and a participant that loses its session rejoins automatically. A leader
+ * that pauses for longer than its session timeout may act before it notices the loss. Use the
+ * fencing token of its lease to reject such actions.
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
@@ -17,7 +19,7 @@ import { acquireInQueue, fifoQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 export interface LeaderLatchOptions {
-  /** How the others see this one. Absent: ''. */
+  /** The ID that other participants see. Default: an empty string. */
   readonly id?: string
   readonly isLeader?: (lease: Lease) => unknown
   readonly notLeader?: () => unknown
@@ -46,7 +48,7 @@ export class LeaderLatch {
     this.#notLeader = new Listeners(zk, name, options.notLeader)
   }
 
-  /** Takes part in the election, and again after every loss, until `close`. */
+  /** Joins the election, and rejoins after each loss of the leadership until `close` is called. */
   start(): this {
     this.#task.start(async signal => {
       while (!signal.aborted) await this.#leadOnce(signal)
@@ -58,7 +60,9 @@ export class LeaderLatch {
     return this.#lease?.isHeld === true
   }
 
-  /** Resolves with the lease as soon as this one leads; rejects where it never can. */
+  /**
+   * Resolves with the lease when this latch becomes the leader. Rejects if it fails or is closed.
+   */
   untilLeader(options: CallOptions = {}): Promise<Lease> {
     const subject = { operation: 'untilLeader', path: this.#queue.directory }
     return withCallOptions(this.#zk, subject, options, signal => {
@@ -69,12 +73,12 @@ export class LeaderLatch {
     })
   }
 
-  /** In the order in which they will lead. */
+  /** Lists the participants in the order in which they will lead. */
   participants(options: CallOptions = {}): Promise<readonly Participant[]> {
     return participantsOf(this.#zk, this.#queue, options)
   }
 
-  /** Gives the leadership back, if it has it. */
+  /** Leaves the election, and gives up the leadership if this latch has it. */
   async close(): Promise<void> {
     await this.#task.close()
   }
@@ -90,7 +94,7 @@ export class LeaderLatch {
   }
 }
 
-/** All in the queue, by the ids in their znodes. */
+/** Lists the participants in an election queue, with the IDs that are stored in their znodes. */
 export async function participantsOf(
   zk: ZooKeeper,
   queue: WaitQueue,

@@ -1,9 +1,9 @@
 /**
- * One of many does the work, until its function returns; then the next one does (Curator
- * `LeaderSelector`). Its znodes are those of an `InterProcessMutex`.
+ * Elects a leader that runs a function and gives up the leadership when the function returns
+ * (Curator `LeaderSelector`). It uses the same znodes as an `InterProcessMutex`.
  *
- * Guaranteed, and not: as with `LeaderLatch`. The function gets a lease, whose `signal` tells it to
- * stop.
+ * The guarantees are those of `LeaderLatch`. The function receives a lease, and should stop when
+ * the lease's `signal` aborts.
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
@@ -17,13 +17,15 @@ import { acquireInQueue, fifoQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 export interface LeaderSelectorOptions {
-  /** How the others see this one. Absent: ''. */
+  /** The ID that other participants see. Default: an empty string. */
   readonly id?: string
-  /** Takes part in the election again when its leadership is over. Absent: it leads once. */
+  /** If true, rejoins the election after each leadership. By default, it leads only once. */
   readonly autoRequeue?: boolean
 }
 
-/** After the leader's function failed, so that another program can lead. */
+/**
+ * The delay before rejoining after the leader's function threw, so that another program can lead.
+ */
 const PAUSE_MS = 1_000
 
 export class LeaderSelector {
@@ -67,7 +69,9 @@ export class LeaderSelector {
     return participantsOf(this.#zk, this.#queue, options)
   }
 
-  /** Leaves the election. A function that leads gets the signal of its lease, and is waited for. */
+  /**
+   * Leaves the election. If the function is running, aborts its lease's signal and waits for it.
+   */
   async close(): Promise<void> {
     this.#lease?.requestRelease()
     await this.#task.close()

@@ -4,7 +4,7 @@ import { LeaderLatch, LeaderSelector } from './index.ts'
 
 const alone = kinds => kinds.length <= 1
 
-/** How one leads for a while and gives it back. */
+/** For each recipe, a program that leads for a while and then gives up the leadership. */
 const ELECTIONS = {
   async LeaderLatch(zk, wait, holders, id) {
     const latch = new LeaderLatch(zk, '/lead', { id }).start()

@@ -1,10 +1,11 @@
 /**
- * What the holder of a lock, a semaphore or a leadership has.
+ * A lease represents holding a lock, a semaphore slot or a leadership.
  *
- * **A lease can be lost.** A process that stands still for longer than its session time-out wakes up
- * believing that it holds the lock, while another one has it. `signal` and `isHeld` tell as early as
- * this process can know; only the store that is written to can tell for sure, by `fencingToken`: it
- * grows with every holder, so the store refuses a token smaller than the greatest it has seen.
+ * **A lease can be lost.** A process that pauses for longer than its session timeout resumes
+ * believing that it holds the lock, while another process holds it. `signal` and `isHeld` report
+ * the loss as early as this process can know. Only the store that the holder writes to can be
+ * certain, by checking `fencingToken`. The token grows with every holder, so the store must reject
+ * a token that is lower than the highest it has seen.
  */
 import { EventType } from '@baton/client'
 import type { WatchedEvent, ZooKeeper } from '@baton/client'
@@ -15,7 +16,7 @@ import { report } from './report.ts'
 import { SessionGuard } from './session-guard.ts'
 
 export class Lease {
-  /** The zxid that created the holder's znode (`czxid`): greater than that of every holder before. */
+  /** The `czxid` of the holder's znode, which is greater than the token of every earlier holder. */
   readonly fencingToken: number
   readonly path: string
   readonly #hold: Hold
@@ -29,19 +30,22 @@ export class Lease {
     hold.count += 1
   }
 
-  /** Aborts as soon as the lock may be somebody else's. */
+  /** Aborts as soon as another process may hold the lock. */
   get signal(): AbortSignal {
     return this.#hold.lost.signal
   }
 
-  /** By this process' clock and the servers' last answer; false: stop, and write nothing more. */
+  /**
+   * False if the lease was released or its session may have expired. The holder must then stop
+   * writing.
+   */
   get isHeld(): boolean {
     return !this.#isReleased && this.#hold.isHeld
   }
 
   /**
-   * Gives it back, and resolves when that is done; in an outage at the latest after the session's
-   * time-out, and it is done as soon as a server answers. A second call does nothing.
+   * Releases the lease. During an outage, it resolves after the session timeout at the latest, and
+   * the znode is deleted when a server is reachable again. Calling it again has no effect.
    */
   async release(): Promise<void> {
     if (this.#isReleased) return
@@ -59,7 +63,7 @@ export class Lease {
     return this.#isReleased
   }
 
-  /** @internal Throws where it may be somebody else's by now. */
+  /** @internal Throws if the lease may have been lost. */
   assertHeld(): void {
     if (!this.isHeld) throw new Error(`${this.path} may be lost, so nothing is had within it`)
   }
@@ -69,7 +73,7 @@ export class Lease {
     this.#hold.lost.abort(new Error(`${this.path} is to be given back`))
   }
 
-  /** @internal Another lease of the same hold: it ends with the last of them. */
+  /** @internal Creates another lease on the same znode, which is deleted when both are released. */
   share(): Lease {
     this.assertHeld()
     return new Lease(this.#hold)
@@ -77,8 +81,9 @@ export class Lease {
 }
 
 /**
- * The znode behind one or more leases. An operator may delete it, and then the next one is let in: so it
- * is watched from the moment it is had. Nobody waits for that watch, which costs one read.
+ * The znode behind one or more leases. It is watched from the moment the lock is acquired, because
+ * an operator can delete it, which passes the lock to the next waiter. Setting the watch costs one
+ * read, which `acquire` does not wait for.
  */
 export class Hold {
   readonly own: OwnZnode
@@ -130,8 +135,8 @@ export class Hold {
 }
 
 /**
- * Deletes an ephemeral znode of ours. No program should have to wait for its end because all servers
- * are away: after the session's time-out it goes on in the background.
+ * Deletes one of our ephemeral znodes. It waits for at most the session timeout and then continues
+ * in the background, so that a program can exit while all servers are down.
  */
 export function removeOwn(zk: ZooKeeper, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -142,7 +147,7 @@ export function removeOwn(zk: ZooKeeper, path: string): Promise<void> {
     }
     const cancel = zk.runtime.clock.after(zk.negotiatedTimeoutMs, onLate)
     const onFailure = (error: unknown): void => {
-      // With its session it goes by itself.
+      // The session has ended, so the servers delete the znode themselves.
       if (zk.isOver) resolve()
       else if (isLate) report(zk, `deleting ${path}`, error)
       else reject(error as Error)

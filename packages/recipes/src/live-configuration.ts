@@ -1,8 +1,8 @@
 /**
- * Settings that all programs share and that are live: a change is there at once, without a restart.
+ * A shared JSON configuration whose changes reach all programs without a restart.
  *
- * Guaranteed: `value` is always a good one. What does not parse is reported, and the last good value
- * stays; where there was none yet, or the znode is absent, the one given as default.
+ * `value` is always valid. Data that does not parse is reported, and the last valid value is kept.
+ * `initial` is used until a valid value has been read, and while the znode does not exist.
  */
 import { checkOptions, CreateMode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -15,10 +15,10 @@ import type { Listener } from './report.ts'
 
 export interface LiveConfigurationOptions<T> {
   readonly initial: T
-  /** Throws on a bad text; a schema library's `parse` will do. Absent: any JSON is good. */
+  /** Validates the JSON value and throws if it is invalid. By default, any JSON is accepted. */
   readonly parse?: (json: unknown) => T
   readonly onChange?: Listener<[T]>
-  /** Told of a bad one, beside the log. */
+  /** Called with the error if the znode contains an invalid value. The error is also logged. */
   readonly onBad?: Listener<[unknown]>
 }
 
@@ -54,12 +54,12 @@ export class LiveConfiguration<T> {
     return this.#value
   }
 
-  /** Is told of every later good value, until the returned function is called. */
+  /** Calls `listener` with each later valid value. Returns a function that removes the listener. */
   onChange(listener: Listener<[T]>): () => void {
     return this.#listeners.add(listener)
   }
 
-  /** Writes it for all, as JSON. A bad one is refused here: it throws what `parse` throws. */
+  /** Writes a new value as JSON. If `parse` rejects it, throws that error and writes nothing. */
   async set(value: T, options: CallOptions = {}): Promise<void> {
     const data = Buffer.from(`${JSON.stringify(value, undefined, 2)}\n`)
     this.#parse(JSON.parse(String(data)))
@@ -81,7 +81,10 @@ export class LiveConfiguration<T> {
     }
   }
 
-  /** undefined: there is no znode, so the default holds again. */
+  /**
+   * Applies the znode's data. If the znode is absent (`data` is undefined), `initial` applies
+   * again.
+   */
   #read(data: Data | undefined): void {
     try {
       const isAbsent = data === undefined

@@ -1,4 +1,4 @@
-/** What all locks with a queue of znodes have in common. */
+/** The code that all locks based on a queue of znodes share. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { checkOptions } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -8,18 +8,20 @@ import { acquireInQueue } from './wait-queue.ts'
 import type { WaitQueue } from './wait-queue.ts'
 
 export interface LockOptions {
-  /** Stands in the holder's znode, for people who look who it is. */
+  /** Data to store in the holder's znode, so that operators can see who holds the lock. */
   readonly data?: Data
 }
 
-/** What stands in the holder's znode. `subject`: whose options these are. */
+/** Validates the options and returns the data for the holder's znode. `subject` is for errors. */
 export function dataOf(subject: string, options: LockOptions | undefined): Data {
   checkOptions(subject, options, { data: true })
   return options?.data ?? null
 }
 
 export interface InterProcessLock {
-  /** Rejects with code `requestTimeout` when the time is over or the signal aborts. */
+  /**
+   * Waits for the lock. Rejects with code `requestTimeout` on a timeout or when the signal aborts.
+   */
   acquire(options?: CallOptions): Promise<Lease>
 }
 
@@ -36,22 +38,23 @@ export class QueueLock implements InterProcessLock {
     this.queue = queue
   }
 
-  /** @internal The lease whose `run` this code is called from, until it is given back. */
+  /** @internal The lease of the enclosing `run` call, unless it has been released. */
   get outer(): Lease | undefined {
     const lease = this.#inside.getStore()
     return lease?.isReleased === false ? lease : undefined
   }
 
   /**
-   * Within `run` of this very object it is had at once: the lock is re-entrant there. Where it has
-   * been lost meanwhile, it rejects: in the queue we might wait for our own znode, for ever.
+   * Waits for the lock. It is re-entrant inside `run` of the same object, where it is granted
+   * immediately. If the outer lease has been lost, it rejects instead of queueing, because it could
+   * wait forever behind its own znode.
    */
   async acquire(options: CallOptions = {}): Promise<Lease> {
     const { outer } = this
     return outer === undefined ? this.enqueue(this.queue, options) : outer.share()
   }
 
-  /** Works while it has the lock, and gives it back whatever happens. */
+  /** Acquires the lock, runs `work`, and releases the lock even if `work` throws. */
   async run<T>(work: (lease: Lease) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
     const lease = await this.acquire(options)
     try {

@@ -1,4 +1,4 @@
-/** All that can be held, under the same faults. `locks.full.test.ts` has every place for a cut. */
+/** Tests all lock types under the same faults. `locks.full.test.ts` cuts at every request. */
 import { describe, expect, test } from 'vitest'
 import { contend, LOCKS } from '../test/contend.ts'
 import { cutting, SESSION_TIMEOUT_MS, World } from '../test/world.ts'
@@ -60,7 +60,7 @@ test.each(Object.keys(HELD))('%s: whose znode is deleted by hand holds it no mor
   world.run('hand', async (zk, wait) => {
     await wait(1_000)
     const [first] = leases
-    // Other changes of it are none of its holder's business.
+    // Changing the znode's data does not affect its holder.
     await zk.setData(first.path, Buffer.from('a note'))
     await wait(100)
     expect([leases.length, first.isHeld, first.signal.aborted]).toEqual([1, true, false])

@@ -1,4 +1,6 @@
-/** One znode's data, kept equal to the tree (Curator `NodeCache`); with what `TreeCache` guarantees. */
+/**
+ * Keeps one znode's data up to date in memory (Curator `NodeCache`), with `TreeCache`'s guarantees.
+ */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { checkListener } from './report.ts'
 import type { Listener } from './report.ts'
@@ -24,12 +26,12 @@ export class NodeCache {
     return this.#tree.settled(options)
   }
 
-  /** undefined: there is no such znode. */
+  /** The cached znode, or undefined if it does not exist. */
   get node(): ChildData | undefined {
     return this.#tree.get(this.#path)
   }
 
-  /** Is told of every later state, until the returned function is called. */
+  /** Calls `listener` after each later change. Returns a function that removes the listener. */
   onChange(listener: Listener<[ChildData | undefined]>): () => void {
     checkListener(listener)
     return this.#tree.onChange(({ type, node }) => listener(type === 'deleted' ? undefined : node))

@@ -17,7 +17,7 @@ import {
   TreeCache,
 } from './index.ts'
 
-/** Each with what stands between the path and the options. */
+/** Each recipe with its constructor arguments between the path and the options. */
 const RECIPES = [
   [InterProcessMutex],
   [InterProcessReadWriteLock],

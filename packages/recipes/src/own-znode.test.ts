@@ -1,4 +1,4 @@
-/** Where recipes put their znodes: below what is there, and nowhere else. */
+/** Tests how recipes create their znodes and missing parents. */
 import { Perms } from '@baton/client'
 import { expect, test } from 'vitest'
 import { World } from '../test/world.ts'

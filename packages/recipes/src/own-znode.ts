@@ -1,17 +1,17 @@
 /**
- * Creating a znode of one's own so that none is ever left behind (Curator's `withProtection`).
+ * Creates znodes that are not orphaned when a reply is lost (Curator's `withProtection`).
  *
- * Where the reply to a create is lost, nobody knows whether the znode is there, and with a number in
- * its name nobody could tell which one it is. So its name begins with a random id made here,
- * `_c_<uuid>-`, by which it is found again.
+ * If the reply to a sequential create is lost, the client knows neither whether the znode exists
+ * nor its name. Each name therefore starts with a random ID, `_c_<uuid>-`, by which the client can
+ * find the znode again.
  */
 import { CreateMode, isCode, wasCreated } from '@baton/client'
 import type { CallOptions, CreateOptions, Data, Stat, ZooKeeper } from '@baton/client'
 import { isOutage, keepTrying } from './keep-trying.ts'
 
 /**
- * What stands in a znode of which nothing is said. Not null: Curator's queue takes that for no item,
- * and its group and its shared value fail on it, for all who are in them.
+ * The data of a znode for which the caller gave none. It must be empty instead of null: Curator's
+ * queue treats null as no item, and its group and shared value fail on null for all members.
  */
 export const NO_DATA: Uint8Array = new Uint8Array()
 
@@ -26,10 +26,10 @@ export interface OwnZnode {
 
 export interface OwnZnodeRequest {
   readonly directory: string
-  /** What follows the id: `lock-`, for instance. */
+  /** The part of the name after the random ID, such as `lock-`. */
   readonly name: string
   readonly data: Data
-  /** Absent: ephemeral, with a number behind the name. */
+  /** Default: ephemeral and sequential. */
   readonly mode?: ModeOption
 }
 
@@ -50,8 +50,8 @@ export async function createOwn(zk: ZooKeeper, request: OwnZnodeRequest): Promis
 }
 
 /**
- * The sync makes sure that what is not seen now will never come: the servers take nothing more from
- * the link that broke once the session has spoken over a newer one.
+ * Looks for the znode of a create whose reply was lost. After the sync, a missing znode will never
+ * appear, because the servers ignore the old connection once the session has used a new one.
  */
 async function findOwn(
   zk: ZooKeeper,
@@ -70,8 +70,9 @@ async function findOwn(
 }
 
 /**
- * Missing parents are made as containers, which the servers delete once they are empty again. Those
- * above the lowest that is there are not touched: a program may have no right to create beside them.
+ * Creates a znode and its missing parents. The parents are containers, which the servers delete
+ * when they become empty. Existing ancestors are not created again, because the program may lack
+ * the permission to create znodes at their level.
  */
 export async function createWithParents(
   zk: ZooKeeper,
@@ -84,14 +85,17 @@ export async function createWithParents(
     try {
       return await zk.create2(path, data ?? NO_DATA, { ...options, mode })
     } catch (error) {
-      // At the top it is the chroot that is missing, and that is for the user to make.
+      // If the root is missing, the chroot does not exist. The user has to create it.
       if (!isCode(error, 'noNode') || parentOf(path) === '/') throw error
     }
     await createIfAbsent(zk, parentOf(path), null, CreateMode.container, options)
   }
 }
 
-/** The same through any outage. False: it was there already, perhaps by a try whose reply was lost. */
+/**
+ * Like `createWithParents`, but retries through outages. Returns false if the znode already exists,
+ * possibly because of an earlier attempt whose reply was lost.
+ */
 export function createIfAbsent(
   zk: ZooKeeper,
   ...what: [string, Data, ModeOption, CallOptions?]

@@ -1,6 +1,6 @@
 /**
- * The children of a znode with their data, kept equal to the tree (Curator `PathChildrenCache`); with
- * what `TreeCache` guarantees.
+ * Keeps a znode's children and their data up to date in memory (Curator `PathChildrenCache`). It
+ * has the guarantees of `TreeCache`.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { checkListener } from './report.ts'
@@ -27,12 +27,12 @@ export class PathChildrenCache {
     return this.#tree.settled(options)
   }
 
-  /** By their names. */
+  /** The cached children, by name. */
   get children(): ReadonlyMap<string, ChildData> {
     return this.#tree.childrenOf(this.#path)
   }
 
-  /** Is told of every later change of a child, until the returned function is called. */
+  /** Calls `listener` after each later change of a child. Returns a function that removes it. */
   onChange(listener: Listener<[CacheEvent]>): () => void {
     checkListener(listener)
     return this.#tree.onChange(event => {
@@ -40,7 +40,7 @@ export class PathChildrenCache {
     })
   }
 
-  /** Is told once of all changes that came together, until the returned function is called. */
+  /** Calls `listener` once after each batch of changes. Returns a function that removes it. */
   onSettled(listener: Listener<[]>): () => void {
     return this.#tree.onSettled(listener)
   }

@@ -1,9 +1,8 @@
 /**
- * A znode that is there for as long as this program wants it (Curator `PersistentNode`): after a lost
- * session, or when somebody deletes it, it is made again.
+ * Keeps a znode in existence until it is closed (Curator `PersistentNode`). The znode is recreated
+ * with the latest data after a session loss or a deletion.
  *
- * Guaranteed: it comes back, with the last data given. Not guaranteed: that it is never absent; nor
- * that it is ours alone, where another program keeps the same path.
+ * It can be absent for a moment. If another program uses the same path, the two share the znode.
  */
 import { checkOptions, CreateMode, isCode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -16,7 +15,7 @@ import { Task } from './task.ts'
 import { deleteInBackground } from './wait-queue.ts'
 
 export interface PersistentNodeOptions {
-  /** Absent: ephemeral, so that it goes with this program. */
+  /** Default: ephemeral, so that the znode disappears when this program ends. */
   readonly mode?:
     | typeof CreateMode.ephemeral
     | typeof CreateMode.persistent
@@ -42,7 +41,7 @@ export class PersistentNode {
     this.#task = new Task(zk, `PersistentNode ${path}`)
   }
 
-  /** Resolves when the znode is there for the first time; rejects where it can never be. */
+  /** Resolves when the znode exists for the first time. Rejects if it cannot be created. */
   start(options: CallOptions = {}): Promise<void> {
     this.#task.start(signal => this.#keep(signal))
     return this.untilThere(options)
@@ -61,13 +60,13 @@ export class PersistentNode {
     return this.#data
   }
 
-  /** Resolves when the znode has it; whenever it is made again, it is made with it. */
+  /** Writes new data, which is also used whenever the znode is recreated. */
   async setData(data: Data, options: CallOptions = {}): Promise<void> {
     const given = data ?? NO_DATA
     this.#data = given
     const subject = { operation: 'setData', path: this.path, isWrite: true }
     await withCallOptions(this.#zk, subject, options, signal => {
-      // An absent one is on its way already.
+      // If the znode is absent, the background task is about to create it with the new data.
       return ifThere(this.#zk, () => this.#zk.setData(this.path, given, { signal }))
     })
   }
@@ -89,14 +88,17 @@ export class PersistentNode {
     }
   }
 
-  /** A znode that exists already may be left from our last session: we watch until it is deleted. */
+  /**
+   * Creates the znode. If it already exists, perhaps from our previous session, updates its data.
+   * The caller then watches it and recreates it when it is deleted.
+   */
   async #make(): Promise<void> {
     const zk = this.#zk
     for (;;) {
       const data = this.#data
       try {
         await createWithParents(zk, this.path, data, this.#mode)
-        // The program may have set other data while the parents were made.
+        // `setData` may have been called while the parents were being created.
         if (data === this.#data) return
       } catch (error) {
         if (isCode(error, 'nodeExists')) {

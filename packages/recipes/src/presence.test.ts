@@ -1,4 +1,4 @@
-/** Who and what is there: PersistentNode, GroupMember, ServiceDiscovery. */
+/** Tests for PersistentNode, GroupMember and ServiceDiscovery. */
 import { Perms } from '@baton/client'
 import { expect, test } from 'vitest'
 import { cutting, SESSION_TIMEOUT_MS, World } from '../test/world.ts'
@@ -18,7 +18,7 @@ test('a service that lost its data has everybody again, and one leader', async (
     latch.start()
     const group = new GroupMember(zk, '/group', name)
     await group.start()
-    // So that the new service is behind what this client has seen.
+    // Raise the zxid, so that the empty server will be behind what this client has seen.
     for (let n = 0; n < 50; n += 1) await zk.setData(`/group/${name}`, null)
     await wait(10 * SESSION_TIMEOUT_MS)
     expect([...group.members.keys()].toSorted()).toEqual(['a', 'b'])

@@ -1,4 +1,6 @@
-/** A listener of the user's that fails is reported, and harms neither us nor the others. */
+/**
+ * Calls the user's listeners. An error in a listener is logged and does not affect other listeners.
+ */
 import type { ZooKeeper } from '@baton/client'
 
 export type Listener<T extends readonly unknown[]> = (...args: T) => unknown
@@ -8,14 +10,14 @@ export class Listeners<T extends readonly unknown[]> {
   readonly #name: string
   readonly #all = new Set<{ readonly run: Listener<T> }>()
 
-  /** `name` as in `TreeCache /app`, for the report. */
+  /** `name` identifies the recipe in error messages, such as `TreeCache /app`. */
   constructor(zk: ZooKeeper, name: string, ...first: readonly (Listener<T> | undefined)[]) {
     this.#zk = zk
     this.#name = name
     for (const run of first) if (run !== undefined) this.add(run)
   }
 
-  /** Until the returned function is called. */
+  /** Adds a listener and returns a function that removes it. */
   add(run: Listener<T>): () => void {
     checkListener(run)
     const entry = { run }
@@ -25,7 +27,7 @@ export class Listeners<T extends readonly unknown[]> {
 
   tell(...args: T): void {
     for (const { run } of [...this.#all]) {
-      // A promise that a listener returns is heard too.
+      // This also catches the rejection of a promise that the listener returns.
       new Promise(resolve => resolve(run(...args))).catch((error: unknown) => {
         report(this.#zk, `a listener of ${this.#name}`, error)
       })
@@ -37,18 +39,18 @@ export class Listeners<T extends readonly unknown[]> {
   }
 }
 
-/** Throws `RangeError` on what cannot be called, such as options in the place of a listener. */
+/** Throws `RangeError` unless `run` is a function, for example if options were passed instead. */
 export function checkListener(run: unknown): void {
   if (typeof run === 'function') return
   throw new RangeError(`a listener is of type ${typeof run}; give a function`)
 }
 
-/** To the client's logger; without one, node warns. */
+/** Logs an error to the client's logger. Without a logger, it becomes a Node process warning. */
 export function report(zk: ZooKeeper, what: string, error: unknown): void {
   zk.runtime.logger.error({ error }, `${what} failed: ${describe(error)}`)
 }
 
-/** The program has closed the client: what fails now has nobody to tell. */
+/** True if the program has closed the client, so that later failures need not be reported. */
 export function wasClosed(zk: ZooKeeper): boolean {
   return zk.isOver && zk.state !== 'expired' && zk.state !== 'authFailed'
 }

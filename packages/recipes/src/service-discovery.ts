@@ -1,9 +1,9 @@
 /**
- * Under which name and at which address a service is up (Curator `ServiceDiscovery`; Java programs
- * find ours, and we find theirs).
+ * Registers service instances and finds them by name. It is compatible with Curator's
+ * `ServiceDiscovery`, so Java and Node programs find each other.
  *
- * Guaranteed: an instance is listed while its program lives, and again after any outage. Not
- * guaranteed: that a listed one answers; it may have died within its session time-out.
+ * An instance is listed while its program runs, and is registered again after any outage. A listed
+ * instance may not respond, because a dead instance stays listed until its session expires.
  */
 import { optionsProblem } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -15,14 +15,14 @@ import { Listeners, report } from './report.ts'
 import type { Listener } from './report.ts'
 
 export interface ServiceInstance<T = unknown> {
-  /** Of the service; many instances have it. */
+  /** The name of the service, which all of its instances share. */
   readonly name: string
-  /** Of this instance alone. Absent: a random one. */
+  /** The unique ID of this instance. Default: a random UUID. */
   readonly id?: string
   readonly address?: string | null
   readonly port?: number | null
   readonly sslPort?: number | null
-  /** Whatever JSON can hold. To Java an object is a Map, or what it names as `'@class'`. */
+  /** Any JSON value. Java reads an object as a Map, or as the class that its `'@class'` names. */
   readonly payload?: T | null
 }
 
@@ -30,11 +30,13 @@ export interface FoundInstance<T = unknown> extends ServiceInstance<T> {
   readonly id: string
   /** Milliseconds since 1970. */
   readonly registrationTimeUTC?: number
-  /** false: a Java program lists it, and wants no calls to it for now. */
+  /** False if a Java program has registered the instance but disabled it for now. */
   readonly enabled?: boolean
 }
 
-/** An instance that was found may be registered again, with the fields that Java adds. */
+/**
+ * The allowed fields. They include Java's fields, so that a found instance can be registered again.
+ */
 const INSTANCE = {
   ...{ name: true, id: true, address: true, port: true, sslPort: true, payload: true },
   ...{ registrationTimeUTC: true, enabled: true, serviceType: true, uriSpec: true },
@@ -50,7 +52,10 @@ export class ServiceDiscovery<T = unknown> {
     this.#path = path
   }
 
-  /** Resolves with the instance's id when the others can find it. A second call changes it. */
+  /**
+   * Registers an instance, or updates it if its ID is already registered. Resolves with the ID once
+   * other programs can find the instance.
+   */
   async register(instance: ServiceInstance<T>, options: CallOptions = {}): Promise<string> {
     const problem = optionsProblem(instance, INSTANCE)
     if (problem !== undefined) throw new RangeError(`the instance of ${instance.name}: ${problem}`)
@@ -78,7 +83,7 @@ export class ServiceDiscovery<T = unknown> {
     try {
       await node.start(options)
     } catch (error) {
-      // A later call begins anew.
+      // Forget the failed registration, so that a later call starts again.
       this.#own.delete(path)
       await node.close()
       throw error
@@ -92,12 +97,14 @@ export class ServiceDiscovery<T = unknown> {
     this.#own.delete(path)
   }
 
-  /** The names under which services are, or were, registered. */
+  /** Lists the names of the services that are or were registered. */
   names(options: CallOptions = {}): Promise<readonly string[]> {
     return childrenOf(this.#zk, this.#path, options)
   }
 
-  /** Who is up under a name, now and from now on. Resolves when it is known. */
+  /**
+   * Returns a cache of a service's instances that stays up to date. Resolves after the first read.
+   */
   async find(
     name: string,
     onChange?: Listener<[readonly FoundInstance<T>[]]>,
@@ -113,7 +120,7 @@ export class ServiceDiscovery<T = unknown> {
     }
   }
 
-  /** Takes back all that was registered here. */
+  /** Unregisters all instances that were registered through this object. */
   async close(): Promise<void> {
     const nodes = [...this.#own.values()]
     this.#own.clear()
@@ -121,7 +128,7 @@ export class ServiceDiscovery<T = unknown> {
   }
 }
 
-/** The instances of one service, kept equal to the tree. */
+/** The current instances of one service, kept up to date in memory. */
 export class ServiceCache<T = unknown> {
   readonly #zk: ZooKeeper
   readonly #cache: PathChildrenCache
@@ -148,7 +155,7 @@ export class ServiceCache<T = unknown> {
     return this.#instances
   }
 
-  /** Each instance after the other, so that the load is shared; undefined: none is up and enabled. */
+  /** Picks the next enabled instance in round-robin order. Returns undefined if there is none. */
   next(): FoundInstance<T> | undefined {
     const enabled = this.#instances.filter(instance => instance.enabled !== false)
     return enabled[this.#nextAt++ % enabled.length]
@@ -163,7 +170,9 @@ export class ServiceCache<T = unknown> {
     return found.filter(instance => instance !== undefined)
   }
 
-  /** A znode that is no instance hides only itself. */
+  /**
+   * Parses one instance. An invalid znode is logged and skipped, without affecting other instances.
+   */
   #read(path: string, data: Data): FoundInstance<T> | undefined {
     try {
       const found = JSON.parse(String(data ?? '')) as FoundInstance<T>
@@ -176,8 +185,8 @@ export class ServiceCache<T = unknown> {
 }
 
 /**
- * Java writes a payload that is no text, truth value, number or object behind the name of its class.
- * A list without one fails there, and with it the search for the whole service.
+ * Adds a Java class name to an array payload, as Curator's JSON format requires. Without it, Java
+ * programs fail to parse the instance and cannot look up the service at all.
  */
 function typed(payload: unknown): unknown {
   return Array.isArray(payload) ? ['java.util.ArrayList', payload] : payload
@@ -188,7 +197,7 @@ function untyped(payload: unknown): unknown {
   return isTyped ? (payload[1] as unknown) : payload
 }
 
-/** `java.lang.Long`, or of an array `[I`, `[Ljava.lang.String;`. */
+/** True for a Java class name such as `java.lang.Long`, `[I` or `[Ljava.lang.String;`. */
 function isJavaClass(name: unknown): boolean {
   return typeof name === 'string' && /^(\[+([A-Z]|L.+;)|[\w$]+(\.[\w$]+)+)$/.test(name)
 }

@@ -1,7 +1,7 @@
 /**
- * When what hangs on the session may be gone. A holder that hears nothing cannot be told that its
- * session has expired, so it must stop by its own clock: the servers keep a session for at least its
- * time-out after the last request that they have answered.
+ * Detects when the session, and with it every lease, may have expired. A disconnected client cannot
+ * be notified of the expiry, so it must use its own clock. The servers keep a session for at least
+ * its timeout after the last request that they answered.
  */
 import type { SessionState, ZooKeeper } from '@baton/client'
 import type { Cancel } from '@baton/runtime'
@@ -12,7 +12,7 @@ export class SessionGuard {
   readonly #losses = new Set<() => void>()
   #cancel: Cancel = () => {}
 
-  /** The guard of this client: it has one timer for all who ask. */
+  /** Returns the client's guard, so that all of its leases share one timer. */
   static of(zk: ZooKeeper): SessionGuard {
     const known = SessionGuard.#guards.get(zk)
     if (known !== undefined) return known
@@ -26,12 +26,12 @@ export class SessionGuard {
     zk.onState(state => this.#onState(state))
   }
 
-  /** False: ephemeral znodes of this session may be gone, and others may have taken their place. */
+  /** False if the session may have expired, so that other clients may already hold its locks. */
   get isAlive(): boolean {
     return !this.#zk.isOver && this.#zk.runtime.clock.now() < this.#aliveUntil
   }
 
-  /** Calls once, when the session may be gone, or is. */
+  /** Calls `run` once, when the session has expired or may have expired. */
   onLoss(run: () => void): Cancel {
     this.#losses.add(run)
     this.#onState(this.#zk.state)
@@ -48,7 +48,7 @@ export class SessionGuard {
   #onState(state: SessionState): void {
     this.#cancel()
     if (this.#losses.size === 0) return
-    // A server without a quorum cannot tell whether the session lives.
+    // A read-only server has no quorum, so it cannot know whether the session is still valid.
     const isOpen = state === 'disconnected' || this.#zk.isReadOnly
     if (state === 'connected' && !isOpen) return
     const { clock } = this.#zk.runtime

@@ -1,4 +1,4 @@
-/** A whole number of 32 bits that all programs see (Curator `SharedCount`); see `SharedValue`. */
+/** A 32-bit integer that several programs share (Curator `SharedCount`). See `SharedValue`. */
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
 import { checkListener } from './report.ts'
 import type { Listener } from './report.ts'
@@ -21,7 +21,7 @@ export class SharedCount {
     return this.versioned.value
   }
 
-  /** For `trySetCount`. */
+  /** The count together with its version, to pass to `trySetCount`. */
   get versioned(): VersionedValue<number> {
     const { value, version } = this.#value.versioned
     return { value: countOf(value), version }
@@ -31,7 +31,7 @@ export class SharedCount {
     return this.#value.setValue(bytesOf(count), options)
   }
 
-  /** False: it has changed since, and stays. */
+  /** Sets the count, unless it has changed since `seen` was read. Returns false in that case. */
   trySetCount(
     seen: VersionedValue<number>,
     count: number,
@@ -40,7 +40,7 @@ export class SharedCount {
     return this.#value.trySetValue(seen, bytesOf(count), options)
   }
 
-  /** Is told of every later count, until the returned function is called. */
+  /** Calls `listener` with each later count. Returns a function that removes the listener. */
   onChange(listener: Listener<[number]>): () => void {
     checkListener(listener)
     return this.#value.onChange(value => listener(countOf(value)))

@@ -1,8 +1,8 @@
 /**
- * A value that all programs see and any may change (Curator `SharedValue`).
+ * A value that several programs share and that any of them can change (Curator `SharedValue`).
  *
- * Guaranteed: every program has the last value soon after it was set; `trySetValue` writes only over
- * the value that was seen.
+ * Every program sees the latest value shortly after it was set. `trySetValue` overwrites only the
+ * version that the caller has seen.
  */
 import { CreateMode, isCode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -17,7 +17,7 @@ export interface VersionedValue<T> {
   readonly version: number
 }
 
-/** The version of a znode that was not there when we looked. */
+/** The version that stands for a znode that does not exist. */
 const ABSENT = -1
 
 export class SharedValue {
@@ -26,7 +26,7 @@ export class SharedValue {
   readonly #seed: Data
   readonly #cache: NodeCache
 
-  /** `seed` is written where there is no value yet. */
+  /** `seed` is the initial value, which `start` writes if the znode does not exist. */
   constructor(zk: ZooKeeper, path: string, seed: Data, onChange?: Listener<[Data]>) {
     this.#zk = zk
     this.#path = path
@@ -35,7 +35,7 @@ export class SharedValue {
     if (onChange !== undefined) this.onChange(onChange)
   }
 
-  /** Resolves when the value is known. */
+  /** Creates the znode if needed, and resolves when its value has been read. */
   start(options: CallOptions = {}): Promise<void> {
     const subject = { operation: 'start', path: this.#path, isWrite: true }
     return withCallOptions(this.#zk, subject, options, async signal => {
@@ -48,7 +48,7 @@ export class SharedValue {
     return this.versioned.value
   }
 
-  /** For `trySetValue`. */
+  /** The value together with its version, to pass to `trySetValue`. */
   get versioned(): VersionedValue<Data> {
     const { node } = this.#cache
     return {
@@ -61,7 +61,7 @@ export class SharedValue {
     await this.#zk.setData(this.#path, value ?? NO_DATA, options)
   }
 
-  /** False: it has changed since, and stays. */
+  /** Sets the value, unless it has changed since `seen` was read. Returns false in that case. */
   async trySetValue(
     seen: VersionedValue<unknown>,
     value: Data,
@@ -69,7 +69,7 @@ export class SharedValue {
   ): Promise<boolean> {
     const [zk, path, { version }] = [this.#zk, this.#path, seen]
     try {
-      // To the servers -1 is any version.
+      // Do not pass -1 to `setData`, because the servers take it to mean any version.
       if (version === ABSENT) {
         await createWithParents(zk, path, value, CreateMode.persistent, options)
       } else await zk.setData(path, value ?? NO_DATA, { ...options, version })
@@ -80,7 +80,7 @@ export class SharedValue {
     }
   }
 
-  /** Is told of every later value, until the returned function is called. */
+  /** Calls `listener` with each later value. Returns a function that removes the listener. */
   onChange(listener: Listener<[Data]>): () => void {
     checkListener(listener)
     return this.#cache.onChange(() => listener(this.value))

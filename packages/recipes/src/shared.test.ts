@@ -1,4 +1,4 @@
-/** What programs count, say and hand to each other. */
+/** Tests for counters, shared values, barriers, the queue and the live configuration. */
 import { expect, test } from 'vitest'
 import { cutting, SESSION_TIMEOUT_MS, World } from '../test/world.ts'
 import {
@@ -181,7 +181,7 @@ test('who waits no longer for a write is told that it may have happened', async 
     const queue = new SimpleDistributedQueue(zk, '/queue')
     await counter.increment()
     await queue.offer(null)
-    // From here on nothing that writes is answered.
+    // From here on, every write cuts the connection and gets no reply.
     for (const write of ['setData', 'create2']) {
       const plain = zk[write].bind(zk)
       zk[write] = (...args) => {

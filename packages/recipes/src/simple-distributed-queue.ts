@@ -1,10 +1,10 @@
 /**
- * First in, first out, between programs (Curator `SimpleDistributedQueue`).
+ * A first-in, first-out queue that several programs share (Curator `SimpleDistributedQueue`).
  *
- * Guaranteed: whoever takes gets the oldest that is there, and nothing is lost while the taker lives.
- * Not guaranteed: where a connection breaks while an item is taken, two may get it; where it breaks
- * while one is offered, the call rejects with `mayHaveHappened`. It is for some thousand items at a
- * time, since everybody lists them all.
+ * A consumer gets the oldest item, and no item is lost as long as the consumer keeps running. If a
+ * connection breaks during a take, two consumers may get the same item. If it breaks during an
+ * offer, the call rejects with `mayHaveHappened`. Every consumer lists all items, so keep the queue
+ * to a few thousand items.
  */
 import { CreateMode, orAbsent } from '@baton/client'
 import type { CallOptions, Data, ReadOptions, ZooKeeper } from '@baton/client'
@@ -39,7 +39,7 @@ export class SimpleDistributedQueue {
     })
   }
 
-  /** The oldest item, as soon as there is one. */
+  /** Removes and returns the oldest item, waiting until there is an item. */
   take(options: CallOptions = {}): Promise<Data> {
     const path = this.#path
     return this.#withOptions('take', options, async signal => {
@@ -52,12 +52,12 @@ export class SimpleDistributedQueue {
     })
   }
 
-  /** The oldest item; undefined: the queue is empty. */
+  /** Removes and returns the oldest item, or returns undefined if the queue is empty. */
   poll(options: CallOptions = {}): Promise<{ readonly data: Data } | undefined> {
     return this.#withOptions('poll', options, signal => this.#takeOldest(signal))
   }
 
-  /** The oldest item, which stays. */
+  /** Returns the oldest item without removing it, or undefined if the queue is empty. */
   peek(options: CallOptions = {}): Promise<{ readonly data: Data } | undefined> {
     return this.#withOptions('peek', options, async signal => {
       for (const path of await this.#items(signal)) {
@@ -90,8 +90,9 @@ export class SimpleDistributedQueue {
   }
 
   /**
-   * Its deleter has it. Where the reply is lost and it is gone, it may have been us: better twice.
-   * No signal ends this, or what was taken would be lost.
+   * Claims an item by deleting it. If a reply was lost and the item is gone, this client may have
+   * deleted it, so the claim succeeds: a duplicate is better than a lost item. For the same reason,
+   * the claim cannot be aborted.
    */
   async #claim(path: string): Promise<boolean> {
     let mayBeOurs = false

@@ -1,7 +1,7 @@
 import type { ZooKeeper } from '@baton/client'
 import { report, wasClosed } from './report.ts'
 
-/** Work that goes on in the background until it is closed, and is reported if it fails. */
+/** A background task that runs until it is closed. If it fails, the error is logged. */
 export class Task {
   readonly #zk: ZooKeeper
   readonly #name: string
@@ -18,12 +18,14 @@ export class Task {
     return this.#ends.signal.aborted
   }
 
-  /** Speaks, with the reason, when the work has failed or was closed: it will bring nothing more. */
+  /** Aborts, with the reason, when the task has failed or has been closed. */
   get failure(): AbortSignal {
     return this.#failure.signal
   }
 
-  /** Once. After `close`, or when the client is closed, a failure is the end and no news. */
+  /**
+   * Starts the task; call it only once. Errors after the task or client is closed are not logged.
+   */
   start(work: (signal: AbortSignal) => Promise<void>): void {
     if (this.#work !== undefined) throw new Error(`${this.#name} was started already`)
     this.#work = work(this.#ends.signal).catch((error: unknown) => {

@@ -1,12 +1,13 @@
 /**
- * A znode and all below it, held in memory and kept equal to the tree (Curator `TreeCache`).
+ * Keeps a znode and its descendants up to date in memory (Curator `TreeCache`).
  *
- * Guaranteed: listeners stay armed; they see every last state, though not each one in between; after
- * any outage, and in a new session, the cache equals the tree again. Not guaranteed: that it is never
- * behind. `ZooKeeper.sync` on the same client, and then `settled()`, brings it up to that moment.
+ * Listeners stay registered and always see the latest state of each znode, but may miss
+ * intermediate states. After an outage or a new session, the cache catches up. It can lag behind
+ * the servers; to bring it up to date, call `ZooKeeper.sync` on the same client and then
+ * `settled()`.
  *
- * Each znode has the watches of an ordinary read, which any server knows. When one fires, its znode
- * is read again, and once only however many fired meanwhile.
+ * The cache uses ordinary one-time watches, which every server version supports. When a watch
+ * fires, its znode is read again. Several events for the same znode are combined into one read.
  */
 import { checkOptions, isCode } from '@baton/client'
 import type { CallOptions, Data, Stat, WatchedEvent, ZooKeeper } from '@baton/client'
@@ -24,15 +25,15 @@ export interface ChildData {
 
 export interface CacheEvent {
   readonly type: 'created' | 'changed' | 'deleted'
-  /** As it is now; of a deleted one, as it was last. */
+  /** The znode's new state, or its last known state if it was deleted. */
   readonly node: ChildData
-  /** Of a changed one, as it was before. */
+  /** The znode's previous state. It is set only for `changed`. */
   readonly previous?: ChildData
 }
 
 export interface TreeCacheOptions {
   readonly onChange?: Listener<[CacheEvent]>
-  /** How many levels below the znode itself. Absent: all. */
+  /** How many levels below the root znode to cache. Default: all levels. */
   readonly depthMax?: number
 }
 
@@ -41,7 +42,7 @@ interface Entry {
   readonly children: Set<string>
 }
 
-/** Reads under way at one time: a large tree must not fill the client's queue. */
+/** The limit on concurrent reads, so that a large tree does not fill the client's request queue. */
 const READS_MAX = 256
 
 export class TreeCache {
@@ -50,16 +51,18 @@ export class TreeCache {
   readonly #depthMax: number
   readonly #listeners: Listeners<[CacheEvent]>
   readonly #summaries: Listeners<[]>
-  /** Something was told since the last summary. */
+  /** True if a change was reported since the `onSettled` listeners were last called. */
   #hasNews = false
   readonly #entries = new Map<string, Entry>()
   readonly #stale = new Set<string>()
   readonly #reading = new Set<string>()
   readonly #ends = new AbortController()
   #waiting: { readonly resolve: () => void; readonly reject: (error: unknown) => void }[] = []
-  /** Why it stands still: the client's session has ended for good. */
+  /** The error that stopped the cache because the client has ended permanently. */
   #failure: unknown
-  /** What could not be read, though it is there; another change of it leads to another try. */
+  /**
+   * The read error for each znode that could not be read. The znode's next change causes a retry.
+   */
   readonly #unread = new Map<string, unknown>()
   #hasStarted = false
 
@@ -78,8 +81,8 @@ export class TreeCache {
   }
 
   /**
-   * Resolves when the whole tree has been read once; the listeners have been told of it all. Rejects
-   * where a part of it cannot be read, such as a list above the client's `responseBytesMax`.
+   * Starts the cache. Resolves when the whole tree has been read and reported to the listeners.
+   * Rejects if a znode cannot be read, for example if its child list exceeds `responseBytesMax`.
    * `signal` and `timeoutMs` end only the wait: the cache keeps reading until it is closed.
    */
   start(options?: CallOptions): Promise<void> {
@@ -89,7 +92,7 @@ export class TreeCache {
     return this.settled(options)
   }
 
-  /** Resolves when every change that the client has been told of is in the cache. */
+  /** Resolves when the cache reflects every watch event that the client has received. */
   settled(options?: CallOptions): Promise<void> {
     if (options === undefined) return this.#whenSettled()
     const subject = { operation: 'read into the cache', path: this.#root }
@@ -107,7 +110,7 @@ export class TreeCache {
     return this.#entries.get(path)?.node
   }
 
-  /** By their names. */
+  /** Returns the cached children of a znode, by name. */
   childrenOf(path: string): ReadonlyMap<string, ChildData> {
     const found = new Map<string, ChildData>()
     for (const name of this.#entries.get(path)?.children ?? []) {
@@ -117,22 +120,22 @@ export class TreeCache {
     return found
   }
 
-  /** All znodes, by their paths. */
+  /** Returns all cached znodes, by path. */
   entries(): ReadonlyMap<string, ChildData> {
     return new Map([...this.#entries].map(([path, { node }]) => [path, node]))
   }
 
-  /** Is told of every later change, until the returned function is called. */
+  /** Calls `listener` after each later change. Returns a function that removes the listener. */
   onChange(listener: Listener<[CacheEvent]>): () => void {
     return this.#listeners.add(listener)
   }
 
-  /** Is told once of all changes that came together, until the returned function is called. */
+  /** Calls `listener` once after each batch of changes. Returns a function that removes it. */
   onSettled(listener: Listener<[]>): () => void {
     return this.#summaries.add(listener)
   }
 
-  /** What it holds stays as it is, and nobody is told any more. */
+  /** Stops updating the cache and removes all listeners. The cached data stays readable. */
   close(): void {
     if (this.#ends.signal.aborted) return
     this.#ends.abort(new Error(`${this.#name} was closed`))
@@ -190,7 +193,10 @@ export class TreeCache {
     }
   }
 
-  /** A znode that we may not read is left out; when the client is over, the cache stands still. */
+  /**
+   * Handles a failed read. A znode without read permission is omitted; an ended client stops the
+   * cache.
+   */
   #onFailure(path: string, error: unknown): void {
     if (this.#ends.signal.aborted) return
     if (isCode(error, 'noAuth')) this.#drop(path)
@@ -216,7 +222,7 @@ export class TreeCache {
     if (this.#ends.signal.aborted) return
     this.#unread.delete(path)
     if (found === undefined) return this.#onAbsent(path)
-    // Meanwhile its parent may have told that it is gone.
+    // The parent's child list may have been read in the meantime and no longer contain this znode.
     if (!this.#isWanted(path)) return this.#zk.unwatch(path, this.#watch)
     const [{ data, stat }, listed] = found
     this.#keep({ path, data, stat })
@@ -224,8 +230,8 @@ export class TreeCache {
   }
 
   /**
-   * A child's parent is asked again: what it said of the child may be older than this. For the root
-   * itself we wait until it is there.
+   * Handles a znode that does not exist. Its parent is read again, because the cached child list
+   * may be outdated. For the root, it sets a watch that fires when the root is created.
    */
   async #onAbsent(path: string): Promise<void> {
     this.#drop(path)
@@ -264,7 +270,7 @@ export class TreeCache {
     }
   }
 
-  /** With all below it, children first. */
+  /** Removes a znode and its descendants from the cache, children first. */
   #drop(path: string): void {
     this.#unread.delete(path)
     this.#entries.get(parentOf(path))?.children.delete(nameOf(path))

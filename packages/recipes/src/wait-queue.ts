@@ -1,7 +1,7 @@
 /**
  * The queue in which locks and elections wait (Curator's `LockInternals`). Each waiter has an
- * ephemeral znode with a number, and watches one other znode alone, so that a release wakes one
- * waiter and not all.
+ * ephemeral sequential znode and watches only one other znode, so that a release does not wake all
+ * waiters.
  */
 import { orAbsent } from '@baton/client'
 import type { CreateMode, Data, ZooKeeper } from '@baton/client'
@@ -15,23 +15,27 @@ import { report } from './report.ts'
 
 export interface WaitQueue {
   readonly directory: string
-  /** What stands in front of the number: `lock-`, for instance. */
+  /** The part of a znode's name before the sequence number, such as `lock-`. */
   readonly name: string
   readonly data: Data
   readonly mode?: typeof CreateMode.ephemeral
-  /** The names in the order of the queue. */
+  /** Sorts the znode names into queue order. */
   sorted(children: readonly string[]): readonly string[]
-  /** Of the sorted names, the one that the waiter `at` has to wait for; undefined: it has the lock. */
+  /**
+   * Returns the znode that the waiter at index `at` must wait for, or undefined if it has the lock.
+   */
   predecessor(names: readonly string[], at: number): string | undefined
 }
 
-/** A queue in which each waiter follows the one with the next smaller number. */
+/** Creates a queue in which each waiter waits for the znode with the next lower sequence number. */
 export function fifoQueue(directory: string, name: string, data: Data): WaitQueue {
   const sorted = (children: readonly string[]): string[] => sortByNumber([name], children)
   return { directory, name, data, sorted, predecessor: (names, at) => names[at - 1] }
 }
 
-/** The names by what follows `name` in them; whatever is foreign stands by its whole name. */
+/**
+ * Sorts children by the text after one of `names`. Other children are sorted by their full name.
+ */
 export function sortByNumber(names: readonly string[], children: readonly string[]): string[] {
   const key = (child: string): string => {
     for (const name of names) {
@@ -46,7 +50,7 @@ export function sortByNumber(names: readonly string[], children: readonly string
     .map(([, child]) => child)
 }
 
-/** Resolves once we have the lock. When the signal aborts, our znode is deleted and this rejects. */
+/** Resolves when the lock is acquired. If the signal aborts, deletes our znode and rejects. */
 export async function acquireInQueue(
   zk: ZooKeeper,
   queue: WaitQueue,
@@ -55,7 +59,7 @@ export async function acquireInQueue(
   for (;;) {
     const leave = (own: OwnZnode): void => deleteInBackground(zk, own)
     const creating = createOwn(zk, queue)
-    // Asked right behind it, so that both are answered at once.
+    // Send the list request right after the create, so that both need only one round trip.
     const first = zk.getChildren(queue.directory, { signal }).catch(() => undefined)
     const own = await orAbort(signal, creating, leave)
     try {
@@ -69,7 +73,9 @@ export async function acquireInQueue(
   }
 }
 
-/** False: our znode is gone, with its session or by somebody's hand, and we need a new one. */
+/**
+ * Waits for the lock. Returns false if our znode expired or was deleted, so a new znode is needed.
+ */
 async function waitForPredecessors(
   zk: ZooKeeper,
   queue: WaitQueue,
@@ -86,7 +92,8 @@ async function waitForPredecessors(
     const at = names.indexOf(own.name)
     const predecessor = queue.predecessor(names, at)
     if (predecessor === undefined) return true
-    // Then list again: somebody may have deleted our znode meanwhile, and the next waiter has the lock.
+    // List the queue again after this wait. Our znode may have been deleted in the meantime, and
+    // then the next waiter has the lock.
     await waitForChange(zk, {
       ...{ path: join(directory, predecessor), signal },
       read: options => orAbsent(zk.getData(join(directory, predecessor), options)),
@@ -96,17 +103,17 @@ async function waitForPredecessors(
   return false
 }
 
-/** A znode of a session that has expired is as good as gone, also where it can still be seen. */
+/** True if the current session owns the znode. An expired session's znode can still be visible. */
 export function isOfThisSession(zk: ZooKeeper, { stat }: OwnZnode): boolean {
   return stat.ephemeralOwner === zk.session?.id
 }
 
-/** Nobody waits for it, so a failure has nobody to tell but the log. */
+/** Deletes a znode without waiting for the result. A failure is logged. */
 export function deleteInBackground(zk: ZooKeeper, { path }: { readonly path: string }): void {
   removeOwn(zk, path).catch((error: unknown) => report(zk, `deleting ${path}`, error))
 }
 
-/** Gives back what nobody will use; in an outage that is not waited for. */
+/** Releases an unused lease without waiting, which could take long during an outage. */
 export function releaseInBackground(zk: ZooKeeper, lease: Lease): void {
   lease.release().catch((error: unknown) => report(zk, `deleting ${lease.path}`, error))
 }

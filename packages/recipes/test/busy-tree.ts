@@ -3,7 +3,7 @@ import { TreeCache } from '../src/index.ts'
 import { keepTrying } from '../src/keep-trying.ts'
 import { SESSION_TIMEOUT_MS, World } from './world.ts'
 
-/** Changes below `/t`, chosen by the world's seed: every kind, and re-creation in quick succession. */
+/** Makes random changes below `/t`: creates, updates, deletes and quick re-creations. */
 async function changeTree(zk, wait, random, count) {
   const names = ['a', 'b', 'c']
   const sample = depth => {
@@ -30,7 +30,7 @@ async function changeTree(zk, wait, random, count) {
     )
 }
 
-/** What is really there: path to data, as in a cache of that depth. */
+/** Reads the actual tree from the server, down to `depthMax`, as a map from path to data. */
 async function readTree(zk, path, depthMax) {
   const found = {}
   const visit = async (at, depth) => {
@@ -42,7 +42,7 @@ async function readTree(zk, path, depthMax) {
   if ((await zk.exists(path)) !== undefined) await visit(path, 0)
   return found
 }
-/** What a listener that only hears the events would believe to be there. */
+/** Returns a listener that rebuilds the tree in `believed` from the cache's events alone. */
 function heard(believed) {
   return ({ type, node, previous }) => {
     expect(believed.has(node.path)).toBe(type !== 'created')
@@ -66,7 +66,7 @@ export const OUTAGES = {
   'a server that restarts': world => world.sim.schedule(300, () => world.restartServer(2_000)),
 }
 
-/** A cache beside a program that changes its tree, through an outage: at the end they are equal. */
+/** Changes a tree during an outage, and checks that a cache of it ends up equal to the tree. */
 export async function cacheThrough(outage, { depthMax, seed }) {
   const world = new World(seed)
   const random = world.sim.random.fork('tree')

@@ -9,7 +9,7 @@ import {
 
 const alone = kinds => kinds.length <= 1
 
-/** All that can be held: who may hold it together, and the znodes that stay. */
+/** For each lock type: which holders may coexist, how to create it, and the znodes that remain. */
 export const LOCKS = {
   InterProcessMutex: {
     isAllowed: alone,
@@ -36,8 +36,8 @@ export const LOCKS = {
 const ROUNDS = 2
 
 /**
- * Four contend for a lock while `fault(world, processes)` does its work. Whoever believes to hold
- * must be right, whoever lives gets the lock each time, and nothing is left behind.
+ * Lets four programs contend for a lock while `fault` injects faults. Checks that holders never
+ * conflict, that each surviving program gets the lock in every round, and that no znodes leak.
  */
 export async function contend(name, { seed = 1, hosts, network, fault = () => {} }) {
   const { isAllowed, make, left } = LOCKS[name]

@@ -1,4 +1,4 @@
-/** Programs on hosts of their own, around a real server or three, in virtual time. */
+/** A simulated cluster with one or three real servers, and test programs on separate hosts. */
 import { ZooKeeper } from '@baton/client'
 import { Simulation } from '@baton/simulation'
 import { parseZooCfg, resolveQuorum, startServer } from '@baton/server'
@@ -20,7 +20,7 @@ const LIMIT = { limitMs: 300_000 }
 export class World {
   sim
   connectString
-  /** Process and server, by host. */
+  /** The process and the server object of each server host. */
   #servers = new Map()
   #running = 0
 
@@ -44,7 +44,7 @@ export class World {
     this.#servers.set(host, { process, server: undefined })
   }
 
-  /** The server that leads dies, or the only one, and is back `downMs` later; sessions live on. */
+  /** Kills the leader, or the only server, and restarts it after `downMs`. Sessions survive. */
   restartServer(downMs) {
     const hosts = [...this.#servers.keys()].filter(host => this.#servers.get(host).process.alive)
     const leads = host => this.#servers.get(host).server?.status().serverState === 'leader'
@@ -53,7 +53,7 @@ export class World {
     this.sim.schedule(this.sim.now + downMs, () => this.#startServer(host))
   }
 
-  /** The only server dies and its disk with it; an empty one takes its place. */
+  /** Kills the only server, wipes its disk, and starts an empty server in its place. */
   loseData() {
     const [host] = this.#servers.keys()
     this.killServers([host])
@@ -61,18 +61,18 @@ export class World {
     this.#startServer(host)
   }
 
-  /** These die and stay so. */
+  /** Kills the servers on these hosts without restarting them. */
   killServers(hosts) {
     for (const host of hosts) this.#servers.get(host).process.kill()
   }
 
-  /** Once, as soon as `check` says yes. */
+  /** Calls `run` once, as soon as `check` returns true. */
   when(check, run) {
     if (check()) return run()
     this.sim.schedule(this.sim.now + 5, () => this.when(check, run))
   }
 
-  /** `program(zk, wait)` on a host of its own; its client is closed behind it. */
+  /** Runs `program(zk, wait)` on its own host, and closes its client afterwards. */
   run(name, program, { network = plain => plain, ...options } = {}) {
     this.#running += 1
     return this.sim.host(name).spawn(name, async (given, self) => {
@@ -93,12 +93,14 @@ export class World {
     })
   }
 
-  /** Until every program has ended. */
+  /** Runs the simulation until every program has ended. */
   async end() {
     await this.sim.runUntil(() => this.#running === 0, LIMIT)
   }
 
-  /** All znodes but the server's own, once every program has ended and its session is gone. */
+  /**
+   * Waits for the sessions of ended programs to expire, and lists all znodes outside `/zookeeper`.
+   */
   async tree() {
     await this.sim.runFor(2 * SESSION_TIMEOUT_MS)
     const found = []
@@ -119,8 +121,8 @@ export class World {
 }
 
 /**
- * Breaks the link at the `nth` request, counted over all links of the client: `before` the server
- * has it, or `after` it has acted, when its answer is lost.
+ * Breaks the connection at the client's `nth` request, counted across reconnects. With `before`,
+ * the server never gets the request. With `after`, the server executes it but the reply is lost.
  */
 export function cutting(nth, when) {
   let count = 0
@@ -146,19 +148,19 @@ export function cutting(nth, when) {
   })
 }
 
-/** Who believes to hold something, judged at every step of everybody. */
+/** Tracks which programs believe that they hold a lease, and records every conflict. */
 export class Holders {
   problems = []
   leaseCount = 0
   #held = new Set()
   #isAllowed
 
-  /** `isAllowed(kinds)` for what is held at one time. */
+  /** `isAllowed(kinds)` decides whether leases of these kinds may be held at the same time. */
   constructor(isAllowed) {
     this.#isAllowed = isAllowed
   }
 
-  /** Holds for some steps, and gives up early where the lease is lost. */
+  /** Holds a lease for several steps and then releases it. It stops early if the lease is lost. */
   async hold(lease, kind, wait, steps = 3) {
     const entry = { lease, kind }
     this.#held.add(entry)
@@ -168,13 +170,13 @@ export class Holders {
       if (!this.#isAllowed(kinds)) this.problems.push(`together: ${kinds}`)
       await wait(20)
     }
-    // Before the release: the next one may have it before the answer comes.
+    // Remove the entry first, because the next holder may start before the release is answered.
     this.#held.delete(entry)
     await lease.release()
   }
 }
 
-/** A store that fences: it keeps the greatest token and refuses every smaller one. */
+/** A store that checks fencing tokens. It rejects a token lower than the highest it has seen. */
 export class FencedStore {
   greatest = 0
   writes = []
