@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { cacheThrough, OUTAGES } from '../test/busy-tree.ts'
 
-test.each(Object.keys(OUTAGES))('after %s caches of any depth equal the tree', async outage => {
+test.each(Object.keys(OUTAGES))('after %s, caches of every depth match the tree', async outage => {
   for (let seed = 1; seed <= 30; seed += 1) {
     await cacheThrough(outage, { depthMax: [0, 1, Infinity][seed % 3], seed })
   }

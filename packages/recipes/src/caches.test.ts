@@ -4,12 +4,12 @@ import { World } from '../test/world.ts'
 import { NodeCache, PathChildrenCache } from './index.ts'
 
 describe.each(Object.keys(OUTAGES))('after %s', outage => {
-  test.each([1, Infinity])('a cache %d levels deep equals the tree', async depthMax => {
+  test.each([1, Infinity])('a cache of depth %d matches the tree', async depthMax => {
     await cacheThrough(outage, { depthMax, seed: 1 })
   })
 })
 
-test('a node cache sees every last state, also of a znode that comes later', async () => {
+test('a NodeCache reports the creation, change and deletion of its znode', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const seen = []
@@ -30,7 +30,7 @@ test('a node cache sees every last state, also of a znode that comes later', asy
   await world.end()
 })
 
-test('a listener that throws is reported and harms nobody', async () => {
+test('an error in a listener is logged and does not affect other listeners', async () => {
   const world = new World()
   const errors = []
   world.sim.onLog = line => line.level === 'error' && errors.push(line.message)
@@ -56,7 +56,7 @@ test('a listener that throws is reported and harms nobody', async () => {
   ])
 })
 
-test('a list above what the client takes is an error, until it is shorter', async () => {
+test('a child list above responseBytesMax fails the cache until the list shrinks', async () => {
   const world = new World()
   const program = async (zk, wait) => {
     const names = Array.from({ length: 20 }, (_, n) => `/p/${String(n).padStart(50, 'n')}`)

@@ -38,7 +38,7 @@ export async function withCallOptions<T>(
   const abort = (): void => end(AbortError, 'it was aborted', signal?.reason)
   const onTime = (): void => {
     const why = zk.state === 'connected' ? '' : ', and no server is connected'
-    end(ZooKeeperError, `it did not come within ${timeoutMs} ms${why}`)
+    end(ZooKeeperError, `it did not complete within ${timeoutMs} ms${why}`)
   }
   const forget = signal === undefined ? () => {} : onAbort(signal, abort)
   const cancel = timeoutMs === undefined ? () => {} : zk.runtime.clock.after(timeoutMs, onTime)

@@ -5,7 +5,7 @@ import { startServer } from '../../cli/test/running-server.ts'
 import { SESSION_TIMEOUT_MS, World } from '../test/world.ts'
 import * as recipes from './index.ts'
 
-test('after close nothing is left: no timer, no socket, no promise that nobody hears', async () => {
+test('closing the client and the recipes leaves no timer and no unhandled rejection', async () => {
   const server = await startServer()
   const plain = createNodeRuntime()
   const timers = new Set()
@@ -49,7 +49,7 @@ test('after close nothing is left: no timer, no socket, no promise that nobody h
   await server.stop()
 })
 
-test('nobody waits for what can never come: without the right to create, or after close', async () => {
+test('waiting calls reject if the create permission is missing or the recipe is closed', async () => {
   const world = new World()
   world.run('a', async zk => {
     await zk.setACL('/', [{ perms: Perms.read, id: { scheme: 'world', id: 'anyone' } }])
@@ -65,7 +65,7 @@ test('nobody waits for what can never come: without the right to create, or afte
   await world.end()
 })
 
-test('a program may end while all servers are away', async () => {
+test('recipes close within the session timeout while all servers are down', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const lease = await new recipes.InterProcessMutex(zk, '/l').acquire()

@@ -73,7 +73,7 @@ export class DistributedAtomicLong {
     // As in Curator, an empty znode counts as 0. It may have been created by hand or as a parent.
     if (data.length === 0) return { value: 0n, version: found.stat.version }
     if (data.length !== 8) {
-      throw new TypeError(`${this.#path} holds ${data.length} bytes; a number has 8`)
+      throw new TypeError(`${this.#path} holds ${data.length} bytes, but a counter must have 8`)
     }
     return { value: data.readBigInt64BE(), version: found.stat.version }
   }

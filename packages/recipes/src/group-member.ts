@@ -30,7 +30,8 @@ export class GroupMember {
   /** `id` is the member's name in the group. Throws `RangeError` if it contains a slash. */
   constructor(zk: ZooKeeper, path: string, id: string, options: GroupMemberOptions = {}) {
     // With a slash, the znode would not be a direct child, and no member would see it.
-    if (id.includes('/')) throw new RangeError(`the id "${id}" of a group member has a slash`)
+    if (id.includes('/'))
+      throw new RangeError(`the id "${id}" of a group member must not contain a slash`)
     checkOptions(`GroupMember ${path}`, options, { data: true, onChange: true })
     this.id = id
     this.#node = new PersistentNode(zk, join(path, id), options.data ?? null)

@@ -9,7 +9,7 @@ const failure = asked =>
     error => error,
   )
 
-test('holders come in the order of their asking', async () => {
+test('the lock is granted in request order', async () => {
   const world = new World()
   const holders = []
   for (const [at, name] of ['a', 'b', 'c', 'd'].entries()) {
@@ -26,7 +26,7 @@ test('holders come in the order of their asking', async () => {
   expect(holders).toEqual(['a', 'b', 'c', 'd'])
 })
 
-test('within run it is had again at once, and given back with the last', async () => {
+test('the lock is re-entrant inside run, and is released with the last lease', async () => {
   const world = new World()
   world.run('a', async zk => {
     const mutex = new InterProcessMutex(zk, '/l')
@@ -45,7 +45,7 @@ test('within run it is had again at once, and given back with the last', async (
   await world.end()
 })
 
-test('within run it is refused, not waited for, when it may have been lost', async () => {
+test('a re-entrant acquire rejects instead of waiting if the lock may have been lost', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const mutex = new InterProcessMutex(zk, '/l')
@@ -60,13 +60,13 @@ test('within run it is refused, not waited for, when it may have been lost', asy
   await world.end()
 })
 
-test('who waits no longer leaves the line', async () => {
+test('a waiter that times out or is aborted leaves the queue', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const mutex = new InterProcessMutex(zk, '/l')
     const lease = await mutex.acquire()
     const late = await failure(mutex.acquire({ timeoutMs: 100 }))
-    expect(late.message).toBe('acquire /l: it did not come within 100 ms (requestTimeout)')
+    expect(late.message).toBe('acquire /l: it did not complete within 100 ms (requestTimeout)')
     const stop = new AbortController()
     const asked = [0, 1, 2].map(() => failure(mutex.acquire({ signal: stop.signal })))
     await wait(50)
@@ -82,7 +82,7 @@ test('who waits no longer leaves the line', async () => {
   await world.end()
 })
 
-test('who waits, and whose znode is deleted by hand, lines up again', async () => {
+test('a waiter whose znode is deleted joins the queue again', async () => {
   const world = new World()
   const holders = new Holders(kinds => kinds.length <= 1)
   const take = (name, atMs) => async (zk, wait) => {
@@ -102,7 +102,7 @@ test('who waits, and whose znode is deleted by hand, lines up again', async () =
   expect([holders.problems, holders.leaseCount]).toEqual([[], 3])
 })
 
-test('a holder that stands still is told, and a store refuses its old token', async () => {
+test('a paused holder notices that it lost the lock, and a store rejects its old token', async () => {
   const world = new World()
   const store = new FencedStore()
   const holder = world.run('a', async (zk, wait) => {

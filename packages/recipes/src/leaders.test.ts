@@ -22,11 +22,11 @@ const ELECTIONS = {
   },
 }
 
-describe.each(Object.entries(ELECTIONS))('%s has one leader at a time through', (name, lead) => {
+describe.each(Object.entries(ELECTIONS))('%s has at most one leader', (name, lead) => {
   const FAULTS = {
     'a cut before the server acts': { network: cutting(5, 'before') },
     'a cut after the server acted': { network: cutting(3, 'after') },
-    'a leader that stands still': {
+    'a leader that pauses': {
       fault: (world, [a]) => world.sim.schedule(40, () => a.stall(3 * SESSION_TIMEOUT_MS)),
     },
     'a leader that dies': { fault: (world, [a]) => world.sim.schedule(40, () => a.kill()) },
@@ -34,22 +34,25 @@ describe.each(Object.entries(ELECTIONS))('%s has one leader at a time through', 
       fault: world => world.sim.schedule(40, () => world.restartServer(10_000)),
     },
   }
-  test.each(Object.entries(FAULTS))('%s', async (_, { network, fault = () => {} }) => {
-    const world = new World()
-    const holders = new Holders(alone)
-    const processes = ['a', 'b', 'c'].map(id => {
-      const program = (zk, wait) => lead(zk, wait, holders, id)
-      return world.run(id, program, id === 'a' && network ? { network } : {})
-    })
-    fault(world, processes)
-    await world.end()
-    expect(holders.problems).toEqual([])
-    expect(holders.leaseCount).toBeGreaterThanOrEqual(2)
-    expect(await world.tree()).toEqual(['/lead'])
-  })
+  test.each(Object.entries(FAULTS))(
+    'the guarantee holds despite %s',
+    async (_, { network, fault = () => {} }) => {
+      const world = new World()
+      const holders = new Holders(alone)
+      const processes = ['a', 'b', 'c'].map(id => {
+        const program = (zk, wait) => lead(zk, wait, holders, id)
+        return world.run(id, program, id === 'a' && network ? { network } : {})
+      })
+      fault(world, processes)
+      await world.end()
+      expect(holders.problems).toEqual([])
+      expect(holders.leaseCount).toBeGreaterThanOrEqual(2)
+      expect(await world.tree()).toEqual(['/lead'])
+    },
+  )
 })
 
-test('a latch tells who leads and who waits, loses with its session, and lines up again', async () => {
+test('a latch lists its participants, loses the leadership with its session, and rejoins', async () => {
   const world = new World()
   const told = []
   let latch
@@ -83,7 +86,7 @@ test('a latch tells who leads and who waits, loses with its session, and lines u
   expect(told).toEqual(['leads true', 'lost', 'leads true', 'lost'])
 })
 
-test('a leader that fails is reported, and leads again', async () => {
+test("an error in the leader's function is logged, and autoRequeue lets it lead again", async () => {
   const world = new World()
   const startsMs = []
   world.run('a', async (zk, wait) => {

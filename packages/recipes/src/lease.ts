@@ -65,12 +65,13 @@ export class Lease {
 
   /** @internal Throws if the lease may have been lost. */
   assertHeld(): void {
-    if (!this.isHeld) throw new Error(`${this.path} may be lost, so nothing is had within it`)
+    if (!this.isHeld)
+      throw new Error(`${this.path} may be lost, so a nested lock cannot be acquired`)
   }
 
   /** @internal Asks the holder to stop. */
   requestRelease(): void {
-    this.#hold.lost.abort(new Error(`${this.path} is to be given back`))
+    this.#hold.lost.abort(new Error(`${this.path} should be released`))
   }
 
   /** @internal Creates another lease on the same znode, which is deleted when both are released. */
@@ -99,16 +100,16 @@ export class Hold {
     this.#zk = zk
     this.#guard = SessionGuard.of(zk)
     this.#stop = this.#guard.onLoss(() => this.lost.abort(new Error(`${own.path} may be lost`)))
-    this.#look()
+    this.#checkAndWatch()
   }
 
   readonly #watch = ({ type }: WatchedEvent): void => {
     if (this.#hasEnded) return
     if (type === EventType.nodeDeleted) this.#onDeleted()
-    else this.#look()
+    else this.#checkAndWatch()
   }
 
-  #look(): void {
+  #checkAndWatch(): void {
     const { path } = this.own
     const look = keepTrying(this.#zk, () => this.#zk.exists(path, this.#watch))
     const onFailure = (error: unknown): void => {
@@ -119,7 +120,9 @@ export class Hold {
 
   #onDeleted(): void {
     if (this.#hasEnded) return
-    this.lost.abort(new Error(`${this.own.path} was deleted, so another may have its place`))
+    this.lost.abort(
+      new Error(`${this.own.path} was deleted, so another program may now hold the lock`),
+    )
   }
 
   get isHeld(): boolean {

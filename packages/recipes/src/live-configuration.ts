@@ -90,7 +90,7 @@ export class LiveConfiguration<T> {
       const isAbsent = data === undefined
       this.#value = isAbsent ? this.#initial : this.#parse(JSON.parse(String(data ?? '')))
     } catch (error) {
-      report(this.#zk, `the last good configuration stays: reading ${this.#path}`, error)
+      report(this.#zk, `keeping the last valid configuration: reading ${this.#path}`, error)
       return this.#onBad.tell(error)
     }
     this.#listeners.tell(this.#value)

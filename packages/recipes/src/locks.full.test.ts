@@ -2,15 +2,18 @@ import { test } from 'vitest'
 import { contend, LOCKS } from '../test/contend.ts'
 import { cutting, SESSION_TIMEOUT_MS } from '../test/world.ts'
 
-test.each(Object.keys(LOCKS))('%s, with a link cut at every request', async name => {
-  for (let nth = 2; nth <= 30; nth += 1) {
-    await contend(name, { seed: nth, network: cutting(nth, 'before') })
-    await contend(name, { seed: nth, network: cutting(nth, 'after') })
-  }
-})
+test.each(Object.keys(LOCKS))(
+  '%s keeps its guarantees when the connection is cut at any request',
+  async name => {
+    for (let nth = 2; nth <= 30; nth += 1) {
+      await contend(name, { seed: nth, network: cutting(nth, 'before') })
+      await contend(name, { seed: nth, network: cutting(nth, 'after') })
+    }
+  },
+)
 
 test.each(Object.keys(LOCKS))(
-  '%s, with a holder and a server that stop at any time',
+  '%s keeps its guarantees when a holder pauses and the server restarts at any time',
   async name => {
     for (let atMs = 20; atMs <= 400; atMs += 20) {
       const fault = (world, [a, b]) => {
@@ -23,17 +26,20 @@ test.each(Object.keys(LOCKS))(
   },
 )
 
-test.each(Object.keys(LOCKS))('%s, with leading servers that die', async name => {
-  const hosts = ['zk1', 'zk2', 'zk3']
-  for (let seed = 1; seed <= 5; seed += 1) {
-    const fault = (world, _, holders) => {
-      for (const count of [1, 3, 5]) {
-        world.when(
-          () => holders.leaseCount >= count,
-          () => world.restartServer(seed * 500),
-        )
+test.each(Object.keys(LOCKS))(
+  '%s keeps its guarantees when the leader of the ensemble dies repeatedly',
+  async name => {
+    const hosts = ['zk1', 'zk2', 'zk3']
+    for (let seed = 1; seed <= 5; seed += 1) {
+      const fault = (world, _, holders) => {
+        for (const count of [1, 3, 5]) {
+          world.when(
+            () => holders.leaseCount >= count,
+            () => world.restartServer(seed * 500),
+          )
+        }
       }
+      await contend(name, { seed, hosts, fault })
     }
-    await contend(name, { seed, hosts, fault })
-  }
-})
+  },
+)

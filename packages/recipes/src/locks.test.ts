@@ -11,21 +11,24 @@ import {
   LeaderSelector,
 } from './index.ts'
 
-describe.each(Object.keys(LOCKS))('%s keeps its promise through', name => {
-  test.each(['before', 'after'])('a link cut %s the server acts', async when => {
-    for (const nth of [3, 8]) await contend(name, { network: cutting(nth, when) })
-  })
+describe.each(Object.keys(LOCKS))('%s', name => {
+  test.each(['before', 'after'])(
+    'keeps its guarantees when the connection is cut %s the server executes a request',
+    async when => {
+      for (const nth of [3, 8]) await contend(name, { network: cutting(nth, when) })
+    },
+  )
 
-  test('a holder that stands still for longer than its session lives', async () => {
+  test('keeps its guarantees when a holder pauses for longer than its session timeout', async () => {
     const fault = (world, [a]) => world.sim.schedule(80, () => a.stall(3 * SESSION_TIMEOUT_MS))
     await contend(name, { fault })
   })
 
-  test('a holder that dies', async () => {
+  test('keeps its guarantees when a holder dies', async () => {
     await contend(name, { fault: (world, [a]) => world.sim.schedule(80, () => a.kill()) })
   })
 
-  test('a server that restarts', async () => {
+  test('keeps its guarantees when the server restarts', async () => {
     await contend(name, {
       fault: world => world.sim.schedule(80, () => world.restartServer(3_000)),
     })
@@ -47,32 +50,35 @@ const HELD = {
     }),
 }
 
-test.each(Object.keys(HELD))('%s: whose znode is deleted by hand holds it no more', async name => {
-  const world = new World()
-  const leases = []
-  for (const host of ['a', 'b']) {
-    world.run(host, async (zk, wait) => {
-      await wait(host === 'a' ? 0 : 500)
-      leases.push(await HELD[name](zk))
-      await wait(5_000)
+test.each(Object.keys(HELD))(
+  '%s: a holder loses its lease when its znode is deleted',
+  async name => {
+    const world = new World()
+    const leases = []
+    for (const host of ['a', 'b']) {
+      world.run(host, async (zk, wait) => {
+        await wait(host === 'a' ? 0 : 500)
+        leases.push(await HELD[name](zk))
+        await wait(5_000)
+      })
+    }
+    world.run('hand', async (zk, wait) => {
+      await wait(1_000)
+      const [first] = leases
+      // Changing the znode's data does not affect its holder.
+      await zk.setData(first.path, Buffer.from('a note'))
+      await wait(100)
+      expect([leases.length, first.isHeld, first.signal.aborted]).toEqual([1, true, false])
+      await zk.delete(first.path)
+      await wait(100)
+      expect([first.isHeld, first.signal.aborted]).toEqual([false, true])
+      expect(leases.map(lease => lease.isHeld)).toEqual([false, true])
     })
-  }
-  world.run('hand', async (zk, wait) => {
-    await wait(1_000)
-    const [first] = leases
-    // Changing the znode's data does not affect its holder.
-    await zk.setData(first.path, Buffer.from('a note'))
-    await wait(100)
-    expect([leases.length, first.isHeld, first.signal.aborted]).toEqual([1, true, false])
-    await zk.delete(first.path)
-    await wait(100)
-    expect([first.isHeld, first.signal.aborted]).toEqual([false, true])
-    expect(leases.map(lease => lease.isHeld)).toEqual([false, true])
-  })
-  await world.end()
-})
+    await world.end()
+  },
+)
 
-test('InterProcessMutex keeps its promise through the death of the leading server', () =>
+test('InterProcessMutex keeps its guarantees when the leader of the ensemble dies', () =>
   contend('InterProcessMutex', {
     hosts: ['zk1', 'zk2', 'zk3'],
     fault: (world, _, holders) =>
@@ -82,7 +88,7 @@ test('InterProcessMutex keeps its promise through the death of the leading serve
       ),
   }))
 
-test('a writer that goes on reading keeps other writers out, and lets readers in', async () => {
+test('a writer that downgrades to the read lock admits readers but blocks writers', async () => {
   const world = new World()
   const log = []
   const lockOf = zk => new InterProcessReadWriteLock(zk, '/l')
@@ -108,7 +114,7 @@ test('a writer that goes on reading keeps other writers out, and lets readers in
   expect(log).toEqual(['a reads', 'reader has it', 'a ends', 'writer has it'])
 })
 
-test('a writer that loses its session does not get to read beside the next writer', async () => {
+test('a writer that loses its session cannot get the read lock while the next writer writes', async () => {
   const world = new World()
   const log = []
   world.run('a', async zk => {
@@ -132,14 +138,14 @@ test('a writer that loses its session does not get to read beside the next write
     })
   })
   await world.end()
-  const refused = '__WRIT__0000000000 may be lost, so nothing is had within it'
+  const refused = '__WRIT__0000000000 may be lost, so a nested lock cannot be acquired'
   expect(log).toEqual(['b writes', refused, 'b ends'])
 })
 
 test.each([
   ['a semaphore', zk => new InterProcessSemaphoreV2(zk, '/l', 1), '/l/locks'],
   ['several locks', zk => new InterProcessMultiLock(zk, ['/free', '/taken']), '/free'],
-])('%s: waited for no longer than wanted, also in an outage', async (_, make, behind) => {
+])('acquiring %s respects timeoutMs, even during an outage', async (_, make, behind) => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const lock = make(zk)
@@ -159,7 +165,7 @@ test.each([
   await world.end()
 })
 
-test('who waits for a semaphore, and loses its session, lines up behind the others', async () => {
+test('a semaphore waiter that loses its session rejoins at the end of the queue', async () => {
   const world = new World()
   const order = []
   const take = (name, atMs, holdMs) =>

@@ -30,7 +30,7 @@ const RECIPES = [
   [LiveConfiguration],
 ]
 
-test('a recipe refuses an option that it does not know, by name', async () => {
+test('a recipe rejects an unknown option and names it in the error', async () => {
   const world = new World()
   const wrong = { timeout: 500 }
   world.run('a', async zk => {
@@ -39,7 +39,7 @@ test('a recipe refuses an option that it does not know, by name', async () => {
         `${Recipe.name} /a: there is no option "timeout"; those that there are: `,
       )
     }
-    expect(() => new NodeCache(zk, '/a', wrong)).toThrow('give a function')
+    expect(() => new NodeCache(zk, '/a', wrong)).toThrow('expected a function')
     const asked = new InterProcessMutex(zk, '/a').acquire(wrong)
     await expect(asked).rejects.toThrow('acquire /a: there is no option "timeout"')
     const registered = new ServiceDiscovery(zk, '/s').register({ name: 'search', host: '10.0.0.7' })

@@ -10,7 +10,7 @@ import {
   SimpleDistributedQueue,
 } from './index.ts'
 
-test('missing parents are made where the program may create, though it may not at the top', async () => {
+test('missing parents are created even without the permission to create znodes at the root', async () => {
   const world = new World()
   world.run('a', async zk => {
     await zk.create('/app', null)
@@ -21,7 +21,7 @@ test('missing parents are made where the program may create, though it may not a
   await world.end()
 })
 
-test('a missing chroot is said, and not tried for ever', async () => {
+test('a missing chroot is reported as noNode instead of being retried forever', async () => {
   const world = new World()
   const count = async zk => {
     const counter = new DistributedAtomicLong(zk, '/count')
@@ -33,7 +33,7 @@ test('a missing chroot is said, and not tried for ever', async () => {
   await world.end()
 })
 
-test('no znode holds null, on which Java programs fail', async () => {
+test('recipes store empty data instead of null, which Java programs cannot handle', async () => {
   const world = new World()
   world.run('a', async zk => {
     const member = new GroupMember(zk, '/group', 'me')

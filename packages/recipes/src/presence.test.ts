@@ -6,7 +6,7 @@ import { GroupMember, LeaderLatch, PersistentNode, ServiceDiscovery } from './in
 
 const text = data => data && String(data)
 
-test('a service that lost its data has everybody again, and one leader', async () => {
+test('after the server loses its data, all members rejoin and there is one leader', async () => {
   const world = new World()
   const leaders = new Set()
   const member = name => async (zk, wait) => {
@@ -33,7 +33,7 @@ test('a service that lost its data has everybody again, and one leader', async (
   await world.end()
 })
 
-test('a persistent node comes back with its last data: after a delete, an expiry, a cut', async () => {
+test('a PersistentNode is recreated with its latest data after a deletion, expiry or disconnect', async () => {
   for (const nth of [1, 2, 3, 4]) {
     const world = new World(nth)
     const keep = async (zk, wait) => {
@@ -65,7 +65,7 @@ test('a persistent node comes back with its last data: after a delete, an expiry
   }
 })
 
-test('a persistent node has what was given to it while its parents were made', async () => {
+test('a PersistentNode stores data that was set while its parents were being created', async () => {
   const world = new World()
   world.run('a', async zk => {
     const node = new PersistentNode(zk, '/not/yet/there', Buffer.from('1'))
@@ -78,7 +78,7 @@ test('a persistent node has what was given to it while its parents were made', a
   await world.end()
 })
 
-test('a program that starts again at once keeps the znode when its old session expires', async () => {
+test('a restarted program recreates its znode when its previous session expires', async () => {
   const world = new World()
   const keep = async (zk, wait) => {
     const node = new PersistentNode(zk, '/me', null)
@@ -95,7 +95,7 @@ test('a program that starts again at once keeps the znode when its old session e
   expect(await world.tree()).toEqual([])
 })
 
-test('a group is who lives: one leaves, one dies, one comes back', async () => {
+test("a group's member list drops members that leave or die", async () => {
   const world = new World()
   const seen = []
   const member = stay => async (zk, wait, self) => {
@@ -122,12 +122,12 @@ test('a group is who lives: one leaves, one dies, one comes back', async () => {
   expect([...new Set(seen)].slice(-3)).toEqual(['abc', 'ac', 'a'])
 })
 
-test('who waits for what can never come is told why', async () => {
+test('invalid data, IDs and paths are reported instead of causing an endless wait', async () => {
   const world = new World()
   world.run('a', async zk => {
     const member = new GroupMember(zk, '/group', 'a', { data: 'text' })
     await expect(member.start()).rejects.toThrow("Buffer.from('text')")
-    expect(() => new GroupMember(zk, '/group', 'host/1')).toThrow('has a slash')
+    expect(() => new GroupMember(zk, '/group', 'host/1')).toThrow('must not contain a slash')
     const latch = new LeaderLatch(zk, 'no/path').start()
     await expect(latch.untilLeader()).rejects.toThrow('does not begin with /')
     await expect(latch.untilLeader()).rejects.toThrow('does not begin with /')
@@ -136,7 +136,7 @@ test('who waits for what can never come is told why', async () => {
   await world.end()
 })
 
-test('a service says and reads what it is in the words of Java', async () => {
+test("ServiceDiscovery writes and reads instances in Curator's JSON format", async () => {
   const world = new World()
   world.run('a', async zk => {
     const discovery = new ServiceDiscovery(zk, '/services')
@@ -155,7 +155,7 @@ test('a service says and reads what it is in the words of Java', async () => {
   await world.end()
 })
 
-test('a service that could not be registered can be registered later', async () => {
+test('a failed registration can be retried', async () => {
   const world = new World()
   world.run('a', async zk => {
     const mayAll = perms => zk.setACL('/', [{ perms, id: { scheme: 'world', id: 'anyone' } }])
@@ -171,7 +171,7 @@ test('a service that could not be registered can be registered later', async () 
   await world.end()
 })
 
-test('services are found by name, with what they say of themselves, one after the other', async () => {
+test('instances are found by service name with their details, and returned in round-robin order', async () => {
   const world = new World()
   const errors = []
   world.sim.onLog = line => line.level === 'error' && errors.push(line.message.split('\n')[0])

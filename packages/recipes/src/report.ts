@@ -42,7 +42,7 @@ export class Listeners<T extends readonly unknown[]> {
 /** Throws `RangeError` unless `run` is a function, for example if options were passed instead. */
 export function checkListener(run: unknown): void {
   if (typeof run === 'function') return
-  throw new RangeError(`a listener is of type ${typeof run}; give a function`)
+  throw new RangeError(`a listener is of type ${typeof run}; expected a function`)
 }
 
 /** Logs an error to the client's logger. Without a logger, it becomes a Node process warning. */

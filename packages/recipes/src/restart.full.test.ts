@@ -2,7 +2,7 @@ import { ZooKeeper } from '@baton/client'
 import { expect, test } from 'vitest'
 import { World } from '../test/world.ts'
 
-test('a thousand clients are back within 5 s of a restart, and not all at once', async () => {
+test('a thousand clients reconnect within 5 s of a restart, spread out over time', async () => {
   const world = new World()
   const backAtMs = []
   let upAtMs = Infinity

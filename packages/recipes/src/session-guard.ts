@@ -49,10 +49,10 @@ export class SessionGuard {
     this.#cancel()
     if (this.#losses.size === 0) return
     // A read-only server has no quorum, so it cannot know whether the session is still valid.
-    const isOpen = state === 'disconnected' || this.#zk.isReadOnly
-    if (state === 'connected' && !isOpen) return
+    const isUncertain = state === 'disconnected' || this.#zk.isReadOnly
+    if (state === 'connected' && !isUncertain) return
     const { clock } = this.#zk.runtime
-    if (!isOpen || !this.isAlive) return this.#lose()
+    if (!isUncertain || !this.isAlive) return this.#lose()
     this.#cancel = clock.after(this.#aliveUntil - clock.now(), () => this.#lose())
   }
 

@@ -16,38 +16,41 @@ const failure = asked =>
     error => error,
   )
 
-test.each(['before', 'after'])('a counter counts each once, with links cut %s', async when => {
-  for (let nth = 2; nth <= 12; nth += 2) {
-    const world = new World(nth)
-    let [sure, open] = [0, 0]
-    const count = async zk => {
-      const counter = new DistributedAtomicLong(zk, '/counts/a')
-      for (let at = 0; at < 4; at += 1) {
-        const error = await failure(counter.increment())
-        if (error === undefined) sure += 1
-        else if (error.mayHaveHappened) open += 1
-        else throw error
+test.each(['before', 'after'])(
+  'a counter applies each increment once if the connection is cut %s a request',
+  async when => {
+    for (let nth = 2; nth <= 12; nth += 2) {
+      const world = new World(nth)
+      let [sure, open] = [0, 0]
+      const count = async zk => {
+        const counter = new DistributedAtomicLong(zk, '/counts/a')
+        for (let at = 0; at < 4; at += 1) {
+          const error = await failure(counter.increment())
+          if (error === undefined) sure += 1
+          else if (error.mayHaveHappened) open += 1
+          else throw error
+        }
       }
+      for (const name of ['a', 'b', 'c']) {
+        world.run(name, count, name === 'a' ? { network: cutting(nth, when) } : {})
+      }
+      await world.end()
+      expect(sure + open).toBe(12)
+      expect(open).toBeLessThanOrEqual(when === 'after' ? 1 : 0)
+      world.run('d', async zk => {
+        const counter = new DistributedAtomicLong(zk, '/counts/a')
+        const value = Number(await counter.get())
+        expect([sure, sure + open]).toContain(value)
+        expect(await counter.compareAndSet(value, -1)).toBe(true)
+        expect(await counter.compareAndSet(value, 5)).toBe(false)
+        expect(await counter.decrement()).toEqual({ before: -1n, after: -2n })
+      })
+      await world.end()
     }
-    for (const name of ['a', 'b', 'c']) {
-      world.run(name, count, name === 'a' ? { network: cutting(nth, when) } : {})
-    }
-    await world.end()
-    expect(sure + open).toBe(12)
-    expect(open).toBeLessThanOrEqual(when === 'after' ? 1 : 0)
-    world.run('d', async zk => {
-      const counter = new DistributedAtomicLong(zk, '/counts/a')
-      const value = Number(await counter.get())
-      expect([sure, sure + open]).toContain(value)
-      expect(await counter.compareAndSet(value, -1)).toBe(true)
-      expect(await counter.compareAndSet(value, 5)).toBe(false)
-      expect(await counter.decrement()).toEqual({ before: -1n, after: -2n })
-    })
-    await world.end()
-  }
-})
+  },
+)
 
-test('a counter begins at 0 in a znode without data', async () => {
+test('a counter in a znode without data starts at 0', async () => {
   const world = new World()
   world.run('a', async zk => {
     await zk.create('/made', null)
@@ -59,7 +62,7 @@ test('a counter begins at 0 in a znode without data', async () => {
   await world.end()
 })
 
-test('a shared count is seen by all, and set only over what was seen', async () => {
+test('a SharedCount is visible to all programs, and trySetCount fails on a stale version', async () => {
   const world = new World()
   const seen = []
   world.run('a', async (zk, wait) => {
@@ -85,7 +88,7 @@ test('a shared count is seen by all, and set only over what was seen', async () 
   expect(seen).toEqual([7, 8, 9])
 })
 
-test('a shared count that nobody has seen is not written over', async () => {
+test('trySetCount fails if the znode was created or deleted since it was read', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const count = new SharedCount(zk, '/count', 7)
@@ -104,7 +107,7 @@ test('a shared count that nobody has seen is not written over', async () => {
   await world.end()
 })
 
-test('a barrier holds all until it is removed', async () => {
+test('a barrier blocks all waiters until it is removed', async () => {
   const world = new World()
   const passed = []
   const wait3 = name => async (zk, wait) => {
@@ -132,7 +135,7 @@ test('a barrier holds all until it is removed', async () => {
   expect(await world.tree()).toEqual([])
 })
 
-test('a double barrier lets all in together and out together', async () => {
+test('a double barrier lets all members enter together and leave together', async () => {
   for (const nth of [3, 4, 6, 8]) {
     const world = new World(nth)
     const log = []
@@ -157,7 +160,7 @@ test('a double barrier lets all in together and out together', async () => {
   }
 })
 
-test('who loses its session before a double barrier opens is counted again', async () => {
+test('a member that loses its session before a double barrier opens is counted again', async () => {
   const world = new World()
   const passed = []
   const member = (name, comesAtMs) =>
@@ -174,7 +177,7 @@ test('who loses its session before a double barrier opens is counted again', asy
   expect(passed.toSorted()).toEqual(['late', 'lost'])
 })
 
-test('who waits no longer for a write is told that it may have happened', async () => {
+test('a write that times out reports that it may have happened', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const counter = new DistributedAtomicLong(zk, '/counter')
@@ -206,7 +209,7 @@ test('who waits no longer for a write is told that it may have happened', async 
   await world.end()
 })
 
-test('a double barrier is waited for no longer than wanted, also while all servers are away', async () => {
+test('entering a double barrier respects timeoutMs while no server is reachable', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const barrier = new DistributedDoubleBarrier(zk, '/double', 2)
@@ -223,7 +226,7 @@ test('a double barrier is waited for no longer than wanted, also while all serve
   await world.end()
 })
 
-test('a queue hands each item to one taker, oldest first, and loses none', async () => {
+test('a queue loses no item and duplicates at most one when a connection is cut', async () => {
   for (const [nth, when] of [
     [4, 'before'],
     [5, 'after'],
@@ -260,7 +263,7 @@ test('a queue hands each item to one taker, oldest first, and loses none', async
   }
 })
 
-test('a configuration is live, and keeps its last good value', async () => {
+test('a LiveConfiguration follows changes and keeps its last valid value', async () => {
   const world = new World()
   const errors = []
   world.sim.onLog = line => line.level === 'error' && errors.push(line.message.split('\n')[0])
@@ -291,5 +294,5 @@ test('a configuration is live, and keeps its last good value', async () => {
   })
   await world.end()
   expect(errors).toHaveLength(1)
-  expect(errors[0]).toContain('the last good configuration stays: reading /app/settings failed')
+  expect(errors[0]).toContain('keeping the last valid configuration: reading /app/settings failed')
 })

@@ -27,7 +27,7 @@ export class Task {
    * Starts the task; call it only once. Errors after the task or client is closed are not logged.
    */
   start(work: (signal: AbortSignal) => Promise<void>): void {
-    if (this.#work !== undefined) throw new Error(`${this.#name} was started already`)
+    if (this.#work !== undefined) throw new Error(`${this.#name} was already started`)
     this.#work = work(this.#ends.signal).catch((error: unknown) => {
       this.#failure.abort(error)
       if (this.isClosed || wasClosed(this.#zk)) return

@@ -50,9 +50,9 @@ export class TreeCache {
   readonly #root: string
   readonly #depthMax: number
   readonly #listeners: Listeners<[CacheEvent]>
-  readonly #summaries: Listeners<[]>
+  readonly #settledListeners: Listeners<[]>
   /** True if a change was reported since the `onSettled` listeners were last called. */
-  #hasNews = false
+  #hasChanges = false
   readonly #entries = new Map<string, Entry>()
   readonly #stale = new Set<string>()
   readonly #reading = new Set<string>()
@@ -73,7 +73,7 @@ export class TreeCache {
     this.#root = path
     this.#depthMax = depthMax ?? Number.POSITIVE_INFINITY
     this.#listeners = new Listeners(zk, this.#name, onChange)
-    this.#summaries = new Listeners(zk, this.#name)
+    this.#settledListeners = new Listeners(zk, this.#name)
   }
 
   get #name(): string {
@@ -86,7 +86,7 @@ export class TreeCache {
    * `signal` and `timeoutMs` end only the wait: the cache keeps reading until it is closed.
    */
   start(options?: CallOptions): Promise<void> {
-    if (this.#hasStarted) throw new Error(`${this.#name} was started already`)
+    if (this.#hasStarted) throw new Error(`${this.#name} was already started`)
     this.#hasStarted = true
     this.#mark(this.#root)
     return this.settled(options)
@@ -132,7 +132,7 @@ export class TreeCache {
 
   /** Calls `listener` once after each batch of changes. Returns a function that removes it. */
   onSettled(listener: Listener<[]>): () => void {
-    return this.#summaries.add(listener)
+    return this.#settledListeners.add(listener)
   }
 
   /** Stops updating the cache and removes all listeners. The cached data stays readable. */
@@ -140,7 +140,7 @@ export class TreeCache {
     if (this.#ends.signal.aborted) return
     this.#ends.abort(new Error(`${this.#name} was closed`))
     this.#listeners.clear()
-    this.#summaries.clear()
+    this.#settledListeners.clear()
     this.#stale.clear()
     this.#unread.clear()
     for (const path of [this.#root, ...this.#entries.keys()]) this.#zk.unwatch(path, this.#watch)
@@ -176,9 +176,9 @@ export class TreeCache {
   }
 
   #tellSettled(): void {
-    if (this.#hasNews) {
-      this.#hasNews = false
-      this.#summaries.tell()
+    if (this.#hasChanges) {
+      this.#hasChanges = false
+      this.#settledListeners.tell()
     }
     this.#answerWaiting()
   }
@@ -283,7 +283,7 @@ export class TreeCache {
   }
 
   #tell(event: CacheEvent): void {
-    this.#hasNews = true
+    this.#hasChanges = true
     this.#listeners.tell(event)
   }
 

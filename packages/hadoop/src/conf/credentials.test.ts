@@ -8,7 +8,10 @@ import { Configuration } from './configuration.ts'
 import { getPassword } from './credentials.ts'
 import { getIndirectPassword } from './indirection.ts'
 
-/** Created by `hadoop credential create zk.pass -provider localjceks://file/…` with no password. */
+/**
+ * Created with `hadoop credential create zk.pass -provider localjceks://file/...`, without setting
+ * a store password.
+ */
 const STORE = fileURLToPath(
   new URL('../../../security/test/key-stores/credentials.jceks', import.meta.url),
 )
