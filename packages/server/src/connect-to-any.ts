@@ -1,6 +1,6 @@
 /**
- * A link to one server that has several addresses: the next way is tried when the last one fails, or says
- * nothing for a while, and the first that is open is taken (RFC 8305).
+ * Connects to a server that has several addresses (RFC 8305). The next address is tried when the
+ * previous one fails or does not answer for a short time. The first open connection wins.
  */
 import { NetworkError } from '@baton/runtime'
 import type { Address, Clock, Connection, ConnectOptions, Network } from '@baton/runtime'
@@ -57,7 +57,10 @@ export function connectToAny(
   })
 }
 
-/** A server is known to be gone only where every way says so. */
+/**
+ * Picks the error to report. "Connection refused" proves that a server is down, so it is reported
+ * only if every address refused.
+ */
 function worstOf(faults: readonly unknown[]): unknown {
   const isSilence = (fault: unknown): boolean =>
     !(fault instanceof NetworkError && fault.code === 'ECONNREFUSED')

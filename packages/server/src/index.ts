@@ -47,8 +47,8 @@ export type { QuorumServer, QuorumVerifier } from './core/membership/quorum-veri
 export { SERVER_VERSION } from './clients/server-status.ts'
 
 /**
- * Recovers the data directory and lets clients in. Rejects in plain words where it cannot; nothing
- * is left open then.
+ * Recovers the data directory and opens the ports. If that fails, rejects with a message for the
+ * operator and leaves nothing open.
  */
 export async function startServer(given: ServerOptions): Promise<RunningServer> {
   const audit = openAuditLog(given.config, given.runtime.logger, nodeProcessFacts)

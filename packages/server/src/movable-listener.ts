@@ -1,11 +1,11 @@
 /**
- * A port of this server that a changed list of servers may move while it serves: it is open at the new place
- * before it is closed at the old one, and connections that were accepted live on.
+ * A listening port that a reconfiguration can move while the server runs. The new address is opened
+ * before the old one is closed, and accepted connections stay open.
  */
 import { NetworkError, oneByOne } from '@baton/runtime'
 import type { Listener } from '@baton/runtime'
 
-/** This machine does not have that address, now or later: it is of the list that somebody typed. */
+/** Whether a listen error means that this machine cannot use the address, not that it is in use. */
 export function isElsewhere(error: unknown): error is NetworkError {
   return error instanceof NetworkError && error.code !== 'EADDRINUSE'
 }
@@ -16,7 +16,7 @@ interface Open<Place> {
 }
 
 export class MovableListener<Place> {
-  /** Opens all of a place, or nothing. */
+  /** Opens all listeners of a place, or none of them. */
   readonly #openAt: (place: Place) => Promise<readonly Listener[]>
   #open: Open<Place> | undefined
   readonly #inOrder = oneByOne()
@@ -26,7 +26,10 @@ export class MovableListener<Place> {
     this.#openAt = openAt
   }
 
-  /** One after the other. Rejects with a `NetworkError` where the place cannot be had: it stays at the old one. */
+  /**
+   * Moves the port. Calls run one at a time. If the new address is unavailable, rejects with a
+   * `NetworkError` and keeps the old one.
+   */
   move(place: Place): Promise<void> {
     return this.#inOrder(() => this.#move(place))
   }
@@ -45,7 +48,7 @@ export class MovableListener<Place> {
       const isTaken = error instanceof NetworkError && error.code === 'EADDRINUSE'
       if (old === undefined || !isTaken) throw error
     }
-    // Perhaps by this server: one port cannot be open at one address and at all of them.
+    // Our old listener may be in the way: a wildcard address conflicts with a specific one.
     await closeAll(old)
     try {
       return await this.#openAt(place)

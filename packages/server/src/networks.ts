@@ -1,20 +1,20 @@
-/** The networks of a server's ports, with TLS where the configuration asks for it. */
+/** Creates the networks for a server's ports, with TLS if the configuration requires it. */
 import { readFile, type Network, type Runtime, type TlsSource } from '@baton/runtime'
 import { TlsStores, type TlsSettings } from '@baton/security'
 import type { ServerConfig } from './config/config.ts'
 
 export interface ServerNetworks {
-  /** Of `clientPort`. */
+  /** The network for `clientPort`. */
   readonly clients: Network
-  /** Of `secureClientPort`; undefined: there is none. */
+  /** The network for `secureClientPort`, or undefined if there is no such port. */
   readonly secureClients: Network | undefined
-  /** Of the quorum and election ports. */
+  /** The network for the quorum port and the election port. */
   readonly peers: Network
 }
 
 const STORE_BYTES_MAX = 16 * 1024 * 1024
 
-/** Rejects where a key store cannot be used, in words that name its key and file. */
+/** Loads the key stores. If one is unusable, rejects with a message that names its key and file. */
 export async function openNetworks(
   { network, disk, clock, logger }: Pick<Runtime, 'network' | 'disk' | 'clock' | 'logger'>,
   { tls }: ServerConfig,
@@ -33,8 +33,8 @@ export async function openNetworks(
 }
 
 /**
- * While an ensemble is switched over, its servers take both kinds of links; which kind they make
- * says `sslQuorum` alone.
+ * Returns the network between servers. With `portUnification`, used for a rolling switch to TLS, a
+ * server accepts both plain and TLS connections. `sslQuorum` alone decides which kind it opens.
  */
 function peerNetwork(
   network: Network,

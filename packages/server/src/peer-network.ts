@@ -1,9 +1,10 @@
 /**
- * What the servers of an ensemble reach each other through, where the addresses of one may be many and may
- * change (`server.1=a:2888:3888|b:2888:3888`, `reconfig`): the first address of a server stands for all of
- * them. A port is open at each, and who connects takes the first way that is open.
+ * The network between the servers of an ensemble. A server can have several addresses
+ * (`server.1=a:2888:3888|b:2888:3888`), and `reconfig` can change them. Callers use only a server's
+ * first address. This class listens on all of them, and connects to the first that answers.
  *
- * It lies below the login: by Kerberos a server has the name of its first address, whichever way leads there.
+ * Authentication is layered on top of this class, so a server's Kerberos name always comes from its
+ * first address.
  */
 import { formatAddress, NetworkError, sameAddress } from '@baton/runtime'
 import type {
@@ -31,9 +32,9 @@ interface Options {
   readonly logger: Logger
   readonly quorum: QuorumConfig
   readonly lists: {
-    /** The list that is in force. */
+    /** The quorum configuration that this server currently uses. */
     readonly own: QuorumVerifier
-    /** All that count. */
+    /** The union of all quorum configurations that currently count. */
     readonly all: QuorumVerifier
   }
 }
@@ -50,7 +51,7 @@ export class PeerNetwork implements Network {
     this.#places = this.#placesText
   }
 
-  /** `address`: one of `quorumBindAddresses`. */
+  /** Opens the quorum port or the election port. `address` must come from `quorumBindAddresses`. */
   async listen(
     address: Address,
     onConnection: (connection: Connection) => void,
@@ -69,7 +70,7 @@ export class PeerNetwork implements Network {
     return { address, close: () => listener.stop() }
   }
 
-  /** Another list of servers is in force: this one may be elsewhere. */
+  /** Moves the ports if the new quorum configuration has changed this server's addresses. */
   async onListChanged(): Promise<void> {
     const places = this.#placesText
     if (places === this.#places) return
@@ -107,7 +108,10 @@ export class PeerNetwork implements Network {
     return [...new Map(places.map(place => [formatAddress(place), place])).values()]
   }
 
-  /** Of a changed list. undefined: zoo.cfg counts, which may have a wildcard where the others have a name. */
+  /**
+   * This server's entry in the current quorum configuration, or undefined if it matches zoo.cfg.
+   * Then zoo.cfg applies, which may have a wildcard address where other servers have a host name.
+   */
   get #ownLine(): QuorumServer | undefined {
     const { quorum, lists } = this.#options
     const [own, configured] = [lists.own, quorum.verifier].map(list =>
@@ -127,7 +131,7 @@ export class PeerNetwork implements Network {
     return isSame ? undefined : own
   }
 
-  /** One network of a host may be down while the server starts. */
+  /** Listens on every available address. One of the host's networks may be down at startup. */
   async #listenAtAll(
     places: readonly Address[],
     onConnection: (connection: Connection) => void,

@@ -1,9 +1,9 @@
 /**
- * The driver of a member of an ensemble: opens the store, lets clients and peers in, and joins what
- * they need: the log, the roles, the client side. Nothing is decided here.
+ * The driver for a member of an ensemble. It opens the store and the ports, and connects the txn
+ * log, the Zab roles and the client side. It makes no protocol decisions.
  *
- * When the disk cannot be written any more, and is not just full, the server stops at once: nothing unsynced was
- * acknowledged to anybody, and the others go on without it.
+ * If a write to the disk fails for any reason other than a full disk, the server stops at once. It
+ * has acknowledged nothing that was not synced, and the other servers continue without it.
  */
 import { OpCode } from '@baton/jute'
 import { formatAddress, NetworkError } from '@baton/runtime'
@@ -48,7 +48,7 @@ interface Parts extends QuorumOptions {
   readonly closeStore: ServerStore['close']
   readonly fullDisk: FullDisk
   readonly recent: CommittedLog
-  /** What each `reconfig` in the log made of the list of servers. */
+  /** The quorum configuration that each `reconfig` txn in the log has set. */
   readonly reconfigs: readonly (Uint8Array | null)[]
   readonly epochs: EpochFiles
   readonly served: ServedListsFile
@@ -59,8 +59,9 @@ interface Parts extends QuorumOptions {
 export class QuorumServer {
   readonly #parts: Parts
   /**
-   * What was recovered, while its tree lacks the last txns of the log. Nobody else here keeps it: a
-   * tree that a leader's snapshot replaces is to go.
+   * The recovered state, as long as the last txns of the log are not applied to its tree. This is
+   * the driver's only reference to it, so the tree can be freed when a leader's snapshot replaces
+   * it.
    */
   #behind: Recovered | undefined
   readonly #driver: ServerDriver
@@ -72,7 +73,7 @@ export class QuorumServer {
   #turnEnds = false
   #clientPlace: ClientPlace
 
-  /** Recovers the data directory, then listens. Rejects in plain words; nothing is left open. */
+  /** Recovers the data directory and opens the ports. After a failure, nothing is left open. */
   static async start(options: QuorumOptions): Promise<RunningServer> {
     const { runtime, config, quorum } = options
     const recent = new CommittedLog(quorum.commitLogCount)
@@ -92,7 +93,7 @@ export class QuorumServer {
       const { initialize, lastZxid } = recovered
       const rules = { blank: recovered.blank && !initialize, logger: runtime.logger }
       const epochs = await EpochFiles.open(runtime.disk, config.dataDir, lastZxid, rules)
-      // An operator vouches for the little that a stopped synchronization left.
+      // With the file `initialize`, an operator accepts what an interrupted synchronization left.
       if (epochs.blank && initialize) await epochs.found()
       const served = await ServedListsFile.open(runtime.disk, config.dataDir)
       const changed = await ChangedListFile.open(
@@ -102,7 +103,7 @@ export class QuorumServer {
         opened.fullDisk,
       )
       const founding = await FoundingFile.open(runtime.disk, config.dataDir)
-      // It is of data that is gone.
+      // The founding record describes data that no longer exists.
       if (recovered.blank) await founding.save(undefined)
       const files = {
         closeStore: opened.close,
@@ -217,7 +218,7 @@ export class QuorumServer {
     })
   }
 
-  /** With the list that is in force. */
+  /** The ensemble's settings, with the current quorum configuration. */
   get #quorum(): QuorumConfig {
     const { own, isObserver } = this.#lists
     return { ...this.#parts.quorum, verifier: own, observer: isObserver }
@@ -233,7 +234,7 @@ export class QuorumServer {
     })
   }
 
-  /** Tree and sessions as the own log ends. */
+  /** Applies the rest of this server's own log to the tree and the sessions. */
   #catchUp(): void {
     const recovered = this.#behind
     if (recovered === undefined) return
@@ -286,7 +287,7 @@ export class QuorumServer {
     this.#parts.runtime.logger.error(fields, text)
   }
 
-  /** To where the list that is in force has them. */
+  /** Moves the client port to the address in the current quorum configuration. */
   async #moveClients(): Promise<void> {
     const { config, quorum, runtime } = this.#parts
     const { own } = this.#lists
@@ -304,7 +305,9 @@ export class QuorumServer {
     }
   }
 
-  /** Many clients' bytes share what leads to the peers and to the disk. */
+  /**
+   * Flushes once per turn of the event loop, so that many requests share a send and a disk write.
+   */
   #endTurn(): void {
     if (this.#turnEnds) return
     this.#turnEnds = true
@@ -348,7 +351,7 @@ export class QuorumServer {
   }
 }
 
-/** Of Zab, as ZooKeeper has them. */
+/** Returns ZooKeeper's name for the current phase of Zab. */
 function phaseOf(role: PeerRole | undefined): PeerStanding['phase'] {
   if (role === undefined) return 'election'
   if (role.isServing) return 'broadcast'

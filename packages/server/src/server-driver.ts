@@ -1,6 +1,6 @@
 /**
- * What every server has around its store, alone or in an ensemble: the client side, the log, the
- * snapshots, and one end, whether it is stopped or its disk fails. Nothing is decided here.
+ * The parts that standalone servers and members of an ensemble share: the client side, the txn log,
+ * the snapshots, and a single shutdown path for both a stop and a disk failure.
  */
 import { formatAddress, type Address } from '@baton/runtime'
 import type { ServerView } from './admin/admin-commands.ts'
@@ -16,15 +16,15 @@ import { makeLogSync } from './storage/log-sync.ts'
 import { ReplicatedLog } from './storage/replicated-log.ts'
 import { SnapshotKeeper } from './storage/snapshot-keeper.ts'
 
-/** In what a standalone server and a member of an ensemble differ. */
+/** The behavior that differs between a standalone server and a member of an ensemble. */
 interface ServerKind extends Pick<ZooKeeperServerOptions, 'quorum' | 'learners' | 'onTurnEnd'> {
   readonly recent: CommittedLog
   readonly peerView?: () => PeerView
-  /** All txns up to `zxid` are durable here. */
+  /** Is called when all txns up to `zxid` are durable on this server. */
   readonly onSynced: (zxid: number) => void
-  /** Says in the log that the disk cannot be written. */
+  /** Logs that the disk cannot be written. */
   readonly tellFailure: (error: Error) => void
-  /** Closes all that is open; called once. `error`: undefined where the server was stopped. */
+  /** Closes everything. It is called once, with `error` undefined for a normal stop. */
   readonly shutDown: (error: Error | undefined) => Promise<void>
 }
 
@@ -84,13 +84,13 @@ export class ServerDriver implements RunningServer {
     return this.keeper.take()
   }
 
-  /** What the log is told at the start. */
+  /** Returns the fields for the log message that reports the start. */
   startFields(dataDir: string, { lastZxid, replayedCount }: Recovered): object {
     const address = formatAddress(this.clientAddress)
     return { address, dataDir, lastZxid: formatZxid(lastZxid), replayedCount }
   }
 
-  /** The disk is lost to us: no write is answered any more. */
+  /** Shuts the server down after a disk failure. No further write is acknowledged. */
   fail(error: Error): void {
     this.#kind.tellFailure(error)
     this.serving.metrics.unrecoverableErrorCount++

@@ -1,4 +1,4 @@
-/** What a started server is to its program, whether it stands alone or in an ensemble. */
+/** The interface between a running server, standalone or in an ensemble, and its program. */
 import type { Address, Runtime } from '@baton/runtime'
 import type { ServerConfig } from './config/config.ts'
 import type { ServerProcess } from './storage/directory-lock.ts'
@@ -15,35 +15,35 @@ export type ServerRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'disk
 export interface ServerOptions {
   readonly runtime: ServerRuntime
   readonly config: ServerConfig
-  /** Told to a second server on the same directory; undefined: nobody is told. */
+  /** The process to record in the directory lock, so that a second server can name it. */
   readonly owner?: ServerProcess
 }
 
-/** With what `startServer` has opened. */
+/** The options plus the resources that `startServer` has opened. */
 export interface OpenedOptions extends ServerOptions {
   readonly facts: ProcessFacts
-  /** undefined: nobody keeps an audit log. */
+  /** The audit log, or undefined if auditing is off. */
   readonly audit: Auditor | undefined
   readonly saslAcceptor: SaslAcceptor | undefined
   readonly networks: ServerNetworks
 }
 
-/** How a server ended: by `stop`, or with the error that kept it from going on. */
+/** How a server ended. `error` is the fatal error, or undefined after `stop`. */
 export interface ServerEnd {
   readonly error: Error | undefined
 }
 
 export interface RunningServer {
-  /** Where clients connect, with the port that was really bound. */
+  /** The address of the client port, with the port number that was actually bound. */
   readonly clientAddress: Address
-  /** Resolves once the server serves no more. */
+  /** Resolves when the server has stopped. */
   readonly whenEnded: Promise<ServerEnd>
-  /** Stops listening, lets what is being written end, closes every connection. Sessions live on. */
+  /** Closes the ports and connections, and finishes pending disk writes. Sessions stay alive. */
   stop(): Promise<void>
-  /** What the four-letter words tell. */
+  /** Returns the status that the four-letter words and the metrics report. */
   status(): ServerStatus
-  /** What the AdminServer may look at. */
+  /** Returns the state that the AdminServer reads. */
   view(): ServerView
-  /** Writes a snapshot, whether one is due or not. */
+  /** Writes a snapshot now, even if none is due. */
   takeSnapshot(): Promise<SnapshotInfo>
 }

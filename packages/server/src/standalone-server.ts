@@ -1,9 +1,11 @@
 /**
- * The driver of a standalone server: opens the store, lets clients in, takes snapshots. Its writes go
- * the way of a leader's, and are committed once its own log is on disk. Nothing is decided here.
+ * The driver for a standalone server. It opens the store and the client ports, and takes snapshots.
+ * Writes take the same path as on a leader, and are committed as soon as the server's own log is
+ * synced.
  *
- * When the log cannot be written any more the server stops at once: what was not synced is never
- * answered, connections are dropped, and `whenEnded` says why. A full disk is waited for.
+ * If the log cannot be written, the server stops at once: it closes all connections without
+ * answering unsynced writes, and `whenEnded` reports the error. If the disk is only full, the
+ * server waits for space.
  */
 import { CommittedLog } from './core/zab/committed-log.ts'
 import { ServedListsFile } from './membership/served-lists-file.ts'
@@ -13,7 +15,7 @@ import { openServerStore, type ServerStore } from './storage/server-store.ts'
 
 const LOG_FAILED = 'the txn log cannot be written: this server stops, nothing unsynced was answered'
 
-/** Recovers the data directory, then listens. Rejects in plain words; nothing is left open. */
+/** Recovers the data directory and opens the ports. After a failure, nothing is left open. */
 export async function startStandalone(options: OpenedOptions): Promise<RunningServer> {
   const { clock, disk } = options.runtime
   const begunMs = clock.now()
@@ -36,7 +38,7 @@ async function serve(
   const { dataDir, dataLogDir } = options.config
   const { recovered } = opened
   const driver: ServerDriver = new ServerDriver(options, recovered, {
-    // No learner lags behind.
+    // There are no learners to catch up, so no recent txns need to be kept.
     recent: new CommittedLog(1),
     onTurnEnd: () => log.kick(),
     onSynced: zxid => {

@@ -1,9 +1,10 @@
 /**
- * Who may have the whole data or replace it, and how often (ZooKeeper 3.9 `Commands`): the super user,
- * and whom the ACL of the root names with every right, by the header `Authorization: <scheme> <proof>`.
+ * Access control and rate limits for the commands `snapshot` and `restore` (ZooKeeper 3.9
+ * `Commands`). A client authenticates with the header `Authorization: <scheme> <credentials>`. It
+ * must be the super user, or the ACL of the root znode must give it all permissions by name.
  *
- * That everybody has these rights, as on a fresh root, is not enough here: with a snapshot comes what
- * the ACLs of other znodes protect. Where a request comes from is what its connection says, never a
+ * Unlike in ZooKeeper, `world:anyone` on the root is not enough, because a snapshot also contains
+ * znodes that other ACLs protect. The client's IP address comes from the connection, never from a
  * header (CVE-2024-51504).
  */
 import { Perms } from '@baton/jute'
@@ -22,7 +23,7 @@ const NOT_AUTHORIZED =
   ' ACL of / name you with all rights'
 const EACH_RIGHT = [Perms.read, Perms.write, Perms.create, Perms.delete, Perms.admin]
 
-/** undefined: they may. */
+/** Returns a 401 or 403 refusal, or undefined if the client is authorized. */
 export function refusalOf(
   { header, host }: { readonly header: string | undefined; readonly host: string },
   config: Pick<ServerConfig, 'auth' | 'superDigest' | 'skipAcl'>,
@@ -33,7 +34,7 @@ export function refusalOf(
   if (ids === undefined) return { status: 401, error: 'Not authenticated' }
   if (config.skipAcl || ids.some(({ scheme }) => scheme === 'super')) return undefined
   const named = (tree.get('/')?.acl.list ?? []).filter(({ id }) => id.scheme !== 'world')
-  // Each by itself: one of them would do for `permits` (ZOOKEEPER-4964).
+  // Check each permission separately, because `permits` accepts any one of them (ZOOKEEPER-4964).
   const { schemes } = config.auth
   const hasAll = EACH_RIGHT.every(right => permits(named, right, ids, schemes))
   return named.length > 0 && hasAll ? undefined : { status: 403, error: NOT_AUTHORIZED }
@@ -51,7 +52,7 @@ function idsOf(
   return authenticate(scheme, Buffer.from(proof), { superDigest, algorithm: auth.digestAlgorithm })
 }
 
-/** One in so long, as both cost much. */
+/** Allows one call per interval. Snapshots and restores are limited because they are expensive. */
 export class RateLimit {
   readonly #intervalMs: number
   #allowedFromMs = Number.NEGATIVE_INFINITY
@@ -60,7 +61,7 @@ export class RateLimit {
     this.#intervalMs = intervalMs
   }
 
-  /** False: it is too early for another one. */
+  /** Records a call and returns true, or returns false if the interval has not passed yet. */
   take(nowMs: number): boolean {
     if (nowMs < this.#allowedFromMs) return false
     this.#allowedFromMs = nowMs + this.#intervalMs

@@ -1,6 +1,6 @@
 /**
- * What the AdminServer is asked (ZooKeeper 3.9 `Commands`), one row a command: its names, the first
- * of which it is listed by, and its answer, with ZooKeeper's fields.
+ * The table of the AdminServer's commands (ZooKeeper 3.9 `Commands`). Each row has the names of a
+ * command, the primary name first, and a function that builds the response with ZooKeeper's fields.
  */
 import { formatAddress, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
@@ -18,15 +18,15 @@ import { dataDirectories, listDataFiles } from '../storage/data-files.ts'
 import type { Json } from './json-text.ts'
 import type { PeerView } from './peer-view.ts'
 
-/** What a running server shows. */
+/** The state of a running server that the commands can read. */
 export interface ServerView extends WordSource {
-  /** Of a member of an ensemble. */
+  /** The state of this server in its ensemble, or undefined for a standalone server. */
   readonly peer: PeerView | undefined
 }
 
 export interface AdminSource extends ServerView {
   readonly config: ServerConfig
-  /** What zoo.cfg said at the start, without secrets. */
+  /** The text of zoo.cfg when the server started, with secrets masked. */
   readonly initialConfiguration: string
   readonly disk: Disk
 }
@@ -36,7 +36,7 @@ export type AdminAnswer = Fields | Gathering<Fields> | Promise<Fields>
 
 export interface AdminCommand {
   readonly names: readonly string[]
-  /** Whether it is refused while the server serves nobody. */
+  /** Whether the command is refused while the server is not serving clients. */
   readonly needsServing: boolean
   readonly answer: (source: AdminSource, query: URLSearchParams) => AdminAnswer
 }
@@ -119,7 +119,7 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
   ),
 ]
 
-/** As Java has 64 bits. */
+/** Converts a session id to a signed 64-bit value, as Java prints it. */
 function long(id: bigint): bigint {
   return BigInt.asIntN(64, id)
 }
@@ -128,7 +128,7 @@ function signed<T>(bySession: ReadonlyMap<bigint, T>): Map<bigint, T> {
   return new Map([...bySession].map(([id, value]) => [long(id), value]))
 }
 
-/** Java has four places of a mean. */
+/** Rounds a number to four decimal places, as ZooKeeper does for averages. */
 function rounded(value: string | number): string | number {
   return typeof value === 'number' ? Math.round(value * 10_000) / 10_000 : value
 }

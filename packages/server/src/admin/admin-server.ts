@@ -1,6 +1,7 @@
 /**
- * The AdminServer (ZooKeeper 3.9 `JettyAdminServer`): commands by HTTP, answered in JSON. What is
- * answered is in `admin-commands.ts`; this knows paths, who may, and how often.
+ * The AdminServer (ZooKeeper 3.9 `JettyAdminServer`), which answers commands over HTTP in JSON.
+ * This file routes requests and handles `snapshot` and `restore`. The other commands are in
+ * `admin-commands.ts`.
  */
 import { messageOf, oneByOne, textAnswer } from '@baton/runtime'
 import type { Clock, Disk, HttpAnswer, HttpRequest, Logger } from '@baton/runtime'
@@ -18,16 +19,16 @@ export interface AdminOptions {
   readonly runtime: { readonly clock: Clock; readonly disk: Disk; readonly logger: Logger }
   readonly config: ServerConfig
   readonly initialConfiguration: string
-  /** That runs at present. */
+  /** Returns the running server. A restore replaces it with a new one. */
   readonly server: () => AdminTarget
-  /** Begins anew with the snapshot that comes, and gives the zxid that it goes on from. */
+  /** Restarts the server from the uploaded snapshot, and returns the zxid at which it continues. */
   readonly restore: (body: AsyncIterable<Uint8Array>) => Promise<number>
 }
 
 /** A running server. */
 export interface AdminTarget {
   view(): ServerView
-  /** Writes a snapshot; rejects where there is none to be had at present. */
+  /** Writes a snapshot. Rejects if the server cannot take one right now. */
   takeSnapshot(): Promise<Pick<SnapshotInfo, 'path' | 'zxid' | 'endZxid'>>
 }
 
@@ -36,11 +37,11 @@ const IN_ENSEMBLE =
   'this server is one of an ensemble, which is restored as a whole: stop all its servers, and see' +
   ' baton server restore --help'
 const RESTORE_RUNNING = 'another restore is in progress; try again when it has ended'
-/** These look at the data itself. */
+/** The commands that expose or replace all data, and therefore require authorization. */
 type Guarded = 'snapshot' | 'restore'
 /**
- * In an interval. ZooKeeper reads its milliseconds as microseconds here, so that a backup that failed can be
- * taken again at once.
+ * The number of snapshots allowed per `admin.rateLimiterIntervalInMS`. ZooKeeper treats the
+ * interval as microseconds for this command, so a failed backup can be repeated almost at once.
  */
 const SNAPSHOTS_EACH = 1000
 const SNAPSHOT = ['snapshot', 'snap']
@@ -60,7 +61,7 @@ export class AdminServer {
   readonly #options: AdminOptions
   readonly #snapshots: RateLimit
   readonly #restores: RateLimit
-  /** One at a time, as each may take as much memory as the tree. */
+  /** Creates one snapshot at a time, because each may need as much memory as the tree. */
   readonly #making = oneByOne()
   #isRestoring = false
 
@@ -70,7 +71,7 @@ export class AdminServer {
     this.#restores = new RateLimit(options.config.adminRateLimitMs)
   }
 
-  /** `target` is path and query. */
+  /** Answers one HTTP request. `target` is the path with its query string. */
   async answer(target: string, request: HttpRequest): Promise<HttpAnswer> {
     const { pathname, searchParams } = new URL(target, 'http://admin')
     const base = this.#options.config.adminUrl
@@ -97,7 +98,7 @@ export class AdminServer {
     return textAnswer(200, links.join(''), 'text/html; charset=utf-8')
   }
 
-  /** ZooKeeper has the command and the error behind what was asked for. */
+  /** Builds a JSON response. As in ZooKeeper, the fields `command` and `error` come last. */
   async #json(command: string, fields: Fields, status = 200): Promise<HttpAnswer> {
     const { error = null, ...rest } = fields
     const pieces: Buffer[] = []
@@ -110,7 +111,7 @@ export class AdminServer {
     return { status, headers, body }
   }
 
-  /** What takes long is spread over several turns. */
+  /** Returns a command's result. A long listing is spread over several turns of the event loop. */
   async #gathered(found: AdminAnswer): Promise<Fields> {
     if (!isGathering(found)) return found
     for (;;) {
@@ -124,7 +125,7 @@ export class AdminServer {
     return new Promise(resolve => this.#options.runtime.clock.afterTurn(resolve))
   }
 
-  /** Who may not, or not now, is told why; undefined: go on. */
+  /** Returns an error response if the command must not run now, and otherwise undefined. */
   #refusal(
     command: Guarded,
     request: HttpRequest,
@@ -174,7 +175,10 @@ export class AdminServer {
     }
   }
 
-  /** `isWhole`: without its log; else it stays on this server, which has that. */
+  /**
+   * Takes a snapshot and opens it. With `isWhole`, the snapshot is usable without the txn log, as a
+   * download must be.
+   */
   async #make(isWhole: boolean): Promise<WholeSnapshot> {
     const { runtime, config, server } = this.#options
     const taken = await server().takeSnapshot()
@@ -187,7 +191,7 @@ export class AdminServer {
     if (request.method !== 'POST' || request.body === undefined) {
       return this.#json('restore', { error: 'send the snapshot by POST' }, 405)
     }
-    // The others have a later history, and would not take this server in.
+    // The other members have a newer history, and would not accept a restored server.
     if (config.quorum !== undefined) return this.#json('restore', { error: IN_ENSEMBLE }, 409)
     const refusal = this.#refusal('restore', request, this.#restores)
     if (refusal !== undefined) return refusal

@@ -1,11 +1,13 @@
 /**
- * zoo.cfg as it was when the server started, for who asks the AdminServer. ZooKeeper shows all of
- * it; passwords and what is made of them are left out here.
+ * Returns the text of zoo.cfg for the AdminServer's command `initial_configuration`. ZooKeeper
+ * shows the whole file, but Baton masks passwords and password hashes.
  */
 import { readFile, type Disk } from '@baton/runtime'
 
 const BYTES_MAX = 1024 * 1024
-/** A blank may stand for the `=`, and a backslash continues the value on the next line. */
+/**
+ * Matches a line with a secret. A space may replace the `=`, and a backslash continues the line.
+ */
 const SECRET =
   /^([^=:\n]*?(?:password|passwd|secret|superDigest)[^=:\s]*[ \t]*[=: \t][ \t]*)(?:\\\r?\n|.)*/gim
 

@@ -1,6 +1,6 @@
 /**
- * JSON as ZooKeeper's AdminServer writes it (Jackson, indented), in pieces: sessions have 64 bits,
- * which `JSON.stringify` has no numbers for, and a list may be long.
+ * Writes JSON in the indented format of ZooKeeper's AdminServer (Jackson). `JSON.stringify` is not
+ * enough, because session ids are 64-bit numbers and long lists must be written in pieces.
  */
 
 export type Json =
@@ -15,7 +15,7 @@ export type Json =
 
 const PIECE_CHARACTERS = 64 * 1024
 
-/** The whole text, in pieces of about 64 Ki characters. */
+/** Yields the JSON text of a value in pieces of about 65,536 characters. */
 export function* jsonPieces(value: Json): Generator<string> {
   let piece = ''
   for (const text of textOf(value, '')) {

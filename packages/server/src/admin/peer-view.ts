@@ -1,4 +1,4 @@
-/** How a member of an ensemble stands among the others, in the words of ZooKeeper's AdminServer. */
+/** Describes a member of an ensemble with the fields of ZooKeeper's AdminServer. */
 import { formatAddress, type Address } from '@baton/runtime'
 import type { QuorumConfig } from '../config/quorum-config.ts'
 import { addressesOf } from '../core/membership/quorum-verifier.ts'
@@ -6,11 +6,11 @@ import type { QuorumServer } from '../core/membership/quorum-verifier.ts'
 import type { Json } from './json-text.ts'
 
 export interface PeerStanding {
-  /** As far as it is known. */
+  /** The id of the leader, if this server knows it. */
   readonly leader: number | undefined
   readonly phase: 'election' | 'discovery' | 'synchronization' | 'broadcast'
   readonly clientAddress: Address
-  /** Those in sync, of a leader. */
+  /** The observers that are in sync. Only a leader knows them. */
   readonly observers: readonly { readonly sid: number; readonly remote: Address }[]
 }
 
@@ -22,7 +22,7 @@ export interface PeerView {
   readonly quorumAddress: Json
   readonly electionAddress: Json
   readonly clientAddress: string
-  /** The servers that vote, by id. */
+  /** The voting members, by server id. */
   readonly voters: Json
   readonly observers: readonly Json[]
 }
@@ -59,7 +59,7 @@ function serverFields(server: QuorumServer): Json {
   }
 }
 
-/** ZooKeeper looks whether each can be reached; here that shows only as they are used. */
+/** ZooKeeper tests which of these addresses are reachable. Baton reports all as reachable. */
 function addressFields(addresses: readonly Address[] | undefined): Json {
   const [first] = addresses ?? []
   if (addresses === undefined || first === undefined) return null

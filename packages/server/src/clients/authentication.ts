@@ -1,7 +1,7 @@
 /**
- * Who a connection is: requests of type auth, answered at once, outside of the order of requests,
- * with zxid 0, and what must be proven first (ZooKeeper 3.9 `ZooKeeperServer.processPacket`,
- * `AuthenticationHelper`). `sasl-logins.ts` has the other way to prove it.
+ * Handles `auth` requests, and enforces the authentication that the configuration requires
+ * (ZooKeeper 3.9 `ZooKeeperServer.processPacket`, `AuthenticationHelper`). An `auth` request is
+ * answered at once with zxid 0, ahead of any queued requests. SASL is in `sasl-logins.ts`.
  */
 import { AuthPacket, ErrorCode, JuteError } from '@baton/jute'
 import type { Id } from '@baton/jute'
@@ -11,10 +11,13 @@ import type { ServerCnxn } from './server-cnxn.ts'
 import { bodyReader } from '../core/requests/request.ts'
 import { authenticate, ipId } from '../core/tree/acl.ts'
 
-/** Each is compared with each ACL on every request. */
+/** Limits the identities of a connection, because every request compares each with an ACL. */
 const IDS_MAX = 256
 
-/** False where the connection was refused; it is closed then. Ids that it has add up. */
+/**
+ * Answers an `auth` request and adds the new identities to the connection. If authentication fails,
+ * closes the connection and returns false.
+ */
 export function answerAuth(cnxn: ServerCnxn, payload: Buffer, config: ServerConfig): boolean {
   const xid = payload.readInt32BE(0)
   let packet: AuthPacket
@@ -48,7 +51,10 @@ export function addIds(cnxn: ServerCnxn, ids: readonly Id[]): void {
   cnxn.ids = [...known, ...added]
 }
 
-/** False where it has not proven what every client must; it was told so, and is closed then. */
+/**
+ * Returns whether the client has authenticated with a required scheme. If it has not, sends an
+ * error and closes the connection.
+ */
 export function mayRequest(
   cnxn: ServerCnxn,
   payload: Buffer,
@@ -62,7 +68,7 @@ export function mayRequest(
   return false
 }
 
-/** Asking for `ip` gives what every connection has from the start. */
+/** Returns the identities that an `auth` request proves, or undefined if it fails. */
 function idsFor(
   cnxn: ServerCnxn,
   packet: AuthPacket,
@@ -79,8 +85,9 @@ function idsFor(
 }
 
 /**
- * Who showed a certificate is its subject, and perhaps the super user (`X509AuthenticationProvider`).
- * A certificate that names only hosts has an empty one: a key without a value means nobody by it.
+ * Returns the identities of a client certificate: its subject, and `super` if the subject is the
+ * super user (`X509AuthenticationProvider`). A certificate with only host names has an empty
+ * subject, which must not match an empty `superUser` setting.
  */
 export function certificateIds(certificate: Uint8Array, superUser: string | undefined): Id[] {
   const id = subjectOf(certificate)

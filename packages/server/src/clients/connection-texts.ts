@@ -1,4 +1,7 @@
-/** Connections and sessions in the words of `stat`, `cons` and `dump` (ZooKeeper 3.9 `ServerCnxn`, `ExpiryQueue`). */
+/**
+ * Formats connections and sessions for the four-letter words `stat`, `cons` and `dump` (ZooKeeper
+ * 3.9 `ServerCnxn`, `ExpiryQueue`).
+ */
 import { escapedLine, formatAddress, javaDate } from '@baton/runtime'
 import { shortNameOf } from '../core/requests/operations.ts'
 import { toHexString } from '../core/requests/request.ts'
@@ -6,20 +9,20 @@ import type { DataTree } from '../core/tree/data-tree.ts'
 import type { Session, SessionTracker } from '../core/tree/session-tracker.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 
-/** The sessions there are, and when they end. */
+/** The sessions of a server and their expiry times. */
 export interface SessionTimes {
   readonly all: SessionTracker
-  /** Sessions that no other server knows; undefined: this server has none. */
+  /** The local sessions, or undefined if this server does not use local sessions. */
   readonly local: SessionTracker | undefined
-  /** Whether this server ends them all; else the leader does. */
+  /** Whether this server expires the global sessions. Otherwise the leader does. */
   readonly isExpiring: boolean
-  /** Of a time-out that has not begun: wall time, of now. */
+  /** The current wall time. It is shown as the expiry time of a connection without a session. */
   readonly wallTimeMs: number
-  /** The wall time of a session's deadline. */
+  /** Converts a session's deadline to wall time. */
   readonly wallTimeOf: (deadline: number) => number
 }
 
-/** As a Java selector's interest has it. */
+/** The values of Java's `SelectionKey.OP_READ` and `OP_WRITE`. */
 const READS = 1
 const WRITES = 4
 
@@ -96,7 +99,7 @@ function ephemeralLines(tree: DataTree): string[] {
   ]
 }
 
-/** A connection is over with its session. */
+/** Returns the expiry time of each connection, which is that of its session. */
 function cnxnEnds(cnxns: readonly ServerCnxn[], times: SessionTimes): End[] {
   return cnxns.map(({ remote, session, sessionId }) => ({
     text: `ip: /${formatAddress(remote)} sessionId: ${toHexString(sessionId)}`,
@@ -109,7 +112,7 @@ interface End {
   readonly wallTimeMs: number
 }
 
-/** Those that end together are one set, the first to end first. */
+/** Groups the entries by expiry time, and lists the earliest group first. */
 function expiryLines(what: string, ends: readonly End[]): string[] {
   const sets = new Map<number, string[]>()
   for (const { text, wallTimeMs } of ends.toSorted((a, b) => a.wallTimeMs - b.wallTimeMs)) {

@@ -1,7 +1,10 @@
 /**
- * Finds containers and TTL znodes that may go (ZooKeeper 3.9 `ContainerManager`): a container that
- * has no child but had one, a TTL znode without children that was not written to for its time to
- * live. It only proposes; the prepare stage checks again. At most `perMinuteMax` a minute.
+ * Finds container and TTL znodes that can be deleted (ZooKeeper 3.9 `ContainerManager`). A
+ * container is deleted when its last child is gone. A TTL znode is deleted when it has no children
+ * and was not modified within its time to live.
+ *
+ * This class only submits the deletions, at most `znode.container.maxPerMinute` per minute. The
+ * prepare stage checks each one again.
  */
 import type { Cancel, Clock } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
@@ -20,7 +23,7 @@ export interface ContainerOptions {
   readonly deleteContainer: (path: string) => void
 }
 
-/** Deletions are handed out in portions this often. */
+/** The interval between two batches of deletions. */
 const PORTION_MS = 100
 const MINUTE_MS = 60_000
 const TTL_MASK = (1n << 40n) - 1n
@@ -46,7 +49,7 @@ export class ContainerManager {
     this.#candidates = []
   }
 
-  /** Looks once; does nothing while an earlier look's findings are still being handed out. */
+  /** Scans for deletable znodes, unless deletions from the previous scan are still pending. */
   check(): void {
     if (this.#candidates.length > 0) return
     const { config } = this.#options
@@ -56,7 +59,7 @@ export class ContainerManager {
     if (config.extendedTypesEnabled) {
       for (const path of tree.ttls()) if (this.#isExpired(path)) candidates.push(path)
     }
-    // Proposed from the end.
+    // Candidates are taken from the end of the array.
     this.#candidates = candidates.reverse()
     this.#proposeDeletions()
   }
@@ -68,7 +71,7 @@ export class ContainerManager {
     for (let i = 0; i < portion; i++) {
       const path = this.#candidates.pop()
       if (path === undefined) return
-      // Minutes may have gone by since the look: someone may have used it again.
+      // The scan may be minutes old, and a client may have used the znode since then.
       if (this.#isDeletable(path)) deleteContainer(path)
     }
     if (this.#candidates.length === 0) return

@@ -1,7 +1,7 @@
 /**
- * The hash of the whole tree at the last txn: servers that have applied the same txns and differ in
- * it, differ in their data. ZooKeeper keeps it with every txn and tells it of each 128th; here it is
- * made when asked for, piece by piece.
+ * Computes the digest of the whole tree for the command `hash`. Two servers with the same zxid and
+ * different digests have different data. ZooKeeper updates the digest with every txn and reports it
+ * for every 128th. Baton computes it on request, in small steps.
  */
 import type { DataTree } from '../core/tree/data-tree.ts'
 import type { Gathering } from './watch-listing.ts'
@@ -10,11 +10,11 @@ const PIECE_COUNT = 1000
 
 export interface DigestAt {
   readonly zxid: number
-  /** Signed, as Java has it. */
+  /** The digest as a signed 64-bit value, as Java prints it. */
   readonly digest: bigint
 }
 
-/** undefined: none is kept. */
+/** Returns the current digest, or undefined if digests are disabled. */
 export function* digestOf(tree: DataTree): Gathering<DigestAt | undefined> {
   if (!tree.digestEnabled) return undefined
   tree.followDigest(true)

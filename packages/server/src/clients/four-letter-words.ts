@@ -1,7 +1,7 @@
 /**
- * The four-letter words (ZooKeeper 3.9 `FourLetterCommands`): plain text on the client port, one
- * word, one answer, then the connection closes. What may be asked is `4lw.commands.whitelist`.
- * Texts are ZooKeeper's, since monitors parse them.
+ * The four-letter words (ZooKeeper 3.9 `FourLetterCommands`). A client sends one word to the client
+ * port and gets a plain-text answer, and then the connection closes. `4lw.commands.whitelist` lists
+ * the allowed words. The answers use ZooKeeper's exact text, because monitoring tools parse it.
  */
 import { escapedLine, visibleText } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
@@ -69,20 +69,22 @@ function* hashText(tree: DataTree): Generator<string> {
   if (found !== undefined) yield `${found.zxid.toString(16)}: ${found.digest}\n`
 }
 
-/** What the words look at, and what some of them begin anew. */
+/** The server state that the four-letter words read, and that `crst` and `srst` reset. */
 export interface WordSource {
   readonly status: ServerStatus
   readonly facts: ProcessFacts
   readonly tree: DataTree
   readonly cnxns: readonly ServerCnxn[]
   readonly sessions: SessionTimes
-  /** What ZooKeeper traces in its log where that takes so much. Kept and told; nothing is traced. */
+  /** ZooKeeper's trace mask. Baton stores and reports it, but does not trace anything. */
   readonly trace: { mask: bigint }
 }
 
 interface Word {
   readonly answer: (source: WordSource, argument: Buffer) => WordAnswer
-  /** What a server says that serves nobody; undefined: the answer, as ever. */
+  /**
+   * The answer while the server is not serving clients. If undefined, the normal answer is sent.
+   */
   readonly notServing: string | undefined
 }
 
@@ -96,7 +98,7 @@ function serving(answer: Word['answer'], notServing = NOT_SERVING): Word {
   return { answer, notServing }
 }
 
-/** A word that is to be answered is one row. */
+/** The handler of each four-letter word. */
 const words: Readonly<Record<FourLetterWord, Word>> = {
   conf: serving(({ status }) => conf(status)),
   cons: serving(({ cnxns }) => `${cnxns.map(cnxn => `${cnxnText(cnxn)}\n`).join('')}\n`),
@@ -136,7 +138,7 @@ const words: Readonly<Record<FourLetterWord, Word>> = {
   }),
 }
 
-/** `whitelist` holds words, or `*` for all. */
+/** Answers a four-letter word if `whitelist` contains the word or `*`. */
 export function answerFourLetterWord(
   word: FourLetterWord,
   whitelist: ReadonlySet<string>,

@@ -1,30 +1,30 @@
 /**
- * What becomes of connections while nobody leads. In a short election a client should lose neither
- * its session nor, where it is safe, its connection.
+ * Keeps client connections open during a leader election. In a short election, a client should keep
+ * its session and, if that is safe, its connection.
  *
- * From `begin` to `end` every connection is held: nothing is answered, not even a ping, and
- * requests wait as the bytes they came in. A connection may wait so for the lesser of `holdMs` and
- * a third of its session's time-out, counted from its first unanswered request, and all together
- * may take so many requests and bytes; what goes beyond is closed.
+ * From `begin` to `end`, every connection is held: the server answers nothing, not even pings, and
+ * buffers requests as raw bytes. A connection may wait for `holdMs` or a third of its session
+ * timeout, whichever is less, counted from its first unanswered request. The buffered requests and
+ * bytes of all connections together are limited too. A connection that exceeds a limit is closed.
  *
- * When there is a role again: a connection with a write or sync under way whose outcome did not
- * come with the history is closed, since nobody can tell what became of it, and sending it again
- * might do it twice. Any other that has something to do goes on once the role confirmed its
- * session. One that has nothing to do stays held until it has.
+ * When the server has a role again:
+ * - A connection with a write or sync whose outcome is unknown is closed. Submitting the write
+ *   again could apply it twice.
+ * - Any other connection with pending work resumes after the new role has confirmed its session.
+ * - An idle connection stays held until it has work.
  *
- * A client may have given up a connection without this server learning of it, and take what it sent
- * there for lost; bytes of it may come as late as TCP likes. So none goes on whose session another
- * connection claimed since. Claims under this role are refused by the role. Claims under those
- * before it stand in the history (`Proposer`), and applying one closes the older connection:
- * that is proof as long as this server has every txn since it served last, one by one, and every
- * leader that served since then logs claims. It has not where a snapshot took the place of txns. It
- * is not so where the last leader or this one is a Java server, or where one may have served in
- * between that this server did not follow. Then every connection is closed.
+ * A client may have abandoned a connection without this server noticing, and TCP may still deliver
+ * old requests on it. So a connection must not resume if another connection has claimed its
+ * session. The current role detects claims made during its own term. Earlier claims are txns in the
+ * history (see `Proposer`), and applying such a txn closes the older connection. This works only if
+ * the server has applied every txn since it last served, and every leader since then has logged
+ * claims. So all connections are closed after a snapshot transfer, if the previous or the current
+ * leader is a Java server, or if this server may have missed a leader in between.
  *
- * Watches: those of getData, exists and getChildren hear of all that a DIFF brings as it is applied, and
- * after a SNAP what setWatches would tell. A persistent watch is closed after a SNAP: which changes there
- * were is not known. So is a connection that saw a zxid which the new state has not.
- * `zookeeper-server-election.test.ts` has a case for each.
+ * Standard watches fire for every change in a DIFF. After a SNAP, they fire as they would for
+ * `setWatches`. A connection with a persistent watch is closed after a SNAP, because the individual
+ * changes are unknown. A connection that has seen a zxid beyond the new state is closed too.
+ * `zookeeper-server-election.test.ts` tests each case.
  */
 import type { Cancel, Clock } from '@baton/runtime'
 import type { ServerCnxn } from './server-cnxn.ts'
@@ -37,11 +37,11 @@ export interface HoldOptions {
     readonly holdMs: number
     readonly holdRequestsMax: number
     readonly holdBytesMax: number
-    /** Taken for the time-out where the session is not known yet. */
+    /** The session timeout to assume for a connection that has no session yet. */
     readonly minSessionTimeoutMs: number
   }
   readonly connections: () => Iterable<ServerCnxn>
-  /** The pipeline's role is asked whether a session lives and is still here. */
+  /** The pipeline's role confirms that a session is alive and has not moved. */
   readonly pipeline: RequestPipeline
 }
 
@@ -54,12 +54,12 @@ interface Entry {
 export class HeldConnections {
   readonly #options: HoldOptions
   readonly #entries = new Map<ServerCnxn, Entry>()
-  /** Sessions whose confirmation is under way. */
+  /** The connections that wait for the role to confirm their session, by session id. */
   readonly #revalidating = new Map<bigint, ServerCnxn>()
   #requestCount = 0
   #bytes = 0
   #serving = false
-  /** Of the last role. */
+  /** How the previous role logged session claims, or undefined if it did not. */
   #claims: KeptClaims | undefined
   #isReplaced = false
 
@@ -67,7 +67,7 @@ export class HeldConnections {
     this.#options = options
   }
 
-  /** Nobody leads from here on; the connections are held already. */
+  /** Starts the hold timeouts after the leader is lost. The connections are already held. */
   begin(): void {
     this.#serving = false
     this.#revalidating.clear()
@@ -77,7 +77,7 @@ export class HeldConnections {
     }
   }
 
-  /** Something came, or is to be sent, on a connection that is held. */
+  /** Handles new input or output on a held connection. */
   onActivity(cnxn: ServerCnxn): void {
     if (this.#serving) return this.#confirm(cnxn)
     const entry = this.#startTimeout(cnxn)
@@ -95,19 +95,21 @@ export class HeldConnections {
     }
   }
 
-  /** Connections with requests under way; to be called while those are still known. */
+  /**
+   * Returns the connections with unanswered requests. Call this before their queues are cleared.
+   */
   inDoubt(): readonly ServerCnxn[] {
     return [...this.#options.connections()].filter(
       cnxn => cnxn.isHeld && (cnxn.queue?.length ?? 0) > 0,
     )
   }
 
-  /** A snapshot, or the state on disk, took the place of what was applied txn by txn. */
+  /** Records that a snapshot or a reload from disk has replaced the tree. */
   onReplaced(): void {
     this.#isReplaced = true
   }
 
-  /** There is a role: what was under way for the old one is `inDoubt`. */
+  /** Resumes or closes the held connections. `inDoubt` is the earlier result of `inDoubt()`. */
   end(inDoubt: readonly ServerCnxn[], claims: KeptClaims | undefined): void {
     this.#serving = true
     this.#revalidating.clear()
@@ -116,7 +118,7 @@ export class HeldConnections {
     this.#isReplaced = false
     const doubted = new Set(inDoubt)
     for (const cnxn of [...this.#options.connections()]) {
-      // What is let go on may bring the role to its end.
+      // A resumed connection can submit a request that ends the new role.
       if (!this.#serving) return
       if (!cnxn.isHeld) continue
       const isInDoubt = doubted.has(cnxn)
@@ -130,7 +132,7 @@ export class HeldConnections {
     return claims.historyEpoch <= this.#claims.epoch
   }
 
-  /** `doubt`: why a connection ends where others may know of its session. */
+  /** `doubt` is the reason to close the connection, or undefined if it may resume. */
   #resumeOrClose(cnxn: ServerCnxn, doubt: string | undefined): void {
     this.#forget(cnxn)
     const { session } = cnxn
@@ -152,13 +154,13 @@ export class HeldConnections {
     this.#options.pipeline.role?.revalidate(session.id, session.timeoutMs, true)
   }
 
-  /** The role's verdict: whether the session may go on here. */
+  /** Handles the role's answer to whether the session may continue on this server. */
   onRevalidated(sessionId: bigint, valid: boolean): void {
     const cnxn = this.#revalidating.get(sessionId)
     if (cnxn === undefined) return
     this.#revalidating.delete(sessionId)
     const { session } = cnxn
-    // The client learns it when it comes back.
+    // The client finds out what happened to its session when it reconnects.
     if (!valid || session === undefined) return cnxn.close('its session ended or went elsewhere')
     session.owner = cnxn
     this.#release(cnxn)
@@ -184,7 +186,7 @@ export class HeldConnections {
     this.#entries.delete(cnxn)
   }
 
-  /** The time that a connection may wait begins to run, if it does not yet. */
+  /** Starts the hold timeout of a connection, unless it is already running. */
   #startTimeout(cnxn: ServerCnxn): Entry {
     const known = this.#entries.get(cnxn)
     if (known !== undefined) return known

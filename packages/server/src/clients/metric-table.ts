@@ -1,21 +1,22 @@
 /**
- * Every value that is told of the server, by ZooKeeper 3.9's names and with their meaning: `mntr`,
- * the AdminServer's `monitor` and Prometheus show these rows, each in its own form. Times are in ms.
+ * The table of all server metrics, with the names and meanings of ZooKeeper 3.9. `mntr`, the
+ * AdminServer's `monitor` and the Prometheus endpoint each format these rows in their own way.
+ * Times are in milliseconds.
  */
 import type { ServerStatus } from './server-status.ts'
 import { Distribution, type DistributionSet, type Sizes } from './statistics.ts'
 
-/** What a row of each kind looks at. */
+/** The type of the value for each kind of metric. */
 interface Sources {
   text: string
   counter: number
   gauge: number
-  /** A gauge of which `mntr` always shows a digit behind the dot. */
+  /** A gauge that `mntr` always prints with a decimal point. */
   decimal: number
   summary: Distribution
-  /** A summary of which `mntr` shows quantiles, too. */
+  /** A summary for which `mntr` also prints quantiles. */
   quantiles: Distribution
-  /** Summaries by a key. */
+  /** One summary per key, such as a server id or a namespace. */
   summaries: DistributionSet
   counters: ReadonlyMap<string, number>
   gauges: ReadonlyMap<string, number>
@@ -26,7 +27,7 @@ export interface RowOf<K extends Kind> {
   readonly kind: K
   readonly name: string
   readonly help: string
-  /** undefined: a server in this role has no such value. */
+  /** Reads the value. Returns undefined if the metric does not apply to the server's role. */
   readonly of: (status: ServerStatus) => Sources[K] | undefined
 }
 export type MetricRow = { [K in Kind]: RowOf<K> }[Kind]
@@ -360,7 +361,7 @@ const MEASURED: readonly MetricRow[] = [
 
 const NOTHING = new Distribution()
 
-/** Of what ZooKeeper has and this server has not: told all the same, since dashboards ask for it. */
+/** Defines ZooKeeper metrics that do not apply to Baton. Dashboards expect them, so they are 0. */
 function without(
   why: string,
   names: Partial<Record<'counter' | 'gauge' | 'summary' | 'quantiles', string>>,

@@ -1,14 +1,14 @@
 /**
- * What the server counts about itself (ZooKeeper 3.9 `ServerStats`, `ServerMetrics`): fields, added
- * to on the hot path. What each is called outside, and what it says, is in `metric-table.ts`. Times
- * are in ms.
+ * The server's counters and distributions (ZooKeeper 3.9 `ServerStats`, `ServerMetrics`). They are
+ * plain fields, because the hot path updates them. `metric-table.ts` has their public names and
+ * descriptions. Times are in milliseconds.
  */
 import { ErrorCode, EventType } from '@baton/jute'
 import { operationOf } from '../core/requests/operations.ts'
 import { counterOf, epochOf } from '../core/tree/zxid.ts'
 import { Distribution, DistributionSet, Sizes, Summary } from './statistics.ts'
 
-/** Clients choose the names; more are not told apart. */
+/** Limits the namespaces that are measured, because clients choose their names. */
 const NAMESPACES_MAX = 100
 
 export class ServerMetrics {
@@ -19,29 +19,29 @@ export class ServerMetrics {
   connectionRequestCount = 0
   connectionRejectedCount = 0
   readonly connectionTokenDeficit = new Distribution()
-  /** Ended by the other side, without the end of its session. */
+  /** Connections that the client closed without closing its session. */
   connectionDropCount = 0
-  /** Clients that came back with a session. */
+  /** Attempts of clients to reconnect to an existing session. */
   connectionRevalidateCount = 0
   sessionlessExpiredCount = 0
   staleSessionsExpiredCount = 0
   authFailedCount = 0
   responseBytes = 0
   watchBytes = 0
-  /** Replies and events. */
+  /** The sizes of replies and watch events. */
   responses = new Sizes()
 
   // Requests
   throttledCount = 0
   throttleWaitsCount = 0
-  /** Writes refused, by the first name of their path. */
+  /** The number of writes that a quota refused, by namespace. */
   readonly quotaExceeded = new Map<string, number>()
   readonly latencies = new Summary()
   readonly readLatency = new Distribution()
   readonly updateLatency = new Distribution()
   readonly readsByNamespace = new DistributionSet(NAMESPACES_MAX)
   readonly writesByNamespace = new DistributionSet(NAMESPACES_MAX)
-  /** How many watchers each event of a kind had. */
+  /** The number of watchers that each event notified, by event type. */
   readonly watchersTold = {
     created: new Distribution(),
     deleted: new Distribution(),
@@ -49,20 +49,20 @@ export class ServerMetrics {
     children: new Distribution(),
   }
 
-  // Txns on their way: each time is counted from the leader's clock in the txn.
+  // Replication. Each latency is measured from the leader's timestamp in the txn.
   readonly propagationLatency = new Distribution()
   proposalCount = 0
   commitCount = 0
   readonly quorumAckLatency = new Distribution()
-  /** By server id. */
+  /** The latency of acknowledgements, by server id. */
   readonly ackLatency = new DistributionSet()
-  /** Packets that left together, by server id. */
+  /** The number of packets sent in one batch, by server id. */
   readonly learnerPackets = new DistributionSet()
   proposalsReceivedCount = 0
   commitsReceivedCount = 0
   readonly proposalLatency = new Distribution()
   readonly commitPropagationLatency = new Distribution()
-  /** Of this leadership. */
+  /** The sizes of the proposals since this server became the leader. */
   proposals = new Sizes()
 
   // The ensemble
@@ -70,7 +70,7 @@ export class ServerMetrics {
   digestMismatchCount = 0
   disloyalVoterCount = 0
   revalidateCount = 0
-  /** Learners that were sent what they lacked, or the whole tree. */
+  /** The number of learners synchronized with a DIFF, and with a SNAP. */
   diffCount = 0
   snapCount = 0
   readonly electionTime = new Distribution()
@@ -97,7 +97,7 @@ export class ServerMetrics {
   readonly pauseTime = new Distribution()
 
   readonly #fsyncWarningMs: number
-  /** The last event, while it still goes to one watcher after another. */
+  /** The event that is currently being sent to its watchers. */
   #event: { readonly type: EventType } | undefined
   #eventWatchers = 0
   #syncedZxid: number | undefined
@@ -106,14 +106,14 @@ export class ServerMetrics {
     this.#fsyncWarningMs = fsyncWarningMs
   }
 
-  /** Counts on, and measures nothing: `NullMetricsProvider`. */
+  /** Turns off the distributions for `NullMetricsProvider`. The counters keep counting. */
   mute(): void {
     for (const value of [...Object.values(this), ...Object.values(this.watchersTold)]) {
       if (value instanceof Distribution || value instanceof DistributionSet) value.mute()
     }
   }
 
-  /** All begins anew, as after a start. */
+  /** Resets all metrics to their initial values. */
   reset(): void {
     const fresh: Readonly<Record<string, unknown>> = { ...new ServerMetrics() }
     for (const [name, value] of Object.entries(this)) {
@@ -125,7 +125,7 @@ export class ServerMetrics {
     this.quotaExceeded.clear()
   }
 
-  /** A request of this type was answered. */
+  /** Records the latency of an answered request. */
   onAnswered(type: number, latencyMs: number): void {
     this.latencies.add(latencyMs)
     const kind = operationOf(type)?.kind
@@ -147,12 +147,12 @@ export class ServerMetrics {
     if (code === ErrorCode.throttledOp) this.throttledCount++
   }
 
-  /** A write was refused, since a quota has no room for it. */
+  /** Counts a write in the namespace `name` that a quota refused. */
   onQuotaExceeded(name: string): void {
     this.quotaExceeded.set(name, (this.quotaExceeded.get(name) ?? 0) + 1)
   }
 
-  /** An event went to one of its watchers. */
+  /** Counts a watch event that was sent to one watcher. */
   onEvent(event: { readonly type: EventType }, bytes: number): void {
     this.watchBytes += bytes
     this.#onPacket(bytes)
@@ -161,7 +161,7 @@ export class ServerMetrics {
     this.#eventWatchers++
   }
 
-  /** Nobody else is told of the last event. */
+  /** Records how many watchers the current event has notified. */
   endEvent(): void {
     if (this.#event === undefined) return
     this.#watchersOf(this.#event.type)?.add(this.#eventWatchers)
@@ -177,19 +177,19 @@ export class ServerMetrics {
     return type === EventType.nodeChildrenChanged ? children : undefined
   }
 
-  /** A leader proposed a txn of so many bytes. */
+  /** Counts a proposal of this leader and its size. */
   onProposal(bytes: number): void {
     this.proposalCount++
     this.proposals.add(bytes)
   }
 
-  /** The data was read, and so many txns of the log with it. */
+  /** Records the time that loading the data took, and the number of txns replayed from the log. */
   onStarted(durationMs: number, txnsCount: number): void {
     this.startTime.add(durationMs)
     this.startTxns.add(txnsCount)
   }
 
-  /** A txn was applied, `latencyMs` after its leader made it. */
+  /** Records a txn that was applied `latencyMs` after the leader created it. */
   onDelivered(latencyMs: number, role: string): void {
     this.propagationLatency.add(latencyMs)
     if (role === 'leader') {
@@ -201,13 +201,13 @@ export class ServerMetrics {
     }
   }
 
-  /** A follower was sent a txn. */
+  /** Records a proposal that this follower has received. */
   onProposalReceived(latencyMs: number): void {
     this.proposalsReceivedCount++
     this.proposalLatency.add(latencyMs)
   }
 
-  /** All txns up to `zxid` are durable here. */
+  /** Records a sync of the txn log that made all txns up to `zxid` durable. */
   onLogSynced(zxid: number): void {
     const last = this.#syncedZxid ?? zxid - 1
     this.#syncedZxid = zxid
@@ -220,7 +220,7 @@ export class ServerMetrics {
   }
 }
 
-/** Java's `Double.toString` of a value rounded to four places: at least one digit after the dot. */
+/** Formats a value like Java's `Double.toString`, rounded to four decimal places. */
 export function javaDouble(value: number): string {
   const rounded = Math.round(value * 10_000) / 10_000
   return Number.isInteger(rounded) ? `${rounded}.0` : String(rounded)

@@ -1,11 +1,11 @@
-/** The table of metrics as `mntr` and the AdminServer's `monitor` show it: one number a name. */
+/** Flattens the metrics into name and value pairs for `mntr` and the AdminServer's `monitor`. */
 import { METRICS, type MetricRow } from './metric-table.ts'
 import type { ServerStatus } from './server-status.ts'
 import type { Distribution } from './statistics.ts'
 
 export type MonitorValue =
   | { readonly name: string; readonly value: string | number; readonly isDecimal: false }
-  /** Java has a `double` there. */
+  /** ZooKeeper prints this value as a `double`. */
   | { readonly name: string; readonly value: number; readonly isDecimal: true }
 
 const whole = (name: string, value: string | number): MonitorValue => ({

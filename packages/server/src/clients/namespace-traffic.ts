@@ -1,7 +1,7 @@
 /**
- * Bytes read and written below each first name of a path (ZooKeeper 3.9 `DataTree.updateReadStat`,
- * `updateWriteStat`). Reads are many: the name is looked up only where it is not that of the read
- * before.
+ * Measures the bytes read and written per namespace, which is the first component of a path
+ * (ZooKeeper 3.9 `DataTree.updateReadStat`, `updateWriteStat`). To keep reads fast, the namespace
+ * of the previous read is cached.
  */
 import { OpCode } from '@baton/jute'
 import type { Txn } from '../core/tree/txn.ts'
@@ -10,12 +10,12 @@ import { topNameOf } from './quota-figures.ts'
 import type { Distribution } from './statistics.ts'
 
 const SLASH = 0x2f
-/** In a request: xid, type and the length of the path stand before it. */
+/** The offset of the path in a request, after the xid, the type and the length of the path. */
 const PATH_AT = 12
 const LENGTH_BYTES = 4
 const STAT_BYTES = 68
 
-/** Of a reply, what is neither data nor names. */
+/** The bytes of a reply's body that are neither znode data nor child names, by operation. */
 const AROUND_BYTES: Readonly<Record<number, number>> = {
   [OpCode.exists]: STAT_BYTES,
   [OpCode.getData]: LENGTH_BYTES + STAT_BYTES,
@@ -45,7 +45,7 @@ export class NamespaceTraffic {
     const around = AROUND_BYTES[type]
     if (around === undefined) return
     const pathBytes = readPathLength(payload)
-    // The root is in none.
+    // The root belongs to no namespace.
     if (pathBytes < 2) return
     this.#readsOf(payload, pathBytes)?.add(pathBytes + Math.max(0, bodyBytes - around))
   }
@@ -71,7 +71,7 @@ export class NamespaceTraffic {
       for (const part of txn.body) this.onTxn(part)
       return
     }
-    // A change of an ACL moves no data.
+    // These operations write no data.
     if (txn.type === OpCode.setACL || txn.type === OpCode.check) return
     if (txn.body === undefined || !('path' in txn.body)) return
     const { path } = txn.body

@@ -1,18 +1,18 @@
-/** What the words tell of the process and its system, as ZooKeeper tells it of its JVM. */
+/** Information about the process and the operating system, which ZooKeeper gets from its JVM. */
 
 import type { Metric } from '@baton/runtime'
 
 export type Rows = readonly (readonly [string, string | number])[]
 
 export interface ProcessFacts {
-  /** By the names of Java's system properties. */
+  /** Returns the values for `envi`, under the names of Java's system properties. */
   environment(): Rows
-  /** undefined where the system does not tell. */
+  /** Returns the number of open files and its limit, or undefined if they are unavailable. */
   openFiles(): { readonly openCount: number; readonly maxCount: number } | undefined
-  /** What Prometheus is told of the process, beside the server's own metrics. */
+  /** Returns the Prometheus metrics of the process, such as its memory and CPU time. */
   metrics(): readonly Metric[]
-  /** When a file was written last; undefined: it is not there. */
+  /** Returns the modification time of a file, or undefined if the file does not exist. */
   modifiedMs(path: string): number | undefined
-  /** A directory's absolute path, and the bytes of all files in it and below. */
+  /** Returns the absolute path of a directory and the total size of all files below it. */
   directory(path: string): { readonly path: string; readonly bytes: number }
 }

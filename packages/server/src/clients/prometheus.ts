@@ -1,4 +1,4 @@
-/** What the server tells over HTTP: its metrics for Prometheus, and whether it is well. */
+/** The server's HTTP endpoints for Prometheus metrics and health checks. */
 import { prometheusText } from '@baton/runtime'
 import type { Metric, Sample } from '@baton/runtime'
 import { METRICS, type MetricRow } from './metric-table.ts'
@@ -10,7 +10,7 @@ export interface WebAnswer {
   readonly text: string
 }
 
-/** `path` as a browser asks; a HEAD is answered alike. */
+/** Answers a GET or HEAD request. `path` may include a query string. */
 export function answerWeb(path: string, status: () => ServerStatus): WebAnswer {
   switch (path.replace(/[?#].*/, '')) {
     case '/metrics':
@@ -26,7 +26,7 @@ export function answerWeb(path: string, status: () => ServerStatus): WebAnswer {
   }
 }
 
-/** ZooKeeper's names; those with a text for a value are left out, as there. */
+/** Formats all metrics under ZooKeeper's names. Text values are omitted, as in ZooKeeper. */
 function metricsText(status: ServerStatus): string {
   status.metrics.endEvent()
   const metrics = METRICS.flatMap(row => metricOf(row, status) ?? [])

@@ -1,6 +1,6 @@
 /**
- * Quotas by the first name of their path, as monitors are told of them (ZooKeeper 3.9
- * `QuotaMetricsUtils`). Several below one name are added up.
+ * Computes the quota metrics per namespace (ZooKeeper 3.9 `QuotaMetricsUtils`). Several quotas in
+ * one namespace are added up.
  */
 import type { DataTree } from '../core/tree/data-tree.ts'
 import type { Limit } from '../core/tree/quotas.ts'
@@ -37,7 +37,7 @@ export function quotaFigures({ quotas }: Pick<DataTree, 'quotas'>): QuotaFigures
   return found
 }
 
-/** The first name of a path: ZooKeeper's namespace. */
+/** Returns the first component of a path, which ZooKeeper's metrics call its namespace. */
 export function topNameOf(path: string): string {
   const end = path.indexOf('/', 1)
   return end < 0 ? path.slice(1) : path.slice(1, end)

@@ -5,11 +5,11 @@ const PERIOD_MS = 60_000
 
 interface Told {
   atMs: number
-  /** Since then. */
+  /** The number of writes over the quota since the last warning. */
   count: number
 }
 
-/** Tells people of writes above a quota: once a minute for each, with their number. */
+/** Logs writes that exceed a quota, at most once a minute per quota. */
 export class QuotaWarnings {
   readonly #clock: Pick<Clock, 'now'>
   readonly #logger: Pick<Logger, 'warn'>

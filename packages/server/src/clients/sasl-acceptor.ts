@@ -1,7 +1,7 @@
 /**
- * How clients log in by SASL, and as whom (ZooKeeper 3.9 `ZooKeeperSaslServer`,
- * `SaslServerCallbackHandler`): by the section `Server` of the JAAS file, with Kerberos where that
- * has a principal, else by DIGEST-MD5.
+ * Sets up SASL authentication for clients (ZooKeeper 3.9 `ZooKeeperSaslServer`,
+ * `SaslServerCallbackHandler`). The section `Server` of the JAAS file selects the mechanism:
+ * Kerberos if it has a principal, and otherwise DIGEST-MD5.
  */
 import type { Logger, Random } from '@baton/runtime'
 import { AuthToLocal, DigestMd5Acceptance, KerberosAcceptance, LibGssapi } from '@baton/security'
@@ -9,9 +9,9 @@ import type { Gssapi, SaslAcceptance } from '@baton/security'
 import type { AuthConfig } from '../config/auth-config.ts'
 
 export interface SaslAcceptor {
-  /** For one connection. */
+  /** Starts the SASL exchange of one connection. */
   begin(): SaslAcceptance
-  /** What an ACL has for who logged in. */
+  /** Returns the id that ACLs use for an authenticated user. */
   idOf(user: string): string
 }
 
@@ -19,16 +19,16 @@ interface Options {
   readonly auth: AuthConfig
   readonly random: Random
   readonly logger: Logger
-  /** Absent: the system's. */
+  /** The GSSAPI implementation. The default is the system's library. */
   readonly gssapi?: Gssapi
 }
 
-/** undefined where the configuration has no such login. Rejects with `GssError`, `RangeError`. */
+/** Returns undefined if SASL is not configured. Rejects with `GssError` or `RangeError`. */
 export async function openSaslAcceptor(options: Options): Promise<SaslAcceptor | undefined> {
   const { auth, random, logger } = options
   const { sasl } = auth
   if (sasl === undefined) {
-    // ACLs may name who logged in, and nobody ever will.
+    // ACLs may contain `sasl` entries, but no client could ever match them.
     if (auth.schemes.has('sasl')) logger.warn({}, `no client can log in by SASL: ${whyNone(auth)}`)
     return undefined
   }
@@ -66,7 +66,10 @@ function whyNone({ jaasFile = '', saslSection = 'Server' }: AuthConfig): string 
   return `no JAAS file is named. ${flag} belongs into SERVER_JVMFLAGS, in java.env beside zoo.cfg`
 }
 
-/** The short name by the rules, with the host and the realm behind it that are not to be removed. */
+/**
+ * Returns a function that maps a principal to its ACL id: the short name from the `auth_to_local`
+ * rules, followed by the host and the realm unless the configuration removes them.
+ */
 function idMaker(auth: AuthConfig, defaultRealm: string, logger: Logger): (user: string) => string {
   const { authToLocal: rules, removeHostFromPrincipal, removeRealmFromPrincipal } = auth
   const names = new AuthToLocal({ rules, defaultRealm, isStrict: true })

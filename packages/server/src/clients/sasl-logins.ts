@@ -1,6 +1,7 @@
 /**
- * Logins of clients by SASL (ZooKeeper 3.9 `ZooKeeperServer.processSasl`). Each token is judged aside,
- * perhaps on another thread; what its client sent behind it waits, as it does in ZooKeeper.
+ * Runs the SASL exchange with clients (ZooKeeper 3.9 `ZooKeeperServer.processSasl`). Each token is
+ * evaluated asynchronously, possibly on another thread. The client's later requests wait meanwhile,
+ * as they do in ZooKeeper.
  */
 import { ErrorCode, JuteError, SaslToken } from '@baton/jute'
 import type { Logger, RepeatedWarnings } from '@baton/runtime'
@@ -18,7 +19,7 @@ interface Options {
   readonly logger: Logger
   readonly warnings: RepeatedWarnings
   readonly onFailed: () => void
-  /** Something was answered in a turn that no bytes of a client began. */
+  /** Is called after an asynchronous reply was written, so that the server flushes it. */
   readonly onAnswered: () => void
 }
 
@@ -33,7 +34,7 @@ export class SaslLogins {
     this.#options = options
   }
 
-  /** The client's last token has no answer yet. */
+  /** Whether the client's last token is still being evaluated. */
   isEvaluating(cnxn: ServerCnxn): boolean {
     return this.#evaluating.has(cnxn)
   }
@@ -48,7 +49,7 @@ export class SaslLogins {
       return cnxn.reject('it sent no SASL token that can be read', { error: error.message })
     }
     const { acceptor } = this.#options
-    // As ZooKeeper without a login context.
+    // Without SASL, reply with an empty token, as ZooKeeper does.
     if (acceptor === undefined) return answer(cnxn, xid, undefined)
     const login = this.#logins.get(cnxn) ?? acceptor.begin()
     this.#logins.set(cnxn, login)
@@ -102,12 +103,12 @@ export class SaslLogins {
       return answer(cnxn, xid, undefined)
     }
     const { authFailed, sessionClosedRequireSaslAuth } = ErrorCode
-    // Java's client reads the token whatever the error is, and would try again for ever.
+    // The Java client reads a token even from an error reply. Without one it would retry forever.
     answer(cnxn, xid, undefined, isRequired ? sessionClosedRequireSaslAuth : authFailed)
     cnxn.close('its login by SASL was refused')
   }
 
-  /** Forgets what there is of a login. */
+  /** Releases the SASL state of a connection. */
   onClosed(cnxn: ServerCnxn): void {
     this.#logins.get(cnxn)?.release()
     this.#logins.delete(cnxn)

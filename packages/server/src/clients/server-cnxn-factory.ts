@@ -1,7 +1,7 @@
 /**
- * All connections of the client port (ZooKeeper 3.9 `ServerCnxnFactory`): accepts within limits,
- * closes those that never say which session they want, and at the end of each turn sends what the
- * turn wrote, one write a connection.
+ * Manages all client connections (ZooKeeper 3.9 `ServerCnxnFactory`). It accepts connections up to
+ * the configured limits, and closes those that send no connect request in time. At the end of each
+ * turn of the event loop, it sends each connection's output in a single write.
  */
 import { formatAddress } from '@baton/runtime'
 import type {
@@ -31,7 +31,7 @@ export interface FactoryOptions {
   readonly networks: ServerNetworks
   readonly logger: Logger
   readonly warnings: RepeatedWarnings
-  /** The host's calls but those that the factory takes itself. */
+  /** The callbacks for connections, except those that the factory implements itself. */
   readonly host: Omit<CnxnHost, 'onRejected' | 'onOutput' | 'onSent' | 'onWaiting'>
 }
 
@@ -39,12 +39,12 @@ const REFUSED = 'a connection was refused'
 const ENDED = 'a connection was closed'
 
 export class ServerCnxnFactory {
-  /** Where clients connect, with the port that was really bound. */
+  /** The address of the client port, with the port number that was actually bound. */
   address: Address
-  /** The ports that were really bound; -1: there is none. */
+  /** The port numbers that were actually bound, or -1 for a port that is not open. */
   readonly ports = { plain: -1, secure: -1 }
   readonly #options: FactoryOptions
-  /** Each with the timer by which it must have a session. */
+  /** Each open connection, with the timer that closes it if it gets no session. */
   readonly #cnxns = new Map<ServerCnxn, Cancel>()
   readonly #countByHost = new Map<string, number>()
   readonly #host: CnxnHost
@@ -52,9 +52,9 @@ export class ServerCnxnFactory {
   readonly #unread: UnreadOutput
   #dirty: ServerCnxn[] = []
   #holding = false
-  /** Of the port that the list of servers names. */
+  /** The listener of the main client port, which `reconfig` can move. */
   readonly #listener = new MovableListener<ClientPlace>(place => this.#listenForAll(place))
-  /** Of the one for TLS beside it. */
+  /** The listeners of the separate TLS port. */
   #secureListeners: readonly Listener[] = []
 
   constructor(options: FactoryOptions) {
@@ -86,7 +86,7 @@ export class ServerCnxnFactory {
     this.#options.logger.info({ address: formatAddress(secure) }, 'serving clients by TLS')
   }
 
-  /** Listens at another place from now on. Connections stay. */
+  /** Moves the client port to another address. Existing connections stay open. */
   async move(place: ClientPlace): Promise<void> {
     await this.#listener.move(place)
   }
@@ -174,7 +174,7 @@ export class ServerCnxnFactory {
     this.#options.host.onClosed(cnxn)
   }
 
-  /** Sends what was written since the last call. */
+  /** Sends the output that the connections have buffered since the last call. */
   flush(): void {
     const dirty = this.#dirty
     if (dirty.length === 0) return
@@ -182,14 +182,14 @@ export class ServerCnxnFactory {
     for (const cnxn of dirty) cnxn.flush()
   }
 
-  /** Sessions whose pings may lie unread behind requests in progress. */
+  /** Yields the sessions whose pings may be waiting unread behind requests in progress. */
   *stalledSessions(): Generator<Session> {
     for (const { isStalled, session } of this.#waiting) {
       if (isStalled && session !== undefined) yield session
     }
   }
 
-  /** Lets connections that had to wait go on, where they may. */
+  /** Resumes reading from each paused connection that no longer has to wait. */
   resumeWaiting(): void {
     if (this.#waiting.size === 0) return
     for (const cnxn of [...this.#waiting]) {
@@ -202,18 +202,18 @@ export class ServerCnxnFactory {
     return this.#cnxns.keys()
   }
 
-  /** Holds every connection, and those that come, until each is released. */
+  /** Holds all current and future connections until each one is released. */
   holdAll(): void {
     this.#holding = true
     for (const cnxn of this.#cnxns.keys()) cnxn.hold()
   }
 
-  /** Connections that come are not held any more. */
+  /** Stops holding new connections. */
   stopHolding(): void {
     this.#holding = false
   }
 
-  /** Closes those that have a session or asked for one. */
+  /** Closes the connections that have a session or have requested one. */
   closeSessions(reason: string): void {
     for (const cnxn of [...this.#cnxns.keys()]) {
       if (cnxn.phase === 'connecting' || cnxn.phase === 'established') cnxn.close(reason)

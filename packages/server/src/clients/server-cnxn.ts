@@ -1,21 +1,24 @@
 /**
- * One client's connection (ZooKeeper 3.9 `NIOServerCnxn`): cuts the stream into frames, tells the
- * first bytes apart (a four-letter word or a connect request), and gathers what is to be sent.
+ * One client connection (ZooKeeper 3.9 `NIOServerCnxn`). It recognizes four-letter words, splits
+ * the input into frames, and buffers the output.
  *
- * Life: `new` (no four bytes yet) -> a word, which ends it, or `handshake` (the connect request is
- * not whole yet) -> `connecting` -> `established` -> `closed`. While `connecting`, frames that came
- * early wait in the decoder: a client may pipeline behind its connect request. Replies and watch
- * events of one turn are written into one buffer and leave in one write when the server flushes at
- * the end of the turn.
+ * A connection starts as `new`, until four bytes have arrived. A four-letter word is answered and
+ * closes it. Otherwise the phases are `handshake` (the connect request is incomplete),
+ * `connecting`, `established` and `closed`. A client may pipeline requests after its connect
+ * request, so during `connecting` further frames wait in the decoder. The replies and watch events
+ * of one turn of the event loop go into one buffer, which is sent in a single write at the end of
+ * the turn.
  *
- * While it is held (an election is on) nothing is answered: frames wait as bytes, a connect request
- * among them, and so does the output. Four-letter words are answered all the same.
+ * During an election, the connection is held: input and output are buffered, and nothing is
+ * answered except four-letter words.
  *
- * Bounds: one frame by `jute.maxbuffer`; the output by back-pressure (above the connection's mark
- * no further frame is read until the peer took what is queued) and, for watch events to a peer that
- * never reads, by `outputQueueBytesMax`, where the link is reset. Replies do not count there: those
- * of the reads that waited for a write come all at once, however well the peer reads. What waits
- * for all peers together is bounded by `UnreadOutput`.
+ * Limits:
+ * - `jute.maxbuffer` limits the size of a frame.
+ * - When the socket's buffer is full, no further frame is read until the client has caught up.
+ * - The connection is reset if more than `outputQueueBytesMax` of watch events are unread. Replies
+ *   do not count, because reads that waited for a write are all answered at once, however fast the
+ *   client reads.
+ * - `UnreadOutput` limits the unread output of all connections together.
  */
 import { frame, FrameDecoder, JuteError, Perms, ReplyHeader, Writer, Xid } from '@baton/jute'
 import { WatcherEvent, type ACL, type Id } from '@baton/jute'
@@ -29,36 +32,36 @@ import type { FourLetterWord, WordAnswer } from './first-bytes.ts'
 import type { ServerMetrics } from './metrics.ts'
 import { CnxnStatistics } from './statistics.ts'
 
-/** What a connection asks of its server. */
+/** The settings and callbacks that a connection needs from its server. */
 export interface CnxnHost {
   readonly frameBytesMax: number
   readonly outputQueueBytesMax: number
   readonly aclRules: AclRules
   readonly clock: Pick<Clock, 'now' | 'afterTurn'>
   readonly metrics: ServerMetrics
-  /** The first frame. */
+  /** Handles the first frame, which is the connect request. */
   onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void
-  /** The createSession this connection asked for was applied. */
+  /** Is called when the createSession txn of this connection has been applied. */
   onSessionCreated(cnxn: ServerCnxn): void
-  /** A later frame. */
+  /** Handles each frame after the connect request. */
   onRequest(cnxn: ServerCnxn, payload: Buffer): void
-  /** The text to answer a four-letter word with; `argument` is what `stmk` brings. */
+  /** Returns the answer to a four-letter word. `argument` is the trace mask that follows `stmk`. */
   onFourLetterWord(word: FourLetterWord, argument: Buffer): WordAnswer
-  /** The connection is closed because of what its client did, or may not do. */
+  /** Is called when the server closes the connection for a reason that should be logged. */
   onRejected(cnxn: ServerCnxn, reason: string, fields?: object): void
   /** True while this connection's next frame must wait for requests in progress. */
   mustWait(cnxn: ServerCnxn): boolean
-  /** Frames wait: `resume` is to be called when requests were answered. */
+  /** Is called when the connection pauses. The server must call `resume` after it sends replies. */
   onWaiting(cnxn: ServerCnxn): void
-  /** There is output to flush when the turn ends. */
+  /** Is called when the connection has output to flush at the end of the turn. */
   onOutput(cnxn: ServerCnxn): void
-  /** A held connection has something to do: bytes came, or output waits. */
+  /** Is called when a held connection has new input or output. */
   onHeld(cnxn: ServerCnxn): void
-  /** A turn that a connection's bytes began has ended. */
+  /** Is called after the connection has processed a batch of input. */
   onTurnEnd(): void
-  /** Output was handed to its link. */
+  /** Is called after output has been passed to the socket. */
   onSent(cnxn: ServerCnxn): void
-  /** Of the tree. */
+  /** Returns the zxid of the last txn applied to the tree. */
   lastZxid(): number
   onClosed(cnxn: ServerCnxn): void
 }
@@ -69,51 +72,53 @@ const EMPTY = Buffer.alloc(0)
 const WORD_BYTES = 4
 const TRACE_MASK_BYTES = 8
 const OUTPUT_BYTES_MIN = 128
-/** Output gathered in one turn beyond this is handed to the connection at once. */
+/** Buffered output above this size is sent at once, without waiting for the end of the turn. */
 const OUTPUT_GATHER_BYTES_MAX = 256 * 1024
-/** Then the others go on: a client with hundreds of requests in flight would keep them waiting. */
+/** After this many frames a connection yields, so that one busy client cannot starve the others. */
 const FRAMES_IN_A_ROW_MAX = 64
-/** Length, xid, zxid, err. */
+/** The offset of `err` in a reply, after the length, the xid and the zxid. */
 const ERR_OFFSET = 16
 const REPLY_HEADER_BYTES = 20
 const EVENT_STATE_CONNECTED = 3
 
 export class ServerCnxn implements ClientCnxn {
   readonly remote: Connection['remote']
-  /** The client connected by TLS. */
+  /** Whether the client connected with TLS. */
   isSecure = false
-  /** When it was accepted. */
+  /** The wall time at which the connection was accepted. */
   readonly openedWallMs: number
-  /** The client's identities; its address first. */
+  /** The client's identities. The first one is its IP address. */
   ids: readonly Id[]
   session: Session | undefined
-  /** The session it came back with, until that was confirmed. */
+  /** The id of the session that the client wants to resume, until the leader confirms it. */
   revalidatingId: bigint | undefined
   queue: SessionQueue | undefined
-  /** The client's closeSession was submitted: what comes behind it is dropped. */
+  /** Whether the client has sent closeSession. Later requests are dropped. */
   isEnding = false
-  /** Whether the connect request had the byte of 3.4, so that the response has it too. */
+  /**
+   * Whether the connect request had the `readOnly` byte (ZooKeeper 3.4). The response must match.
+   */
   readOnlyByte = false
   statistics = new CnxnStatistics()
-  /** What its peer had not taken yet when that was looked at last. */
+  /** The number of bytes that the client had not read at the last measurement. */
   unreadBytes = 0
   readonly #connection: Connection
   readonly #host: CnxnHost
   readonly #decoder: FrameDecoder
   #phase: Phase = 'new'
   #firstBytes: Buffer = EMPTY
-  /** Of a long answer to a four-letter word, while the peer takes the last one. */
+  /** The rest of a long answer to a four-letter word, while the socket's buffer is full. */
   #pieces: Iterator<string> | undefined
   #output: Writer | undefined
   #outputSizeHint = OUTPUT_BYTES_MIN
   #replyAt = 0
-  /** Of events since the output was last below its mark. */
+  /** The bytes of watch events written since the socket's buffer last had room. */
   #eventBytes = 0
   #full = false
   #waiting = false
   #decoding = false
   #framesInARow = 0
-  /** Its next frame waits for the next turn. */
+  /** Whether the connection has yielded to other connections until the next turn. */
   #givesWay = false
   #held = false
 
@@ -129,7 +134,7 @@ export class ServerCnxn implements ClientCnxn {
     connection.onData = bytes => this.#onData(bytes)
   }
 
-  /** The session is known to this server alone. */
+  /** Whether the session is a local session, which only this server knows. */
   get isLocal(): boolean {
     return this.session?.isLocal === true
   }
@@ -157,7 +162,9 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.onTurnEnd()
   }
 
-  /** Four bytes decide: words are ASCII, which as a length would be far above any frame. */
+  /**
+   * The first four bytes are a word or a frame length. As a length, a word would be far too large.
+   */
   #onFirstBytes(bytes: Uint8Array): void {
     const all = this.#firstBytes.length === 0 ? bytes : Buffer.concat([this.#firstBytes, bytes])
     if (all.length < WORD_BYTES) {
@@ -188,7 +195,7 @@ export class ServerCnxn implements ClientCnxn {
     this.close('a four-letter word was answered')
   }
 
-  /** Sends one piece a turn, and the next once the peer has taken the last. */
+  /** Sends one piece per turn, and waits while the socket's buffer is full. */
   #answerInPieces(pieces: Iterator<string>): void {
     if (this.#phase === 'closed') return
     const { value, done } = pieces.next()
@@ -213,12 +220,12 @@ export class ServerCnxn implements ClientCnxn {
     this.#decoding = false
   }
 
-  /** Whether its frames and its output wait for the end of an election. */
+  /** Whether input and output are on hold until the end of an election. */
   get isHeld(): boolean {
     return this.#held
   }
 
-  /** Frames or output wait for the end of an election. */
+  /** Whether the connection has buffered input or output. */
   get hasPending(): boolean {
     return this.#output !== undefined || this.#decoder.pendingBytes > 0
   }
@@ -227,17 +234,17 @@ export class ServerCnxn implements ClientCnxn {
     return this.#decoder.pendingBytes + (this.#output?.offset ?? 0)
   }
 
-  /** Requests that wait as bytes. */
+  /** Counts the requests that are buffered and not yet decoded. */
   countPendingRequests(): number {
     return this.#decoder.countPending()
   }
 
-  /** Answers nothing from here on, and takes up no frame. */
+  /** Stops processing frames and sending output until `release` is called. */
   hold(): void {
     this.#held = true
   }
 
-  /** Goes on: sends what was kept, takes up the frames that came. */
+  /** Ends the hold: sends the buffered output and processes the buffered frames. */
   release(): void {
     if (!this.#held || this.#phase === 'closed') return
     this.#held = false
@@ -252,7 +259,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.onHeld(this)
   }
 
-  /** Returns false where the next frame has to wait. */
+  /** Processes one frame. Returns false if the next frame has to wait. */
   #onFrame(payload: Buffer): boolean {
     this.statistics.receivedCount++
     if (this.#phase === 'handshake') {
@@ -289,7 +296,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.onWaiting(this)
   }
 
-  /** Takes up the frames that had to wait, if nothing is in their way any more. */
+  /** Continues with the waiting frames, unless they still have to wait. */
   resume(): void {
     if (this.#phase !== 'established' || this.#held || this.#decoding || !this.#mayGoOn()) return
     this.#readOn()
@@ -303,12 +310,12 @@ export class ServerCnxn implements ClientCnxn {
     if (this.#decoder.pendingBytes > 0) this.#decode(EMPTY)
   }
 
-  /** Waits for requests in progress, or for its peer to read. */
+  /** Whether reading is paused, for example for requests in progress or for a slow client. */
   get isWaiting(): boolean {
     return this.#waiting && this.#phase !== 'closed'
   }
 
-  /** Frames stay unread while requests are in progress, and not since the peer does not read. */
+  /** Whether reading is paused because of the server, and not because the client reads slowly. */
   get isStalled(): boolean {
     return this.isWaiting && !this.#full
   }
@@ -323,7 +330,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.onTurnEnd()
   }
 
-  /** The session is there: answers the connect request and takes up what came behind it. */
+  /** Sends the connect response, and processes the requests that the client has pipelined. */
   establish(response: Uint8Array): void {
     if (this.#phase !== 'connecting') return
     this.#phase = 'established'
@@ -334,7 +341,7 @@ export class ServerCnxn implements ClientCnxn {
 
   onAnswered(xid: number, type: number, latencyMs: number): void {
     const { statistics } = this
-    // The xids below 0 are those of pings, logins and watches.
+    // Pings, authentication and watch requests have negative xids.
     if (xid >= 0) statistics.lastCxid = xid
     statistics.lastType = type
     statistics.lastZxid = this.#host.lastZxid()
@@ -344,7 +351,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.metrics.onAnswered(type, latencyMs)
   }
 
-  /** Answers the connect request with a refusal and closes. */
+  /** Sends a connect response that refuses the session, and closes the connection. */
   refuse(response: Uint8Array, reason: string): void {
     if (this.#phase === 'closed') return
     this.#writer().raw(response)
@@ -371,7 +378,7 @@ export class ServerCnxn implements ClientCnxn {
     return writer
   }
 
-  /** An error has no body, unless `hasBody` says so. */
+  /** Completes the reply that `beginReply` started. An error reply has no body by default. */
   endReply(error: number, hasBody = error === 0): void {
     const writer = this.#output
     if (writer === undefined) return
@@ -388,7 +395,7 @@ export class ServerCnxn implements ClientCnxn {
     if (writer.offset > OUTPUT_GATHER_BYTES_MAX) this.flush()
   }
 
-  /** A watch fired: queues its event, unless the connection may not read the znode it tells of. */
+  /** Queues a watch event, unless the client lacks permission to read the znode. */
   process(event: WatchEvent): void {
     if (this.#phase === 'closed') return
     const { acl } = event
@@ -405,7 +412,7 @@ export class ServerCnxn implements ClientCnxn {
     return skipAcl || permits(acl, Perms.read, this.ids, aclSchemes)
   }
 
-  /** Hands what was gathered to the connection. */
+  /** Passes the buffered output to the socket. */
   flush(): void {
     const output = this.#output
     if (output === undefined) return
@@ -431,7 +438,7 @@ export class ServerCnxn implements ClientCnxn {
     )
   }
 
-  /** Drops what is queued for a peer that does not take it. */
+  /** Resets the connection of a client that does not read, and discards its output. */
   drop(reason: string): void {
     if (this.#phase === 'closed') return
     this.#host.onRejected(this, reason)
@@ -444,7 +451,7 @@ export class ServerCnxn implements ClientCnxn {
     else this.#host.onHeld(this)
   }
 
-  /** Sends what it was answered before it was held or while it was, then closes. */
+  /** Sends the buffered replies even if the connection is held, and then closes it. */
   closeAnswered(reason: string): void {
     this.#held = false
     this.close(reason)
@@ -456,7 +463,7 @@ export class ServerCnxn implements ClientCnxn {
     this.close(reason)
   }
 
-  /** Sends what is queued, unless the connection is held, then closes. */
+  /** Closes the connection. Buffered output is sent first, unless the connection is held. */
   close(reason: string): void {
     if (this.#phase === 'closed') return
     if (this.#held) this.#output = undefined
@@ -466,7 +473,8 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   #onClose(): void {
-    // A client may send its last requests and go without waiting: those that only gave way still count.
+    // A client may send its last requests and disconnect at once. Process the frames that were
+    // waiting only because this connection had yielded to others.
     while (this.#givesWay && !this.#decoding) {
       this.#givesWay = false
       this.resume()
@@ -485,7 +493,7 @@ export class ServerCnxn implements ClientCnxn {
   }
 }
 
-/** A notification's frame; the same for every connection, so made once an event. */
+/** Encodes the frame of a watch event. The result is cached and shared by all its watchers. */
 function encodeEvent({ zxid, type, path }: WatchEvent): Uint8Array {
   const writer = new Writer(REPLY_HEADER_BYTES + 12 + path.length)
   ReplyHeader.write(writer, { xid: Xid.notification, zxid, err: 0 })

@@ -1,4 +1,4 @@
-/** What the four-letter words tell of the server, gathered when one is asked. */
+/** Collects the server's status for the four-letter words, the AdminServer and the metrics. */
 import { BUILD, type Metric } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { ServerMetrics } from './metrics.ts'
@@ -7,62 +7,64 @@ import type { ProcessFacts, Rows } from './process-facts.ts'
 import { quotaFigures, type QuotaFigures } from './quota-figures.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
 
-/** In ZooKeeper's form, since clients parse it: one without a date would call the server ill. */
+/** Tools parse ZooKeeper's version line, and some report the server as unhealthy without a date. */
 const { version, commitDate = '1970-01-01 00:00 UTC' } = BUILD
 /** The protocol and file formats are those of release 3.9.5. */
 export const SERVER_VERSION = `3.9.5-baton-${version}, built on ${commitDate}`
 
-/** What the client side knows of itself. */
+/** The figures that `ZooKeeperServer` itself provides. */
 interface ServerFigures {
-  /** `standalone`, `leader`, `follower`, `observer`, `read-only`; `looking`: it serves nobody. */
+  /** `standalone`, `leader`, `follower`, `observer` or `read-only`, or `looking` without a role. */
   readonly serverState: string
-  /** False while it has no role, and for a leader that leaves clients to the others. */
+  /** False while the server has no role, and for a leader with `leaderServes=no`. */
   readonly isServing: boolean
   readonly tree: DataTree
-  /** Of the whole ensemble, as far as this server knows. */
+  /** The number of sessions in the whole ensemble, as far as this server knows. */
   readonly sessionCount: number
   readonly localSessionCount: number
   readonly outstandingCount: number
   readonly connectionCount: number
-  /** Of a new connection to be refused by chance. */
+  /** The probability that the connection throttle drops a new connection. */
   readonly connectionDropChance: number
   readonly uptimeMs: number
-  /** Since the present role began to serve. */
+  /** The time since the server started serving in its current role. */
   readonly servingMs: number
   readonly metrics: ServerMetrics
 }
 
-/** What the words tell of. */
+/** The complete status of a server. */
 export interface ServerStatus extends ServerFigures {
   readonly version: string
   readonly quotas: QuotaFigures
-  /** Of any process, for Prometheus. */
+  /** The Prometheus metrics of the process, such as its memory and CPU time. */
   readonly processMetrics: readonly Metric[]
   readonly openFiles: ReturnType<ProcessFacts['openFiles']>
   readonly directories: { readonly dataBytes: number; readonly logBytes: number }
-  /** Lines of `conf`, in order. */
+  /** The lines that the four-letter word `conf` prints, in order. */
   readonly configuration: Rows
-  /** Of a member of an ensemble. */
+  /** The status of the ensemble, or undefined for a standalone server. */
   readonly quorum: QuorumStatus | undefined
 }
 
 export interface QuorumStatus {
   readonly votersCount: number
-  /** The servers, one a line, and the version of the list. */
+  /** The quorum configuration as text: one line per server, and the version. */
   readonly membership: string
-  /** Of the one that leads. */
+  /** The leader's figures, or undefined if this server is not the leader. */
   readonly leader: (LeaderStatus & { readonly uptimeMs: number }) | undefined
 }
 
-/** What a leader knows of those that follow. */
+/** The leader's figures about its learners. */
 export interface LeaderStatus {
-  /** All that are connected. */
+  /** The number of connected followers and observers. */
   readonly learnersCount: number
   readonly syncedFollowersCount: number
-  /** Synced followers that are in no list here: they follow while a list of servers is changed. */
+  /**
+   * Followers that are in sync but not in the quorum configuration, as during a reconfiguration.
+   */
   readonly syncedNonVotersCount: number
   readonly syncedObserversCount: number
-  /** Clients' syncs that wait for a commit. */
+  /** The number of `sync` requests that wait for a commit. */
   readonly pendingSyncsCount: number
 }
 
@@ -70,7 +72,7 @@ interface StatusSource {
   readonly config: ServerConfig
   readonly ports: { readonly plain: number; readonly secure: number }
   readonly facts: ProcessFacts
-  /** Of the one that leads. */
+  /** The figures about the learners, or undefined if this server is not the leader. */
   readonly learners: LeaderStatus | undefined
 }
 
@@ -79,7 +81,7 @@ export function serverStatus(figures: ServerFigures, source: StatusSource): Serv
   return {
     ...figures,
     version: SERVER_VERSION,
-    // Getters, since these ask the system, and most words do not want them.
+    // These are getters because they are expensive, and most commands do not need them.
     get openFiles() {
       return source.facts.openFiles()
     },
@@ -128,7 +130,7 @@ function configurationRows(source: StatusSource): Rows {
     ['minSessionTimeout', config.minSessionTimeoutMs],
     ['maxSessionTimeout', config.maxSessionTimeoutMs],
     ['clientPortListenBacklog', config.clientPortListenBacklog],
-    // ZooKeeper standalone says 0 here, though its session ids say 1.
+    // A standalone ZooKeeper reports 0 here, although its session ids contain the server id 1.
     ['serverId', config.quorum?.myId ?? 0],
     ...(config.quorum === undefined ? [] : quorumRows(config.quorum)),
   ]
@@ -139,7 +141,7 @@ function quorumRows({ initLimit, syncLimit, myId, observer, verifier }: QuorumCo
   return [
     ['initLimit', initLimit],
     ['syncLimit', syncLimit],
-    // The only election there is, in ZooKeeper too.
+    // Fast leader election is the only algorithm, in ZooKeeper too.
     ['electionAlg', 3],
     ['electionPort', own?.electionAddress.port ?? -1],
     ['quorumPort', own?.quorumAddress.port ?? -1],

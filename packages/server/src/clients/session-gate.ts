@@ -1,13 +1,14 @@
 /**
- * Who may have which session (ZooKeeper 3.9 `ZooKeeperServer.processConnectRequest`), and when a
- * session is over. Whether a session that a client comes back with still lives is asked of the
- * role: only a leader knows, or a standalone server.
+ * Creates, resumes, refuses and expires sessions (ZooKeeper 3.9
+ * `ZooKeeperServer.processConnectRequest`). When a client reconnects, the server's role checks that
+ * the session is still alive, because only a leader or a standalone server knows that.
  *
- * Expiry runs on a clock of its own: the monotonic clock, less the time in which this process did
- * not run (stopped, swapped out, one very long turn). Without that, a server that was held up for
- * longer than a session's time-out would expire every session on waking, before it had read the
- * pings that wait in its sockets. Its own pause is seen as a timer that fires late. For the same
- * reason a session is not over while its connection is not read, since requests wait for the disk.
+ * Sessions expire by their own clock: the monotonic clock, minus the time during which this process
+ * did not run (it was stopped, swapped out, or busy with one long task). Otherwise a server that
+ * was paused for longer than a session timeout would expire all sessions before it had read the
+ * waiting pings. A timer that fires late reveals such a pause. For the same reason, a session does
+ * not expire while the server does not read its connection because requests are waiting for the
+ * disk.
  */
 import { ConnectRequest, ConnectResponse, ErrorCode, frame } from '@baton/jute'
 import { JuteError, Reader, Writer } from '@baton/jute'
@@ -30,16 +31,16 @@ export interface GateOptions {
   readonly logger: Logger
   readonly config: ServerConfig
   readonly sessions: SessionTracker
-  /** The pipeline's role knows which sessions live. */
+  /** The pipeline's role checks whether a session is alive. */
   readonly pipeline: RequestPipeline
   readonly time: () => TurnTime
-  /** A session's end was submitted, or took place where it is local. */
+  /** Is called after a session has expired. For a global session, closeSession was submitted. */
   readonly onExpired: () => void
-  /** This process did not run for so long. */
+  /** Is called when this process did not run for `pausedMs`. */
   readonly onPaused: (pausedMs: number) => void
-  /** A client came back with a session. */
+  /** Is called when a client tries to resume a session. */
   readonly onReattach: () => void
-  /** Sessions whose connections this server does not read at present. */
+  /** Returns the sessions whose connections the server is currently not reading. */
   readonly stalledSessions: () => Iterable<Session>
 }
 
@@ -47,17 +48,19 @@ const PASSWORD_BYTES = 16
 const CLIENT_IS_AHEAD =
   'it saw a later state than this server has. Where this server is behind the others, it finds one' +
   ' of them; where the service lost its data, it must begin a new session'
-/** A timer this late means the process did not run. */
+/** If a timer fires at least this late, the process counts as having been paused. */
 const PAUSE_MS_MIN = 100
 
 export class SessionGate {
   readonly #options: GateOptions
-  /** Sessions that no other server is to know of. */
+  /** The local sessions, which other servers do not know. */
   readonly #local: SessionTracker
   #nextId: bigint
   #pausedMs = 0
   #cancel: Cancel | undefined
-  /** Connections that came back with a session and wait for the verdict. */
+  /**
+   * The connections that want to resume a session and wait for the role's answer, by session id.
+   */
   readonly #revalidating = new Map<
     bigint,
     { readonly cnxn: ServerCnxn; readonly timeoutMs: number }
@@ -71,14 +74,14 @@ export class SessionGate {
     this.#nextId = initialSessionId(serverId, clock.wallTime())
   }
 
-  /** The sessions' clock. */
+  /** Returns the time on the session clock, which excludes pauses of this process. */
   now(): number {
     return this.#options.clock.now() - this.#pausedMs
   }
 
   /**
-   * Every session that ends by this server's clock has its whole time-out from now on: local ones,
-   * and all of them where this server orders.
+   * Starts expiring sessions, and gives each its full timeout from now on. Every server expires its
+   * local sessions. Only a leader or a standalone server expires the global ones.
    */
   start(): void {
     const { pipeline, sessions } = this.#options
@@ -93,7 +96,7 @@ export class SessionGate {
     this.#options.sessions.stopExpiring()
   }
 
-  /** Looks for expired sessions at each boundary of the tick, where the tracker's buckets end. */
+  /** Schedules the next expiry check for the next tick, where a bucket of the tracker ends. */
   #arm(): void {
     const { clock, config } = this.#options
     const nowMs = this.now()
@@ -105,7 +108,7 @@ export class SessionGate {
       if (lateMs >= PAUSE_MS_MIN) this.#onPause(lateMs)
       let cancelled = false
       this.#cancel = () => (cancelled = true)
-      // Pings that wait in the sockets are read before anybody is found silent.
+      // Read the pings that wait in the sockets before any session is expired.
       clock.afterTurn(() => {
         if (cancelled) return
         this.#expire()
@@ -130,7 +133,7 @@ export class SessionGate {
     onExpired()
   }
 
-  /** The session was heard of. False where it is gone or closing. */
+  /** Extends the timeout of a session. Returns false if the session is closed or closing. */
   touch(session: Session): boolean {
     const tracker = session.isLocal ? this.#local : this.#options.sessions
     return tracker.touch(session, this.now())
@@ -143,7 +146,7 @@ export class SessionGate {
     this.#options.logger.warn(fields, 'this process did not run for a while; sessions get the time')
   }
 
-  /** The first frame of a connection. */
+  /** Handles the first frame of a connection. */
   onConnectRequest(cnxn: ServerCnxn, payload: Uint8Array): void {
     const reader = new Reader(payload)
     let request: ConnectRequest
@@ -160,7 +163,7 @@ export class SessionGate {
     }
     const { lastProcessedZxid } = this.#options.pipeline.tree
     if (request.lastZxidSeen > lastProcessedZxid) {
-      // Serving it would show it an older state than it saw (single system image).
+      // The client must not see an older state than it has seen before (single system image).
       return cnxn.reject(CLIENT_IS_AHEAD, {
         seenZxid: formatZxid(request.lastZxidSeen),
         lastZxid: formatZxid(lastProcessedZxid),
@@ -182,12 +185,12 @@ export class SessionGate {
       this.#attach(cnxn, this.#local.track(id, timeoutMs, this.now()))
       return this.onSessionCreated(cnxn)
     }
-    // In the history once its txn is applied.
+    // The session becomes part of the history when its createSession txn is applied.
     this.#attach(cnxn, sessions.track(id, timeoutMs, this.now()))
     pipeline.createSession(cnxn, timeoutMs, time())
   }
 
-  /** The createSession was applied. */
+  /** Completes the handshake after the createSession txn has been applied. */
   onSessionCreated(cnxn: ServerCnxn): void {
     const { session } = cnxn
     if (session === undefined || session.closing) return this.#refuse(cnxn)
@@ -195,9 +198,10 @@ export class SessionGate {
   }
 
   /**
-   * A wrong password is answered as an expired session is. The connection that has the session is
-   * closed only after the password was found right: ZooKeeper closes it before, so that there
-   * anyone who knows a session's id can disturb it.
+   * Resumes an existing session. A wrong password gets the same response as an expired session.
+   *
+   * The session's old connection is closed only after the password has been verified. ZooKeeper
+   * closes it first, which lets anybody who knows a session id disconnect its client.
    */
   #reattach(cnxn: ServerCnxn, request: ConnectRequest, timeoutMs: number): void {
     const { sessionId, passwd } = request
@@ -209,7 +213,7 @@ export class SessionGate {
       return this.#confirm(cnxn, this.#local.track(sessionId, timeoutMs, this.now()))
     }
     if (this.#readsOnly) {
-      // Nobody here can tell whether it lives.
+      // Without a leader, this server cannot check whether the session is alive.
       return cnxn.reject('this server only reads at present, and does not know all sessions')
     }
     this.#revalidating.set(sessionId, { cnxn, timeoutMs })
@@ -217,21 +221,21 @@ export class SessionGate {
     this.#options.pipeline.role?.revalidate(sessionId, timeoutMs)
   }
 
-  /** Asks a new role for the sessions that the old one gave no verdict on. */
+  /** Asks a new role about the sessions for which the previous role gave no answer. */
   revalidateAgain(): void {
     for (const [sessionId, { timeoutMs }] of [...this.#revalidating]) {
       this.#options.pipeline.role?.revalidate(sessionId, timeoutMs)
     }
   }
 
-  /** The verdict on a session that a client came back with. */
+  /** Handles the role's answer to whether a resumed session is alive. */
   onRevalidated(sessionId: bigint, valid: boolean): void {
     const asked = this.#revalidating.get(sessionId)
     if (asked === undefined) return
     this.#revalidating.delete(sessionId)
     const { cnxn, timeoutMs } = asked
     if (!valid) return this.#refuse(cnxn)
-    // The session's createSession may still be on the way to this server.
+    // This server may not have received the session's createSession txn yet.
     this.#confirm(cnxn, this.#options.sessions.track(sessionId, timeoutMs, this.now()))
   }
 
@@ -242,7 +246,7 @@ export class SessionGate {
     cnxn.establish(this.#response(session, cnxn))
   }
 
-  /** undefined: the session is expired, or never was. */
+  /** Encodes the connect response. Without a session, the response means "session expired". */
   #response(session: Session | undefined, { readOnlyByte }: ServerCnxn): Uint8Array {
     const writer = new Writer()
     ConnectResponse.write(writer, {
@@ -251,19 +255,19 @@ export class SessionGate {
       sessionId: session?.id ?? 0n,
       passwd: session === undefined ? new Uint8Array(PASSWORD_BYTES) : sessionPassword(session.id),
     })
-    // The byte that 3.4 brought, for those who sent it.
+    // The response has the `readOnly` byte of ZooKeeper 3.4 only if the request had it.
     if (readOnlyByte) writer.boolean(this.#readsOnly)
     return frame(writer.finish())
   }
 
-  /** A session is in the history. */
+  /** Records that a session is part of the committed history. */
   commit(id: bigint, timeoutMs: number): void {
     this.#options.sessions.commit(id, timeoutMs, this.now())
   }
 
   /**
-   * A createSession was applied. Of a session that was in the history it is a claim: its client
-   * went to another connection, here or elsewhere, which is confirmed behind this.
+   * Handles an applied createSession txn. If the session already exists, the txn is a claim: the
+   * client has moved to a new connection on any server, so the old connection is closed.
    */
   onCreateSession(id: bigint, timeoutMs: number): void {
     const known = this.#options.sessions.get(id)
@@ -272,7 +276,7 @@ export class SessionGate {
     this.commit(id, timeoutMs)
   }
 
-  /** The session was to be made, and its createSession is no part of the history. */
+  /** Closes the connection of a session whose createSession txn was never committed. */
   drop({ id, cnxn }: Session): void {
     ;(cnxn as ServerCnxn | undefined)?.close('its session did not come to be')
     this.#options.pipeline.commit.forget(id)
@@ -286,18 +290,18 @@ export class SessionGate {
     return this.#local.size
   }
 
-  /** undefined: this server has none, and will have none in its present role. */
+  /** The local sessions, or undefined if the server cannot have any in its current role. */
   get localSessions(): SessionTracker | undefined {
     const mayHave = this.#readsOnly || this.#options.config.quorum?.localSessionsEnabled === true
     return mayHave ? this.#local : undefined
   }
 
-  /** Sessions that were made while this server only read end with that. */
+  /** Ends all local sessions. This is called when the server leaves read-only mode. */
   forgetLocal(): void {
     for (const { id } of [...this.#local.sessions()]) this.end(id)
   }
 
-  /** The session is over: its connection to this server is closed. */
+  /** Removes a session and closes its connection to this server. */
   end(id: bigint): void {
     for (const tracker of [this.#options.sessions, this.#local]) {
       const cnxn = tracker.get(id)?.cnxn as ServerCnxn | undefined
@@ -307,14 +311,15 @@ export class SessionGate {
     this.#options.pipeline.commit.forget(id)
   }
 
-  /** A session of the ensemble; for who prepares requests. */
+  /** Returns a global session. The prepare stage uses this. */
   get(id: bigint): Session | undefined {
     return this.#options.sessions.get(id)
   }
 
   /**
-   * Whether a request of the session may be prepared (ZooKeeper 3.9 `LeaderSessionTracker`): a
-   * local session of another server is taken on trust, since only that one knows it.
+   * Returns an error code unless the session may submit a request (ZooKeeper 3.9
+   * `LeaderSessionTracker`). A local session of another server is always accepted, because only
+   * that server can check it.
    */
   check(id: bigint, owner: object): number {
     const { sessions, config } = this.#options
@@ -326,7 +331,10 @@ export class SessionGate {
     return isOurs ? ErrorCode.sessionExpired : ErrorCode.ok
   }
 
-  /** A local session makes an ephemeral, for which all must know it. False: it may not. */
+  /**
+   * Upgrades a local session to a global one, so that it can own ephemeral znodes. Returns false if
+   * the configuration does not allow upgrades.
+   */
   upgrade(cnxn: ServerCnxn): boolean {
     const { session } = cnxn
     const { config, sessions, pipeline, time } = this.#options
@@ -342,7 +350,7 @@ export class SessionGate {
     return true
   }
 
-  /** A connection is closed: nobody waits for the verdict on its session. */
+  /** Forgets a closed connection that was waiting for its session to be confirmed. */
   onClosed(cnxn: ServerCnxn): void {
     const { revalidatingId } = cnxn
     if (revalidatingId !== undefined && this.#revalidating.get(revalidatingId)?.cnxn === cnxn) {

@@ -1,6 +1,9 @@
-/** What is counted of latencies, sizes and one connection (ZooKeeper 3.9 `AvgMinMaxCounter`, `ServerCnxn`). */
+/**
+ * Statistics of latencies, packet sizes and connections (ZooKeeper 3.9 `AvgMinMaxCounter`,
+ * `ServerCnxn`).
+ */
 
-/** Of values that are never negative. Adding one costs four fields. */
+/** The count, sum, minimum and maximum of values that are never negative. */
 export class Summary {
   count = 0
   sum = 0
@@ -14,7 +17,7 @@ export class Summary {
     if (value > this.#max) this.#max = value
   }
 
-  /** 0 before the first value, as ZooKeeper shows. */
+  /** The smallest value, or 0 before the first value, as in ZooKeeper. */
   get min(): number {
     return this.count === 0 ? 0 : this.#min
   }
@@ -27,7 +30,6 @@ export class Summary {
     return this.count === 0 ? 0 : this.sum / this.count
   }
 
-  /** All begins anew. */
   reset(): void {
     this.count = 0
     this.sum = 0
@@ -36,7 +38,7 @@ export class Summary {
   }
 }
 
-/** Of packets; -1 before the first, as ZooKeeper shows (`BufferStats`). */
+/** The last, smallest and largest packet size. All start at -1, as in ZooKeeper's `BufferStats`. */
 export class Sizes {
   lastBytes = -1
   minBytes = -1
@@ -49,14 +51,14 @@ export class Sizes {
   }
 }
 
-/** Values are told apart down to 1/1024, and to 6 % of their size above 1/64. */
+/** Buckets have a resolution of 1/1024 for small values, and of about 6 % for values above 1/64. */
 const UNIT = 1024
 const STEP_BITS = 4
 const STEPS = 1 << STEP_BITS
 const LARGEST = 2 ** 31 - 1
 const BUCKET_COUNT = (31 - STEP_BITS) * STEPS + STEPS
 
-/** How a distribution was at one time. */
+/** A copy of a distribution's buckets at one point in time. */
 interface Mark {
   readonly atMs: number
   readonly count: number
@@ -68,13 +70,13 @@ const MARK_EVERY_MS = 2 * MINUTE_MS
 const RECENT_MS = 10 * MINUTE_MS
 
 /**
- * A summary that knows its quantiles. ZooKeeper keeps samples of each, which cost it a fifth of its
- * writes (ZOOKEEPER-4289); here a value is counted in the one of 448 buckets that its highest bits
- * name.
+ * A summary that also estimates quantiles. ZooKeeper keeps samples, which costs it a fifth of its
+ * write throughput (ZOOKEEPER-4289). This class uses a histogram of 448 buckets instead, and the
+ * highest bits of a value select its bucket.
  */
 export class Distribution extends Summary {
   readonly #buckets = new Uint32Array(BUCKET_COUNT)
-  /** The oldest first. */
+  /** Earlier copies of the buckets, oldest first. */
   readonly #marks: Mark[] = []
 
   override add(value: number): void {
@@ -84,14 +86,15 @@ export class Distribution extends Summary {
     this.#buckets[bucket] = (this.#buckets[bucket] ?? 0) + 1
   }
 
-  /** Of all values; NaN before the first one. */
+  /** Returns a quantile of all values so far, or NaN if there are none. */
   quantile(share: number): number {
     return this.#quantile(share, this.count, NO_MARK)
   }
 
   /**
-   * Quantiles of the last ten minutes, as Prometheus is told of them, or of as long as somebody has
-   * asked. Whoever asks leaves the mark from which is counted later.
+   * Returns a function that computes quantiles over about the last ten minutes, for Prometheus. The
+   * calls themselves save the copies of the buckets that later calls subtract, so the window is
+   * shorter during the first ten minutes of scraping.
    */
   recently(nowMs: number): (share: number) => number {
     const last = this.#marks.at(-1)
@@ -100,7 +103,7 @@ export class Distribution extends Summary {
     }
     while ((this.#marks[1]?.atMs ?? nowMs) <= nowMs - RECENT_MS) this.#marks.shift()
     const [first = NO_MARK] = this.#marks
-    // One that was left just now has nothing behind it.
+    // A copy that was saved just now would leave an empty window, so use all values instead.
     const from = nowMs - first.atMs < MARK_EVERY_MS ? NO_MARK : first
     return share => this.#quantile(share, this.count - from.count, from)
   }
@@ -122,7 +125,7 @@ export class Distribution extends Summary {
     this.#marks.length = 0
   }
 
-  /** Takes nothing from here on. */
+  /** Ignores all further values. */
   mute(): void {
     this.add = () => {}
   }
@@ -134,14 +137,14 @@ function bucketOf(scaled: number): number {
   return (shift + 1) * STEPS + ((scaled >> shift) & (STEPS - 1))
 }
 
-/** The smallest value of a bucket. */
+/** Returns the smallest value that falls into a bucket. */
 function floorOf(bucket: number): number {
   if (bucket < STEPS) return bucket
   const shift = Math.floor(bucket / STEPS) - 1
   return (STEPS + (bucket % STEPS)) * 2 ** shift
 }
 
-/** Distributions by a key: a server's id, or the first name of a path. */
+/** One distribution per key, such as a server id or a namespace. */
 export class DistributionSet {
   readonly all = new Map<string, Distribution>()
   readonly #keysMax: number
@@ -150,7 +153,7 @@ export class DistributionSet {
     this.#keysMax = keysMax
   }
 
-  /** undefined: there are too many keys already. */
+  /** Returns the distribution of a key, or undefined if a new key would exceed the limit. */
   of(key: string): Distribution | undefined {
     const known = this.all.get(key)
     if (known !== undefined || this.all.size >= this.#keysMax) return known
@@ -163,24 +166,24 @@ export class DistributionSet {
     this.all.clear()
   }
 
-  /** Takes nothing from here on. */
+  /** Ignores all further values. */
   mute(): void {
     this.of = () => undefined
   }
 }
 
-/** Added to with every request; `cons` shows it, and `crst` begins it anew. */
+/** The statistics of one connection. The four-letter word `cons` shows them; `crst` resets them. */
 export class CnxnStatistics {
   receivedCount = 0
   sentCount = 0
-  /** Of the last request that was answered; undefined: none was. */
+  /** The type of the last answered request, or undefined before the first one. */
   lastType: number | undefined
-  /** -1: none but pings and the like. */
+  /** The xid of the last answered request, or -1. Pings and other special requests do not count. */
   lastCxid = -1
   lastZxid = -1
-  /** Monotonic. */
+  /** The time of the last reply, on the monotonic clock. */
   lastAnsweredMs = 0
   lastLatencyMs = 0
-  /** In ms. */
+  /** The request latencies, in milliseconds. */
   readonly latencies = new Summary()
 }

@@ -1,16 +1,17 @@
 /**
- * Bounds what waits for clients that do not read, over all of them: each may have little enough to
- * stay, and thousands together more than there is memory. Those with the most go first.
+ * Limits the total output that clients have not read. Thousands of connections could each stay
+ * below their own limit and still exhaust the memory. The connections with the most unread output
+ * are closed first.
  */
 import type { ServerCnxn } from './server-cnxn.ts'
 
-/** All together may leave so many times as much unread as one. */
+/** The limit for all connections together, as a multiple of the limit for one connection. */
 const CNXNS_FACTOR = 8
 
 export class UnreadOutput {
   readonly #bytesMax: number
   readonly #cnxns: () => Iterable<ServerCnxn>
-  /** Sum of `unreadBytes`: what clients took since they were measured is not seen before it matters. */
+  /** The sum of `unreadBytes`. It may be too high, so it is measured again before any close. */
   #bytes = 0
 
   constructor(cnxnBytesMax: number, cnxns: () => Iterable<ServerCnxn>) {

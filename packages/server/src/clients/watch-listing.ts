@@ -1,18 +1,18 @@
 /**
- * Who watches what. A large server has millions of watches, and ZooKeeper stands still while it
- * lists them; here a list is made piece by piece, and others are served in between. So it is of no
- * single moment.
+ * Lists the watches for `wchc` and `wchp`. A large server has millions of watches, and ZooKeeper
+ * blocks while it lists them. Baton builds the list in small steps and serves clients in between,
+ * so the list is not a consistent snapshot.
  */
 import type { DataTree } from '../core/tree/data-tree.ts'
 import type { ServerCnxn } from './server-cnxn.ts'
 
-/** Yields an empty piece of text where it may go on in a later turn, and returns what it found. */
+/** A long computation. It yields '' wherever the caller may pause it, and returns its result. */
 export type Gathering<T> = Generator<'', T>
 
-/** Looked at in one turn. */
+/** The number of watches that are processed in one turn of the event loop. */
 const PIECE_COUNT = 1000
 
-/** Of data watches, as ZooKeeper lists them. */
+/** Returns the watched paths of each session. As in ZooKeeper, only data watches are listed. */
 export function pathsBySession(tree: DataTree): Gathering<Map<bigint, string[]>> {
   return gather(tree, (path, session) => [session, path])
 }
@@ -37,7 +37,7 @@ function* gather<K, V>(
   return found
 }
 
-/** Each key on a line, and what belongs to it below. */
+/** Yields the listing in pieces: each key on its own line, followed by its indented values. */
 export function* listingText<K, V>(
   gathering: Gathering<Map<K, V[]>>,
   keyText: (key: K) => string,

@@ -1,26 +1,26 @@
 /**
- * The client side of a server, whatever its role (ZooKeeper 3.9 `ZooKeeperServer` and its subclasses):
- * connections, sessions, the pipeline, and the tree they read. Nothing is decided here.
+ * The client-facing part of a server in any role (ZooKeeper 3.9 `ZooKeeperServer` and its
+ * subclasses). It connects the connections, the sessions, the request pipeline and the tree.
  *
- * It serves from `serve` to `suspend`, with the role that orders its clients' writes; what was
- * ordered comes through `deliver`, with a role or without. `ServerDriver` owns it.
- * All its calls are synchronous; what they wrote to clients leaves at `endTurn`.
+ * The server answers clients between `serve` and `suspend`. During that time, a role orders the
+ * writes. Committed txns arrive through `deliver`, with or without a role. `ServerDriver` owns this
+ * object. All calls are synchronous, and their output is sent by `endTurn`.
  *
- * What a server says to its clients, and only after what:
+ * The server gives its clients these guarantees:
+ * - It replies to a write only after the txn is synced and applied. A failed write is a txn too.
+ * - It replies to a read only after all earlier writes of the same session.
+ * - It replies to `sync` only after applying every earlier proposal of any session.
+ * - It sends a watch event before any reply that shows the change.
+ * - It replies to `setWatches` only after the events that the client has missed.
+ * - It confirms a new session only after the createSession txn is synced.
+ * - It reports "session expired" only if the session is closing or closed, or the password is
+ *   wrong.
+ * - It deletes an ephemeral znode only if the client closed its session, or was silent for the
+ *   session timeout while this process was running.
+ * - If the txn log cannot be synced, it sends nothing more and the process exits.
  *
- *   the reply to a write, an error too    its txn is synced and applied; an error is a txn as well
- *   the reply to a read                   every earlier write of the same session was answered
- *   the reply to `sync`                   every write proposed before it, of any session, was applied
- *   anything that shows a change          the watch event of that change was queued on the connection
- *   the reply to `setWatches`             the events it catches up with
- *   the answer to a new session           its createSession is synced
- *   "session expired" (time-out 0)        the session is closing, was closed, or the password is wrong
- *   the end of an ephemeral               the session's time-out passed without a sign of life while
- *                                         this process ran, or its client closed it
- *   nothing more                          the log could not be synced: the process ends
- *
- * `request-pipeline.test.ts`, `zookeeper-server-watches.test.ts`, `-crash.test.ts` (loss of power at any
- * moment) and `-fuzz.test.ts` (any bytes) hold it to that.
+ * `request-pipeline.test.ts` and `zookeeper-server-{watches,crash,fuzz}.test.ts` check these
+ * guarantees.
  */
 import { OpCode } from '@baton/jute'
 import type { TxnHeader } from '@baton/jute'
@@ -57,42 +57,44 @@ import { HERE, SessionTracker } from '../core/tree/session-tracker.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import { looksLikeTtl } from '../core/tree/znode.ts'
 
-/** What a server that orders by itself does with what it ordered. */
+/** The options for a leader or a standalone server, which orders writes itself. */
 export interface ProposerRole extends Pick<
   ProposerOptions,
   'name' | 'claims' | 'onPrepared' | 'onZxidsUsedUp'
 > {
-  /** Of a leader. */
+  /** The ensemble that `reconfig` changes. Only a leader has one. */
   readonly ensemble?: Ensemble
 }
 
 export interface ZooKeeperServerOptions extends OpenedOptions {
-  /** Of a member of an ensemble: how it is configured at present. */
+  /** Returns the current quorum configuration. A standalone server has none. */
   readonly quorum?: (() => QuorumConfig) | undefined
   readonly tree: DataTree
-  /** Of the history the tree stands for: id -> time-out in ms. */
+  /** The sessions that belong to `tree`: the timeout in milliseconds by session id. */
   readonly sessions: ReadonlyMap<bigint, number>
-  /** What waits for the disk: clients are read no further above a bound. */
+  /** Returns the bytes that wait to be synced. Above a limit, the server stops reading requests. */
   readonly unsyncedBytes: () => number
-  /** What a leader knows of its learners. */
+  /** Returns the leader's figures about its learners. */
   readonly learners?: (() => LeaderStatus | undefined) | undefined
-  /** A turn has ended in which requests may have been submitted; its replies are flushed. */
+  /**
+   * Is called after a turn's replies are flushed. Requests may have been submitted in that turn.
+   */
   readonly onTurnEnd: () => void
 }
 
-/** In a connect request: behind version, last zxid and time-out. */
+/** The offset of the session id in a connect request, after the version, zxid and timeout. */
 const SESSION_ID_OFFSET = 16
 
 export class ZooKeeperServer implements Deliveries {
   readonly metrics: ServerMetrics
-  /** Of the whole ensemble. */
+  /** The global sessions of the whole ensemble. */
   readonly sessions: SessionTracker
-  /** Without the tree it begins with, which another may replace. */
+  /** The initial tree is left out, so that it can be freed when another tree replaces it. */
   readonly #options: Omit<ZooKeeperServerOptions, 'tree' | 'sessions'>
   readonly #config: ServerConfig
   readonly #aclRules: AclRules
   readonly #startedMs: number
-  /** Of what clients do wrong. */
+  /** Logs misbehaving clients without repeating the same warning too often. */
   readonly #warnings: RepeatedWarnings
   readonly #quotaWarnings: QuotaWarnings
   readonly #connectionThrottle: ConnectionThrottle
@@ -102,9 +104,9 @@ export class ZooKeeperServer implements Deliveries {
   readonly #containers: ContainerManager
   readonly #logins: SaslLogins
   readonly #traffic: NamespaceTraffic
-  /** undefined: connections do not outlive the role they were served in. */
+  /** Holds connections during elections. If undefined, connections close when the role ends. */
   readonly #held: HeldConnections | undefined
-  /** What ZooKeeper begins with. */
+  /** The trace mask, with ZooKeeper's default value. */
   readonly #trace = { mask: 306n }
   #stopped = false
   #turn: TurnTime | undefined
@@ -146,7 +148,7 @@ export class ZooKeeperServer implements Deliveries {
     this.setSessions(sessions)
   }
 
-  /** Where clients connect, with the port that was really bound. */
+  /** The address of the client port, with the port number that was actually bound. */
   get clientAddress(): Address {
     return this.#factory.address
   }
@@ -155,7 +157,7 @@ export class ZooKeeperServer implements Deliveries {
     return this.#pipeline.tree
   }
 
-  /** undefined while it does not serve. */
+  /** The current role, or undefined while the server is not serving. */
   get role(): ServingRole | undefined {
     return this.#pipeline.role
   }
@@ -165,31 +167,31 @@ export class ZooKeeperServer implements Deliveries {
     return this.role !== undefined
   }
 
-  /** Lets clients connect; they are answered from `serve` on. */
+  /** Opens the client ports. Clients get answers only after `serve` is called. */
   async listen(place: ClientPlace = this.#config): Promise<void> {
     await this.#factory.listen(place)
   }
 
-  /** Lets them connect there from now on. Rejects with a `NetworkError`: then nothing has changed. */
+  /** Moves the client port. If this rejects with a `NetworkError`, the old address stays open. */
   async moveClients(place: ClientPlace): Promise<void> {
     await this.#factory.move(place)
   }
 
-  /** Takes no request any more; what was submitted may still be delivered and answered. */
+  /** Stops accepting requests. Submitted requests may still be committed and answered. */
   stopServing(): void {
     this.#stopped = true
     this.#gate.stop()
     this.#containers.stop()
   }
 
-  /** Closes every connection; sessions live on. */
+  /** Closes the ports and all connections. The sessions stay alive. */
   async stop(reason: string): Promise<void> {
     this.stopServing()
     await this.#factory.stop(reason)
     this.#warnings.stop()
   }
 
-  /** From now on `role` orders requests. The history is applied up to where it begins. */
+  /** Starts serving with `role`. All txns from before that role must already be applied. */
   serve(role: ServingRole): void {
     if (this.role !== undefined) this.suspend('another role begins')
     const inDoubt = this.#held?.inDoubt() ?? []
@@ -210,7 +212,7 @@ export class ZooKeeperServer implements Deliveries {
     this.endTurn()
   }
 
-  /** No synced leader: clients are answered no more until the next `serve`. */
+  /** Stops answering clients until the next `serve`, because the server has lost its role. */
   suspend(reason: string): void {
     const { role } = this
     if (role === undefined) return
@@ -218,7 +220,7 @@ export class ZooKeeperServer implements Deliveries {
     this.#pipeline.closeThrottled()
     this.#gate.stop()
     this.#containers.stop()
-    // What a server that only reads tells its clients, no other server would.
+    // Clients of a read-only server must reconnect, because they were told that it is read-only.
     if (this.#held === undefined || role.name === 'read-only') this.#factory.closeAll(reason)
     if (role.name === 'read-only') this.#gate.forgetLocal()
     if (this.#held === undefined) return
@@ -227,7 +229,7 @@ export class ZooKeeperServer implements Deliveries {
   }
 
   deliver(header: TxnHeader, txn: Txn, request?: Request): void {
-    // What is taken over with a history is not on its way any more.
+    // Txns that arrive during synchronization are old, and would distort the latency metrics.
     if (this.role !== undefined) {
       const latencyMs = Math.max(0, this.#time().wallTimeMs - header.time)
       this.metrics.onDelivered(latencyMs, this.role.name)
@@ -245,7 +247,7 @@ export class ZooKeeperServer implements Deliveries {
     else this.#gate.onRevalidated(sessionId, valid)
   }
 
-  /** All that was applied so far is `tree`, with these sessions: a SNAP or a reload from disk. */
+  /** Replaces the tree and the sessions after a SNAP or a reload from disk. */
   replaceState(tree: DataTree, sessions: ReadonlyMap<bigint, number>): void {
     const old = this.tree
     this.#held?.onReplaced()
@@ -259,7 +261,7 @@ export class ZooKeeperServer implements Deliveries {
     this.setSessions(sessions)
   }
 
-  /** These are the sessions of the history, and no others: id -> time-out in ms. */
+  /** Replaces the global sessions. The map has the timeout in milliseconds by session id. */
   setSessions(sessions: ReadonlyMap<bigint, number>): void {
     for (const session of [...this.sessions.sessions()]) {
       if (!sessions.has(session.id)) this.#gate.end(session.id)
@@ -267,21 +269,21 @@ export class ZooKeeperServer implements Deliveries {
     for (const [id, timeoutMs] of sessions) this.#gate.commit(id, timeoutMs)
   }
 
-  /** Sessions heard of since the last call: for the PING replies of a learner. */
+  /** Returns the sessions that were active since the last call, for a learner's PING reply. */
   takeTouched(): { readonly sessionId: bigint; readonly timeoutMs: number }[] {
-    // Their pings lie unread because of this server, not because they are gone.
+    // These clients may have sent pings that this server has not read yet.
     for (const session of this.#factory.stalledSessions()) this.#gate.touch(session)
     return this.sessions.takeTouched()
   }
 
-  /** Lets connections go on that had to wait, and sends what was written. */
+  /** Resumes the connections that had to wait, and sends all buffered output. */
   endTurn(): void {
     if (this.role !== undefined) this.#pipeline.resumeThrottled(this.#time().nowMs)
     this.#factory.resumeWaiting()
     this.#flush()
   }
 
-  /** Judges requests by the tree as it is at `lastZxid`. */
+  /** Creates the prepare stage, which validates writes against the tree as of `lastZxid`. */
   prepareFor(lastZxid: number, ensemble?: Ensemble): PrepRequestProcessor {
     const { extendedTypesEnabled, reconfigEnabled, frameBytesMax, enforceQuota } = this.#config
     return new PrepRequestProcessor({
@@ -303,7 +305,7 @@ export class ZooKeeperServer implements Deliveries {
     })
   }
 
-  /** The role of a server that orders by itself, from the zxid after `lastZxid` on. */
+  /** Creates the role of a leader or a standalone server. Its first txn follows `lastZxid`. */
   makeProposer(lastZxid: number, { ensemble, ...role }: ProposerRole): Proposer {
     const { clock } = this.#options.runtime
     this.metrics.proposals = new Sizes()
@@ -320,7 +322,7 @@ export class ZooKeeperServer implements Deliveries {
     })
   }
 
-  /** The role of a learner, for one connection to a leader. */
+  /** Creates the role of a follower or an observer, for one connection to a leader. */
   makeLearnerProposer(link: Omit<LearnerProposerOptions, 'deliveries'>): LearnerProposer {
     return new LearnerProposer({ ...link, deliveries: this })
   }
@@ -349,7 +351,7 @@ export class ZooKeeperServer implements Deliveries {
     })
   }
 
-  /** What the four-letter words and the AdminServer may look at. */
+  /** Returns the state that the four-letter words and the AdminServer read. */
   words(): WordSource {
     const { clock } = this.#options.runtime
     const [nowMs, wallTimeMs] = [this.#gate.now(), clock.wallTime()]
@@ -458,7 +460,7 @@ export class ZooKeeperServer implements Deliveries {
     })
   }
 
-  /** Owners of ephemerals that no session is known of, as in files of old servers. */
+  /** Closes unknown sessions that still own ephemeral znodes, as data of old servers may have. */
   #closeUnknownSessions(): void {
     let keptCount = 0
     for (const id of [...this.tree.ephemeralSessions()]) {
@@ -471,7 +473,7 @@ export class ZooKeeperServer implements Deliveries {
     this.#options.runtime.logger.warn({ keptCount }, message)
   }
 
-  /** One reading of the clocks serves all frames of a turn. */
+  /** Returns the time of the current turn. The clocks are read only once per turn. */
   #time(): TurnTime {
     if (this.#turn !== undefined) return this.#turn
     const { clock } = this.#options.runtime
@@ -490,7 +492,7 @@ export class ZooKeeperServer implements Deliveries {
     this.#gate.onConnectRequest(cnxn, payload)
   }
 
-  /** Of the session that a connect request asks for. */
+  /** Returns the kind of session that a connect request asks for. */
   #kindOf(payload: Buffer): SessionKind {
     const end = SESSION_ID_OFFSET + 8
     const isNew = payload.length < end || payload.readBigInt64BE(SESSION_ID_OFFSET) === 0n
@@ -511,7 +513,7 @@ export class ZooKeeperServer implements Deliveries {
     if (type === OpCode.sasl) return this.#logins.onToken(cnxn, payload)
     if (!mayRequest(cnxn, payload, this.#config)) return
     const { session } = cnxn
-    // What comes behind a closeSession, or from a session that expired, is dropped.
+    // Drop requests that follow a closeSession or belong to an expired session.
     if (cnxn.isEnding || session === undefined || !this.#gate.touch(session)) return
     if (type === OpCode.closeSession) cnxn.isEnding = true
     this.#pipeline.onRequest(cnxn, payload, this.#time())
@@ -525,7 +527,7 @@ export class ZooKeeperServer implements Deliveries {
     return this.#pipeline.isFull(queue, this.#options.unsyncedBytes())
   }
 
-  /** Sends what the turn wrote, and lets the driver order what it submitted. */
+  /** Sends the output of this turn, and tells the driver to process the submitted requests. */
   #flush(): void {
     this.#turn = undefined
     this.#factory.flush()

@@ -1,7 +1,7 @@
 /**
- * How clients prove who they are, and what follows from it: the login by SASL, the schemes that an
- * ACL may name, and what is asked of everybody (ZooKeeper 3.9 `AuthenticationHelper`,
- * `ProviderRegistry`, `SaslServerCallbackHandler`).
+ * The settings for authentication: SASL, the schemes that ACLs may use, and the schemes that every
+ * client must use (ZooKeeper 3.9 `AuthenticationHelper`, `ProviderRegistry`,
+ * `SaslServerCallbackHandler`).
  */
 import type { Property } from '@baton/runtime'
 import { AuthToLocal, type ClientIdentity, type ServerIdentity } from '@baton/security'
@@ -10,21 +10,21 @@ import { OWN_SCHEMES } from '../core/tree/acl.ts'
 import type { AuthValues } from './server-settings.ts'
 
 export interface AuthConfig extends AuthValues {
-  /** How clients log in by SASL, known once the JAAS file was read; undefined: they cannot. */
+  /** The server's SASL credentials from the JAAS file. If undefined, clients cannot use SASL. */
   readonly sasl: ServerIdentity | undefined
-  /** How servers log in to each other; undefined: they do not. */
+  /** The credentials for SASL between servers, or undefined if servers do not authenticate. */
   readonly peers:
     | { readonly accepts: ServerIdentity; readonly logsInAs: ClientIdentity }
     | undefined
-  /** That an ACL may name. */
+  /** The schemes that an ACL may use. */
   readonly schemes: ReadonlySet<string>
-  /** One of these must be proven before anything is served; empty: nothing must. */
+  /** A client must authenticate with one of these schemes. If empty, nothing is required. */
   readonly enforcedSchemes: ReadonlySet<string>
-  /** Names that make a super user of who logs in by SASL. */
+  /** The SASL user names that have super user rights. */
   readonly superUsers: ReadonlySet<string>
 }
 
-/** What `authProvider.N` may name: no code is loaded. */
+/** The classes that `authProvider.N` may name, with their schemes. Baton never loads plug-ins. */
 const PROVIDERS: ReadonlyMap<string, string> = new Map(
   ['sasl', 'digest', 'ip', 'x509'].map(scheme => [
     `org.apache.zookeeper.server.auth.${scheme}authenticationprovider`,
@@ -32,16 +32,16 @@ const PROVIDERS: ReadonlyMap<string, string> = new Map(
   ]),
 )
 
-/** Keys of which there may be many. */
+/** Whether the key belongs to a numbered family, such as `authProvider.1` or `superUser.2`. */
 export function isAuthListKey(key: string): boolean {
   return /^(authProvider\.|superUser(\.|$))/.test(key)
 }
 
 interface AuthDraft {
   readonly values: AuthValues
-  /** Those of `isAuthListKey`. */
+  /** The settings whose keys match `isAuthListKey`. */
   readonly listed: readonly Property[]
-  /** Clients may show a certificate, which says who they are. */
+  /** Whether clients can authenticate with a TLS certificate. */
   readonly hasCertificates: boolean
   readonly report: Report
 }

@@ -1,4 +1,4 @@
-/** What is wrong with a configuration file; `problems` holds all of it, in the order of lines. */
+/** An invalid configuration file. `problems` lists all its errors, ordered by line. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
   readonly problems: readonly string[]

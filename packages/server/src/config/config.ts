@@ -1,12 +1,12 @@
 /**
- * zoo.cfg as one checked value (ZooKeeper 3.9 `QuorumPeerConfig`).
+ * Parses and validates zoo.cfg (ZooKeeper 3.9 `QuorumPeerConfig`).
  *
- * Every key Baton reads is a row in `server-settings.ts`, written with or without the prefix
- * `zookeeper.`; what else ZooKeeper knows is in `zookeeper-keys.ts`, refused or warned of; any other
- * key is a typing error, and told as one. All problems are reported at once, each with its line.
+ * Every key that Baton reads is a row in `server-settings.ts`, and may have the prefix
+ * `zookeeper.`. ZooKeeper's other keys are in `zookeeper-keys.ts`, and cause a warning or an error.
+ * Any other key is reported as a typing error. All errors are reported at once, each with its line.
  *
- * The same settings may stand in the flags of ZooKeeper's JVM, which zoo.cfg beats, as there, and
- * behind `baton -D`, which beats both.
+ * The same settings may be given as JVM flags. zoo.cfg overrides the flags, as in ZooKeeper, and
+ * `baton -D` overrides both.
  */
 import { nearest, parseProperties, type Address, type Property } from '@baton/runtime'
 import {
@@ -39,47 +39,47 @@ import { isOfFileOnly, NOT_OFFERED_KEYS, notOffered, type NotOffered } from './z
 
 export { ConfigError } from './config-error.ts'
 
-/** Values of rows that the server takes only in another form. */
+/** The settings that `ServerConfig` contains only in a processed form. */
 type Reworked = 'clientPort' | 'clientPortAddress' | 'metricsProvider' | 'fourLetterWords'
 
-/** The value of each row of `SERVER_KEYS`, and what follows from several of them. */
+/** The values of `SERVER_KEYS`, and the values that are derived from several settings. */
 export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>, Reworked>> {
-  /** Name of the file it was read from, for messages. */
+  /** The path of zoo.cfg. */
   readonly file: string
   readonly dataDir: string
   readonly dataLogDir: string
   readonly clientAddress: Address
-  /** Clients are served on loopback as well: nobody named an address for them. */
+  /** Whether the client port is also open on loopback. This is so if no address is configured. */
   readonly clientsOnLoopback: boolean
   /** The addresses of the TLS port and the metrics port, unless these have their own setting. */
   readonly defaultHosts: Hosts
-  /** Of what other servers may have admitted. */
+  /** The size limit for requests that other servers of the ensemble may have accepted. */
   readonly peerFrameBytesMax: number
   readonly connectionThrottle: ConnectionThrottleValues
   readonly requestThrottle: RequestThrottleValues
   readonly auth: AuthConfig
   readonly tls: TlsConfig
-  /** `*` allows every word that exists. */
+  /** The allowed four-letter words. `*` allows all of them. */
   readonly fourLetterWords: ReadonlySet<string>
-  /** Where Prometheus reads metrics; undefined: nowhere. */
+  /** The first address of the Prometheus endpoint, or undefined if it is disabled. */
   readonly metricsAddress: Address | undefined
-  /** Off with `NullMetricsProvider`: there are counts alone. */
+  /** Whether distributions are measured. With `NullMetricsProvider`, only counters are kept. */
   readonly measures: boolean
-  /** undefined: a standalone server. */
+  /** The settings of the ensemble, or undefined for a standalone server. */
   readonly quorum: QuorumConfig | undefined
-  /** What is not done, or legal and most likely not meant, for people. */
+  /** Messages about settings that are ignored, or that are valid but probably a mistake. */
   readonly warnings: readonly string[]
 }
 
-/** What stands elsewhere than in zoo.cfg. */
+/** The settings that come from outside zoo.cfg. */
 export interface OtherSettings {
-  /** `-D<name>=<value>` of ZooKeeper's JVM. */
+  /** The name and value of each `-D` flag of ZooKeeper's JVM. */
   readonly jvmFlags?: Iterable<readonly [string, string]>
   /** Some JVM flags may be unknown. Problems with TLS and authentication are then only warnings. */
   readonly mayLackFlags?: boolean
-  /** Of `baton -D`. */
+  /** The keys and values given with `baton -D`. */
   readonly overrides?: Iterable<readonly [string, string]>
-  /** The file that `dynamicConfigFile` names. */
+  /** The path and the text of the file that `dynamicConfigFile` names. */
   readonly serverList?: { readonly file: string; readonly text: string } | undefined
 }
 
@@ -87,7 +87,7 @@ const FRAMES = SERVER_KEYS.frameBytesMax
 
 const rows = new Map(SERVER_SETTINGS.map(one => [one.key, one]))
 
-/** Every key there is, but for the names of many. */
+/** The keys that can be suggested for a misspelled key. Key prefixes are not included. */
 const KNOWN_KEYS: ReadonlySet<string> = new Set([
   ...rows.keys(),
   ...NOT_OFFERED_KEYS,
@@ -99,15 +99,15 @@ const KNOWN_KEYS: ReadonlySet<string> = new Set([
   'superUser',
 ])
 
-/** Whether ZooKeeper or Baton has this key, offered here or not. */
+/** Whether ZooKeeper or Baton knows this key, even if Baton does not support it. */
 export function isKnownKey(key: string): boolean {
   const isNamed = rows.has(key) || isServerKey(key) || isAuthListKey(key) || isTlsSetting(key)
   return isNamed || notOffered(key) !== undefined
 }
 
-/** A key with its value, and where it stands. */
+/** A key with its value and its origin. */
 interface Given extends Property {
-  /** Where it is not in zoo.cfg. */
+  /** The origin to show in messages, if the setting does not come from zoo.cfg. */
   readonly from?: string
 }
 type AllGiven = Map<string, Given>
@@ -122,23 +122,23 @@ class Problem extends Error {
 
 interface Draft {
   readonly file: string
-  /** Of the keys that have a row. */
+  /** The settings whose keys have a row in `server-settings.ts`. */
   readonly given: AllGiven
-  /** `jute.maxbuffer`, where zoo.cfg has it. */
+  /** The setting `jute.maxbuffer`, if it is in zoo.cfg and not a JVM flag. */
   readonly peerFrames: AllGiven
   readonly servers: Property[]
-  /** Keys of authentication that may stand there many times. */
+  /** The numbered authentication settings, such as `authProvider.1`. */
   readonly authLists: Property[]
-  /** How TLS is to be, where it is. */
+  /** The TLS options, such as key stores and protocols. */
   readonly tlsSettings: Property[]
   readonly warnings: string[]
-  /** Keys of ZooKeeper that say something, by what is told of them. */
+  /** The unsupported ZooKeeper keys that are set, grouped by their warning. */
   readonly notOffered: Map<NotOffered, string[]>
   readonly unknown: Given[]
   readonly problems: Problem[]
 }
 
-/** Reads a zoo.cfg. `file` is for messages only. Throws `ConfigError` with every problem at once. */
+/** Parses the text of the zoo.cfg at `file`. Throws a `ConfigError` that lists every problem. */
 export function parseZooCfg(text: string, file: string, others: OtherSettings = {}): ServerConfig {
   const draft: Draft = {
     file,
@@ -171,7 +171,7 @@ function plainKey(key: string): string {
   return key.replace(/^zookeeper\./, '')
 }
 
-/** What ZooKeeper's JVM would read; the rest of its flags are no business of ours. */
+/** Records a JVM flag if it is a ZooKeeper setting, and ignores all other flags. */
 function takeFlag(draft: Draft, name: string, value: string): void {
   const key = plainKey(name)
   const from = `JVM flag -D${key === name ? '' : 'zookeeper.'}`
@@ -195,7 +195,7 @@ function takeFlag(draft: Draft, name: string, value: string): void {
 /** The system properties whose names do not start with `zookeeper.`. */
 const FLAGS_WITHOUT_PREFIX = /^(baton|fsync|java|jute|readonlymode|znode)\./
 
-/** Of a key that is there several times the last one counts, as in Java. */
+/** Records a setting. If a key is set several times, the last value wins, as in Java. */
 function take(draft: Draft, { key: written, value, line, from }: Given): void {
   const key = plainKey(written)
   const given = { key, value, line, ...(from && { from }) }
@@ -207,7 +207,7 @@ function take(draft: Draft, { key: written, value, line, from }: Given): void {
   else takeOther(draft, given)
 }
 
-/** The values of these rows; what is wrong with them is gathered. */
+/** Reads the values of one table of settings, and adds any errors to the draft. */
 function read<Rows extends Settings>(
   { problems, warnings }: Draft,
   settings: Rows,
@@ -262,7 +262,9 @@ function wrong({ key, value, line, from = '' }: Given, text: string): Problem {
   )
 }
 
-/** What other files have around a value, and this one has in it, for ZooKeeper as well. */
+/**
+ * Returns a hint if the value includes quotes or a comment, which properties files do not strip.
+ */
 function surplusIn(value = ''): string | undefined {
   if (/\s#/.test(value)) return 'what follows # is read too: a comment has a line of its own'
   if (/^(["']).*\1$/.test(value)) return 'the quotes are read too: write it without them'
@@ -284,7 +286,7 @@ function unknownText({ key, from = '' }: Given): string {
   return `${from}${key}: no such key is known, nothing is done with it${question}`
 }
 
-/** Of each table; where one could not be read, its default. */
+/** Reads all tables of settings. An invalid value is reported and replaced by its default. */
 function valuesOf(draft: Draft) {
   const { given, peerFrames } = draft
   return {
@@ -355,7 +357,10 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
   }
 }
 
-/** `zkServer.sh` asks by srvr and a client that looks for a leader by isro, whatever the list is. */
+/**
+ * Returns the allowed four-letter words. `srvr` is always allowed, because `zkServer.sh status`
+ * uses it. In read-only mode `isro` is too, because clients use it to find a writable server.
+ */
 function fourLetterWords({ values: { server, quorum }, warnings }: Checked): ReadonlySet<string> {
   const listed = server.fourLetterWords.split(',').map(word => word.trim())
   for (const word of listed.filter(one => !['', '*', ...FOUR_LETTER_WORDS].includes(one))) {
@@ -376,7 +381,7 @@ function metricsAddress({ values, warnings }: Checked, defaultHost: string): Add
   return undefined
 }
 
-/** Set, and without the effect that was meant. */
+/** Warns about settings that cannot have the intended effect. */
 function warnOfIdleKeys({ values: { server }, warnings }: Checked): void {
   if (server.auditLogFile !== '' && !server.auditEnabled) {
     warnings.push('baton.server.auditLogFile: nothing is written there; set audit.enable=true')
@@ -407,7 +412,7 @@ function problem(draft: Draft, key: string, text: string): void {
   reporter(draft)(draft.given.get(key)?.line ?? 0, text)
 }
 
-/** The servers, of zoo.cfg or of the file that it names, with the version of that list. */
+/** Reads the quorum configuration and its version from zoo.cfg or from the dynamic file. */
 function serverLines(
   draft: Checked,
   list: OtherSettings['serverList'],
@@ -442,13 +447,13 @@ function serverLines(
   return { lines, version: versionOf(dynamicConfigFile) }
 }
 
-/** ZooKeeper writes each list into a file of its own: `zoo.cfg.dynamic.<version in hex>`. */
+/** Returns the version in the name of a dynamic file, `zoo.cfg.dynamic.<version in hex>`, or 0. */
 function versionOf(path: string): number {
   const hex = /\.([0-9a-f]{1,13})$/i.exec(path)?.[1]
   return hex === undefined ? 0 : Number.parseInt(hex, 16)
 }
 
-/** ZooKeeper binds every interface where no address is given; Baton binds what it was told. */
+/** Without a configured address, ZooKeeper binds every interface. Baton binds only loopback. */
 const DEFAULT_HOST = 'localhost'
 
 function readQuorum(draft: Checked, lines: ServerLines, version: number): QuorumConfig | undefined {
@@ -471,7 +476,7 @@ function readQuorum(draft: Checked, lines: ServerLines, version: number): Quorum
   return quorum
 }
 
-/** Where no port is named for clients without TLS, the one with it is the client port. */
+/** Makes the TLS port the main client port if there is no plain port. Returns whether it did. */
 function takeSecurePort({ values: { server, tls } }: Checked, { servers }: ServerLines): boolean {
   const isNamed = [...servers.values()].some(({ clientAddress }) => clientAddress !== undefined)
   if (server.clientPort !== undefined || isNamed || tls.secureClientPort < 0) return false
@@ -480,7 +485,7 @@ function takeSecurePort({ values: { server, tls } }: Checked, { servers }: Serve
   return true
 }
 
-/** That of a standalone server; which is the one of a member shows its id. */
+/** Returns the client address of a standalone server. For a member, `withMyId` replaces it. */
 function clientAddress(
   draft: Checked,
   lines: ServerLines,
@@ -508,7 +513,7 @@ function clientAddress(
   }
 }
 
-/** -1 means 2 and 20 ticks. */
+/** Returns the bounds of the session timeout. A setting of -1 means 2 ticks and 20 ticks. */
 function sessionTimeouts(
   draft: Checked,
 ): Pick<ServerConfig, 'minSessionTimeoutMs' | 'maxSessionTimeoutMs'> {

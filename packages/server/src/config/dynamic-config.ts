@@ -1,7 +1,7 @@
 /**
- * Where zoo.cfg has its list of servers in a file of its own (`dynamicConfigFile`), ZooKeeper writes a new one
- * with each `reconfig` and names that (3.9 `QuorumPeerConfig.editStaticConfig`). Nothing else of zoo.cfg is
- * touched, and a zoo.cfg without that line not at all.
+ * Saves a changed quorum configuration if zoo.cfg uses `dynamicConfigFile`. As in ZooKeeper 3.9
+ * (`QuorumPeerConfig.editStaticConfig`), each `reconfig` writes a new dynamic file and points that
+ * line of zoo.cfg to it. No other line changes, and a zoo.cfg without that line is never written.
  */
 import { DiskError, parentDirectory, readFile, replaceFile } from '@baton/runtime'
 import type { Disk, Logger } from '@baton/runtime'
@@ -23,7 +23,7 @@ export class DynamicConfig {
     this.#files = files
   }
 
-  /** One after the other: two at once would share the file that zoo.cfg is written to first. */
+  /** Writes the files. Calls run one at a time, because they share a temporary file. */
   rewrite(list: QuorumVerifier): Promise<void> {
     return (this.#written = this.#written.then(() => this.#write(list)))
   }
@@ -34,12 +34,12 @@ export class DynamicConfig {
     if (dynamicConfigFile === undefined) return
     const path = `${stemOf(file, dynamicConfigFile)}.dynamic.${version.toString(16)}`
     try {
-      // Whoever may read zoo.cfg needs the list, too.
+      // Every user who may read zoo.cfg must be able to read the dynamic file too.
       const access = { accessOf: file }
       await replaceFile(disk, path, Buffer.from(text.replace(/version=[0-9a-f]+$/, '')), access)
       const bytes = await readFile(disk, file, FILE_BYTES_MAX)
       if (bytes === undefined) throw new DiskError('ENOENT', file, `${file} is gone`)
-      // As bytes: only the line changes, whatever the encoding of the rest.
+      // Latin-1 preserves every byte, so the other lines stay the same in any encoding.
       const before = Buffer.from(bytes).toString('latin1')
       const after = before.replace(LINE, (_, start: string) => start + escaped(path))
       if (after === before) return
@@ -55,13 +55,16 @@ export class DynamicConfig {
   }
 }
 
-/** A relative name of zoo.cfg must not get into the line: the next start may be from another directory. */
+/**
+ * Returns the dynamic file's path without its suffix. The path must not come from a relative path
+ * of zoo.cfg, because the next start may use another working directory.
+ */
 function stemOf(file: string, dynamicConfigFile: string): string {
   if (file.startsWith('/')) return file
   return `${parentDirectory(dynamicConfigFile)}/${file.replace(/^.*\//, '')}`
 }
 
-/** As a value of a properties file in any encoding. */
+/** Escapes a path for a properties file, so that it is valid in any encoding. */
 function escaped(path: string): string {
   return path.replace(
     /[^ -~]|\\/g,

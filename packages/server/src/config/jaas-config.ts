@@ -1,4 +1,4 @@
-/** What the JAAS file says of logins by SASL: it stands in flags of ZooKeeper's JVM, not in zoo.cfg. */
+/** Reads the SASL credentials from the JAAS file that `java.security.auth.login.config` names. */
 import { readFile, type Disk } from '@baton/runtime'
 import { JaasError, JaasFile, type ServerIdentity } from '@baton/security'
 import { ConfigError } from './config-error.ts'
@@ -7,7 +7,7 @@ import type { ServerConfig } from './config.ts'
 const FILE_BYTES_MAX = 1_048_576
 const SECTION = 'Server'
 
-/** Throws `ConfigError` that names the file. */
+/** Adds the SASL credentials to the configuration. Throws `ConfigError` if the file is invalid. */
 export async function resolveJaas(disk: Disk, config: ServerConfig): Promise<ServerConfig> {
   const { auth } = config
   const { jaasFile = '' } = auth
@@ -34,13 +34,13 @@ export async function resolveJaas(disk: Disk, config: ServerConfig): Promise<Ser
   }
 }
 
-/** The file may have sections of others alone; one that is named must be there. */
+/** Returns the server's credentials. Its section is optional unless `sasl.serverconfig` is set. */
 function serverIdentity(file: JaasFile, auth: ServerConfig['auth']): ServerIdentity | undefined {
   const { saslSection = SECTION, saslSuperPassword } = auth
   if (auth.saslSection === undefined && !file.has(SECTION)) return undefined
   const identity = file.server(saslSection)
   if (identity.kind !== 'digest' || saslSuperPassword === undefined) return identity
-  // It replaces the password of a user `super`, and makes none.
+  // The setting replaces the password of the user `super`, but does not create that user.
   const passwords = new Map(identity.passwords)
   if (passwords.has('super')) passwords.set('super', saslSuperPassword)
   return { ...identity, passwords }

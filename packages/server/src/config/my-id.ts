@@ -1,6 +1,6 @@
 /**
- * Which server of the ensemble this one is. Its id is not in zoo.cfg, which is the same on every
- * host, but in the file `myid` of its data directory.
+ * Determines which member of the ensemble this server is. zoo.cfg is the same on every host, so the
+ * server id comes from the file `myid` in the data directory.
  */
 import { textOfFile } from '@baton/security'
 import { formatAddress, readFile, type Disk } from '@baton/runtime'
@@ -11,12 +11,12 @@ import { bindHost, type QuorumConfig } from './quorum-config.ts'
 import type { QuorumServer, QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 
 const MYID_BYTES_MAX = 1024
-/** First byte of what marks a time to live, where else the id of a session's server stands. */
+/** In an ephemeral owner, the top byte is a server id, and this value marks a TTL znode instead. */
 const TTL_BYTE = 255
 
 /**
- * Reads the id of this server, where the configuration is one of an ensemble. Throws `ConfigError`
- * naming the file `myid`; disk errors as they come.
+ * Reads `myid` and completes the configuration of a member of an ensemble. Throws `ConfigError` if
+ * the file is missing or invalid, and passes disk errors on.
  */
 export async function resolveQuorum(disk: Disk, config: ServerConfig): Promise<ServerConfig> {
   const { quorum } = config
@@ -48,7 +48,9 @@ function decoded(path: string, bytes: Uint8Array): string {
   }
 }
 
-/** What makes the file `myid` of each server; which of them this one is only the reader knows. */
+/**
+ * Returns one shell command per server that creates its `myid`, for the operator to choose from.
+ */
 function commandsOf(verifier: QuorumVerifier, dataDir: string, isMade: boolean): readonly string[] {
   const directory = /^[\w./-]+$/.test(dataDir) ? dataDir : `'${dataDir.replaceAll("'", "'\\''")}'`
   const servers = [...verifier.servers.values()].sort((one, other) => one.sid - other.sid)
@@ -59,7 +61,7 @@ function commandsOf(verifier: QuorumVerifier, dataDir: string, isMade: boolean):
   })
 }
 
-/** The pure half of `resolveQuorum`. Throws `ConfigError` with every problem. */
+/** Completes the configuration for the given server id. Throws `ConfigError` with every problem. */
 export function withMyId(config: ServerConfig, myId: number): ServerConfig {
   const { quorum } = config
   if (quorum === undefined) return config
@@ -106,8 +108,8 @@ function unknownServerText({ file, quorum }: ServerConfig, myId: number): string
 }
 
 /**
- * Where clients reach this server: at the address that is named for them, in its line or by
- * `clientPortAddress`; else where its peers reach it, and on loopback.
+ * Returns the address of the client port. It comes from the server's own line or from
+ * `clientPortAddress`. If neither names a host, the server uses its peer address and loopback.
  */
 function ownClientAddress(
   quorum: QuorumConfig,
@@ -132,7 +134,7 @@ function ownClientAddress(
   return { clientAddress: { host, port: port ?? 0 }, clientsOnLoopback: named === undefined }
 }
 
-/** Whether it names less than every interface. */
+/** Whether the host is a specific address, and not the wildcard for every interface. */
 function isNarrow(host: string | undefined): host is string {
   return host !== undefined && !isWildcard(host)
 }

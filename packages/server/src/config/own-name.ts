@@ -1,7 +1,7 @@
 /**
- * The name by which the other servers know this one, in its own line `server.N`. It may come later
- * than the process: a container is started, then its name is made known. And it may be one of this
- * host alone, as installers write it into /etc/hosts.
+ * Checks the host name in this server's own `server.N` line. In a container, the name may start to
+ * resolve only after the process has started. And installers often map the name to a loopback
+ * address in /etc/hosts, which other servers cannot reach.
  */
 import { NetworkError, sleep, type Runtime } from '@baton/runtime'
 import { isLoopback } from './default-hosts.ts'
@@ -11,7 +11,7 @@ import type { ServerConfig } from './config.ts'
 const RETRY_MS = 1000
 const REMIND_MS = 60_000
 
-/** Resolves once the name resolves; at once where there is none to wait for. */
+/** Waits until the server's own host name resolves. A standalone server does not wait. */
 export async function waitForOwnName(
   { clock, network, logger }: Pick<Runtime, 'clock' | 'network' | 'logger'>,
   { quorum }: ServerConfig,

@@ -1,6 +1,6 @@
 /**
- * What zoo.cfg says of the ensemble (ZooKeeper 3.9 `QuorumPeerConfig`). One voter is a standalone
- * server unless `standaloneEnabled=false`.
+ * The settings of an ensemble in zoo.cfg (ZooKeeper 3.9 `QuorumPeerConfig`). A configuration with a
+ * single voter means a standalone server, unless `standaloneEnabled=false`.
  */
 import type { Address } from '@baton/runtime'
 import { listOf, surplusWeights } from '../core/membership/server-lines.ts'
@@ -10,8 +10,8 @@ import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { PeerAddresses } from '../core/membership/server-line.ts'
 
 /**
- * A member of an ensemble. Limits of time in ticks are `initLimit` and `syncLimit` alone; whether
- * this server observes is `observer`, since its server line wins over `peerType`, as in ZooKeeper.
+ * The configuration of a member of an ensemble. `initLimit` and `syncLimit` are in ticks. Use
+ * `observer` instead of `peerType`, because the `server.N` line takes precedence, as in ZooKeeper.
  */
 export interface QuorumConfig extends Omit<QuorumValues, 'initLimit' | 'syncLimit'> {
   readonly initLimit: number
@@ -21,10 +21,10 @@ export interface QuorumConfig extends Omit<QuorumValues, 'initLimit' | 'syncLimi
   /** Whether this server is an observer; false until its id is known. */
   readonly observer: boolean
   readonly verifier: QuorumVerifier
-  /** What `clientPort` and `clientPortAddress` say. */
+  /** The values of `clientPort` and `clientPortAddress`. */
   readonly clientPort: number | undefined
   readonly clientHost: string | undefined
-  /** What the `server.N` lines say of it: a port, perhaps with a host. */
+  /** The client port and the optional client host from each `server.N` line, by server id. */
   readonly clientAddresses: ReadonlyMap<number, ClientPart>
 }
 
@@ -34,8 +34,8 @@ interface ClientPart {
 }
 
 /**
- * Where this server listens for its peers: as configured, never wider than asked. `own`: one of its addresses,
- * else the first in zoo.cfg.
+ * Returns the addresses on which this server listens for its peers. `own` selects one of the
+ * server's addresses, and defaults to the first one in zoo.cfg.
  */
 export function quorumBindAddresses(
   quorum: QuorumConfig,
@@ -50,7 +50,7 @@ export function quorumBindAddresses(
   return { quorum: bind(quorumAddress), election: bind(electionAddress) }
 }
 
-/** `0.0.0.0` is every interface, by IPv6 as well. */
+/** Returns the host to bind. `0.0.0.0` means every interface, including IPv6. */
 export function bindHost({ quorumListenOnAllIPs }: QuorumValues, host: string): string {
   return quorumListenOnAllIPs ? '0.0.0.0' : host
 }
@@ -63,7 +63,7 @@ interface QuorumDraft {
   readonly values: QuorumValues
   /** Every key that is set, with its line. */
   readonly given: ReadonlyMap<string, { readonly line: number }>
-  /** Of the list of servers: 0, but where ZooKeeper changed it while it ran. */
+  /** The version of the quorum configuration. It is 0 unless it comes from a dynamic file. */
   readonly version: number
   readonly clientPort: number | undefined
   readonly clientHost: string | undefined
@@ -71,7 +71,7 @@ interface QuorumDraft {
   readonly report: Report
 }
 
-/** undefined: a standalone server, or a problem was reported. */
+/** Returns the ensemble's settings, or undefined for a standalone server or after an error. */
 export function quorumOf(draft: QuorumDraft): QuorumConfig | undefined {
   const { lines, values, given, report, version } = draft
   const all = [...lines.servers.values()]

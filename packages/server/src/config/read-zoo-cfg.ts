@@ -1,4 +1,7 @@
-/** Reads a zoo.cfg with all that belongs to it: the list of servers, `myid`, flags of the JVM. */
+/**
+ * Reads zoo.cfg and the files that belong to it: the dynamic configuration, `myid`, the scripts
+ * with JVM flags, and the JAAS file.
+ */
 import {
   DiskError,
   parentDirectory,
@@ -14,17 +17,20 @@ import { resolveJaas } from './jaas-config.ts'
 import { resolveQuorum } from './my-id.ts'
 
 export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
-  /** Of the process: what `zkServer.sh` takes from it counts. Default: none. */
+  /** The environment of the process, which may contain JVM flags. The default is empty. */
   readonly environment?: Readonly<Record<string, string | undefined>>
   /** Runs the scripts beside zoo.cfg if they need a shell. Only the server itself passes this. */
   readonly exec?: Exec
-  /** Of another host: `myid` is not looked for, and a list of servers beside it, too. */
+  /**
+   * Whether the file is a copy from another host. Then `myid` and the JAAS file are not read, and
+   * the dynamic configuration file is first looked for beside the copy.
+   */
   readonly isCopy?: boolean
 }
 
 const FILE_BYTES_MAX = 1_048_576
 
-/** Throws `ConfigError` with every problem, or the disk's own error. */
+/** Returns the complete configuration. Throws `ConfigError` with every problem, or `DiskError`. */
 export async function readZooCfg(
   disk: Disk,
   file: string,
@@ -73,13 +79,13 @@ async function readServerList(
   throw new ConfigError(file, [`line ${line.line}: dynamicConfigFile=${line.value}: no such file`])
 }
 
-/** undefined: there is no such file. */
+/** Returns the text of a file, or undefined if the file does not exist. */
 async function readText(disk: Disk, path: string): Promise<string | undefined> {
   const bytes = await readFile(disk, path, FILE_BYTES_MAX)
   return bytes && decodeText(bytes)
 }
 
-/** By its byte order mark; without one UTF-8, or else Latin-1, which Java takes. */
+/** Decodes text by its byte order mark, or else as UTF-8. Invalid UTF-8 is read as Latin-1. */
 function decodeText(bytes: Uint8Array): string {
   const [first, second] = bytes
   if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le').decode(bytes)

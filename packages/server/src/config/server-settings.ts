@@ -1,6 +1,6 @@
 /**
- * Every key that the server reads in zoo.cfg, one row each. What else ZooKeeper knows is in
- * `zookeeper-keys.ts`. Rows without `fileOnly` may be flags of ZooKeeper's JVM, too.
+ * The table of all keys that the server reads from zoo.cfg. ZooKeeper's other keys are in
+ * `zookeeper-keys.ts`. A key without `fileOnly` may also be given as a JVM flag.
  */
 import { bytes, each, flag, ms, row, text, whole, word } from '@baton/runtime/settings'
 import type { Setting, ValuesOf, ValueType } from '@baton/runtime/settings'
@@ -21,13 +21,13 @@ const MIB = 1024 * 1024
 const PORT = whole(0, 65_535)
 const TICKS = whole(1)
 
-/** Only told of: a write is always synced. */
+/** `forceSync=no` only causes a warning, because Baton always syncs its writes. */
 const forceSync: ValueType<boolean> = {
   unit: 'yes, no',
   read: text => !/^(no|false)$/i.test(text),
 }
 
-/** Java's name of it, as OpenSSL has it. */
+/** Converts Java's name of a hash algorithm to OpenSSL's name. */
 const digestAlgorithm: ValueType<string> = {
   unit: '',
   read(text) {
@@ -57,11 +57,11 @@ export const SERVER_KEYS = {
       tickTimeMs: row('tickTime', ms(1), 3000),
       minSessionTimeoutMs: row('minSessionTimeout', parsedInt(-1, 'ms'), -1),
       maxSessionTimeoutMs: row('maxSessionTimeout', parsedInt(-1, 'ms'), -1),
-      /** Per client IP address; 0 is no limit. */
+      /** The limit of connections per client IP address. 0 means no limit. */
       maxClientCnxns: row('maxClientCnxns', parsedInt(), 60),
       clientPortListenBacklog: row('clientPortListenBacklog', parsedInt(-1), -1),
       snapRetainCount: row('autopurge.snapRetainCount', parsedInt(), 3),
-      /** 0: snapshots and logs are never purged. */
+      /** With 0, old snapshots and txn logs are never purged. */
       purgeIntervalHours: row('autopurge.purgeInterval', parsedInt(), 0),
       reconfigEnabled: row('reconfigEnabled', flag, false),
     },
@@ -69,37 +69,34 @@ export const SERVER_KEYS = {
   ...each(
     { fileOnly: true, since: '0.2' },
     {
-      /** Where the list of servers stands, if not in zoo.cfg. */
+      /** The file with the `server.N` lines, if they are not in zoo.cfg. */
       dynamicConfigFile: row('dynamicConfigFile', text),
       metricsProvider: row('metricsProvider.className', text),
-      /** As it is set. */
+      /** The configured host of the metrics port. `metricsAddress` has the effective one. */
       metricsHost: row('metricsProvider.httpHost', text),
       metricsPort: row('metricsProvider.httpPort', PORT, 7000),
-      /** Prometheus is told of memory, threads and the like, too. */
+      /** Whether Prometheus also gets metrics of the process, such as memory and threads. */
       metricsOfProcess: row('metricsProvider.exportJvmInfo', booleanProperty, true),
     },
   ),
-  /** Off: a directory that is missing is not made. */
+  /** Whether the server creates missing data directories. */
   dataDirAutocreate: row('datadir.autocreate', booleanProperty, true, { since: '0.2' }),
-  /** Over all addresses; 0 is no limit. */
+  /** The limit of connections from all clients together. 0 means no limit. */
   maxCnxns: row('maxCnxns', intProperty(), 0),
-  /** Writes in progress above which connections with a request in progress are read no more. */
+  /** With this many requests in progress, the server pauses the connections that have any. */
   globalOutstandingMax: row('globalOutstandingLimit', intProperty(1), 1000),
-  /**
-   * Of a request, and of what a txn may be made of. It may be far above its default, not above what
-   * one buffer should ever take.
-   */
+  /** The largest size of a request. The upper bound keeps a single buffer reasonably small. */
   frameBytesMax: row('jute.maxbuffer', bytesProperty(1024, 256 * MIB), 0xfffff),
   snapCount: row('snapCount', intProperty(2), 100_000),
   snapSizeBytesMax: row('snapSizeLimitInKb', inBytes(intProperty(-1)), 4_194_304),
   preAllocBytes: row('preAllocSize', inBytes(orDefault(whole())), 65_536),
-  /** Below 0: no limit. */
+  /** A negative value means no limit. */
   txnLogBytesMax: row('txnLogSizeLimitInKb', inBytes(intProperty(-1)), -1),
   fsyncWarningMs: row('fsync.warningthresholdms', msProperty(), 1000),
   sessionlessTimeoutMs: row('nio.sessionlessCnxnTimeout', msProperty(1), 10_000),
   containerCheckIntervalMs: row('znode.container.checkIntervalMs', msProperty(1), 60_000),
   containerDeletesPerMinuteMax: row('znode.container.maxPerMinute', intProperty(1), 10_000),
-  /** 0: a container that never had a child is kept. */
+  /** With 0, a container that never had a child is never deleted. */
   containerNeverUsedMs: row('znode.container.maxNeverUsedIntervalMs', msProperty(), 0),
   outputQueueBytesMax: row('baton.server.outputQueueBytesMax', bytes(MIB), 64 * MIB),
   fsync: row('forceSync', forceSync, 'yes'),
@@ -107,14 +104,14 @@ export const SERVER_KEYS = {
   skipAcl: row('skipACL', yesOrNo('no'), 'no'),
   snapshotCompression: row('snapshot.compression.method', compression, 'none', { since: '0.2' }),
   trustEmptySnapshot: row('snapshot.trust.empty', booleanProperty, false),
-  /** Whether snapshots have a digest of the tree: Java reads them with the same setting alone. */
+  /** Whether snapshots contain a digest. ZooKeeper needs the same setting to read them. */
   treeDigestEnabled: row('digest.enabled', booleanProperty, true, { since: '0.2' }),
   auditEnabled: row('audit.enable', booleanProperty, false, { since: '0.2' }),
-  /** Empty: the server's own log. */
+  /** If this is empty, audit events go to the server's own log. */
   auditLogFile: row('baton.server.auditLogFile', text, '', { since: '0.2', unit: 'path' }),
-  /** Whether hard quotas refuse writes. */
+  /** Whether writes that exceed a hard quota are refused. */
   enforceQuota: row('enforceQuota', booleanProperty, false, { since: '0.2' }),
-  /** `user:base64(hash)` of the super user. */
+  /** The credentials of the super user, as `user:base64(hash)`. */
   superDigest: row('DigestAuthenticationProvider.superDigest', text),
   fourLetterWords: row('4lw.commands.whitelist', text, 'srvr'),
   ...each(
@@ -123,10 +120,10 @@ export const SERVER_KEYS = {
       adminEnabled: row('admin.enableServer', exactFlag('false'), true),
       adminHost: row('admin.serverAddress', text, '127.0.0.1'),
       adminPort: row('admin.serverPort', orDefault(intProperty(0, 65_535)), 8080),
-      /** The path that the AdminServer's commands stand below. */
+      /** The URL prefix of the AdminServer's commands. */
       adminUrl: row('admin.commandURL', text, '/commands'),
       adminIdleTimeoutMs: row('admin.idleTimeout', msProperty(), 30_000),
-      /** Between two snapshots that somebody asks for. */
+      /** The interval that limits how often `snapshot` and `restore` may run. */
       adminRateLimitMs: row('admin.rateLimiterIntervalInMS', orDefault(ms()), 300_000),
       adminSnapshotEnabled: row('admin.snapshot.enabled', booleanProperty, true),
       adminRestoreEnabled: row('admin.restore.enabled', booleanProperty, true),
@@ -135,7 +132,7 @@ export const SERVER_KEYS = {
   serverId: row('baton.server.serverId', whole(0, 254), 1),
 }
 
-/** Of connections: tokens that each takes, and that come back. */
+/** The settings of the token bucket that limits the rate of new connections. */
 export const CONNECTION_THROTTLE_KEYS = each(
   { since: '0.2' },
   {
@@ -165,17 +162,17 @@ export const CONNECTION_THROTTLE_KEYS = each(
   },
 )
 
-/** Of requests in progress. */
+/** The settings that limit the requests in progress. */
 export const REQUEST_THROTTLE_KEYS = each(
   { since: '0.2' },
   {
-    /** 0: no limit. */
+    /** The limit of requests in progress. 0 means no limit. */
     requestsMax: row('request_throttle_max_requests', intProperty(), 0),
-    /** 0: for as long as it takes. */
+    /** How long a throttled request may wait. 0 means no limit. */
     waitMsMax: row('throttled_op_wait_time', msProperty(), 0),
-    /** Above it a request is large; below 1: none is. */
+    /** A request above this size counts as large. A value below 1 turns this off. */
     largeBytesMin: row('largeRequestThreshold', bytesProperty(-1), -1),
-    /** Of all large ones together. */
+    /** The limit for the total size of all large requests in progress. */
     largeBytesMax: row('largeRequestMaxBytes', orDefault(bytesProperty(1)), 100 * MIB),
   },
 )
@@ -220,7 +217,7 @@ export const AUTH_KEYS = {
     { since: '0.2' },
     {
       jaasFile: row('java.security.auth.login.config', text),
-      /** Java's own name for what the environment calls KRB5_CONFIG. */
+      /** The path of krb5.conf. This is Java's equivalent of the variable KRB5_CONFIG. */
       krb5File: row('java.security.krb5.conf', text),
       saslSection: row('sasl.serverconfig', text),
       saslSuperPassword: row('SASLAuthenticationProvider.superPassword', text),
@@ -278,7 +275,9 @@ export type QuorumValues = ValuesOf<typeof QUORUM_KEYS>
 export type AuthValues = ValuesOf<typeof AUTH_KEYS>
 export type TlsValues = ValuesOf<typeof TLS_KEYS>
 
-/** The list of them all: `baton check` and deploy/settings.md come from it. */
+/**
+ * All settings of the server. `baton check` uses this list, and deploy/settings.md must match it.
+ */
 export const SERVER_SETTINGS: readonly Setting[] = [
   SERVER_KEYS,
   CONNECTION_THROTTLE_KEYS,

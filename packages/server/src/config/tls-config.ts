@@ -1,6 +1,6 @@
 /**
- * TLS for clients and between servers (ZooKeeper 3.9 `QuorumPeerConfig`, `X509Util`). Where the keys
- * come from stands in the settings that `readZooKeeperTls` reads.
+ * The TLS configuration for clients and between servers (ZooKeeper 3.9 `QuorumPeerConfig`,
+ * `X509Util`). `readZooKeeperTls` parses the options, such as the key stores.
  */
 import type { Address, Property } from '@baton/runtime'
 import {
@@ -13,22 +13,22 @@ import type { Hosts } from './default-hosts.ts'
 import type { TlsValues } from './server-settings.ts'
 
 export interface TlsConfig extends TlsValues {
-  /** `clientAddress` is that of the port with TLS: there is no other. */
+  /** Whether there is no plain client port. `clientAddress` is then the address of the TLS port. */
   readonly isSecureOnly: boolean
-  /** undefined: no port takes clients by TLS. */
+  /** The TLS options for clients, or undefined if no client port uses TLS. */
   readonly clients: TlsSettings | undefined
-  /** undefined: servers speak without TLS, and take no other. */
+  /** The TLS options between servers, or undefined if servers neither use nor accept TLS. */
   readonly peers: TlsSettings | undefined
 }
 
 const SETTINGS: ReadonlySet<string> = new Set([...ZOOKEEPER_TLS_KEYS, 'fips-mode'])
 
-/** Keys that say how, once TLS is on. */
+/** Whether the key is a TLS option, which matters only if TLS is enabled. */
 export function isTlsSetting(key: string): boolean {
   return SETTINGS.has(key)
 }
 
-/** Node, as Java, believes all public authorities where none is named. */
+/** Without a trust store, Node trusts all public certificate authorities, as Java does. */
 const ANYBODY = 'whoever has a certificate of a public authority would be let in; name the store'
 const TRUST_MISSING: Readonly<Record<TlsPeers, string>> = {
   clients: `ssl.trustStore.location is missing: ${ANYBODY}, or set ssl.clientAuth=none`,
@@ -37,7 +37,7 @@ const TRUST_MISSING: Readonly<Record<TlsPeers, string>> = {
 
 interface TlsDraft {
   readonly values: TlsValues
-  /** Those of `isTlsSetting`. */
+  /** The settings whose keys match `isTlsSetting`. */
   readonly listed: readonly Property[]
   readonly report: (line: number, text: string) => void
   readonly warn: (text: string) => void

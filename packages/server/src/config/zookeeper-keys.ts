@@ -1,20 +1,21 @@
 /**
- * Settings of ZooKeeper 3.4 to 3.9 that this server does not have. With those of
- * `server-settings.ts` they are every key there is, so that any other is a typing error.
+ * The keys of ZooKeeper 3.4 to 3.9 that Baton does not support. Together with `server-settings.ts`,
+ * this is the complete list, so any other key is a typing error.
  *
- * What would leave something unprotected is refused; the rest is told in one warning a group. A
- * value that asks for nothing passes.
+ * If ignoring a key would be unsafe, the server refuses to start or turns off the affected feature.
+ * For the other keys, it prints one warning per group. A value that disables the feature causes no
+ * message.
  */
 import { SERVER_SETTINGS } from './server-settings.ts'
 
 export interface NotOffered {
-  /** What is missing, and what to do. */
+  /** The message, which says what is not supported and what to do. */
   readonly text: string
   /** What the server does besides showing the text. */
   readonly effect: 'refuse' | 'warn' | 'disableAdminServer'
   /**
-   * By key; one that ends in a dot or an underscore is the beginning of many. The values, in small
-   * letters, that ask for nothing.
+   * For each key, the values in lower case that cause no message. A key that ends in a dot or an
+   * underscore is a prefix.
    */
   readonly keys: Readonly<Record<string, readonly string[]>>
 }
@@ -108,10 +109,10 @@ const NOT_OFFERED: readonly NotOffered[] = [
   ),
 ]
 
-/** A key's place in the table. */
+/** The entry of one key in the table. */
 export interface Found {
   readonly group: NotOffered
-  /** Values, in small letters, that ask for nothing. */
+  /** The values, in lower case, that cause no message. */
   readonly idle: readonly string[]
 }
 
@@ -121,17 +122,17 @@ const found = new Map<string, Found>(
   ),
 )
 
-/** The whole ones of the table. */
+/** The keys of the table, without the prefixes. */
 export const NOT_OFFERED_KEYS: readonly string[] = [...found.keys()].filter(
   key => !/[._]$/.test(key),
 )
 
-/** undefined: the key is not in the table. */
+/** Returns the entry of an unsupported key, or undefined if the key is not in the table. */
 export function notOffered(key: string): Found | undefined {
   return found.get(nameIn(found, key) ?? '')
 }
 
-/** The key itself, or the longest beginning of it that is a name of many. */
+/** Returns the key if `names` has it, or else the longest prefix of the key that `names` has. */
 function nameIn(names: { has(name: string): boolean }, key: string): string | undefined {
   const beginnings = [...key.matchAll(/[._]/g)].map(({ index }) => key.slice(0, index + 1))
   return [key, ...beginnings.reverse()].find(name => names.has(name))
@@ -144,7 +145,7 @@ const FILE_ONLY = new Set([
   'weight.',
 ])
 
-/** Whether ZooKeeper reads the key in zoo.cfg alone: `-Dzookeeper.<key>` says nothing to it. */
+/** Whether ZooKeeper reads the key only from zoo.cfg, and ignores `-Dzookeeper.<key>`. */
 export function isOfFileOnly(key: string): boolean {
   return nameIn(FILE_ONLY, key) !== undefined
 }

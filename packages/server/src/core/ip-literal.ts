@@ -1,4 +1,4 @@
-/** IP addresses as they are written. undefined: the text is none. */
+/** Parses IP address literals. The functions return undefined for text that is not an address. */
 
 export function ipv4Bytes(text: string): readonly number[] | undefined {
   if (!/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) return undefined
@@ -6,7 +6,7 @@ export function ipv4Bytes(text: string): readonly number[] | undefined {
   return bytes.every(byte => byte <= 255) ? bytes : undefined
 }
 
-/** Eight groups of 16 bits; two of them may be written as an IPv4 address. */
+/** Returns the eight 16-bit groups of an IPv6 address, which may embed an IPv4 address. */
 export function ipv6Groups(text: string): readonly number[] | undefined {
   const [left = '', right, more] = text.split('::')
   const head = groupsOf(left)

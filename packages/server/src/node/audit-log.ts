@@ -1,14 +1,16 @@
-/** Where the audit log goes: into the server's own log, or into a file with nothing else in it. */
+/** Sends the audit log to the server's own log or to a separate file. */
 import { messageOf, type Logger } from '@baton/runtime'
 import { LogFile } from '@baton/runtime/node'
 import type { ServerConfig } from '../config/config.ts'
 import type { ProcessFacts } from '../clients/process-facts.ts'
 import { Auditor, type AuditLog } from '../core/requests/audit.ts'
 
-/** What waits for a full disk; more is dropped, since an audit log must not stop a service. */
+/**
+ * The most that is buffered while the disk is full. More is dropped, so the service keeps running.
+ */
 const BACKLOG_BYTES_MAX = 16 * 1024 * 1024
 
-/** undefined: none is kept. Throws in plain words where the file cannot be written. */
+/** Opens the audit log, or returns undefined if it is off. Throws if the file cannot be written. */
 export function openAuditLog(
   { auditEnabled, auditLogFile }: Pick<ServerConfig, 'auditEnabled' | 'auditLogFile'>,
   logger: Logger,
@@ -23,7 +25,7 @@ function into(logger: Logger): AuditLog {
   return (line, result) => logger[result === 'failure' ? 'error' : 'info']({ log: 'audit' }, line)
 }
 
-/** As the pattern in ZooKeeper's logback.xml has them: `%d{ISO8601} %p %c{2}: %m%n`. */
+/** Writes lines in the format of ZooKeeper's logback.xml: `%d{ISO8601} %p %c{2}: %m%n`. */
 function intoFile(path: string): AuditLog {
   const file = openFile(path)
   return (line, result) => {
@@ -43,7 +45,7 @@ function openFile(path: string): LogFile {
 
 const MINUTE_MS = 60_000
 
-/** `2026-12-22 05:13:57,123` */
+/** Formats a date in local time, for example `2026-12-22 05:13:57,123`. */
 function localTime(date: Date): string {
   const local = new Date(date.getTime() - date.getTimezoneOffset() * MINUTE_MS)
   return local.toISOString().slice(0, -1).replace('T', ' ').replace('.', ',')

@@ -5,7 +5,7 @@ import { getHeapStatistics } from 'node:v8'
 import type { ProcessFacts, Rows } from '../clients/process-facts.ts'
 import { makeProcessMetrics } from './process-metrics.ts'
 
-/** Asked while a monitor waits, so at once: what is read is in the system's memory. */
+/** Reads process information synchronously. That is fast, because the kernel has it in memory. */
 export const nodeProcessFacts: ProcessFacts = {
   environment,
   openFiles() {
@@ -14,7 +14,7 @@ export const nodeProcessFacts: ProcessFacts = {
       if (max === undefined) return undefined
       return { openCount: openCount(), maxCount: Number(max) }
     } catch {
-      // No such files outside of Linux.
+      // Only Linux has these files.
       return undefined
     }
   },
@@ -25,7 +25,7 @@ export const nodeProcessFacts: ProcessFacts = {
 
 const DESCRIPTORS = '/proc/self/fd'
 
-/** A kernel since 6.2 has their number as the size; where there are thousands, a list takes long. */
+/** Counts the open files. Since Linux 6.2 this is the directory's size, which saves listing it. */
 function openCount(): number {
   return statSync(DESCRIPTORS).size || readdirSync(DESCRIPTORS).length
 }
@@ -34,7 +34,7 @@ function bytesIn(directory: string): number {
   let bytes = 0
   for (const entry of entriesOf(directory)) {
     const path = join(directory, entry.name)
-    // A file may be purged meanwhile.
+    // A purge may delete a file after it was listed.
     bytes += entry.isDirectory()
       ? bytesIn(path)
       : (statSync(path, { throwIfNoEntry: false })?.size ?? 0)
@@ -46,13 +46,13 @@ function entriesOf(directory: string): Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true })
   } catch {
-    // As Java: what is not there, or may not be read, takes nothing.
+    // As in ZooKeeper, a missing or unreadable directory counts as empty.
     return []
   }
 }
 
 const JAVA_ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'aarch64' }
-/** What Java says of a property that it does not have. */
+/** The text that ZooKeeper prints for a system property that is not set. */
 const ABSENT = '<NA>'
 
 function environment(): Rows {
@@ -75,7 +75,7 @@ function environment(): Rows {
   ]
 }
 
-/** In a container the user may have a number alone. */
+/** Returns the user's name and home directory. In a container, the user may have no name. */
 function user(): Rows {
   try {
     const { username, homedir } = userInfo()

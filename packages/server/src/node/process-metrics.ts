@@ -1,7 +1,7 @@
 /**
- * What monitors ask of any process, and of a JVM, by the names that Prometheus' client for Java has
- * (`metricsProvider.exportJvmInfo`), as far as this process has the same: memory, collections,
- * threads, files. ZooKeeper's own alert rules and dashboard use them.
+ * Metrics of the process, under the names that the Prometheus client for Java uses
+ * (`metricsProvider.exportJvmInfo`). They cover memory, garbage collection, threads and CPU time.
+ * ZooKeeper's own alert rules and dashboard use these names.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { constants, PerformanceObserver } from 'node:perf_hooks'
@@ -15,7 +15,9 @@ const COLLECTORS: Readonly<Record<number, string>> = {
   [constants.NODE_PERFORMANCE_GC_WEAKCB]: 'weak',
 }
 
-/** Collections are counted from its first call on. */
+/**
+ * Returns a function that reads the metrics. Garbage collections are counted from its first call.
+ */
 export function makeProcessMetrics(): () => readonly Metric[] {
   let collections: Map<string, { count: number; totalMs: number }> | undefined
   return () => {
@@ -73,13 +75,13 @@ function memory(): Metric[] {
   return [
     gauge('jvm_memory_bytes_used', 'Memory in use', area(heap.used_heap_size, external)),
     gauge('jvm_memory_bytes_committed', 'Memory taken', area(heap.total_heap_size, external)),
-    // As Java says that there is no bound.
+    // As in Java, -1 means that there is no limit.
     gauge('jvm_memory_bytes_max', 'Memory that may be used', area(heap.heap_size_limit, -1)),
     gauge('jvm_memory_pool_bytes_used', 'Heap in use, by its spaces', spaces),
   ]
 }
 
-/** By the letters of /proc; a thread that waits for work is what Java calls waiting. */
+/** Java's thread state for each state letter in /proc. */
 const THREAD_STATES: Readonly<Record<string, string>> = {
   R: 'RUNNABLE',
   S: 'WAITING',
@@ -103,17 +105,17 @@ function threads(): Metric[] {
   ]
 }
 
-/** One letter a thread; none outside of Linux. */
+/** Returns the state letter of each thread, or an empty list on systems other than Linux. */
 function threadLetters(): string[] {
   try {
     return readdirSync('/proc/self/task').map(id => statOf(`/proc/self/task/${id}/stat`)[0] ?? '')
   } catch {
-    // A thread may end meanwhile, and other systems have no such files.
+    // A thread may exit while it is being read, and only Linux has these files.
     return []
   }
 }
 
-/** The fields behind the program's name, which may have any letters. */
+/** Returns the fields of a /proc stat file after the program name, which may contain spaces. */
 function statOf(path: string): string[] {
   const text = readFileSync(path, 'utf8')
   return text.slice(text.lastIndexOf(')') + 2).split(' ')

@@ -1,9 +1,10 @@
 /**
- * The quorum and the election port where servers log in to each other: links made through it are
- * handed over once that is done. On the election port a greeting stands in front of the login.
+ * Adds SASL authentication to the quorum port and the election port. A connection is passed on only
+ * after the login. On the election port, a greeting precedes the login.
  *
- * For a rolling switch-over each side of it is asked for by a key of its own: who connects logs in
- * with `learnerRequireSasl`, and whoever does not is refused with `serverRequireSasl`.
+ * Each direction has its own key, so that SASL can be enabled in a rolling restart. With
+ * `learnerRequireSasl`, this server logs in when it connects. With `serverRequireSasl`, it refuses
+ * peers that do not log in.
  */
 import { JuteError } from '@baton/jute'
 import { messageOf, NetworkError, sleep, within } from '@baton/runtime'
@@ -16,7 +17,10 @@ import { ReadAhead } from './read-ahead.ts'
 
 export interface Greeting {
   readonly own: Uint8Array
-  /** Of the one that `bytes` begin with; undefined while it is not whole. Throws `JuteError`. */
+  /**
+   * Returns the length of the greeting at the start of `bytes`, or undefined if it is incomplete.
+   * Throws `JuteError` if it is malformed.
+   */
   lengthIn(bytes: Uint8Array): number | undefined
 }
 
@@ -24,21 +28,21 @@ interface Options {
   readonly network: Network
   readonly clock: Clock
   readonly auth: QuorumAuth
-  /** For a whole login. */
+  /** The time limit for a whole login. */
   readonly timeoutMs: number
   readonly warnings: PeerWarnings
   readonly greeting?: Greeting
 }
 
-/** Who wants to log in does so at once; where it is no duty, the others are not kept waiting. */
+/** If the login is optional, a peer that is silent for this long is accepted without one. */
 const SILENCE_MS = 1_000
-/** What was refused is refused again: nobody has to ask a hundred times a second. */
+/** The delay after a failed login. It prevents a tight loop of attempts that would fail too. */
 const RETRY_MS = 1_000
 const UNKNOWN_MAX = 64
 
 export class AuthenticatedNetwork implements Network {
   readonly #options: Options
-  /** Not logged in yet; oldest first. */
+  /** The accepted connections that have not logged in yet, oldest first. */
   readonly #unknown = new Set<Connection>()
 
   constructor(options: Options) {
@@ -109,7 +113,7 @@ export class AuthenticatedNetwork implements Network {
     return new AuthenticatedNetwork({ ...this.#options, network })
   }
 
-  /** undefined: it was refused. */
+  /** Authenticates an incoming connection. Returns undefined if the peer is refused. */
   async #admitted(connection: Connection): Promise<Connection | undefined> {
     const { auth, warnings } = this.#options
     const link = new ReadAhead(connection)
@@ -129,7 +133,10 @@ export class AuthenticatedNetwork implements Network {
     }
   }
 
-  /** Empty where none is due; undefined: it is none, and who listens has words for that. */
+  /**
+   * Reads the greeting, which is empty on a port without one. Returns undefined if it is malformed
+   * or cut off. The port's own handler reports that.
+   */
   async #greetingOf(link: ReadAhead): Promise<Uint8Array | undefined> {
     const { greeting } = this.#options
     try {

@@ -1,10 +1,11 @@
 /**
- * The login of one server to another (ZooKeeper 3.9 `SaslQuorumAuthLearner`,
- * `SaslQuorumAuthServer`). Either side sends packets, without a length in front:
+ * The SASL exchange between two servers (ZooKeeper 3.9 `SaslQuorumAuthLearner`,
+ * `SaslQuorumAuthServer`). Both sides send packets of this form, without a length prefix:
  *
- *   magic i64 · status i32 · length i32 · token        a length of -1 is no token
+ *   magic (i64), status (i32), token length (i32, -1 for no token), token
  *
- * The one that connected begins. The status is 0 until the other one says 1, or -1.
+ * The connecting server starts. The status is 0 until the accepting server sends 1 for success or
+ * -1 for failure.
  */
 import { Reader, Writer } from '@baton/jute'
 import { CLASS_SASL, SaslError } from '@baton/security'
@@ -15,19 +16,19 @@ const MAGIC = 0x5f24_3501_3501_edccn
 const HEAD_BYTES = 16
 const TOKEN_BYTES_MAX = 64 * 1024
 const MAGIC_BYTES = 8
-/** As in Java: no mechanism takes so many. */
+/** ZooKeeper's limit on the rounds of a login. No SASL mechanism needs this many. */
 const ROUNDS_MAX = 5
 const NO_TOKEN = new Uint8Array(0)
 
 const STATUS = { inProgress: 0, success: 1, error: -1 } as const
 type Status = (typeof STATUS)[keyof typeof STATUS]
 
-/** False: it speaks of something else, or ended. */
+/** Whether the peer starts with a login packet. False if it sends other bytes or disconnects. */
 export async function beginsWithLogin(link: ReadAhead): Promise<boolean> {
   return (await link.has(MAGIC_BYTES)) && new Reader(link.bytes).long64() === MAGIC
 }
 
-/** Rejects with `GssError`, `SaslError`. */
+/** Logs in to the other server. Rejects with `GssError` or `SaslError`. */
 export async function logIn(link: ReadAhead, login: SaslLogin): Promise<void> {
   let token = await login.evaluate()
   while (token !== undefined) {
@@ -40,7 +41,10 @@ export async function logIn(link: ReadAhead, login: SaslLogin): Promise<void> {
   throw fault('the login did not end on both sides')
 }
 
-/** Rejects with `GssError`, `SaslError`, after the other side was told. */
+/**
+ * Accepts a peer's login and returns its user name. On failure, notifies the peer and rejects with
+ * `GssError` or `SaslError`.
+ */
 export async function admit(
   link: ReadAhead,
   login: SaslAcceptance,

@@ -1,4 +1,4 @@
-/** Who a server is to its peers, and who they may be, by the JAAS file. */
+/** Sets up SASL between servers from the JAAS file, and decides which peers may join. */
 import type { Clock, Logger, Random } from '@baton/runtime'
 import {
   DigestMd5Acceptance,
@@ -11,16 +11,16 @@ import type { Gssapi, SaslAcceptance, SaslLogin } from '@baton/security'
 import type { ServerConfig } from '../config/config.ts'
 
 export interface QuorumAuth {
-  /** Who connects logs in. */
+  /** Whether this server logs in when it connects to another server. */
   readonly learnerRequireSasl: boolean
-  /** Who does not log in is refused. */
+  /** Whether this server refuses peers that do not log in. */
   readonly serverRequireSasl: boolean
-  /** Towards the server that our list has at `host`. */
+  /** Starts a login to the server that the quorum configuration lists at `host`. */
   begin(host: string): SaslLogin
   accept(): SaslAcceptance
-  /** Whether who proved to be `user` is one of the servers. */
+  /** Whether the authenticated `user` is a server of the ensemble. */
   mayJoin(user: string): boolean
-  /** Fetches no more tickets. */
+  /** Stops renewing Kerberos tickets. */
   close(): void
 }
 
@@ -31,10 +31,12 @@ interface Options {
   readonly logger: Logger
 }
 
-/** `service/host@REALM`, with no part more: `joe/host1/admin` is a person. */
+/**
+ * Matches a service principal, `service/host@REALM`. A name like `joe/host1/admin` must not match.
+ */
 const OF_A_HOST = /^[^/@\\]+\/([^/@\\]+)@[^/@\\]+$/
 
-/** undefined where servers do not log in to each other. Rejects with `GssError`. */
+/** Returns undefined if SASL between servers is off. Rejects with `GssError`. */
 export async function openQuorumAuth(options: Options): Promise<QuorumAuth | undefined> {
   const { config, random } = options
   const { peers, learnerRequireSasl, serverRequireSasl } = config.auth
@@ -51,7 +53,7 @@ export async function openQuorumAuth(options: Options): Promise<QuorumAuth | und
   const servers = [...config.quorum.verifier.servers.values()]
   const hosts = new Set(servers.map(({ quorumAddress }) => quorumAddress.host.toLowerCase()))
   const credential = logsInAs.kind === 'kerberos' ? logsInAs.credential : 'ticketCache'
-  /** `_HOST` is the name in the other's server.N line. */
+  /** Returns a peer's principal. `_HOST` is replaced by the host in its `server.N` line. */
   const principalAt = (host: string): string => {
     const name = config.auth.quorumServicePrincipal.replace(/\/_HOST(?=@|$)/, `/${host}`)
     return inRealmOf(name, credential)
@@ -77,7 +79,7 @@ export async function openQuorumAuth(options: Options): Promise<QuorumAuth | und
   }
 }
 
-/** An election waits for no KDC, and goes on where there is none. */
+/** Fetches tickets for all peers in advance, so that an election works while the KDC is down. */
 async function keepTickets(
   { config, clock, logger }: Options,
   gssapi: Gssapi,

@@ -1,11 +1,11 @@
 /**
- * Reads the first bytes of a connection, then hands it on as if nobody had: what was read and is not
- * for us comes first, then what follows.
+ * Reads the first bytes of a connection for the login, and then passes the connection on. The next
+ * owner first gets the bytes that were read but not consumed.
  */
 import type { CloseCause, Connection } from '@baton/runtime'
 
 const NOTHING = new Uint8Array(0)
-/** More is not read ahead, whatever comes while a login is judged. Above what is ever waited for. */
+/** Reading pauses at this many buffered bytes. It exceeds the largest login packet. */
 const BYTES_MAX = 128 * 1024
 
 export class ReadAhead {
@@ -29,12 +29,12 @@ export class ReadAhead {
     }
   }
 
-  /** What came and was not taken. */
+  /** The bytes that have arrived and were not taken yet. */
   get bytes(): Uint8Array {
     return this.#bytes
   }
 
-  /** Waits until so many are there; false: the connection ended before. */
+  /** Waits until `count` bytes are buffered. Returns false if the connection closes first. */
   async has(count: number): Promise<boolean> {
     while (this.#bytes.length < count && this.#cause === undefined) {
       await new Promise<void>(resolve => {
@@ -45,7 +45,7 @@ export class ReadAhead {
     return this.#bytes.length >= count
   }
 
-  /** Of what is there. */
+  /** Removes and returns the first `count` buffered bytes. */
   take(count: number): Uint8Array {
     const taken = this.#bytes.subarray(0, count)
     this.#bytes = this.#bytes.subarray(count)
@@ -56,7 +56,9 @@ export class ReadAhead {
     this.#connection.send(bytes)
   }
 
-  /** `first` comes before what is left. */
+  /**
+   * Returns a connection that delivers `first`, then the buffered bytes, then all further input.
+   */
   handOn(first: Uint8Array = NOTHING): Connection {
     const kept = [first, this.#bytes].filter(bytes => bytes.length > 0)
     const handedOn = new HandedOn(this.#connection, kept, this.#cause)
@@ -118,7 +120,7 @@ class HandedOn implements Connection {
     queueMicrotask(() => this.#deliver())
   }
 
-  /** In order, and the end last. */
+  /** Delivers the buffered input in order, and reports the close only after it. */
   #deliver(): void {
     while (this.#data !== undefined && !this.#isPaused && !this.#isEnded) {
       const bytes = this.#kept.shift()

@@ -1,12 +1,12 @@
 /**
- * How many clients may connect in a while (ZooKeeper 3.9 `BlueThrottle`): each takes tokens, which
- * come back with time. Under a storm chance refuses some beforehand, ever more while no token is
- * left, so that those who come late in each interval are not always the ones without any.
+ * Limits the rate of new connections with a token bucket (ZooKeeper 3.9 `BlueThrottle`). While the
+ * bucket is empty, a growing share of connections is dropped at random. Without that, the clients
+ * that arrive late in each refill interval would always lose.
  */
 import type { Random } from '@baton/runtime'
 import type { ConnectionThrottleValues } from '../../config/server-settings.ts'
 
-/** What a client asks for. Sessions of the ensemble cost it a txn. */
+/** The kind of session that a client requests. A global one costs most, because it needs a txn. */
 export type SessionKind = 'global' | 'local' | 'renewed'
 
 const CHANCES = 2 ** 32
@@ -24,7 +24,7 @@ export class ConnectionThrottle {
   constructor(limits: ConnectionThrottleValues, nowMs: number, random: Pick<Random, 'int'>) {
     this.#limits = limits
     this.#random = random
-    // What is configured is for sessions of the ensemble.
+    // The configured numbers count global sessions, so scale them by that weight.
     const weight = limits.throttleWeighs ? this.#weightOf('global') : 1
     this.#tokensMax = limits.throttleTokens * weight
     this.#refill = limits.throttleFillCount * weight
@@ -43,12 +43,12 @@ export class ConnectionThrottle {
     return true
   }
 
-  /** Of a new connection to be refused by chance. */
+  /** The probability that a new connection is dropped. */
   get dropChance(): number {
     return this.#dropChance
   }
 
-  /** Tokens that are taken. */
+  /** The number of tokens that are missing from the full bucket. */
   get deficit(): number {
     return this.#tokensMax - this.#tokens
   }
@@ -76,7 +76,7 @@ export class ConnectionThrottle {
     return this.#random.int(CHANCES) < this.#dropChance * CHANCES
   }
 
-  /** No session of the ensemble is cheaper than a local one. */
+  /** Returns the tokens that a session costs. No kind costs less than a local session. */
   #weightOf(kind: SessionKind): number {
     const { throttleLocalWeight, throttleGlobalWeight, throttleRenewWeight } = this.#limits
     if (kind === 'local') return throttleLocalWeight

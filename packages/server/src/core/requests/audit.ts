@@ -1,9 +1,10 @@
 /**
- * Who changed what: the lines of ZooKeeper's audit log (3.9 `AuditHelper`, `AuditEvent`). The server
- * that a client is connected to writes them; what no client asked for is written by who does it.
+ * Writes ZooKeeper's audit log, which records who changed which znode (ZooKeeper 3.9 `AuditHelper`,
+ * `AuditEvent`). A client's change is logged by the server that the client is connected to. Any
+ * other change is logged by the server that makes it.
  *
- * Other than in Java: znodes with a TTL are there (ZOOKEEPER-4725), and so is what the server deletes
- * by itself; entries of an ACL have a comma between them, and digests no hash.
+ * Unlike ZooKeeper, Baton also logs TTL znodes (ZOOKEEPER-4725) and the server's own deletions. It
+ * separates ACL entries with commas, and masks the hashes of digest ids.
  */
 import { CreateMode, ErrorCode, OpCode, Perms } from '@baton/jute'
 import type { ACL, Id, MultiRequest } from '@baton/jute'
@@ -17,7 +18,7 @@ import type { Request } from './request.ts'
 
 type Result = 'success' | 'failure' | 'invoked'
 
-/** In the order in which they are written. */
+/** The fields of one line, in the order in which they are written. */
 interface AuditEvent {
   readonly session?: string | undefined
   readonly user?: string | undefined
@@ -29,7 +30,7 @@ interface AuditEvent {
   readonly result: Result
 }
 
-/** Takes one line. */
+/** Writes one line to the audit log. */
 export type AuditLog = (line: string, result: Result) => void
 
 const FIELDS = ['session', 'user', 'ip', 'operation', 'znode', 'znode_type', 'acl'] as const
@@ -41,7 +42,7 @@ function write(log: AuditLog, event: AuditEvent): void {
   log([...fields, `result=${result}`].join('\t'), result)
 }
 
-/** What a part of a multi, or a request by itself, says of itself. */
+/** The logged fields of a write request, or of one operation in a multi. */
 interface Asked {
   readonly path?: string
   readonly flags?: number
@@ -52,7 +53,7 @@ export class Auditor {
   readonly #log: AuditLog
   readonly #serverUser: string
 
-  /** `serverUser`: who runs this server. */
+  /** `serverUser` is the operating system user that runs this server. */
   constructor(log: AuditLog, serverUser: string) {
     this.#log = log
     this.#serverUser = serverUser
@@ -62,7 +63,7 @@ export class Auditor {
     write(this.#log, { user: this.#serverUser, operation, result })
   }
 
-  /** A write of a client of this server, or of this server itself, was applied. */
+  /** Logs an applied write that came from a client of this server or from the server itself. */
   onApplied(request: Request, txn: Txn, result: TxnResult): void {
     const operation = operationOf(request.type)?.auditedAs
     if (operation === undefined) return
@@ -102,7 +103,10 @@ export class Auditor {
     })
   }
 
-  /** Before its ephemerals go, on every server. `named`: by the txn. */
+  /**
+   * Logs the deletion of a session's ephemeral znodes. Every server calls this just before it
+   * applies the closeSession txn. `named` are the paths that the txn lists.
+   */
   onSessionClosing(sessionId: bigint, named: readonly string[], tree: DataTree): void {
     const paths = new Set([...named, ...tree.ephemerals(sessionId)])
     for (const znode of paths) {
@@ -126,7 +130,7 @@ function usersOf(ids: readonly Id[]): string | undefined {
   return users.filter(user => user.trim() !== '').join(',') || undefined
 }
 
-/** As `CreateMode.PERSISTENT_SEQUENTIAL`, in small letters. */
+/** The names of Java's `CreateMode` constants in lower case, such as `persistent_sequential`. */
 const modeNames: ReadonlyMap<number, string> = new Map(
   Object.entries(CreateMode).map(([name, flags]) => [
     flags,

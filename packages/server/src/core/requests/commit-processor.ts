@@ -1,13 +1,14 @@
 /**
- * Keeps each session's order (ZooKeeper 3.9 `CommitProcessor`): a read behind an uncommitted write
- * of its own session waits for that write; reads of other sessions do not. Where a session moves to
- * a new connection its queue stays, so that the first read there sees the writes sent over the old.
+ * Keeps the requests of each session in order (ZooKeeper 3.9 `CommitProcessor`). A read waits for
+ * earlier uncommitted writes of its own session, but not for those of other sessions. A session
+ * keeps its queue when it moves to a new connection, so its next read sees the writes that it sent
+ * over the old connection.
  *
- * Most of what a server of an ensemble delivers was asked of other servers: it is applied and
- * concerns no queue. What was asked here comes back as the object that was submitted, which knows
- * its queue, where this server orders; else as a txn with session and cxid of the one at the head.
+ * In an ensemble, most txns come from clients of other servers, and are applied without touching a
+ * queue. On a leader, a txn of a local client comes back with its `Request`, which points to the
+ * queue. On a learner, the txn is matched with the head of the queue by session id and cxid.
  *
- * Invariant between calls: a queue is empty, or a write or sync that was submitted is at its head.
+ * Invariant between calls: a queue is empty, or its head is a submitted write or sync.
  */
 import { OpCode, type TxnHeader } from '@baton/jute'
 import { assert } from '@baton/runtime'
@@ -23,23 +24,23 @@ export class CommitProcessor {
   #outstandingCount = 0
   #largeBytes = 0
 
-  /** `largeBytesMin`: a request above it is large. */
+  /** A request of more than `largeBytesMin` bytes counts as large. */
   constructor(final: FinalRequestProcessor, largeBytesMin: number) {
     this.#final = final
     this.#largeBytesMin = largeBytesMin
   }
 
-  /** Requests without an answer, over all sessions. */
+  /** The number of unanswered requests of all sessions. */
   get outstandingCount(): number {
     return this.#outstandingCount
   }
 
-  /** The bytes of the large requests among them. */
+  /** The total size of the unanswered large requests. */
   get largeBytes(): number {
     return this.#largeBytes
   }
 
-  /** The queue of a session, made where there is none. */
+  /** Returns the queue of a session, and creates it if necessary. */
   queueOf(sessionId: bigint): SessionQueue {
     let queue = this.#queues.get(sessionId)
     if (queue === undefined) {
@@ -50,7 +51,7 @@ export class CommitProcessor {
     return queue
   }
 
-  /** A request that has no txn waits for its answer behind a write of its session. */
+  /** Queues a request that needs no txn, such as a read, behind a write of its session. */
   enqueue(queue: SessionQueue, request: Request): void {
     assert(queue.length > 0, 'a read waits only behind a write')
     queue.push(request)
@@ -58,7 +59,7 @@ export class CommitProcessor {
     this.#count(request, 1)
   }
 
-  /** A write or sync takes its place in the session's order, then goes to be ordered globally. */
+  /** Queues a write or sync in its session, and submits it to the role for global ordering. */
   submit(role: ServingRole, queue: SessionQueue, request: Request): void {
     queue.push(request)
     request.queue = queue
@@ -66,7 +67,7 @@ export class CommitProcessor {
     role.submit(request)
   }
 
-  /** The next in zxid order can no longer be lost: applies it, answers, lets later reads go on. */
+  /** Applies the next committed txn, and answers its request and the reads that waited for it. */
   deliver(header: TxnHeader, txn: Txn, request = this.#requestOf(header, txn)): void {
     const queue = request?.queue
     if (queue === undefined) this.#final.apply(header, txn, undefined)
@@ -79,7 +80,7 @@ export class CommitProcessor {
     if (header.type === OpCode.closeSession) this.forget(header.clientId)
   }
 
-  /** Where the log does not say it: what waits here and the txn came of. */
+  /** Finds the waiting request that produced a txn, if the txn arrives without its request. */
   #requestOf(header: TxnHeader, txn: Txn): Request | undefined {
     const head = this.#queues.get(header.clientId)?.peek()
     if (head === undefined || !isOf(head, header)) return undefined
@@ -88,7 +89,7 @@ export class CommitProcessor {
     return head
   }
 
-  /** The session is gone: its queue is forgotten once nothing waits in it. */
+  /** Drops the queue of a closed session as soon as that queue is empty. */
   forget(sessionId: bigint): void {
     const queue = this.#queues.get(sessionId)
     if (queue === undefined) return
@@ -101,8 +102,9 @@ export class CommitProcessor {
   }
 
   /**
-   * Every write proposed before this sync was delivered. False where one that its own session sent
-   * before it was not: then whoever ordered them did not keep their order.
+   * Answers a sync after every write proposed before it has been applied. Returns false if an
+   * earlier request of the same session is still waiting, which means that the leader broke the
+   * order.
    */
   deliverSync(request: Request): boolean {
     const queue = this.#queues.get(request.sessionId)
@@ -113,7 +115,7 @@ export class CommitProcessor {
     return true
   }
 
-  /** Empties every queue without an answer: the connections that asked were closed. */
+  /** Empties every queue without replying. The caller closes the affected connections. */
   forgetSubmitted(): void {
     for (const [sessionId, queue] of this.#queues) {
       queue.clear()
@@ -147,10 +149,10 @@ export class CommitProcessor {
 }
 
 /**
- * Whether the txn came of this request. A session that moved here may have writes under way that it
- * sent elsewhere, and a client may count its cxids from one again. What was ordered there was so
- * before the session was confirmed here, hence was logged here when this request was forwarded.
- * What this server itself ordered, when it led, has its zxid already.
+ * Whether the txn belongs to this request. Session id and cxid are not enough: a session that moved
+ * here may have writes in flight through another server, and a client may restart its cxids at 1.
+ * Such writes were ordered before the session was confirmed here, so their zxid is at most
+ * `afterZxid`. A request that this server ordered itself, as the leader, already has its zxid.
  */
 function isOf(head: Request, header: TxnHeader): boolean {
   if (head.header !== undefined) return head.header.zxid === header.zxid

@@ -1,9 +1,10 @@
 /**
- * Applies what was ordered and answers (ZooKeeper 3.9 `FinalRequestProcessor`).
+ * Applies committed txns to the tree and writes the replies (ZooKeeper 3.9
+ * `FinalRequestProcessor`).
  *
- * A delivered txn goes to the tree, which queues its watch events on the connections before it
- * returns; only then is the reply written, behind them. A read takes its request straight from the
- * frame and writes its reply straight into the connection's output. The zxid of every reply is that of the newest txn applied here.
+ * The tree queues a txn's watch events before the reply is written, so a client sees the events
+ * first. A read is parsed directly from its frame, and its reply is written directly into the
+ * connection's output. Every reply carries the zxid of the last txn applied on this server.
  */
 import { ErrorCode, JuteError, OpCode, Xid } from '@baton/jute'
 import type { TxnHeader } from '@baton/jute'
@@ -16,10 +17,10 @@ import { operationOf, type AnsweredOperation } from './operations.ts'
 import { bodyReader, type ClientCnxn, type Request } from './request.ts'
 import { writeResult } from './results.ts'
 
-/** What becomes of sessions, of whichever server's clients they are. */
+/** Callbacks for applied session txns. They are called for the sessions of all servers. */
 export interface Applied {
   onSessionCreated(sessionId: bigint, timeoutMs: number): void
-  /** The session's connection, if any, is to be closed. */
+  /** The callback must close the session's connection, if it has one. */
   onSessionClosed(sessionId: bigint): void
 }
 
@@ -27,11 +28,11 @@ export interface FinalOptions {
   readonly tree: DataTree
   readonly applied: Applied
   readonly aclRules: AclRules
-  /** undefined: nobody keeps an audit log. */
+  /** The audit log, or undefined if auditing is off. */
   readonly audit?: Auditor | undefined
   /** Is called after each successful read, with the request and the size of the reply's body. */
   readonly onRead?: (type: number, payload: Uint8Array, bodyBytes: number) => void
-  /** Monotonic; for latencies only. */
+  /** The monotonic clock, which is used only to measure latencies. */
   readonly now: () => number
 }
 
@@ -52,13 +53,13 @@ export class FinalRequestProcessor {
     this.#now = options.now
   }
 
-  /** A read that nothing holds back, or a sync behind all writes proposed before it. */
+  /** Answers a read that no longer has to wait, or a sync whose earlier writes are applied. */
   answer(cnxn: ClientCnxn, xid: number, operation: AnsweredOperation, payload: Uint8Array): void {
     const reader = bodyReader(payload)
     const { type, rights, catchUp } = operation
     // Missed watch events must be in the output before the reply is begun.
     const told = catchUp === undefined ? ErrorCode.ok : guarded(() => catchUp(this, cnxn, reader))
-    // A ping's answer has the xid of pings, whatever the request's was.
+    // The reply to a ping always has the special ping xid, whatever the request had.
     const replyXid = type === OpCode.ping ? Xid.ping : xid
     const writer = cnxn.beginReply(replyXid, this.tree.lastProcessedZxid)
     const bodyAt = writer.offset
@@ -70,7 +71,7 @@ export class FinalRequestProcessor {
     cnxn.endReply(code)
   }
 
-  /** Answers a request that is decided without a txn or a look at the tree. */
+  /** Answers a request with a result code alone, without a txn and without reading the tree. */
   answerWithCode(cnxn: ClientCnxn, xid: number, type: number, verdict: number): void {
     cnxn.beginReply(xid, this.tree.lastProcessedZxid)
     cnxn.endReply(verdict)
@@ -78,8 +79,8 @@ export class FinalRequestProcessor {
   }
 
   /**
-   * Answers a request that waited for a write of its session. Its connection may have closed meanwhile,
-   * and a watch left for it then would stay for ever.
+   * Answers a request that waited for a write of its session. Skips the request if its connection
+   * has closed, because a watch set for a closed connection would never be removed.
    */
   answerQueued(request: Request): void {
     const { cnxn, xid, type, verdict } = request
@@ -92,9 +93,9 @@ export class FinalRequestProcessor {
     this.#onAnswered(cnxn, request)
   }
 
-  /** The next txn in zxid order; `request`, where a client of this server asked for it. */
+  /** Applies the next txn in zxid order. `request` is set if it was submitted on this server. */
   apply(header: TxnHeader, txn: Txn, request: Request | undefined): void {
-    // Log and Zab, which know the epochs, see to it that no txn is missing.
+    // The log and Zab check that no txn is missing, because only they know the epochs.
     assert(header.zxid > this.tree.lastProcessedZxid, 'txns are applied in zxid order, once')
     if (txn.type === OpCode.closeSession) {
       this.#audit?.onSessionClosing(header.clientId, txn.body?.paths2Delete ?? [], this.tree)
@@ -125,7 +126,7 @@ export class FinalRequestProcessor {
   #reply(cnxn: ClientCnxn, request: Request, result: TxnResult): void {
     const error = outerError(request, result)
     if (error === ErrorCode.sessionMoved) {
-      // An answer would let the client go on over the wrong connection (ZOOKEEPER-710).
+      // A reply would let the client keep using the old connection (ZOOKEEPER-710).
       return cnxn.close('the session moved to another connection')
     }
     const writer = cnxn.beginReply(request.xid, this.tree.lastProcessedZxid)
@@ -134,7 +135,7 @@ export class FinalRequestProcessor {
   }
 }
 
-/** A multi whose parts failed is itself answered with 0. */
+/** Returns the code for the reply header. A failed multi has 0 there; its parts have the errors. */
 function outerError(request: Request, result: TxnResult): number {
   const { txn } = request
   if (txn?.type === OpCode.error) return txn.body.err

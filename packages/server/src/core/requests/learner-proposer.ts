@@ -1,8 +1,9 @@
 /**
- * The ordering stage of a follower or observer (ZooKeeper 3.9 `FollowerRequestProcessor`,
- * `ObserverRequestProcessor`): it forwards to its leader. Writes come back as committed txns, which
- * the serving side matches with its queues; syncs and revalidations as answers in the order of the
- * questions. One object serves one connection to a leader: what it has under way dies with it.
+ * The role of a follower or observer, which forwards writes to its leader (ZooKeeper 3.9
+ * `FollowerRequestProcessor`, `ObserverRequestProcessor`). Writes come back as committed txns,
+ * which `CommitProcessor` matches with its queues. The leader answers syncs and revalidations in
+ * the order in which they were sent. Each connection to a leader has its own object, and pending
+ * requests are lost with that connection.
  */
 import { encode, OpCode } from '@baton/jute'
 import type { Id } from '@baton/jute'
@@ -15,7 +16,7 @@ export interface ForwardedRequest {
   readonly sessionId: bigint
   readonly cxid: number
   readonly type: number
-  /** A view of the client's frame. */
+  /** The body of the request, as a view into the client's frame. */
   readonly body: Uint8Array
   readonly ids: readonly Id[]
 }
@@ -23,11 +24,11 @@ export interface ForwardedRequest {
 export interface LearnerProposerOptions {
   readonly name: 'follower' | 'observer'
   readonly deliveries: Deliveries
-  /** The end of this server's log: what is asked from here on comes after it. */
+  /** Returns the last zxid in this server's log. A request sent now gets a higher zxid. */
   readonly lastLoggedZxid: () => number
   readonly sendRequest: (request: ForwardedRequest) => void
   readonly sendRevalidate: (sessionId: bigint, timeoutMs: number, keeps: boolean) => void
-  /** See `ServingRole.claims`. */
+  /** How the leader logs session claims. See `ServingRole.claims`. */
   readonly claims?: KeptClaims | undefined
 }
 
@@ -54,19 +55,23 @@ export class LearnerProposer implements ServingRole {
     this.#options.sendRevalidate(sessionId, timeoutMs, keeps)
   }
 
-  /** SYNC came: the oldest sync is answered. False where none is due; the leader errs then. */
+  /**
+   * Answers the oldest sync when a SYNC packet arrives. Returns false if the packet is unexpected.
+   */
   onSync(): boolean {
     const request = this.#syncs.shift()
     return request !== undefined && this.#options.deliveries.deliverSync(request)
   }
 
-  /** The leader's answer to a revalidation. */
+  /** Passes on the leader's answer to a revalidation. */
   onRevalidated(sessionId: bigint, valid: boolean, keeps: boolean): void {
     this.#options.deliveries.onRevalidated(sessionId, valid, keeps)
   }
 }
 
-/** A client's own bytes; of what this server asks in its name, the record. */
+/**
+ * Returns the body to forward: the client's own bytes, or the encoded record of a server request.
+ */
 function forwarded({ type, payload, record }: Request): Uint8Array {
   if (payload !== NO_PAYLOAD) return bodyOf(payload)
   const body = operationOf(type)?.body

@@ -1,9 +1,9 @@
 /**
- * One row an operation: what this server does with it, and its one function (ZooKeeper 3.9
- * `PrepRequestProcessor`, `FinalRequestProcessor`). Its records stand in `wireOperations`, what a
- * txn does to the tree in `DataTree`.
+ * The table of all client operations, each with the function that handles it (ZooKeeper 3.9
+ * `PrepRequestProcessor`, `FinalRequestProcessor`). The wire records are in `wireOperations`, and
+ * `DataTree` applies the txns.
  *
- * What has no row is answered with `unimplemented`, and its connection is closed.
+ * An operation without a row gets the error `unimplemented`, and its connection is closed.
  */
 import { MultiRequest, OpCode, Perms, wireOperations, type AnyType } from '@baton/jute'
 import { prepareMulti } from './prep-multi.ts'
@@ -14,32 +14,35 @@ import type { Answer, CatchUp } from './read-operations.ts'
 
 interface Facts {
   readonly type: number
-  /** As `cons` shows a connection's last operation. */
+  /** The name that the four-letter word `cons` shows as a connection's last operation. */
   readonly shortName: string
-  /** The operation's name in the audit log; undefined: it is not logged. */
+  /** The operation's name in the audit log, or undefined if it is not audited. */
   readonly auditedAs: string | undefined
-  /** Any of these is needed: on the znode, or on the parent of one made or deleted. 0: none. */
+  /**
+   * The permission bits, of which the client needs at least one. For create and delete they apply
+   * to the parent. 0 means that no permission is needed.
+   */
   readonly rights: number
 }
 
-/** No txn comes of it. */
+/** An operation that is answered without a txn. */
 export interface AnsweredOperation extends Facts {
   /**
-   * `read`: answered from the tree, at once unless the session has an uncommitted request before
-   * it. `sync`: behind every write proposed before it.
+   * A `read` is answered from the tree at once, unless its session has an earlier uncommitted
+   * request. A `sync` is answered after every write that was proposed before it.
    */
   readonly kind: 'read' | 'sync'
   readonly body: undefined
   readonly answer: Answer
-  /** Queues watch events that were missed, before the reply is begun. */
+  /** Queues the watch events that the client has missed, before the reply is written. */
   readonly catchUp: CatchUp | undefined
 }
 
-/** Prepared into a txn, proposed, logged, delivered, applied. */
+/** An operation that is prepared into a txn, which is then proposed, logged and applied. */
 interface WriteOperation extends Facts {
-  /** `part`: in a multi only. `session`: of a server, in its client's name. */
+  /** A `part` is allowed only in a multi. A `session` operation is sent only by a server. */
   readonly kind: 'write' | 'part' | 'session'
-  /** Decoded before it is ordered; undefined: there is none. */
+  /** The type of the request body, which is decoded before ordering. Undefined if it has none. */
   readonly body: AnyType | undefined
   readonly prepare: Preparer
 }
@@ -113,12 +116,12 @@ const operations: Readonly<Record<number, Operation>> = Object.fromEntries(
   ROWS.map(row => [row.type, row]),
 )
 
-/** undefined: there is no such operation. */
+/** Returns the row of an operation, or undefined if the type is unknown. */
 export function operationOf(type: number): Operation | undefined {
   return operations[type]
 }
 
-/** ZooKeeper's short name; that of no operation is NA. */
+/** Returns ZooKeeper's short name of an operation, or `NA` for an unknown one. */
 export function shortNameOf(type: number | undefined): string {
   return (type === undefined ? undefined : operations[type]?.shortName) ?? 'NA'
 }

@@ -1,12 +1,11 @@
 /**
- * What the tree will look like once every proposed txn is applied: one change record per znode that
- * a txn not yet applied touches (ZooKeeper 3.9 `ZooKeeperServer.outstandingChanges`). A write is
- * checked against these first, and against the tree only for what they do not name, so that writes
- * can be prepared without waiting for those before them.
+ * The changes of all txns that are proposed but not yet applied, as one change record per znode
+ * (ZooKeeper 3.9 `ZooKeeperServer.outstandingChanges`). A write is checked against these records
+ * first and against the tree second, so it can be prepared without waiting for earlier writes.
  *
- * Records are immutable; a later record of the same path replaces the earlier one in the map. Each
- * entry of the queue remembers what it replaced, which makes a rollback the exact reverse of the
- * additions (ZOOKEEPER-1624: a failed multi must also give the sequence counter back).
+ * Records are immutable, and a later record for a path replaces the earlier one. Each queue entry
+ * remembers the record that it replaced, so a rollback restores the exact previous state. For
+ * example, a failed multi must also restore the sequence counter (ZOOKEEPER-1624).
  */
 import type { ACL } from '@baton/jute'
 import { assert, Fifo } from '@baton/runtime'
@@ -15,14 +14,16 @@ import type { Znode } from '../tree/znode.ts'
 
 export interface ChangeRecord {
   readonly path: string
-  /** False: deleted. The other fields then mean nothing. */
+  /** False if the znode is deleted. The other fields are meaningless then. */
   readonly exists: boolean
   readonly version: number
-  /** Internal: the count of child creates. */
+  /**
+   * The number of children ever created. This is the internal counter, not the client's `cversion`.
+   */
   readonly cversion: number
   readonly aversion: number
   readonly kind: Znode['kind']
-  /** The session that owns an ephemeral, 0n for every other kind. */
+  /** The session that owns an ephemeral znode, or 0n for any other kind. */
   readonly owner: bigint
   readonly childCount: number
   readonly dataBytes: number
@@ -36,16 +37,18 @@ interface Entry {
 }
 
 /**
- * The map is made anew after so many records. Each table that a Map has outgrown points to the next:
- * once one is old, the collector keeps all that follow, with their records, until it looks at the
- * whole heap.
+ * The map is copied into a new one after this many records. In V8, each hash table that a Map has
+ * outgrown points to its successor. Once one of them is in the old generation, all later tables and
+ * their records stay alive until a full garbage collection.
  */
 const RENEW_AFTER_COUNT = 1024
 
 export class OutstandingChanges {
   readonly #tree: DataTree
   #byPath = new Map<string, ChangeRecord>()
-  /** Ephemerals of queued records by session, so that a close need not look at all records. */
+  /**
+   * The ephemeral paths in the queue by session, so that closeSession need not scan all records.
+   */
   readonly #newEphemerals = new Map<bigint, Set<string>>()
   readonly #queue = new Fifo<Entry>()
   #appliedCount = 0
@@ -54,7 +57,7 @@ export class OutstandingChanges {
     this.#tree = tree
   }
 
-  /** undefined where the znode will not exist. */
+  /** Returns the future state of a znode, or undefined if the znode will not exist. */
   get(path: string): ChangeRecord | undefined {
     const pending = this.#byPath.get(path)
     if (pending !== undefined) return pending.exists ? pending : undefined
@@ -71,7 +74,7 @@ export class OutstandingChanges {
     else paths.add(record.path)
   }
 
-  /** Takes back every record of `zxid`, which must be the newest. */
+  /** Removes every record of `zxid`, which must be the newest txn. */
   rollback(zxid: number): void {
     for (;;) {
       const last = this.#queue.popIf(entry => entry.zxid === zxid)
@@ -84,7 +87,7 @@ export class OutstandingChanges {
     }
   }
 
-  /** Forgets what the tree now holds itself: every record up to `zxid`. */
+  /** Drops the records up to `zxid`, because the tree now contains their changes. */
   applied(zxid: number): void {
     for (;;) {
       const entry = this.#queue.peek()
@@ -101,8 +104,8 @@ export class OutstandingChanges {
   }
 
   /**
-   * Ephemerals the session will own: the tree's, corrected by what is outstanding. A path may be
-   * another's by then: deleted and made again, both outstanding.
+   * Returns the ephemeral znodes that the session will own after all outstanding txns. A path may
+   * belong to another session by then, if it is deleted and created again.
    */
   ephemerals(session: bigint): readonly string[] {
     const willOwn = (path: string): boolean => {
@@ -113,7 +116,7 @@ export class OutstandingChanges {
     return [...new Set([...this.#tree.ephemerals(session), ...paths])].filter(willOwn)
   }
 
-  /** The record left the queue: its path is not the owner's any more, unless a later record says so. */
+  /** Removes a dequeued record's path from its session's index, unless a later record needs it. */
   #forgetEphemeral(record: ChangeRecord): void {
     if (!isEphemeral(record)) return
     const { path, owner } = record
@@ -125,7 +128,7 @@ export class OutstandingChanges {
   }
 }
 
-/** Field by field: to spread a record that was itself spread takes several times as long. */
+/** Returns a changed copy of a record. Copying each field is several times faster than a spread. */
 export function changed(
   record: ChangeRecord,
   change: Partial<Omit<ChangeRecord, 'path' | 'kind' | 'owner'>>,

@@ -1,12 +1,15 @@
-/** A list of writes as one txn (ZooKeeper 3.9 `PrepRequestProcessor`, `MultiOperationRecord`). */
+/**
+ * Prepares a multi as a single txn (ZooKeeper 3.9 `PrepRequestProcessor`, `MultiOperationRecord`).
+ */
 import { CreateMode, ErrorCode, OpCode } from '@baton/jute'
 import type { CreateRequest, MultiRequest, MultiRequestOp } from '@baton/jute'
 import type { Txn } from '../tree/txn.ts'
 import { isTtlFlag, type Outcome, type PrepContext, type PrepState } from './prep-operations.ts'
 
 /**
- * All or nothing: each part sees what the parts before it will have done; the first refusal takes
- * all of it back and makes every part an error: 0 before it, its code, -2 after it.
+ * Prepares all operations of a multi or none. Each operation sees the changes of the earlier ones.
+ * The first failure rolls everything back and turns every part into an error result: 0 before the
+ * failed operation, its error code for itself, and -2 after it.
  */
 export function prepareMulti(
   prep: PrepState,
@@ -29,10 +32,10 @@ export function prepareMulti(
 }
 
 /**
- * What ZooKeeper takes a part for as it reads the list (`MultiOperationRecord.deserialize`). A part
- * that a list may not hold spoils the whole list: a read, a missing ACL list, a flag that does not
- * exist or asks for a TTL without one. A createTTL in another mode is a plain create, and the
- * container flag makes a container of any.
+ * Normalizes one operation as `MultiOperationRecord.deserialize` does. Returns undefined, which
+ * fails the whole multi, for a read, a missing ACL, an unknown create flag, or a TTL flag without a
+ * TTL. A createTTL without a TTL flag becomes a plain create. The container flag turns any create
+ * into createContainer.
  */
 function readPart(part: MultiRequestOp): MultiRequestOp | undefined {
   switch (part.type) {

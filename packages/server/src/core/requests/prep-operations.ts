@@ -1,7 +1,8 @@
 /**
- * One function a write: the checks of ZooKeeper's `PrepRequestProcessor.pRequest2Txn`, in their
- * order, which decides which of several errors a client sees. It returns its txn, or an error code;
- * it adds its change records only after its last check.
+ * One function per write operation, with the checks of ZooKeeper's
+ * `PrepRequestProcessor.pRequest2Txn`. The checks run in ZooKeeper's order, because the order
+ * decides which of several errors a client sees. Each function returns a txn or an error code, and
+ * adds change records only after its last check.
  */
 import { CreateMode, ErrorCode, OpCode } from '@baton/jute'
 import type {
@@ -29,13 +30,13 @@ import { changed } from './outstanding-changes.ts'
 import type { ChangeRecord, OutstandingChanges } from './outstanding-changes.ts'
 import type { QuotaCheck } from './quota-check.ts'
 
-/** What a row is told besides its record. */
+/** The context of the request that is being prepared. */
 export interface PrepContext {
   readonly zxid: number
   readonly sessionId: bigint
   readonly ids: readonly Id[]
   readonly aclRoom: AclRoom
-  /** False for what the server asks by itself. */
+  /** False if the server itself issued the request. */
   readonly fromClient: boolean
 }
 
@@ -43,33 +44,33 @@ export interface PrepRules {
   readonly extendedTypes: boolean
   readonly aclRules: AclRules
   readonly reconfigEnabled: boolean
-  /** Of a leader, whose list can be changed. */
+  /** The ensemble that `reconfig` changes. Only a leader has one. */
   readonly ensemble?: Ensemble | undefined
-  /** `jute.maxbuffer`: no server takes a txn of more than twice as much. */
+  /** The value of `jute.maxbuffer`. No server accepts a txn of more than twice this size. */
   readonly frameBytesMax: number
 }
 
-/** What a write is judged against: the tree as it will be, and the rules of this server. */
+/** The state against which a write is checked: the future tree and this server's rules. */
 export interface PrepState {
   readonly changes: OutstandingChanges
   readonly quotas: QuotaCheck
   readonly rules: PrepRules
-  /** False for a session that only its own server knows: it may have no ephemeral. */
+  /** Returns false for a local session, which may not own ephemeral znodes. */
   isGlobal(sessionId: bigint): boolean
-  /** From here on the session's own later requests are dropped. */
+  /** Marks a session as closing, so that its later requests are refused. */
   markClosing(sessionId: bigint): void
-  /** Whether who asks has any of these rights by the list. */
+  /** Whether the ACL gives the requester at least one of the permissions in `rights`. */
   allows(acl: readonly ACL[], rights: number, context: PrepContext): boolean
-  /** Takes back all that was planned for the newest txn. */
+  /** Undoes all changes that were recorded for the newest txn. */
   rollback(zxid: number): void
-  /** Another operation, as a part of this one. */
+  /** Prepares one operation of a multi. */
   prepareOne(type: number, record: unknown, context: PrepContext): Outcome
 }
 
-/** An error code where it is refused. */
+/** A txn, or the error code with which the write is refused. */
 export type Outcome = Txn | number
 
-/** What a preparer needs of its row in `operations.ts`. */
+/** The fields of a row in `operations.ts` that a preparer uses. */
 interface Row {
   readonly type: number
   readonly rights: number
@@ -100,25 +101,25 @@ const modes: Readonly<Record<number, Mode>> = {
   [CreateMode.persistentSequentialWithTtl]: { kind: 'ttl', sequential: true },
 }
 
-/** Whether a create flag asks for a TTL; undefined where there is no such flag. */
+/** Whether a create flag needs a TTL. Returns undefined for an unknown flag. */
 export function isTtlFlag(flags: number): boolean | undefined {
   const mode = modes[flags]
   return mode === undefined ? undefined : mode.kind === 'ttl'
 }
 
-/** 40 bits of milliseconds. */
+/** A TTL is stored in 40 bits. */
 const TTL_MS_MAX = 2 ** 40 - 1
 
 /**
- * What is before the last slash; undefined where there is none or the path holds a NUL. Not the
- * same as `parentPath`: the path is a client's and may be anything.
+ * Returns the parent of a client's path, or undefined if the path has no slash or contains NUL.
+ * Unlike `parentPath`, this accepts a path that has not been validated.
  */
 function parentOf(path: string): string | undefined {
   const slash = path.lastIndexOf('/')
   return slash < 0 || path.includes('\0') ? undefined : path.slice(0, slash) || '/'
 }
 
-/** Wraps as Java's int does; -1 is passed through. */
+/** Adds 1 and overflows like Java's `int`, so the result can be -1. */
 function increment(version: number): number {
   return (version + 1) | 0
 }
@@ -127,7 +128,10 @@ function versionRefused(expected: number, current: number): boolean {
   return expected !== -1 && expected !== current
 }
 
-/** A TTL is for TTL modes only; ZooKeeper lets a negative one pass, then fails to apply it. */
+/**
+ * Checks that the TTL fits the create mode. ZooKeeper accepts a negative TTL here but then fails to
+ * apply it, so Baton refuses it.
+ */
 function modeProblem(prep: PrepState, mode: Mode, type: number, ttl: number): number {
   if (mode.kind !== 'ttl') return type === OpCode.createTTL ? ErrorCode.badArguments : ErrorCode.ok
   if (!prep.rules.extendedTypes) return ErrorCode.unimplemented
@@ -186,7 +190,7 @@ export function create(
   return { type: type === OpCode.create ? type : OpCode.create2, body }
 }
 
-/** What the txn will make of it: the operation decides, the flag only between the plain kinds. */
+/** Returns the kind of the new znode. The flag only chooses between ephemeral and persistent. */
 function nodeKind(mode: Mode, type: number): Kind {
   if (type === OpCode.createContainer) return 'container'
   if (type === OpCode.createTTL) return 'ttl'
@@ -223,8 +227,8 @@ export function remove(
 }
 
 /**
- * Meant for the server's own checker of containers, yet clients can send it. ZooKeeper then asks
- * for no permission; Baton asks for the one that delete needs.
+ * Prepares deleteContainer. It is meant for the server's `ContainerManager`, but clients can send
+ * it too. ZooKeeper checks no permission then. Baton requires the same permission as for delete.
  */
 export function removeContainer(
   prep: PrepState,
@@ -303,7 +307,7 @@ export function check(
 
 const PATH_HEAD_BYTES = 4
 
-/** One txn, one zxid, for all that the session leaves behind. */
+/** Prepares one txn that closes the session and deletes all its ephemeral znodes. */
 export function closeSession(prep: PrepState, _record: undefined, context: PrepContext): Outcome {
   prep.markClosing(context.sessionId)
   const paths2Delete = prep.changes.ephemerals(context.sessionId)
@@ -315,7 +319,7 @@ export function closeSession(prep: PrepState, _record: undefined, context: PrepC
   return { type: OpCode.closeSession, body: { paths2Delete: named } }
 }
 
-/** Every server removes the ephemerals that the txn does not name as well, behind those it does. */
+/** Returns as many paths as fit into a txn. Each server deletes the remaining ephemerals too. */
 function whatFits(paths: readonly string[], bytesMax: number): readonly string[] {
   let bytes = 0
   const end = paths.findIndex(
@@ -332,7 +336,7 @@ export function reconfig(
 ): Outcome {
   const { ensemble, reconfigEnabled } = prep.rules
   if (!reconfigEnabled) return ErrorCode.reconfigDisabled
-  // A server that stands alone has no list to change.
+  // A standalone server has no quorum configuration to change.
   if (ensemble === undefined) return ErrorCode.unimplemented
   if (ensemble.isChanging()) return ErrorCode.reconfigInProgress
   const { curConfigId } = record
@@ -355,12 +359,12 @@ export function reconfig(
   return { type: OpCode.reconfig, body: { path: CONFIG_PATH, data, version: -1 } }
 }
 
-/** The session is tracked already: it becomes durable. */
+/** Prepares the txn that makes a session durable. The session is already being tracked. */
 export function createSession(_prep: PrepState, record: CreateSessionTxn): Outcome {
   return { type: OpCode.createSession, body: record }
 }
 
-/** Whether a write asks for an ephemeral (ZooKeeper 3.9 `checkUpgradeSession`). */
+/** Whether a write creates an ephemeral znode (ZooKeeper 3.9 `checkUpgradeSession`). */
 export function makesEphemeral(type: number, record: unknown): boolean {
   if (type === OpCode.multi) {
     const parts = (record as MultiRequest | undefined) ?? []

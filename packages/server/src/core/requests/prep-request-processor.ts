@@ -1,12 +1,12 @@
 /**
- * Makes a txn out of a write (ZooKeeper 3.9 `PrepRequestProcessor`).
+ * Turns a write request into a txn (ZooKeeper 3.9 `PrepRequestProcessor`).
  *
- * A write is judged against the future: the tree plus every txn proposed and not yet applied. Its
- * verdict is a txn that only states results (new version, new parent cversion, final path), so that
- * applying it twice or without the checks gives the same tree. A refused write still takes a zxid
- * and is logged, as an error txn: every server must answer it alike.
+ * The write is checked against the tree plus all txns that are proposed but not yet applied. The
+ * txn contains only results, such as the new version and the final path. Applying it needs no
+ * checks, and applying it twice is harmless. A refused write still gets a zxid and is logged as an
+ * error txn, so that every server reports the same result.
  *
- * What is checked stands with each operation, in `prep-operations.ts`.
+ * The checks of each operation are in `prep-operations.ts`.
  */
 import { ErrorCode, OpCode } from '@baton/jute'
 import type { ACL } from '@baton/jute'
@@ -44,12 +44,12 @@ export class PrepRequestProcessor implements PrepState {
     this.#lastZxid = options.lastZxid
   }
 
-  /** Of the newest txn prepared. */
+  /** The zxid of the most recently prepared txn. */
   get lastZxid(): number {
     return this.#lastZxid
   }
 
-  /** Gives the request its header and txn. */
+  /** Assigns the next zxid to the request, and sets its `header` and `txn`. */
   prepare(request: Request): void {
     assert(request.txn === undefined, 'a request is prepared once')
     const zxid = ++this.#lastZxid
@@ -65,7 +65,7 @@ export class PrepRequestProcessor implements PrepState {
     }
   }
 
-  /** The txn was applied: what it changed is in the tree now. */
+  /** Drops the outstanding changes up to `zxid`, because the tree now contains them. */
   applied(zxid: number): void {
     this.changes.applied(zxid)
     this.quotas.applied(zxid)
@@ -83,9 +83,9 @@ export class PrepRequestProcessor implements PrepState {
       const refused = this.#sessions.check(request.sessionId, owner)
       if (refused !== ErrorCode.ok) return refused
     }
-    // The learner should have refused this. Java's before 3.9.3 pass on a bare check, for one.
+    // A learner should not forward this, but ZooKeeper before 3.9.3 forwards a lone check.
     if (operation?.kind !== 'write' && operation?.kind !== 'session') return ErrorCode.unimplemented
-    // What a learner forwarded and nobody could read: its client waits for an answer.
+    // A learner forwarded a body that cannot be decoded. Its client still needs a reply.
     if (record === undefined && operation.body !== undefined) return ErrorCode.marshallingError
     const context: PrepContext = {
       zxid,

@@ -1,23 +1,23 @@
 /**
- * The ordering stage of a server that orders by itself, a leader or one that stands alone: requests
- * of its own clients and of its learners' become txns of one order. They go into the log, and travel
- * on from there to the tree once they can be lost no more (`ReplicatedLog`).
+ * The role of a leader or a standalone server. It turns the requests of its own clients and of its
+ * learners' clients into one sequence of txns. `ReplicatedLog` logs them, and delivers them to the
+ * tree when they are committed.
  *
- * One object serves one leadership: it judges requests against the tree and what it proposed
- * itself, and its zxids begin at its epoch. After the last zxid of an epoch nothing is prepared any
- * more: only a new epoch helps. What is asked without a txn, a sync for one, waits here until all
- * that was proposed before it is applied.
+ * Each term as leader has its own object. Its zxids start at the leader's epoch. When the zxids of
+ * the epoch are used up, nothing more is prepared until a new election. A request without a txn,
+ * such as sync, waits here until every earlier proposal is applied.
  *
- * A claim is a connection's wish to have a session that another one had. It is put into the history
- * as a createSession of a session that is there, which says nothing new to a Java server, and is
- * confirmed when that is committed. So two things hold that ZooKeeper does not promise. What was
- * asked over the older connection comes before the claim, or is refused. And whoever leads next,
- * and whoever holds the older connection, cannot have the history without knowing of the claim: a
- * leader's own memory of who has which session is lost with it.
+ * When a client resumes its session on a new connection, that connection "claims" the session. The
+ * leader logs the claim as a createSession txn for the existing session, which a Java server treats
+ * as a no-op, and confirms it when the txn is committed. This gives two guarantees that ZooKeeper
+ * lacks:
+ * - A request on the old connection is ordered before the claim, or it is refused.
+ * - The next leader and the server with the old connection both learn of the claim from the
+ *   history. A leader's in-memory record of session owners would be lost with that leader.
  *
- * Under one leader the claim is decided by that leader alone: REVALIDATE of a held connection carries one
- * more byte for it, LEADERINFO five, which Java passes over. The price is that a client which comes back
- * to another server waits for one commit.
+ * While one leader is in office, it decides claims alone. For this, the REVALIDATE packet of a held
+ * connection has one extra byte and LEADERINFO has five, which Java servers skip. The cost is that
+ * a client that reconnects to another server waits for one commit.
  */
 import { decodeIfValid, OpCode } from '@baton/jute'
 import type { CreateSessionTxn } from '@baton/jute'
@@ -31,28 +31,32 @@ import { Request } from './request.ts'
 import type { Deliveries, KeptClaims, ServingRole } from './serving-role.ts'
 import type { LogEntry } from '../../storage/replicated-log.ts'
 
-/** What a learner asks in a client's name. */
+/** A client's request that a learner has forwarded. */
 export interface RemoteRequest extends ForwardedRequest {
-  /** Stands for the learner as the owner of its sessions; the same object while it is connected. */
+  /**
+   * Identifies the learner as a session owner. It stays the same while the learner is connected.
+   */
   readonly learner: object
 }
 
 export interface ProposerOptions {
   readonly name: 'standalone' | 'leader'
-  /** Made for this leadership: its last zxid is that of the epoch, counter 0. */
+  /** A new prepare stage for this term. For a leader, it starts at counter 0 of the new epoch. */
   readonly prep: PrepRequestProcessor
-  /** Of a leader. Who stands alone knows where each session is. */
+  /**
+   * Set for a leader. A standalone server logs no claims, because it has all connections itself.
+   */
   readonly claims: KeptClaims | undefined
   readonly sessions: SessionTracker
   readonly deliveries: Deliveries
-  /** Log it and propose it. In zxid order; header and txn are set. */
+  /** Must log and propose the request. It is called in zxid order, with `header` and `txn` set. */
   readonly onPrepared: (request: Request) => void
-  /** The epoch has no zxid left: a new one must be elected. Called once. */
+  /** Is called once when the epoch has no zxid left, so that a new election is needed. */
   readonly onZxidsUsedUp: () => void
-  /** The sessions' clock. */
+  /** Returns the time on the session clock. */
   readonly now: () => number
   readonly wallTime: () => number
-  /** A session went over to a learner: its connection to this server, if any, is to be closed. */
+  /** Is called when a session has moved to a learner. Must close its connection to this server. */
   readonly onMoved: (session: Session) => void
 }
 
@@ -63,7 +67,7 @@ export class Proposer implements ServingRole {
   #usedUp = false
   readonly #epochEndsAt: number
   #appliedZxid: number
-  /** The oldest first. */
+  /** The actions that wait for a txn to be applied, oldest first. */
   readonly #waiting: { readonly afterZxid: number; readonly run: () => void }[] = []
 
   constructor(options: ProposerOptions) {
@@ -72,12 +76,12 @@ export class Proposer implements ServingRole {
     this.name = name
     this.claims = claims
     this.#appliedZxid = prep.lastZxid
-    // The zxids of a standalone server go on into the next epoch, as ZooKeeper's do.
+    // The zxids of a standalone server overflow into the next epoch, as in ZooKeeper.
     const isLed = claims !== undefined
     this.#epochEndsAt = isLed ? zxidOf(epochOf(prep.lastZxid), COUNTER_MAX) : Infinity
   }
 
-  /** A txn that changes nothing: who has it knows that this epoch was led. */
+  /** Proposes a txn that changes nothing. It records in the log that this epoch had a leader. */
   proposeNoOp(): void {
     this.#prepareNew(0n, OpCode.error, undefined)
   }
@@ -89,8 +93,8 @@ export class Proposer implements ServingRole {
   }
 
   /**
-   * A learner's client asks for a write. All is answered, by an error txn if need be: a learner
-   * passes on whatever its clients ask, and waits for each.
+   * Prepares a write that a learner has forwarded. Even an invalid request produces an error txn,
+   * because a learner forwards whatever its clients send and waits for each result.
    */
   submitRemote(remote: RemoteRequest): void {
     const { sessionId, type, learner } = remote
@@ -98,13 +102,13 @@ export class Proposer implements ServingRole {
     const record: unknown = body === undefined ? undefined : decodeIfValid(body, remote.body)
     if (type === OpCode.createSession && record !== undefined) {
       const { sessions, now } = this.#options
-      // A session is its learner's from the request on that makes it.
+      // The learner owns the session from its createSession request on.
       sessions.track(sessionId, (record as CreateSessionTxn).timeOut, now()).owner = learner
     }
     this.#prepareNew(sessionId, type, record, remote)
   }
 
-  /** What no client of this server asks: a learner does, or else this server by itself. */
+  /** Prepares a request that comes from a learner or from this server itself. */
   #prepareNew(sessionId: bigint, type: number, record: unknown, remote?: RemoteRequest): void {
     this.#prepare(
       new Request({
@@ -131,7 +135,7 @@ export class Proposer implements ServingRole {
     onZxidsUsedUp()
   }
 
-  /** The next in the log can no longer be lost, and every learner in sync was told so. */
+  /** Applies the next committed txn. The commit has already been sent to the learners. */
   deliver({ header, txn, request }: LogEntry): void {
     const { deliveries, prep } = this.#options
     const { zxid } = header
@@ -145,19 +149,19 @@ export class Proposer implements ServingRole {
     }
   }
 
-  /** Runs this behind every txn proposed so far, and behind what waits for them. */
+  /** Calls `run` after all txns proposed so far are applied, and after earlier waiting actions. */
   whenApplied(run: () => void): void {
     const { lastZxid } = this.#options.prep
     if (this.#appliedZxid === lastZxid && this.#waiting.length === 0) run()
     else this.#waiting.push({ afterZxid: lastZxid, run })
   }
 
-  /** Syncs and claims that wait for a txn. */
+  /** The number of syncs and claims that wait for a txn. */
   get waitingCount(): number {
     return this.#waiting.length
   }
 
-  /** A client of this very server came back, or goes on. */
+  /** Revalidates the session of a client of this server. See `ServingRole.revalidate`. */
   revalidate(sessionId: bigint, timeoutMs: number, keeps = false): void {
     const { deliveries } = this.#options
     const answer = (valid: boolean): void => deliveries.onRevalidated(sessionId, valid, keeps)
@@ -169,7 +173,7 @@ export class Proposer implements ServingRole {
     this.#claim(session, timeoutMs, present ?? HERE, () => answer(true))
   }
 
-  /** A learner's client came back, or goes on: if the session lives, it is the learner's from now on. */
+  /** Revalidates the session of a learner's client. On success, the learner owns the session. */
   revalidateRemote(
     learner: object,
     sessionId: bigint,
@@ -192,8 +196,9 @@ export class Proposer implements ServingRole {
   }
 
   /**
-   * Nothing of those that owned it before is taken from here on. A claim of who owns it already is
-   * not put into the history again, and yet waits for what is under way: the first may be among it.
+   * Transfers a session to `claimant`, and refuses requests of the previous owner from now on. A
+   * repeated claim by the current owner is not logged again. It still waits for the outstanding
+   * txns, because the first claim may be one of them.
    */
   #claim(session: Session, timeoutMs: number, claimant: object, confirm: () => void): void {
     this.touch(session.id, timeoutMs)
@@ -204,7 +209,7 @@ export class Proposer implements ServingRole {
     this.whenApplied(confirm)
   }
 
-  /** A learner heard of the session. */
+  /** Extends a session whose client was active, here or on a learner. */
   touch(sessionId: bigint, timeoutMs: number): void {
     const { sessions, now } = this.#options
     const session = sessions.get(sessionId)

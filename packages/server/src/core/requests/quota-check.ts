@@ -1,20 +1,20 @@
 /**
- * Whether quotas have room for a write (ZooKeeper 3.9 `ZooKeeperServer.checkQuota`). What is proposed
- * and not applied yet counts, so that no row of writes passes a limit before the first of them is in
- * the tree, as in Java.
+ * Checks writes against quotas (ZooKeeper 3.9 `ZooKeeperServer.checkQuota`). Txns that are proposed
+ * but not yet applied count too. ZooKeeper ignores them, so there a burst of writes can exceed a
+ * limit.
  */
 import type { DataTree } from '../tree/data-tree.ts'
 import { grow, type Limit, type Quota, type Usage } from '../tree/quotas.ts'
 
 export interface QuotaRules {
-  /** Whether a hard limit refuses; else it is only told of, as a soft one is. */
+  /** Whether a hard limit refuses writes. Otherwise it only causes a warning, like a soft limit. */
   readonly enforceQuota: boolean
   readonly onQuotaExceeded: (excess: QuotaExcess) => void
 }
 
-/** A write that would make a part of the tree larger than it may be. */
+/** A write that would exceed a quota. */
 export interface QuotaExcess {
-  /** What the quota is of. */
+  /** The znode that has the quota. */
   readonly path: string
   readonly unit: 'znodes' | 'bytes'
   readonly wanted: number
@@ -30,9 +30,9 @@ interface Growth extends Usage {
 export class QuotaCheck {
   readonly #tree: DataTree
   readonly #rules: QuotaRules
-  /** What proposed txns add to a quota's part of the tree. */
+  /** The usage that the outstanding txns will add to each quota. */
   readonly #planned = new Map<Quota, Usage>()
-  /** The oldest first. */
+  /** The changes of usage by outstanding txns, oldest first. */
   readonly #growths: Growth[] = []
 
   constructor(tree: DataTree, rules: QuotaRules) {
@@ -40,7 +40,10 @@ export class QuotaCheck {
     this.#rules = rules
   }
 
-  /** For so much more at `path`. What takes no more than before is let through in any case. */
+  /**
+   * Whether all quotas allow `count` more znodes and `bytes` more data at `path`. A write that adds
+   * nothing is always allowed.
+   */
   hasRoom(path: string, count: number, bytes: number): boolean {
     for (const quota of this.#tree.quotas.above(path)) {
       const planned = this.#planned.get(quota)
@@ -64,7 +67,7 @@ export class QuotaCheck {
     return !isRefused
   }
 
-  /** The txn will change the tree by so much. */
+  /** Records the znodes and bytes that the txn `zxid` will add at `path`. */
   plan(zxid: number, path: string, count: number, bytes: number): void {
     if (count === 0 && bytes === 0) return
     const quotas = this.#tree.quotas.above(path)
@@ -77,12 +80,12 @@ export class QuotaCheck {
     }
   }
 
-  /** The newest txn will not come. */
+  /** Forgets the usage of the newest txn, which is rolled back. */
   rollback(zxid: number): void {
     while (this.#growths.at(-1)?.zxid === zxid) this.#forget(this.#growths.pop())
   }
 
-  /** The tree has it. */
+  /** Forgets the usage of the txns up to `zxid`, because the tree now counts it. */
   applied(zxid: number): void {
     while ((this.#growths[0]?.zxid ?? Infinity) <= zxid) this.#forget(this.#growths.shift())
   }
@@ -93,7 +96,7 @@ export class QuotaCheck {
       const planned = this.#planned.get(quota)
       if (planned !== undefined) grow(planned, -growth.count, -growth.bytes)
     }
-    // Quotas that are gone are let go, too.
+    // This also releases the entries of deleted quotas.
     if (this.#growths.length === 0) this.#planned.clear()
   }
 }

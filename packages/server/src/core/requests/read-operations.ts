@@ -1,7 +1,7 @@
 /**
- * One function a read. It reads its fields from the frame in wire order, checks, and writes the
- * reply's body; it returns an error code, and what it wrote then is dropped. Paths of reads are not
- * validated: a malformed one names no znode.
+ * One function per read operation. Each reads its fields from the frame, checks permissions, writes
+ * the body of the reply, and returns a result code. After an error, the body is discarded. The path
+ * of a read is not validated: a malformed path simply matches no znode.
  */
 import { ACL, ErrorCode, GetEphemeralsResponse, MultiRequest, OpCode, Perms } from '@baton/jute'
 import { SetWatches, SetWatches2, ustring, vector, WhoAmIResponse } from '@baton/jute'
@@ -17,7 +17,7 @@ export interface ReadContext {
   readonly aclRules: AclRules
 }
 
-/** `rights`: those of its row. */
+/** Handles one read. `rights` are the permissions from the operation's row in `operations.ts`. */
 export type Answer = (
   context: ReadContext,
   cnxn: ClientCnxn,
@@ -26,14 +26,14 @@ export type Answer = (
   rights: number,
 ) => number
 
-/** Queues watch events, which must come before its reply; the reply has no body. */
+/** Queues the watch events that must be sent before the reply. */
 export type CatchUp = (context: ReadContext, cnxn: ClientCnxn, reader: Reader) => number
 
 function allows(context: ReadContext, node: Znode, rights: number, cnxn: ClientCnxn): boolean {
   return context.tree.allows(node, rights, cnxn.ids, context.aclRules)
 }
 
-/** The znode if the connection has any of the rights on it, else the error code. */
+/** Returns the znode if the client has one of the permissions, and otherwise an error code. */
 function readable(
   context: ReadContext,
   path: string,
@@ -45,7 +45,7 @@ function readable(
   return allows(context, node, rights, cnxn) ? node : ErrorCode.noAuth
 }
 
-/** The reply is its header. */
+/** Answers an operation whose reply has no body. */
 export const nothing: Answer = () => ErrorCode.ok
 
 export const sync: Answer = (_context, _cnxn, reader, writer) => {
@@ -53,7 +53,7 @@ export const sync: Answer = (_context, _cnxn, reader, writer) => {
   return ErrorCode.ok
 }
 
-/** On a missing znode the watch is left all the same: it waits for the creation. */
+/** Sets the watch even if the znode is missing, so that it fires when the znode is created. */
 export const exists: Answer = (context, cnxn, reader, writer, rights) => {
   const path = ustring.read(reader)
   const watch = reader.boolean()
@@ -95,7 +95,7 @@ export const getChildren2 = childrenAnswer(true)
 
 const ACL_LIST = vector(ACL)
 
-/** Without ADMIN the hashes of digest ids are masked (CVE-2019-0201). */
+/** Masks the hashes of digest ids unless the client has the ADMIN permission (CVE-2019-0201). */
 export const getAcl: Answer = (context, cnxn, reader, writer, rights) => {
   const node = readable(context, ustring.read(reader), cnxn, rights)
   if (typeof node === 'number') return node
@@ -114,7 +114,7 @@ export const getAllChildrenNumber: Answer = (context, cnxn, reader, writer, righ
   return ErrorCode.ok
 }
 
-/** The session's own; a plain prefix of text, where "" and "/" ask for all. */
+/** Lists the session's ephemeral znodes whose path starts with a prefix. "" and "/" match all. */
 export const getEphemerals: Answer = (context, cnxn, reader, writer) => {
   const prefix = reader.string() ?? ''
   const all = context.tree.ephemerals(cnxn.sessionId)
@@ -123,7 +123,7 @@ export const getEphemerals: Answer = (context, cnxn, reader, writer) => {
   return ErrorCode.ok
 }
 
-/** The reply's body is an `ErrorResponse` with code 0, which clients insist on. */
+/** The reply's body is an `ErrorResponse` with code 0, because clients expect that record. */
 export const addWatch: Answer = (context, cnxn, reader, writer) => {
   const path = ustring.read(reader)
   if (!context.tree.addWatch(path, reader.int(), cnxn)) return ErrorCode.marshallingError
@@ -156,7 +156,7 @@ export const whoIsIt: Answer = (_context, cnxn, _reader, writer) => {
   return ErrorCode.ok
 }
 
-/** Not atomic; each part has its own error, and its watch flag is ignored. */
+/** Answers several reads. Each has its own result code, and its watch flag is ignored. */
 export const multiRead: Answer = (context, cnxn, reader, writer, rights) => {
   for (const part of MultiRequest.read(reader)) {
     if (part.type !== OpCode.getData && part.type !== OpCode.getChildren) {

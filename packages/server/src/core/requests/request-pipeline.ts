@@ -1,14 +1,17 @@
 /**
- * The stages put together: a session's queue -> the role, which orders -> deliver -> apply, and
- * past them the reads. This is a core: what it is given is a frame and the time, what it does is
- * written into connections and handed to the role. While it has no role its driver gives it nothing
- * but what is to be delivered.
+ * Connects the stages of request processing. A write goes from its session's queue to the role,
+ * which orders it, and is applied when it is committed. A read bypasses the role. This class does
+ * no I/O: it gets frames and the time, writes replies into connections, and submits writes to the
+ * role. Without a role, its driver only delivers txns.
  *
- * Bounds: writes in progress by `globalOutstandingLimit`, and 64 MiB of them may wait for the disk; a
- * connection with a request in progress is read no further meanwhile. 128 reads of one connection may
- * wait behind a write. A txn may have twice `jute.maxbuffer`, since no follower takes a larger one; the
- * end of a session names only as many ephemerals as fit, and all go. Those of a connection stand in
- * `clients/server-cnxn.ts`.
+ * The server stops reading from a connection that has requests in progress if:
+ * - the server has `globalOutstandingLimit` requests in progress,
+ * - more than 64 MiB of txns wait for the disk, or
+ * - 128 reads of that connection wait behind a write.
+ *
+ * A txn may be at most twice `jute.maxbuffer`, because followers refuse larger ones. So a
+ * closeSession txn lists only as many ephemeral znodes as fit, although all are deleted. The limits
+ * of a single connection are in `clients/server-cnxn.ts`.
  */
 import { ErrorCode, JuteError, OpCode, type AnyType } from '@baton/jute'
 import { assert } from '@baton/runtime'
@@ -25,24 +28,24 @@ import type { ClientCnxn, SessionQueue } from './request.ts'
 import type { ServingRole } from './serving-role.ts'
 
 export interface PipelineOptions extends FinalOptions {
-  /** Requests in progress, over all sessions, above which one with some is to wait. */
+  /** With this many requests in progress overall, a session that has any must wait. */
   readonly outstandingMax: number
   readonly requestThrottle: RequestThrottleValues
   /**
-   * A session that only this server knows is to become one of the ensemble, since it makes an
-   * ephemeral: `createSession` is submitted before this returns. False where that is not allowed.
+   * Upgrades a local session to a global one, because it is about to create an ephemeral znode.
+   * Submits createSession before it returns. Returns false if upgrades are not allowed.
    */
   readonly upgradeSession: (cnxn: SessionCnxn) => boolean
 }
 
-/** The time at which a turn's bytes were read. */
+/** The time at which the input of the current event loop turn was read. */
 export interface TurnTime {
-  /** Monotonic. */
+  /** The time on the monotonic clock. */
   readonly nowMs: number
   readonly wallTimeMs: number
 }
 
-/** What a client sent, or what stands for it. */
+/** A request frame from a client, or an equivalent that the server has made. */
 interface Frame {
   readonly xid: number
   readonly type: number
@@ -52,27 +55,27 @@ interface Frame {
   readonly time: TurnTime
 }
 
-/** A connection with its session's place in the order. */
+/** A connection with the request queue of its session. */
 export interface SessionCnxn extends ClientCnxn {
   readonly queue: SessionQueue | undefined
-  /** The session is known to this server alone. */
+  /** Whether the session is a local session, which only this server knows. */
   readonly isLocal: boolean
 }
 
-/** A connection is read no further while this many of its reads wait behind one of its writes. */
+/** The server stops reading a connection when this many of its reads wait behind a write. */
 const QUEUED_READS_MAX = 128
-/** … or while this much waits for the disk: a slow one must not cost the memory. */
+/** The server pauses busy connections when this much waits for the disk, to bound its memory. */
 const UNSYNCED_BYTES_MAX = 64 * 1024 * 1024
 
 export class RequestPipeline {
-  /** The role that orders the writes; undefined while there is none. */
+  /** The role that orders the writes, or undefined while the server has no role. */
   role: ServingRole | undefined
   readonly #final: FinalRequestProcessor
-  /** The sessions' queues. */
+  /** The stage that holds the queue of each session. */
   readonly commit: CommitProcessor
   readonly #upgradeSession: PipelineOptions['upgradeSession']
   readonly #outstandingMax: number
-  /** undefined: nothing is held back. */
+  /** The request throttler, or undefined if throttling is off. */
   readonly #throttler: RequestThrottler<SessionCnxn> | undefined
 
   constructor(options: PipelineOptions) {
@@ -88,7 +91,7 @@ export class RequestPipeline {
     }
   }
 
-  /** Whether a session with requests in progress is to send no more for now. */
+  /** Whether a session that has requests in progress must wait before it sends more. */
   isFull(queue: SessionQueue, unsyncedBytes: number): boolean {
     if (queue.readsCount >= QUEUED_READS_MAX || unsyncedBytes > UNSYNCED_BYTES_MAX) return true
     return this.commit.outstandingCount >= this.#outstandingMax
@@ -98,12 +101,12 @@ export class RequestPipeline {
     return this.#final.tree
   }
 
-  /** All that was applied so far is `tree`. */
+  /** Replaces the tree, after a SNAP or a reload from disk. */
   replaceTree(tree: DataTree): void {
     this.#final.tree = tree
   }
 
-  /** A client's frame, at least eight bytes long. */
+  /** Handles a client's request frame, which must be at least eight bytes long. */
   onRequest(cnxn: SessionCnxn, payload: Buffer, time: TurnTime): void {
     const xid = payload.readInt32BE(0)
     const type = payload.readInt32BE(4)
@@ -126,7 +129,7 @@ export class RequestPipeline {
 
   #throttle(cnxn: SessionCnxn, operation: Operation, frame: Frame): void {
     const throttler = this.#throttler
-    // The end of a session only makes room.
+    // closeSession is never throttled, because it frees resources.
     if (throttler === undefined || operation.type === OpCode.closeSession) {
       return this.#submit(cnxn, operation, frame)
     }
@@ -138,17 +141,17 @@ export class RequestPipeline {
     })
   }
 
-  /** The connection's last request was not begun yet: no further frame is read. */
+  /** Whether the connection's last request is throttled. No further frame is read meanwhile. */
   isThrottled(cnxn: SessionCnxn): boolean {
     return this.#throttler?.has(cnxn) === true
   }
 
-  /** Requests were answered: others may begin. */
+  /** Starts the throttled requests for which there is room now. */
   resumeThrottled(nowMs: number): void {
     this.#throttler?.resume(nowMs)
   }
 
-  /** Nobody orders any more. What was not begun will not be: its clients ask elsewhere. */
+  /** Closes the connections with throttled requests when the role ends. Their clients reconnect. */
   closeThrottled(): void {
     for (const cnxn of this.#throttler?.clear() ?? []) cnxn.close('its request was not begun')
   }
@@ -165,14 +168,14 @@ export class RequestPipeline {
     else this.#answerWithCode(cnxn, frame, verdict)
   }
 
-  /** The answer to what is not to be ordered at all. */
+  /** Returns the result code of a request that needs no txn, or undefined if it must be ordered. */
   #verdictOn(cnxn: SessionCnxn, { type, body }: Operation, record: unknown): number | undefined {
     if (cnxn.isLocal) {
-      // Nobody else knows the session.
+      // No other server knows a local session, so closing it needs no txn.
       if (type === OpCode.closeSession) return ErrorCode.ok
       if (this.role?.name === 'read-only') return ErrorCode.notReadOnly
     }
-    // As ZooKeeper: an unreadable multi still takes a zxid, an unreadable single write does not.
+    // As in ZooKeeper, a malformed multi gets a zxid, but a malformed single write does not.
     const isUnreadable = body !== undefined && record === undefined && type !== OpCode.multi
     if (isUnreadable) return ErrorCode.marshallingError
     if (!cnxn.isLocal || !makesEphemeral(type, record) || this.#upgradeSession(cnxn))
@@ -185,36 +188,38 @@ export class RequestPipeline {
     this.commit.submit(this.role, queue, request)
   }
 
-  /** No txn comes of it: it is answered like a read, behind what its session asked before. */
+  /** Answers a request without a txn. Like a read, it waits for earlier requests of its session. */
   #answerWithCode(cnxn: ClientCnxn, frame: Frame, verdict: number): void {
     if (frame.queue.length > 0) this.#enqueue(cnxn, frame, verdict)
     else this.#final.answerWithCode(cnxn, frame.xid, frame.type, verdict)
   }
 
-  /** The connection's session, tracked already, becomes durable; then `finishSessionInit`. */
+  /** Submits createSession for a new connection. Its commit calls `finishSessionInit`. */
   createSession(cnxn: ClientCnxn, timeoutMs: number, time: TurnTime): void {
     const queue = this.commit.queueOf(cnxn.sessionId)
     const frame = { xid: 0, type: OpCode.createSession, payload: NO_PAYLOAD, queue, time }
     this.#order(queue, requestOf(cnxn, frame, { timeOut: timeoutMs }, undefined))
   }
 
-  /** A local session joins the history; nobody waits for it but its own later requests. */
+  /** Submits createSession for a local session. Only that session's later requests wait for it. */
   upgradeSession(cnxn: ClientCnxn, timeoutMs: number, time: TurnTime): void {
     const record = { timeOut: timeoutMs }
     this.#submitOwn(cnxn.sessionId, OpCode.createSession, record, time, cnxn)
   }
 
-  /** The server closes a session by itself: it expired, or nobody knows it. */
+  /** Submits closeSession for a session that has expired or is unknown. */
   closeSession(sessionId: bigint, time: TurnTime): void {
     this.#submitOwn(sessionId, OpCode.closeSession, undefined, time)
   }
 
-  /** The checker of containers found one that may go. */
+  /** Submits the deletion of a container or TTL znode for `ContainerManager`. */
   deleteContainer(path: string, time: TurnTime): void {
     this.#submitOwn(0n, OpCode.deleteContainer, { path }, time)
   }
 
-  /** `owner`: the connection in whose name this server asks; undefined: in its own. */
+  /**
+   * Submits a request that the server makes itself, on behalf of the connection `owner` if given.
+   */
   #submitOwn(
     sessionId: bigint,
     type: number,
@@ -237,7 +242,7 @@ export class RequestPipeline {
   }
 }
 
-/** Written out: this is made for every write, and an object that is put together costs as much. */
+/** Creates a `Request`. It lists each field, because a spread would be too slow for every write. */
 function requestOf(
   cnxn: ClientCnxn,
   { xid, type, payload, time }: Frame,
@@ -259,7 +264,7 @@ function requestOf(
   })
 }
 
-/** undefined: the bytes are not what the operation needs. */
+/** Decodes the body of a request. Returns undefined if the body is malformed. */
 function readBody(body: AnyType, payload: Uint8Array): unknown {
   try {
     return body.read(bodyReader(payload))
@@ -269,7 +274,7 @@ function readBody(body: AnyType, payload: Uint8Array): unknown {
   }
 }
 
-/** An operation nobody may send: answered outside of the order, then the connection goes. */
+/** Answers an unknown operation at once, ahead of queued requests, and closes the connection. */
 function refuse(cnxn: ClientCnxn, xid: number): void {
   cnxn.beginReply(xid, -1)
   cnxn.endReply(ErrorCode.unimplemented)

@@ -1,17 +1,18 @@
 /**
- * Writes that wait before they are begun, since too much is in progress (ZooKeeper 3.9
- * `RequestThrottler`, `largeRequestMaxBytes`). A connection has one here at most: it is read no
- * further meanwhile. What waited for too long is answered with `throttledOp` and never begun, so
- * nothing behind it has to know of it (ZOOKEEPER-3683).
+ * Delays writes while too many requests are in progress (ZooKeeper 3.9 `RequestThrottler`,
+ * `largeRequestMaxBytes`). A connection has at most one waiting write, because the server stops
+ * reading from it. A write that waits too long gets the error `throttledOp` and never enters the
+ * pipeline, so later stages need not handle it (ZOOKEEPER-3683).
  *
- * Java closes the connection of a large request that finds no room; here it waits like any other.
+ * ZooKeeper closes the connection if there is no room for a large request. Here such a request
+ * waits like any other.
  */
 import type { RequestThrottleValues } from '../../config/server-settings.ts'
 
 interface Progress {
-  /** Requests that are not answered yet. */
+  /** The number of unanswered requests. */
   readonly outstandingCount: number
-  /** Of the large ones among them. */
+  /** The total size of the unanswered large requests. */
   readonly largeBytes: number
 }
 
@@ -25,7 +26,7 @@ interface Waiting {
 export class RequestThrottler<Cnxn extends { readonly isClosed: boolean }> {
   readonly #limits: RequestThrottleValues
   readonly #progress: Progress
-  /** The oldest first. */
+  /** The waiting write of each connection, oldest first. */
   readonly #waiting = new Map<Cnxn, Waiting>()
 
   constructor(limits: RequestThrottleValues, progress: Progress) {
@@ -37,13 +38,13 @@ export class RequestThrottler<Cnxn extends { readonly isClosed: boolean }> {
     return this.#waiting.has(cnxn)
   }
 
-  /** Begins it now, or when there is room. */
+  /** Starts the write now if there is room, and otherwise queues it. */
   submit(cnxn: Cnxn, request: Waiting): void {
     if (this.#waiting.size === 0 && this.#hasRoom(request.bytes)) request.begin()
     else this.#waiting.set(cnxn, request)
   }
 
-  /** Requests were answered, or time has passed. */
+  /** Starts the waiting writes that now fit, and refuses those that have waited too long. */
   resume(nowMs: number): void {
     const { waitMsMax } = this.#limits
     for (const [cnxn, request] of this.#waiting) {
@@ -57,7 +58,7 @@ export class RequestThrottler<Cnxn extends { readonly isClosed: boolean }> {
     }
   }
 
-  /** Nobody begins anything any more. Returns those who wait. */
+  /** Drops all waiting writes, and returns their connections. */
   clear(): readonly Cnxn[] {
     const waiting = [...this.#waiting.keys()]
     this.#waiting.clear()

@@ -1,40 +1,40 @@
-/** A request on its way through the stages (ZooKeeper 3.9 `Request`). */
+/** A request as it passes through the stages of the pipeline (ZooKeeper 3.9 `Request`). */
 import { Reader, type Id, type TxnHeader, type Writer } from '@baton/jute'
 import { Fifo } from '@baton/runtime'
 import type { Txn } from '../tree/txn.ts'
 import type { Watcher } from '../tree/watch-manager.ts'
 
-/** What the stages need of a client's connection. */
+/** The part of a client connection that the pipeline uses. */
 export interface ClientCnxn extends Watcher {
   readonly sessionId: bigint
   readonly ids: readonly Id[]
-  /** Nothing reaches it any more, and nothing must be left for it. */
+  /** Whether the connection is closed. No watch may be set for a closed connection. */
   readonly isClosed: boolean
-  /** Starts a reply; its body is written to the writer returned, then `endReply` must follow. */
+  /** Starts a reply and returns the writer for its body. The caller must then call `endReply`. */
   beginReply(xid: number, zxid: number): Writer
-  /** Ends the reply begun last. A code other than 0 drops the body. */
+  /** Completes the current reply. A code other than 0 discards the body. */
   endReply(error: number): void
-  /** A request of it was answered, `latencyMs` after it came; for statistics. */
+  /** Records in the statistics that a request was answered after `latencyMs`. */
   onAnswered(xid: number, type: number, latencyMs: number): void
-  /** The answer to a connect request, after its createSession was applied. */
+  /** Sends the connect response, after the createSession txn has been applied. */
   finishSessionInit(): void
-  /** Sends what is queued, then closes. */
+  /** Sends the buffered output, and then closes the connection. */
   close(reason: string): void
-  /** Closes it for what the client did, with a warning. `fields` hold what differs each time. */
+  /** Closes the connection and logs a warning. `fields` has the details that vary between calls. */
   reject(reason: string, fields?: object): void
 }
 
 export interface RequestOptions {
   readonly cnxn: ClientCnxn | undefined
-  /** Default: `cnxn`. */
+  /** The owner of the session. The default is `cnxn`. */
   readonly owner?: object | undefined
-  /** Default: those of `cnxn`. */
+  /** The client's identities. The default is those of `cnxn`. */
   readonly ids?: readonly Id[] | undefined
   readonly sessionId: bigint
   readonly xid: number
   readonly type: number
   readonly record?: unknown
-  /** The frame it came in; the body starts behind the eight bytes of its header. */
+  /** The frame of the request. The body starts after the eight bytes of the header. */
   readonly payload?: Uint8Array | undefined
   readonly verdict?: number | undefined
   readonly receivedMs: number
@@ -42,29 +42,31 @@ export interface RequestOptions {
 }
 
 export class Request {
-  /** A client of this very server; undefined for what a learner or the server itself asks. */
+  /** The client's connection, or undefined for a request of a learner or of the server itself. */
   readonly cnxn: ClientCnxn | undefined
-  /** The connection or learner that must own the session; undefined for the server itself. */
+  /**
+   * The connection or learner that must own the session. Undefined for the server's own requests.
+   */
   readonly owner: object | undefined
-  /** The client's identities, as far as they were proven. */
+  /** The identities that the client has authenticated. */
   readonly ids: readonly Id[]
   readonly sessionId: bigint
   readonly xid: number
   readonly type: number
-  /** The decoded body of a write; undefined where it was not to be decoded. */
+  /** The decoded body of a write, or undefined if there is none or it is malformed. */
   readonly record: unknown
   readonly payload: Uint8Array
-  /** A code of `ErrorCode`: nothing is carried out, and this is the answer, in its session's order. */
+  /** If set, the request is not executed, and is answered in order with this `ErrorCode`. */
   readonly verdict: number | undefined
-  /** Monotonic. */
+  /** The time of arrival, on the monotonic clock. */
   readonly receivedMs: number
   readonly wallTimeMs: number
-  /** Set by prepare. */
+  /** The prepare stage sets `header` and `txn`. */
   header: TxnHeader | undefined
   txn: Txn | undefined
-  /** The request's txn has a larger zxid: this one was logged when the request was forwarded. */
+  /** The learner's last logged zxid when it forwarded the request. The txn gets a higher zxid. */
   afterZxid = 0
-  /** Where it waits until it is delivered; undefined: nobody here waits for that. */
+  /** The session queue in which a submitted request waits, or undefined if it is in none. */
   queue: SessionQueue | undefined
 
   constructor(options: RequestOptions) {
@@ -82,12 +84,12 @@ export class Request {
   }
 }
 
-/** One session's requests in the order they came, the oldest first. */
+/** The unanswered requests of one session, oldest first. */
 export class SessionQueue extends Fifo<Request> {
   readonly sessionId: bigint
-  /** Reads among them. */
+  /** The number of reads in the queue. */
   readsCount = 0
-  /** The session has ended: the queue goes with the last request. */
+  /** Whether the session has ended. The queue is then dropped as soon as it is empty. */
   isOver = false
 
   constructor(sessionId: bigint) {
@@ -101,22 +103,22 @@ export class SessionQueue extends Fifo<Request> {
   }
 }
 
-/** Of a request that came in no frame. */
+/** The payload of a request that the server has made itself. */
 export const NO_PAYLOAD = new Uint8Array(0)
 const NO_IDS: readonly Id[] = []
 const REQUEST_HEADER_BYTES = 8
 
-/** A reader behind the request header. */
+/** Returns a reader that is positioned after the request header. */
 export function bodyReader(payload: Uint8Array): Reader {
   return new Reader(payload, REQUEST_HEADER_BYTES)
 }
 
-/** What a frame has behind the request header. */
+/** Returns the bytes of a frame that follow the request header. */
 export function bodyOf(payload: Uint8Array): Uint8Array {
   return payload.subarray(REQUEST_HEADER_BYTES)
 }
 
-/** A session id or other number of 64 bits without a sign, as Java's `Long.toHexString`. */
+/** Formats a 64-bit value as unsigned hexadecimal with `0x`, as ZooKeeper prints session ids. */
 export function toHexString(id: bigint): string {
   return `0x${BigInt.asUintN(64, id).toString(16)}`
 }

@@ -1,7 +1,7 @@
 /**
- * Answers to writes, from what applying the txn came to: the path made, data and stat, as far as the
- * operation's response has them. In the answer to a multi, and to a multiRead, each part has a
- * header (ZooKeeper 3.9 `MultiResponse`): {header, body}*, end header.
+ * Writes the replies to write requests. A reply contains the path, the data and the stat if the
+ * operation's response record has these fields. In the reply to a multi or a multiRead, each part
+ * has a header and a body, and an end header follows (ZooKeeper 3.9 `MultiResponse`).
  */
 import { OpCode, wireOperations, type Writer } from '@baton/jute'
 import type { TxnResult } from '../tree/data-tree.ts'
@@ -21,7 +21,7 @@ const shapes: Readonly<Record<number, Shape>> = Object.fromEntries(
   }),
 )
 
-/** The body of the reply to a write that was done. */
+/** Writes the body of the reply to a successful write. */
 export function writeResult(writer: Writer, type: number, result: TxnResult): void {
   if (result.parts !== undefined) return writeParts(writer, result.parts)
   const shape = shapes[type]
@@ -45,7 +45,7 @@ function writeParts(writer: Writer, parts: readonly TxnResult[]): void {
   writeMultiEnd(writer)
 }
 
-/** {type, done, err} */
+/** Writes the header of one part of a multi reply: `type`, `done` and `err`. */
 export function writeMultiHeader(writer: Writer, type: number, err: number): void {
   writer.int(type)
   writer.boolean(false)
@@ -58,7 +58,7 @@ export function writeMultiEnd(writer: Writer): void {
   writer.int(-1)
 }
 
-/** A part that failed: its code stands in the header and again as the body. */
+/** Writes a failed part. Its error code appears in the header and again as the body. */
 export function writeMultiError(writer: Writer, err: number): void {
   writeMultiHeader(writer, OpCode.error, err)
   writer.int(err)

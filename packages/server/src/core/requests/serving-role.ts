@@ -1,63 +1,66 @@
 /**
- * The stage between a session's queue and the delivery, as narrow as it can be: who orders the
- * writes of this server's clients at present. A standalone server orders by itself and needs its
- * own log only; a leader asks a quorum; a learner forwards to its leader; a server without a quorum
- * refuses. What is submitted comes back through `Deliveries` in zxid order, once, and only when it
- * can no longer be lost; or never, where the role ends first.
+ * The interface of the role that currently orders this server's writes. A standalone server orders
+ * them itself and needs only its own log. A leader needs a quorum. A learner forwards them to its
+ * leader. A read-only server refuses them.
+ *
+ * Each submitted write comes back through `Deliveries` once, in zxid order, and only after it is
+ * committed. If the role ends first, the write may never come back.
  */
 import type { TxnHeader } from '@baton/jute'
 import { assert } from '@baton/runtime'
 import type { Txn } from '../tree/txn.ts'
 import type { Request } from './request.ts'
 
-/** A leader puts every claim of a session into the history before it confirms the claim. */
+/** Describes a leader that logs each session claim before it confirms it (see `Proposer`). */
 export interface KeptClaims {
-  /** The epoch that the leader leads. */
+  /** The leader's epoch. */
   readonly epoch: number
   /**
-   * What its history's epoch was when it was elected: whoever led an epoch in between never served,
-   * since a quorum would have taken that epoch over, and one of them would have been elected.
+   * The epoch of the leader's history at the time of its election. No leader of an epoch in between
+   * can have served clients: a quorum would have adopted that epoch, and one of its members would
+   * have won the election.
    */
   readonly historyEpoch: number
 }
 
 export interface ServingRole {
   readonly name: 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only'
-  /** Absent where the leader keeps no claims of sessions in the history, as a Java server does. */
+  /** Absent if the leader does not log session claims. A Java leader never logs them. */
   readonly claims?: KeptClaims | undefined
-  /** A write, or a sync, which takes part in the order and has no txn. */
+  /** Submits a write, or a sync. A sync is ordered like a write but produces no txn. */
   submit(request: Request): void
   /**
-   * Asks whoever knows all sessions whether this one lives, and claims it; `onRevalidated` is the
-   * answer, and comes behind all that was asked for the session before. `keeps`: for a connection
-   * that has it from before this role; it is not granted where another claimed it under this role,
-   * since the client went there and gave this one up.
+   * Asks the leader whether a session is alive, and claims it for this server. The answer arrives
+   * through `onRevalidated`, after the results of the session's earlier requests.
+   *
+   * `keeps` is for a held connection that wants to keep its session from before this role. That is
+   * refused if another connection has claimed the session under this role, because the client has
+   * then abandoned the held connection.
    */
   revalidate(sessionId: bigint, timeoutMs: number, keeps?: boolean): void
 }
 
-/** Whether it makes the txns, and says which sessions live. */
+/** Whether the role creates txns and expires sessions, as a leader or a standalone server does. */
 export function isOrdering({ name }: ServingRole): boolean {
   return name === 'standalone' || name === 'leader'
 }
 
-/** No quorum: nothing is ordered, and all sessions are this server's own. */
+/** The role of a server without a quorum. It accepts no writes, and all its sessions are local. */
 export const READ_ONLY_ROLE: ServingRole = {
   name: 'read-only',
   submit: request => assert(false, `operation ${request.type} is refused before it is submitted`),
   revalidate: () => assert(false, 'a session of the ensemble is refused without a question'),
 }
 
-/** How a role hands back what it took. */
+/** The callbacks through which a role returns its results. */
 export interface Deliveries {
   /**
-   * Committed, and the next in zxid order. `request`: the very object that was submitted, or one
-   * that a learner forwarded; without it, the requests that wait here are searched by session and
-   * cxid.
+   * Delivers the next committed txn in zxid order. `request` is the submitted or forwarded request,
+   * if the role has it. Otherwise the waiting request is looked up by session id and cxid.
    */
   deliver(header: TxnHeader, txn: Txn, request?: Request): void
-  /** False where a write that its session sent before it was not delivered yet. */
+  /** Answers a sync. Returns false if an earlier write of its session has not been delivered. */
   deliverSync(request: Request): boolean
-  /** `valid` is what the leader said; a standalone server is its own. */
+  /** Delivers the answer of the leader or the standalone server to a revalidation. */
   onRevalidated(sessionId: bigint, valid: boolean, keeps?: boolean): void
 }

@@ -1,7 +1,7 @@
 /**
- * ACL lists, each kept once and numbered (ZooKeeper 3.9 `ReferenceCountedACLCache`). Most nodes
- * share a few lists; a node then holds one reference, and a snapshot one number. -1 is the open
- * list and is in no snapshot.
+ * Stores each distinct ACL once, with a number (ZooKeeper 3.9 `ReferenceCountedACLCache`). Most
+ * znodes share a few ACLs, so a znode stores only the number, in memory and in snapshots. The
+ * number -1 means the open ACL, which is not in a snapshot's ACL table.
  */
 import { OPEN_ACL_UNSAFE } from '@baton/jute'
 import type { ACL } from '@baton/jute'
@@ -10,7 +10,7 @@ import { assert } from '@baton/runtime'
 export interface AclEntry {
   readonly id: number
   readonly list: readonly ACL[]
-  /** What world:anyone may do: most checks end here. All where the list is empty. */
+  /** The permissions of `world:anyone`, which decide most checks. An empty ACL grants all. */
   readonly worldPerms: number
   uses: number
 }
@@ -46,14 +46,14 @@ export class AclCache {
   #lastList: readonly ACL[] | undefined = undefined
   #lastEntry: AclEntry | undefined = undefined
 
-  /** By the number that a node has. */
+  /** Returns the entry with the given number, which must exist. */
   get(id: number): AclEntry {
     const found = id === OPEN_ACL_ID ? this.open : this.#byId.get(id)
     assert(found !== undefined, 'the ACL of a node is kept')
     return found
   }
 
-  /** The entry of a list, made where it is new; null means open. Counts one use. */
+  /** Returns the entry of an ACL, creating it if necessary, and counts one use. null means open. */
   acquire(list: readonly ACL[] | null): AclEntry {
     const found = list === null ? this.open : this.#intern(list)
     found.uses++
@@ -72,8 +72,9 @@ export class AclCache {
   }
 
   /**
-   * The entry with a snapshot's number. A snapshot is fuzzy: a node may name a list made after the
-   * table was written, and the log then tells it again. Until it does, nobody may do anything.
+   * Returns the entry that a snapshot refers to by number, and counts one use. A fuzzy snapshot may
+   * refer to an ACL that was created after its ACL table was written. A placeholder then denies all
+   * access until the replay of the txn log sets the real ACL.
    */
   acquireById(id: number): AclEntry {
     let found = id === OPEN_ACL_ID ? this.open : this.#byId.get(id)
@@ -86,7 +87,7 @@ export class AclCache {
     return found
   }
 
-  /** A row of a snapshot's table. */
+  /** Adds one row of a snapshot's ACL table. */
   restore(id: number, list: readonly ACL[]): void {
     const restored = entry(id, list)
     this.#lastEntry = undefined
@@ -95,7 +96,7 @@ export class AclCache {
     this.#lastId = Math.max(this.#lastId, id)
   }
 
-  /** Drops rows that no node of the snapshot used. */
+  /** Drops the ACLs that no znode of the snapshot uses. */
   purgeUnused(): void {
     for (const row of this.rows()) {
       row.uses++
@@ -108,7 +109,7 @@ export class AclCache {
   }
 
   #intern(list: readonly ACL[]): AclEntry {
-    // Most writes come with the list of the one before; the key string is the general way.
+    // Most writes use the same ACL as the previous write, which saves building the key.
     const last = this.#lastEntry
     if (last !== undefined && (list === this.#lastList || isSame(list, last.list))) return last
     const key = keyOf(list)

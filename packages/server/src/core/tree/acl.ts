@@ -1,8 +1,8 @@
 /**
- * Who may do what: schemes world, auth, digest, ip, sasl, x509 and super (ZooKeeper 3.9
+ * Checks ACLs with the schemes world, auth, digest, ip, sasl, x509 and super (ZooKeeper 3.9
  * `ZooKeeperServer.checkACL`, `PrepRequestProcessor.fixupACL`, `auth/*`). A connection has a list
- * of ids; a node has a list of {permissions, id}; nothing is inherited. An empty list on a node is
- * open to all.
+ * of ids, and a znode has a list of permissions and ids. ACLs are not inherited. An empty ACL
+ * allows everything.
  */
 import { createHash } from 'node:crypto'
 import type { ACL, ClientInfo, Id } from '@baton/jute'
@@ -12,11 +12,11 @@ import { ipv4Bytes, ipv6Groups } from '../ip-literal.ts'
 export const SUPER_ID: Id = { scheme: 'super', id: '' }
 
 interface Scheme {
-  /** Whether an ACL may name this id. */
+  /** Whether the id is valid in an ACL entry. */
   isValid(id: string): boolean
-  /** Whether a connection's id is covered by the id an ACL names. */
+  /** Whether a connection's id matches the id of an ACL entry. */
   matches(own: string, named: string): boolean
-  /** Whether the id stands for who its holder is, so that `auth` in an ACL expands to it. */
+  /** Whether the id identifies a user, so that the scheme `auth` in an ACL expands to it. */
   readonly isIdentity: boolean
 }
 
@@ -24,13 +24,13 @@ const schemes: Readonly<Record<string, Scheme>> = {
   world: { isValid: id => id === 'anyone', matches: () => false, isIdentity: false },
   ip: { isValid: id => parseRange(id) !== undefined, matches: matchesIp, isIdentity: false },
   digest: {
-    // As Java splits: what is empty at the end is no part.
+    // Java's `split` drops empty strings at the end, so trailing colons do not count.
     isValid: id => id.replace(/:+$/, '').split(':').length === 2,
     matches: (own, named) => own === named,
     isIdentity: true,
   },
   sasl: {
-    // A name of Kerberos, or one without a realm.
+    // The id is a Kerberos principal, or a user name without a realm.
     isValid: id => !id.includes('@') || /^[^/@]*(\/[^/@]*)?@[^/@]*$/.test(id),
     matches: (own, named) => own === 'super' || own === named,
     isIdentity: true,
@@ -43,26 +43,26 @@ function schemeOf(name: string): Scheme | undefined {
   return Object.hasOwn(schemes, name) ? schemes[name] : undefined
 }
 
-/** Those of every server; the others are what its configuration adds. */
+/** The schemes that are enabled by default. The configuration can add others. */
 export const OWN_SCHEMES: ReadonlySet<string> = new Set(['world', 'ip', 'digest'])
 
-/** What the identities that `auth` becomes may add to a txn, over all of its lists. */
+/** The bytes that expanding the scheme `auth` may still add to a txn, over all its ACLs. */
 export interface AclRoom {
   bytes: number
 }
 
-/** Of one on the wire, without its id. */
+/** The size of an ACL entry on the wire, without its id. */
 const ACL_BYTES = 18
 
-/** What the configuration says of ACLs. */
+/** The settings that affect ACL checks. */
 export interface AclRules {
-  /** None is looked at. */
+  /** Whether all ACL checks are skipped. */
   readonly skipAcl: boolean
-  /** That an ACL may name. An entry of any other grants nothing, whoever has its id. */
+  /** The schemes that an ACL may use. An entry with any other scheme grants nothing. */
   readonly aclSchemes: ReadonlySet<string>
 }
 
-/** Whether any of `ids` has any of the bits of `perm`. */
+/** Whether the ACL gives at least one of `ids` at least one of the permission bits in `perm`. */
 export function permits(
   list: readonly ACL[],
   perm: number,
@@ -82,9 +82,9 @@ function holds(ids: readonly Id[], named: Id, offered: AclRules['aclSchemes']): 
 }
 
 /**
- * The list a write really sets: duplicates go, then `auth` becomes the ids the connection proved.
- * undefined: the list is not allowed (empty, unknown scheme, malformed id, `auth` of a nobody, or
- * of more identities than the txn has room for).
+ * Returns the ACL that a write actually sets: duplicates are removed, and `auth` is replaced by the
+ * client's authenticated ids. Returns undefined if the ACL is empty, has an unknown scheme or a
+ * malformed id, uses `auth` without an authenticated id, or expands beyond `room`.
  */
 export function fixupAcl(
   list: readonly ACL[] | null,
@@ -125,7 +125,7 @@ function expandAuth(acl: ACL, ids: readonly Id[], room: AclRoom): readonly ACL[]
   return identities.map(id => ({ perms: acl.perms, id }))
 }
 
-/** For getACL without ADMIN: the hash of a digest id is not for everyone. */
+/** Masks the hashes of digest ids, as getACL does for a client without the ADMIN permission. */
 export function maskAcl(list: readonly ACL[]): readonly ACL[] {
   return list.map(({ perms, id }) => {
     if (id.scheme !== 'digest') return { perms, id }
@@ -138,26 +138,26 @@ function userOf(id: string): string {
   return at < 0 ? id : id.slice(0, at)
 }
 
-/** The id every connection has from the start. An IPv4 address mapped into IPv6 counts as the IPv4 address. */
+/** Returns the `ip` id that every connection has. An IPv4-mapped IPv6 address counts as IPv4. */
 export function ipId(remoteHost: string): Id {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(remoteHost)
   return { scheme: 'ip', id: mapped?.[1] ?? remoteHost }
 }
 
-/** `user:password` -> `user:base64(hash(user:password))`. */
+/** Converts `user:password` to `user:base64(hash(user:password))`. */
 export function digestId(userAndPassword: string, algorithm = 'sha1'): string {
   const hash = createHash(algorithm).update(userAndPassword).digest('base64')
   return `${userOf(userAndPassword)}:${hash}`
 }
 
-/** Keys `DigestAuthenticationProvider.*`. */
+/** The values of the keys `DigestAuthenticationProvider.*`. */
 interface DigestOptions {
   readonly superDigest?: string | undefined
-  /** As `createHash` takes it. */
+  /** The name of the hash algorithm, as `createHash` expects it. */
   readonly algorithm?: string
 }
 
-/** The ids that `auth` proves; undefined where it proves none (authFailed). */
+/** Returns the ids that the credentials prove, or undefined if authentication fails. */
 export function authenticate(
   scheme: string,
   auth: Uint8Array,
@@ -169,7 +169,7 @@ export function authenticate(
   return id === superDigest ? [SUPER_ID, own] : [own]
 }
 
-/** Users by scheme, without their hashes. */
+/** Returns the scheme and the user name of each id, without password hashes. */
 export function whoAmI(ids: readonly Id[]): readonly ClientInfo[] {
   return ids.map(({ scheme, id }) => ({
     authScheme: scheme,
@@ -182,7 +182,7 @@ interface Range {
   readonly bits: number
 }
 
-/** `address[/bits]`, v4 or v6. */
+/** Parses `address` or `address/bits`, for IPv4 or IPv6. */
 function parseRange(text: string): Range | undefined {
   const [address, bits, ...rest] = text.split('/')
   const bytes = parseIp(address ?? '')
@@ -204,7 +204,7 @@ function matchesIp(own: string, named: string): boolean {
   })
 }
 
-/** An IPv4 address within an IPv6 one is none here. */
+/** Returns the bytes of an IP address. An IPv6 address with an embedded IPv4 part is refused. */
 function parseIp(text: string): readonly number[] | undefined {
   if (text.includes('.')) return ipv4Bytes(text)
   return ipv6Groups(text)?.flatMap(group => [group >> 8, group & 0xff])

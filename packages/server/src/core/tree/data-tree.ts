@@ -1,19 +1,21 @@
 /**
  * The tree of znodes (ZooKeeper 3.9 `DataTree`).
  *
- * The tree changes by txns only, in the order of their zxids. A txn says what became of a request,
- * so applying never decides anything; it may meet a tree that already knows the txn, because a
- * snapshot is fuzzy: it is written while txns go on being applied, and the log is then replayed
- * from where the snapshot began. Six rules make that harmless:
- *   - a node that is missing or already there is an ordinary result, not a fault;
- *   - a txn does not see a node created after it: the snapshot caught a later node of that name,
- *     and an old delete or write must not hit it;
- *   - a parent's cversion and pzxid only grow, and a create that meets its node still moves them;
- *   - such a create sets the ACL again: Java's snapshot may name a list made after its ACL table;
- *   - a delete takes what is below the node along: Java's snapshot may have children made later;
- *   - a delete moves the parent's pzxid even where the node is gone.
+ * Only txns change the tree, in zxid order. A txn contains the result of a request, so applying it
+ * involves no decision. Snapshots are fuzzy: they are written while txns are being applied, and
+ * recovery replays the log from the start of the snapshot. The tree may therefore already contain
+ * the effect of a txn. Six rules make that harmless:
+ * - A missing or already existing znode is a normal result, not a fault.
+ * - A txn ignores a znode that was created after it. The snapshot caught a later znode with the
+ *   same path, which an old delete or write must not change.
+ * - A parent's cversion and pzxid only grow, and a create updates them even if its znode exists.
+ * - Such a create also sets the ACL again, because a Java snapshot may refer to an ACL that is
+ *   missing from its ACL table.
+ * - A delete also removes the znode's descendants, because a Java snapshot may contain children
+ *   that were created later.
+ * - A delete updates the parent's pzxid even if the znode is already gone.
  *
- * The root has two names, '' and '/', and counts twice, as in ZooKeeper. Watches fire inside
+ * The root has two paths, '' and '/', and counts twice, as in ZooKeeper. Watches fire inside
  * `processTxn`, data watches before child watches.
  */
 import { ErrorCode, EventType, OpCode, READ_ACL_UNSAFE } from '@baton/jute'
@@ -39,9 +41,9 @@ import type { Znode } from './znode.ts'
 export type { TxnResult } from './txn-result.ts'
 
 export interface DataTreeOptions {
-  /** Default true. Off: no digest is kept. */
+  /** Whether the tree maintains a digest. The default is true. */
   readonly digestEnabled?: boolean
-  /** `zookeeper.extendedTypesEnabled`: default false. */
+  /** Whether TTL znodes are enabled (`zookeeper.extendedTypesEnabled`). The default is false. */
   readonly extendedTypes?: boolean
 }
 
@@ -57,7 +59,7 @@ export class DataTree {
   readonly #digest: TreeDigest
   readonly #watches: TreeWatches
   readonly #owned = new OwnedNodes()
-  /** undefined: nobody needed them since the tree was filled. */
+  /** The quotas. After a snapshot is loaded, they are computed on first use. */
   #quotas: Quotas | undefined
   #dataSizeBytes = 0
 
@@ -78,20 +80,20 @@ export class DataTree {
     this.get(CONFIG_PATH)?.setAversion(-1)
   }
 
-  /** Of the tree as it is now: a live object. */
+  /** The digest of the current tree. Later changes of the tree modify the returned object. */
   get digest(): DigestSum {
     return this.#digest.sum
   }
-  /** Whether somebody will ask for `digest` soon: then it is kept up to date. */
+  /** Sets whether `digest` will be read soon. If so, the digest is kept up to date. */
   followDigest(isFollowed: boolean): void {
     this.#digest.follow(isFollowed)
   }
-  /** Puts a node into the digest that has changed since: `digest` has less to do then. */
+  /** Adds one changed znode to the digest now, so that reading `digest` later takes less time. */
   settleDigest(node: Znode): void {
     if (this.digestEnabled) this.#digest.settle(node)
   }
 
-  /** '' and '/' are the root. The path is not validated: an odd one is simply not there. */
+  /** Returns the znode at `path`, if any. '' and '/' are the root. The path is not validated. */
   get(path: string): Znode | undefined {
     if (isStatsPath(path)) this.#showUsage(path)
     return this.#find(path)
@@ -105,7 +107,9 @@ export class DataTree {
     return (this.#quotas ??= new Quotas(path => this.#find(path)))
   }
 
-  /** Writes down what a quota's part of the tree holds: as in Java, no more than data changes. */
+  /**
+   * Updates a `zookeeper_stats` znode with the current usage. Its stat stays the same, as in Java.
+   */
   #showUsage(path: string): void {
     const node = this.#find(path)
     const data = this.quotas.statsAt(path)
@@ -114,33 +118,33 @@ export class DataTree {
     this.#replaceData(path, node, { data, version }, { zxid, time })
   }
 
-  /** Whether a connection with these ids has any of the bits of `perm` on the node. */
+  /** Whether a connection with these ids has at least one of the bits in `perm` on the znode. */
   allows(node: Znode, perm: number, ids: readonly Id[], rules: AclRules): boolean {
     if (rules.skipAcl || (node.acl.worldPerms & perm) !== 0) return true
     return permits(node.acl.list, perm, ids, rules.aclSchemes)
   }
 
   /**
-   * Each behind its parent. The tree may change between two steps: who is deleted is left out then,
-   * and who is made may be.
+   * Iterates over all znodes, each after its parent. The tree may change during the iteration.
+   * Deleted znodes are then skipped, and new ones may be missed.
    */
   nodes(): Iterable<Znode> {
     for (const path of this.quotas.statsPaths()) this.#showUsage(path)
     return this.#nodes
   }
 
-  /** The root counts twice: 5 when fresh. */
+  /** The number of znodes. The root counts twice, so a new tree has 5. */
   get nodeCount(): number {
     return this.#nodes.size + 1
   }
-  /** Lengths of all paths and data, as ZooKeeper reports them. */
+  /** The total length of all paths and data, as ZooKeeper reports it. */
   get approximateDataSizeBytes(): number {
     return this.#dataSizeBytes
   }
   get ephemeralsCount(): number {
     return this.#owned.ephemeralsCount
   }
-  /** Paths of a session's ephemerals, in the order of their creation. */
+  /** Returns the paths of a session's ephemeral znodes, in the order of their creation. */
   ephemerals(session: bigint): readonly string[] {
     return this.#owned.ephemerals(session)
   }
@@ -154,18 +158,18 @@ export class DataTree {
     return this.#owned.ttls
   }
 
-  /** What `/zookeeper/config` says of an ensemble: its servers, by no txn. */
+  /** Sets the quorum configuration in `/zookeeper/config` directly, without a txn. */
   initConfig(text: string, version: number, time: number): void {
-    // ZooKeeper 3.4 has none in its snapshots.
+    // Snapshots of ZooKeeper 3.4 do not contain this znode.
     if (this.#find(CONFIG_PATH) === undefined) this.#addConfigNode()
     const body = { path: CONFIG_PATH, data: Buffer.from(text, 'utf8'), version: -1 }
     const header = { clientId: 0n, cxid: 0, zxid: version, time, type: OpCode.setData }
     this.#setData(header, OpCode.setData, body)
   }
 
-  /** Descendants of `path`. Walks the whole subtree. */
+  /** Counts the descendants of `path` by walking the whole subtree. */
   allChildrenNumber(path: string): number {
-    // As ZooKeeper, which counts names that begin with path + '/': '' then counts '/' itself.
+    // ZooKeeper counts the paths that start with path + '/', so for '' it also counts '/'.
     if (path === '/' || path === '') return this.#nodes.size - (path === '' ? 0 : 1)
     let count = 0
     walk(this.#find(path), ({ childCount }) => (count += childCount))
@@ -181,27 +185,31 @@ export class DataTree {
   get watchCount(): number {
     return this.#watches.size
   }
-  /** Op 106: no check of existence or ACL. False for an unknown mode. */
+  /**
+   * Adds a persistent watch without checking existence or ACL. Returns false for an unknown mode.
+   */
   addWatch(path: string, mode: number, watcher: Watcher): boolean {
     return this.#watches.add(path, mode, watcher)
   }
-  /** Op 18. noWatcher where none was there, marshallingError for an unknown type. */
+  /**
+   * Removes watches. Returns noWatcher if there is none, or marshallingError for an unknown type.
+   */
   removeWatches(path: string, type: number, watcher: Watcher): number {
     return this.#watches.remove(path, type, watcher)
   }
-  /** Op 17. */
+  /** Checks whether a watch exists. Returns the same codes as `removeWatches`. */
   checkWatches(path: string, type: number, watcher: Watcher): number {
     return this.#watches.check(path, type, watcher)
   }
-  /** Ops 101 and 105: what was missed is told before this returns, the rest is armed again. */
+  /** Restores a reconnected client's watches. Watches that missed a change fire immediately. */
   setWatches(request: SetWatches | SetWatches2, watcher: Watcher): void {
     this.#watches.rearm(request, watcher)
   }
-  /** This tree takes the place of `old`. Returns the watchers that must look for themselves. */
+  /** Takes over the watches of the tree `old`. Returns the watchers that must be disconnected. */
   adoptWatches(old: DataTree): ReadonlySet<Watcher> {
     return this.#watches.adopt(old.#watches, old.lastProcessedZxid)
   }
-  /** The connection is closed. */
+  /** Removes all watches of a closed connection. */
   removeWatcher(watcher: Watcher): void {
     this.#watches.removeWatcher(watcher)
   }
@@ -209,9 +217,9 @@ export class DataTree {
   /** Applies one txn and fires its watches. */
   processTxn(header: TxnHeader, txn: Txn): TxnResult {
     assert(header.type === txn.type, 'the header names the type of its txn')
-    // From here on they are told of each change.
+    // The quotas must exist before the first change, so that they can track every change.
     this.#quotas ??= this.quotas
-    // Not behind the txn: whose stat is to be answered must stay where it is.
+    // Compact before the txn and not after it, because the reply needs the znode to stay in place.
     this.#nodes.tidyUp()
     const result = this.#apply(header, txn)
     if (header.zxid > this.lastProcessedZxid) this.lastProcessedZxid = header.zxid
@@ -274,11 +282,11 @@ export class DataTree {
     return outcome(type, ErrorCode.ok, path, node)
   }
 
-  /** A parent's counters only grow: a txn that comes again must not take them back. */
+  /** Advances the parent's cversion and pzxid. A replayed txn must never move them backward. */
   #moveParentOn(parent: Znode, parentCVersion: number, zxid: number): void {
     const { cversion } = parent
     const next = parentCVersion === -1 ? (cversion + 1) | 0 : parentCVersion
-    // Compared around the ring, so that the counter goes on where an int overflows.
+    // Compare modulo 2^32, so that the counter keeps working after it overflows.
     if (((next - cversion) | 0) <= 0) return
     parent.setChildrenChanged(next, zxid)
     this.#changed(parent)
@@ -302,7 +310,7 @@ export class DataTree {
     return ErrorCode.ok
   }
 
-  /** What a fuzzy snapshot caught below a later node of that name: the txns behind make it again. */
+  /** Removes descendants that a fuzzy snapshot caught too early. Later txns create them again. */
   #forgetBelow(node: Znode): void {
     for (const child of node.children()) {
       this.#forgetBelow(child)
@@ -319,7 +327,7 @@ export class DataTree {
     return outcome(type, ErrorCode.ok, txn.path, node)
   }
 
-  /** Returns by how many bytes it has grown. */
+  /** Replaces a znode's data, and returns the change of its size in bytes. */
   #replaceData(
     path: string,
     node: Znode,
@@ -349,14 +357,17 @@ export class DataTree {
     node.setAcl(acl)
   }
 
-  /** One zxid for all; what the txn does not name (logs before 3.6) goes after what it names. */
+  /**
+   * Deletes a session's ephemeral znodes under one zxid: first those that the txn lists, then any
+   * others. Txns from before ZooKeeper 3.6 list none.
+   */
   #closeSession(header: TxnHeader, named: readonly string[] | undefined): TxnResult {
     for (const path of named ?? []) this.#delete(header.zxid, path)
     for (const path of this.ephemerals(header.clientId)) this.#delete(header.zxid, path)
     return outcome(OpCode.closeSession, ErrorCode.ok, undefined)
   }
 
-  /** A multi that failed was logged as nothing but errors, and so changes nothing. */
+  /** Applies a multi. A failed multi contains only error txns, so it changes nothing. */
   #multi(header: TxnHeader, txns: readonly Txn[]): TxnResult {
     const parts: TxnResult[] = []
     const failedAt = txns.findIndex(({ type }) => type === OpCode.error)
@@ -369,7 +380,7 @@ export class DataTree {
     return { ...outcome(OpCode.multi, error, undefined), parts }
   }
 
-  /** The node, unless it came after `zxid`. */
+  /** Returns the znode at `path`, unless it was created after `zxid`. */
   #nodeAt(path: string, zxid: number): Znode | undefined {
     const node = this.#find(path)
     return node === undefined || node.czxid > zxid ? undefined : node
@@ -402,13 +413,13 @@ export class DataTree {
   }
 
   /**
-   * Adds the next znode of a snapshot, all of whose bytes are there. False where its parent is missing,
-   * or it comes twice: then the tree is good for nothing.
+   * Adds the next znode of a snapshot. `reader` must contain its complete record. Returns false if
+   * the parent is missing or the path is a duplicate. The tree must then be discarded.
    */
   restore(reader: Reader): boolean {
     const node = this.#nodes.restore(reader)
     if (node === undefined) return false
-    // To make text of a path takes as long as all else.
+    // Decode the path only when it is needed, because that takes as long as everything else here.
     if (node.kind !== 'persistent') this.#owned.add(node.path, node)
     this.#dataSizeBytes += sizeOf(node)
     this.#changed(node)
@@ -416,15 +427,15 @@ export class DataTree {
     return true
   }
 
-  /** Forgets every node; a snapshot fills the tree anew. */
+  /** Removes all znodes, so that a snapshot can be loaded. */
   clear(): void {
     this.#quotas = undefined
-    // Each behind its children.
+    // Remove each znode after its children.
     for (const node of [...this.#nodes].reverse()) this.#unregister(node.path, node)
   }
 }
 
-/** As ZooKeeper counts it: the root under both of its names. */
+/** Returns a znode's share of the approximate data size. As in ZooKeeper, the root counts twice. */
 function sizeOf({ pathLength, dataLength }: Znode): number {
   return pathLength === 0 ? 1 + 2 * dataLength : pathLength + dataLength
 }

@@ -1,11 +1,11 @@
 /**
- * The tree's digest, version 2 (ZooKeeper 3.9 `DigestCalculator`, `AdHash`): the 64-bit wrapping
- * sum of every znode's CRC-32. Being a sum it is kept up to date by taking the old value of a
- * changed node away and adding the new one, and it does not depend on any order.
+ * The digest of the tree, version 2 (ZooKeeper 3.9 `DigestCalculator`, `AdHash`): the sum of the
+ * CRC-32 of every znode, modulo 2^64. A sum does not depend on order, and is updated by subtracting
+ * a znode's old CRC and adding its new one.
  *
- * A snapshot carries it, and so does each txn that ZooKeeper logged: that of the tree after it. A
- * start compares them with the tree that it comes to. Nodes below /zookeeper count nothing, since
- * servers change the quota statistics there without a txn.
+ * A snapshot contains the digest. Each txn that ZooKeeper logs contains the digest after that txn.
+ * Recovery compares these values with the tree that it has built. Znodes below /zookeeper do not
+ * count, because servers update the quota statistics there without a txn.
  */
 import CRC32 from 'crc-32'
 import { Slab } from './slabs.ts'
@@ -18,19 +18,19 @@ export const DIGEST_VERSION = 2
 const UNCOUNTED = Buffer.from('/zookeeper/')
 
 /**
- * The library takes whole views, and to make one costs as much as the CRC of a small znode. So the
- * parts are put side by side in here, and the view of each length is kept.
+ * The CRC library needs a typed array, and creating one costs as much as the CRC of a small znode.
+ * So the fields of a small znode are copied into one buffer, and a view of each length is cached.
  */
 const GATHERED_BYTES_MAX = 512
 const gathered = new Slab(GATHERED_BYTES_MAX)
 const gatheredUpTo = Array.from<Buffer | undefined>({ length: GATHERED_BYTES_MAX + 1 })
 
-/** A 64-bit sum in two halves: a double would lose bits, a BigInt would be made anew each time. */
+/** A 64-bit sum in two 32-bit halves. A double would lose bits, and a BigInt would allocate. */
 export class DigestSum {
   high = 0
   low = 0
 
-  /** `crc` is taken as unsigned. */
+  /** Adds `crc`, interpreted as an unsigned number. */
   add(crc: number): this {
     const sum = this.low + (crc >>> 0)
     this.low = sum >>> 0
@@ -45,13 +45,13 @@ export class DigestSum {
     return this
   }
 
-  /** Signed, as `TxnDigest.treeDigest` is. */
+  /** Returns the sum as a signed 64-bit value, like `TxnDigest.treeDigest`. */
   toBigInt(): bigint {
     return (BigInt(this.high) << 32n) | BigInt(this.low)
   }
 }
 
-/** CRC-32 of the znode whose record begins at `at`, as a signed int; 0 where it does not count. */
+/** Returns the signed CRC-32 of the znode record at `at`, or 0 for a znode that does not count. */
 export function digestOf(record: Bytes, at: number): number {
   const path = at + LENGTH_BYTES
   const data = dataAt(record.view, at)
@@ -66,14 +66,14 @@ export function digestOf(record: Bytes, at: number): number {
     crc = CRC32.buf(record.buffer.subarray(path, data))
     crc = CRC32.buf(record.buffer.subarray(data + LENGTH_BYTES, acl), crc)
   }
-  // The digest's order of fields is not the record's: pzxid comes right after mzxid.
+  // The digest uses another order of fields than the record: pzxid comes right after mzxid.
   end = gather(record, stat, stat + StatOffset.ctime, end)
   end = gather(record, stat + StatOffset.pzxid, stat + STAT_PERSISTED_BYTES, end)
   end = gather(record, stat + StatOffset.ctime, stat + StatOffset.pzxid, end)
   return CRC32.buf((gatheredUpTo[end] ??= gathered.buffer.subarray(0, end)), crc)
 }
 
-/** Gives where the next part goes. */
+/** Copies a range of the record into the shared buffer at `at`, and returns the next offset. */
 function gather(record: Bytes, start: number, end: number, at: number): number {
   copy(record, start, end, gathered, at)
   return at + end - start

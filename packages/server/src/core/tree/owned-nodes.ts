@@ -1,6 +1,6 @@
 /**
- * Which nodes will have to go by themselves: ephemerals by their session, containers, TTL nodes. An
- * index over the tree, so that nobody has to walk it.
+ * An index of the znodes that the server deletes automatically: ephemeral znodes by session,
+ * containers and TTL znodes. It saves walking the tree to find them.
  */
 import { unreachable } from '@baton/runtime'
 import type { Znode } from './znode.ts'
@@ -17,7 +17,7 @@ export class OwnedNodes {
     return this.#ephemeralsCount
   }
 
-  /** In the order of their creation. */
+  /** Returns the paths of a session's ephemeral znodes, in the order of their creation. */
   ephemerals(session: bigint): readonly string[] {
     return [...(this.#ephemerals.get(session) ?? NO_PATHS)]
   }

@@ -1,7 +1,7 @@
 /**
- * Finds znodes by the hash of their path. The table grows by one bucket for each znode, and shares out
- * only what was in one other (linear hashing, Litwin 1980). One that doubles instead, as JavaScript's
- * Map does, has to place all anew at once: a tenth of a second for a million.
+ * A hash table that finds znodes by path. It grows by one bucket per znode, and each step splits
+ * only one existing bucket (linear hashing, Litwin 1980). A table that doubles, like JavaScript's
+ * Map, rehashes everything at once, which takes 100 ms for a million entries.
  */
 import { Column, NONE, type ZnodeRows } from './znode-rows.ts'
 
@@ -9,9 +9,9 @@ const BUCKETS_MIN = 64
 
 export class PathIndex {
   readonly #rows: ZnodeRows
-  /** The first znode of each; the others follow by `nextInBucket`. */
+  /** The first znode in each bucket. The column `nextInBucket` links the others. */
   #buckets = new Int32Array(2 * BUCKETS_MIN)
-  /** More than half of `#buckets`. */
+  /** The number of buckets in use, which is at least half the length of `#buckets`. */
   #bucketCount = BUCKETS_MIN
   #size = 0
 
@@ -23,7 +23,7 @@ export class PathIndex {
     return this.#size
   }
 
-  /** The first of those that may have this hash; `nextInBucket` leads to the others. */
+  /** Returns the first znode in the bucket of this hash. `nextInBucket` leads to the others. */
   first(hash: number): number {
     return this.#buckets[this.#bucketOf(hash)] as number
   }
@@ -46,7 +46,7 @@ export class PathIndex {
     this.#size--
   }
 
-  /** Buckets that are not there yet share the one with half their number. */
+  /** Returns the bucket of a hash. If that bucket does not exist yet, one bit less is used. */
   #bucketOf(hash: number): number {
     const all = this.#buckets.length - 1
     const bucket = hash & all
@@ -59,7 +59,7 @@ export class PathIndex {
     this.#buckets[bucket] = id
   }
 
-  /** One more bucket: takes its part of the one that had it so far. */
+  /** Adds one bucket, and moves its znodes out of the bucket that held them so far. */
   #split(): void {
     if (this.#bucketCount === this.#buckets.length) {
       const larger = new Int32Array(2 * this.#buckets.length)

@@ -1,8 +1,8 @@
 /**
- * Path rules (ZooKeeper 3.9 `PathUtils.validatePath`) and the arithmetic of parents and names.
+ * Validates and takes apart znode paths (ZooKeeper 3.9 `PathUtils.validatePath`).
  *
- * Only paths that a write would put into the tree are validated. A read of an odd path just finds
- * nothing. The tree knows its root under two names, '' and '/'; parents are always spelled '/'.
+ * Only the paths of writes are validated. A read of a malformed path just finds nothing. The tree
+ * accepts both '' and '/' for the root, but `parentPath` always returns '/'.
  */
 import { assert } from '@baton/runtime'
 
@@ -14,7 +14,7 @@ const SYSTEM_PATHS: ReadonlySet<string> = new Set([
   '/zookeeper/config',
 ])
 
-/** Ranges of UTF-16 units no path may hold; all surrogates are among them. */
+/** The ranges of UTF-16 code units that a path must not contain. They include all surrogates. */
 const REFUSED_UNITS: readonly (readonly [first: number, last: number])[] = [
   [0x0000, 0x001f],
   [0x007f, 0x009f],
@@ -28,7 +28,7 @@ const REFUSED_SEGMENTS: Readonly<Record<string, string>> = {
   '..': 'has a relative segment ".."',
 }
 
-/** Why `path` cannot name a znode, in words; undefined where it can. */
+/** Returns the reason why `path` is not a valid znode path, or undefined if it is valid. */
 export function pathProblem(path: string): string | undefined {
   if (path.length === 0) return 'is empty'
   if (path[0] !== '/') return 'does not start with "/"'
@@ -36,7 +36,7 @@ export function pathProblem(path: string): string | undefined {
   if (path.endsWith('/')) return 'ends with "/"'
   for (let i = 1; i < path.length; i++) {
     const unit = path.charCodeAt(i)
-    // Printable ASCII needs no look at the table.
+    // Printable ASCII is always allowed, so skip the table.
     if (unit >= 0x20 && unit < 0x7f) continue
     if (REFUSED_UNITS.some(([first, last]) => unit >= first && unit <= last)) {
       return `holds the refused character U+${unit.toString(16).padStart(4, '0')} at ${i}`
@@ -50,28 +50,29 @@ export function pathProblem(path: string): string | undefined {
   return undefined
 }
 
-/** '/a/b' -> '/a', '/a' -> '/'. The root has no parent. */
+/** Returns '/a' for '/a/b', and '/' for '/a'. The path must not be the root. */
 export function parentPath(path: string): string {
   const at = path.lastIndexOf('/')
   assert(at >= 0 && path.length > 1, 'the path has a parent')
   return at === 0 ? '/' : path.slice(0, at)
 }
 
-/** '/a/b' -> 'b'. */
+/** Returns the last component of a path: 'b' for '/a/b'. */
 export function baseName(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1)
 }
 
 /**
- * `prefix` with the parent's count of creates, as Java's `%010d` of a signed int: eleven characters
- * once the counter has overflowed (ZooKeeper 3.9 `PrepRequestProcessor`).
+ * Appends the sequence number to `prefix`, formatted like Java's `%010d` (ZooKeeper 3.9
+ * `PrepRequestProcessor`). After the counter overflows, it has a minus sign and up to eleven
+ * characters.
  */
 export function sequentialPath(prefix: string, counter: number): string {
   const digits = String(Math.abs(counter))
   return counter < 0 ? `${prefix}-${digits.padStart(9, '0')}` : prefix + digits.padStart(10, '0')
 }
 
-/** The nodes every tree has; they may not be deleted. */
+/** Whether the path is one of the built-in znodes, which cannot be deleted. */
 export function isSystemPath(path: string): boolean {
   return SYSTEM_PATHS.has(path)
 }

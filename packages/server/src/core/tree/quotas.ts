@@ -1,10 +1,11 @@
 /**
- * What znodes may hold with all below them, and what they hold (ZooKeeper 3.9 `Quotas`,
- * `StatsTrack`). A quota is a znode, `/zookeeper/quota/<path>/zookeeper_limits`; beside it the server
- * shows in `zookeeper_stats` what there is. That is no txn's doing: each server counts by itself.
+ * Tracks the quotas of subtrees and their usage (ZooKeeper 3.9 `Quotas`, `StatsTrack`). A quota is
+ * stored in the znode `/zookeeper/quota/<path>/zookeeper_limits`. Its sibling `zookeeper_stats`
+ * shows the usage, which each server counts by itself, without txns.
  *
- * A znode counts for every quota above it. Java counts it for the nearest one, and for all of them
- * when it starts again, so that its servers differ (ZOOKEEPER-2563).
+ * A znode counts toward every quota above it. ZooKeeper counts it only toward the nearest quota
+ * while running, but toward all of them after a restart, so its servers can disagree
+ * (ZOOKEEPER-2563).
  */
 import type { Znode } from './znode.ts'
 
@@ -14,16 +15,16 @@ const STATS = '/zookeeper_stats'
 const NO_LIMIT = -1
 const SLASH = 47
 
-/** What a part of the tree holds, itself included. */
+/** The size of a subtree, including its top znode. */
 export interface Usage {
   count: number
-  /** Of data. */
+  /** The total size of the znodes' data. */
   bytes: number
 }
 
 export interface Limit {
   readonly max: number
-  /** Else it is only told of. */
+  /** Whether this is a hard limit. A soft limit only causes a warning. */
   readonly isHard: boolean
 }
 
@@ -40,16 +41,18 @@ type Lookup = (path: string) => Znode | undefined
 export class Quotas {
   readonly #get: Lookup
   readonly #byPath = new Map<string, Quota>()
-  /** Of their paths, each once, the shortest first: only there a path needs to be cut. */
+  /**
+   * The distinct lengths of the quota paths, ascending. Only prefixes of these lengths can match.
+   */
   #lengths: readonly number[] = []
 
-  /** Counts what there is. */
+  /** Reads the existing quotas from the tree and counts their usage. */
   constructor(get: Lookup) {
     this.#get = get
     walk(get(ROOT), node => this.#onQuotaNode(node.path, node))
   }
 
-  /** Those of the znode itself and of all above it. */
+  /** Returns the quotas of the znode and of its ancestors. */
   above(path: string): readonly Quota[] {
     if (this.#lengths.length === 0) return NONE
     const found: Quota[] = []
@@ -62,7 +65,10 @@ export class Quotas {
     return found
   }
 
-  /** `node`: as it is now; undefined: it is gone. The tree holds so much more than before. */
+  /**
+   * Records a change at `path` that added `count` znodes and `bytes` of data. `node` is the znode
+   * after the change, or undefined if it was deleted.
+   */
   onChanged(path: string, node: Znode | undefined, count: number, bytes: number): void {
     if (count !== 0 || bytes !== 0) {
       for (const quota of this.above(path)) grow(quota, count, bytes)
@@ -88,12 +94,12 @@ export class Quotas {
     return usage
   }
 
-  /** Where each quota shows what there is. */
+  /** Returns the path of each quota's `zookeeper_stats` znode. */
   statsPaths(): readonly string[] {
     return [...this.#byPath.keys()].map(path => `${ROOT}${path}${STATS}`)
   }
 
-  /** The data of such a znode; undefined: this is none. */
+  /** Returns the current data for a `zookeeper_stats` znode, or undefined for any other path. */
   statsAt(quotaPath: string): Buffer | undefined {
     const path = limitedBy(quotaPath, STATS)
     const quota = path === undefined ? undefined : this.#byPath.get(path)
@@ -102,7 +108,7 @@ export class Quotas {
   }
 }
 
-/** Whether the znode may show what a quota has. */
+/** Whether the path has the form of a quota's `zookeeper_stats` znode. */
 export function isStatsPath(path: string): boolean {
   return path.startsWith(ROOT) && path.endsWith(STATS)
 }
@@ -112,13 +118,16 @@ export function grow(usage: Usage, count: number, bytes: number): void {
   usage.bytes += bytes
 }
 
-/** The znode that a quota is of; the root has none. */
+/** Returns the path that a quota znode refers to, or undefined. The root cannot have a quota. */
 function limitedBy(quotaPath: string, end: string): string | undefined {
   if (!quotaPath.endsWith(end)) return undefined
   return quotaPath.slice(ROOT.length, -end.length) || undefined
 }
 
-/** `count=5,bytes=-1=;byteHardLimit=9;countHardLimit=-1`; what is no number limits nothing. */
+/**
+ * Parses limits such as `count=5,bytes=-1=;byteHardLimit=9;countHardLimit=-1`. A negative or
+ * malformed value means no limit.
+ */
 function limitsOf(node: Znode): Pick<Quota, 'countLimit' | 'bytesLimit'> {
   const text = Buffer.from(node.data ?? []).toString('utf8')
   const values = new Map(
@@ -138,7 +147,7 @@ function limitsOf(node: Znode): Pick<Quota, 'countLimit' | 'bytesLimit'> {
   }
 }
 
-/** The znode and all below it. */
+/** Calls `visit` for the znode `top` and for each of its descendants. */
 export function walk(top: Znode | undefined, visit: (node: Znode) => void): void {
   const pending = top === undefined ? [] : [top]
   for (let node = pending.pop(); node !== undefined; node = pending.pop()) {

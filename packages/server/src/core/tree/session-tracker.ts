@@ -1,54 +1,54 @@
 /**
- * Sessions and when they end (ZooKeeper 3.9 `SessionTrackerImpl`, `ExpiryQueue`).
+ * Tracks sessions and their deadlines (ZooKeeper 3.9 `SessionTrackerImpl`, `ExpiryQueue`).
  *
- * A deadline is rounded up to a whole tick: floor((now + timeout) / tick + 1) * tick. A session
- * thus never ends early and at most one tick late. Sessions with one deadline share a bucket.
+ * A deadline is rounded up to a whole tick: floor((now + timeout) / tick + 1) * tick. So a session
+ * never expires early, and at most one tick late. Sessions with the same deadline share a bucket.
  *
- * A touch happens on every request, so it only moves the deadline field and leaves the session in
- * its bucket. When the bucket falls due, sessions that have moved on are put into the bucket of
- * their present deadline: once per session and time-out instead of once per request. A bucket is
- * never later than the deadline of what it holds, hence nothing can be late.
+ * Every request touches its session, so a touch only updates the deadline and leaves the session in
+ * its bucket. When a bucket is due, each session with a later deadline moves to the right bucket.
+ * That happens once per timeout instead of once per request. A session's bucket is never later than
+ * its deadline, so no expiry is missed.
  *
- * `now` is the monotonic clock in ms. Times go backwards for nobody: a touch never shortens.
+ * `now` is the monotonic clock in milliseconds. A touch never shortens a deadline.
  *
- * In an ensemble every server knows every session, from the txns; only the leader lets them end.
- * `stopExpiring` and `startExpiring` make one of the other: a new leader gives all sessions their
- * whole time-out again, since it knows nothing of what the old one heard. A server that follows
- * collects whom it heard of (`takeTouched`), for its leader.
+ * In an ensemble, every server knows every session from the txns, but only the leader expires them.
+ * `startExpiring` and `stopExpiring` switch between these modes. A new leader gives every session
+ * its full timeout, because it does not know when the old leader last heard from the clients. A
+ * learner collects the active sessions for its leader (`takeTouched`).
  */
 import { ErrorCode } from '@baton/jute'
 import { assert } from '@baton/runtime'
 
 /**
- * Owns a session that was claimed last by a connection to this server which is not there any more,
- * or not yet: nobody may write for it before another one has claimed it.
+ * The placeholder owner of a session that this server has claimed but that has no connection at the
+ * moment. No connection may write for the session until it has claimed the session again.
  */
 export const HERE: object = Object.freeze({ name: 'this server' })
 
 export interface Session {
   readonly id: bigint
   timeoutMs: number
-  /** Who last claimed it, and may write: a connection of this server, a learner, or `HERE`. */
+  /** The last claimant, which alone may write: a local connection, a learner, or `HERE`. */
   owner: object | undefined
-  /** Its connection to this server. */
+  /** The session's connection to this server, if any. */
   cnxn: object | undefined
-  /** Its end was proposed; requests are refused from here on. */
+  /** Whether the session is being closed. Its further requests are refused. */
   closing: boolean
-  /** Known to this server alone, and not in the history. */
+  /** Whether this is a local session, which is not logged and which only this server knows. */
   isLocal: boolean
-  /** Its createSession was applied: it is in the history. */
+  /** Whether the session's createSession txn has been applied. */
   committed: boolean
-  /** Is among what `takeTouched` will return. */
+  /** Whether the session is in the list that `takeTouched` returns next. */
   touched: boolean
-  /** Monotonic ms, a whole number of ticks. */
+  /** The expiry time on the monotonic clock, in milliseconds, rounded up to a whole tick. */
   deadline: number
 }
 
-/** The id a server counts its sessions from: its own id in the high byte, then the start time. */
+/** Returns a server's first session id: the server id in the top byte, then the start time. */
 export function initialSessionId(serverId: number, wallTimeMs: number): bigint {
   const time = BigInt.asUintN(64, BigInt.asIntN(64, BigInt(Math.floor(wallTimeMs)) << 24n)) >> 8n
   const id = BigInt.asIntN(64, time | (BigInt(serverId) << 56n))
-  // The owner of container nodes may never be a session.
+  // This value marks container znodes as their owner, so no session may have it.
   return id === -(1n << 63n) ? id + 1n : id
 }
 
@@ -59,15 +59,16 @@ const LCG_INCREMENT = 0xbn
 const LCG_BITS = 48
 
 /**
- * `java.util.Random(id ^ 0xB3415C00).nextBytes(16)`: every server of an ensemble, Java or ours, can
- * make it, and so it is no secret (ZooKeeper 3.9 `ZooKeeperServer.generatePasswd`).
+ * Returns a session's password, `java.util.Random(id ^
+ * 0xB3415C00).nextBytes(16)` (ZooKeeper 3.9 `ZooKeeperServer.generatePasswd`). Every server must be
+ * able to compute it from the session id, so it is not a real secret.
  */
 export function sessionPassword(id: bigint): Buffer {
   const password = Buffer.alloc(PASSWORD_BYTES)
   let seed = BigInt.asUintN(LCG_BITS, id ^ PASSWORD_SALT ^ LCG_FACTOR)
   for (let at = 0; at < PASSWORD_BYTES; at += 4) {
     seed = BigInt.asUintN(LCG_BITS, seed * LCG_FACTOR + LCG_INCREMENT)
-    // Java deals out each int from its low byte up.
+    // Java's `nextBytes` emits each int with its lowest byte first.
     password.writeUInt32LE(Number(seed >> 16n), at)
   }
   return password
@@ -82,12 +83,12 @@ export class SessionTracker {
   readonly #isLocal: boolean
   readonly #sessions = new Map<bigint, Session>()
   readonly #buckets = new Map<number, Session[]>()
-  /** No bucket before this one is left. */
+  /** The time of the earliest bucket that may still exist. */
   #nextBucket: number | undefined = undefined
   #expiring = true
   #touched: Session[] | undefined
 
-  /** `isLocal`: of sessions that no other server is to know of. */
+  /** With `isLocal`, this tracker holds local sessions. */
   constructor(tickMs: number, isLocal = false) {
     assert(Number.isSafeInteger(tickMs) && tickMs > 0, 'a tick is a whole number of ms')
     this.tickMs = tickMs
@@ -98,7 +99,7 @@ export class SessionTracker {
     return this.#sessions.size
   }
 
-  /** A new session, or a known one with a fresh time-out; a closing one stays closing. */
+  /** Adds a session, or renews the timeout of a known one. A closing session stays closing. */
   track(id: bigint, timeoutMs: number, now: number): Session {
     const known = this.#sessions.get(id)
     if (known !== undefined) {
@@ -122,7 +123,9 @@ export class SessionTracker {
     return session
   }
 
-  /** Its createSession was applied, or it was read from disk: `track`, and it is in the history. */
+  /**
+   * Tracks a session and marks it as committed, after its createSession txn or a load from disk.
+   */
   commit(id: bigint, timeoutMs: number, now: number): Session {
     const session = this.#sessions.get(id) ?? this.track(id, timeoutMs, now)
     session.timeoutMs = timeoutMs
@@ -134,7 +137,7 @@ export class SessionTracker {
     return this.#sessions.get(id)
   }
 
-  /** False where the session is gone or closing. */
+  /** Extends a session's deadline. Returns false if the session is closed or closing. */
   touch(session: Session, now: number): boolean {
     if (session.closing) return false
     const deadline = this.#deadline(session.timeoutMs, now)
@@ -146,7 +149,7 @@ export class SessionTracker {
     return true
   }
 
-  /** Nobody's session ends from here on; whoever is touched is collected for the leader. */
+  /** Stops expiring sessions, and starts collecting the touched ones for the leader. */
   stopExpiring(): void {
     this.#expiring = false
     this.#buckets.clear()
@@ -154,7 +157,7 @@ export class SessionTracker {
     this.#touched ??= []
   }
 
-  /** Every session has its whole time-out from `now` on. */
+  /** Starts expiring sessions, and gives each its full timeout from `now` on. */
   startExpiring(now: number): void {
     this.takeTouched()
     this.#touched = undefined
@@ -167,7 +170,9 @@ export class SessionTracker {
     }
   }
 
-  /** Sessions of the history that were touched since the last call, while nobody expires here. */
+  /**
+   * Returns the sessions touched since the last call. They are collected only while expiry is off.
+   */
   takeTouched(): { readonly sessionId: bigint; readonly timeoutMs: number }[] {
     const touched = this.#touched ?? []
     if (this.#touched !== undefined) this.#touched = []
@@ -181,8 +186,8 @@ export class SessionTracker {
   }
 
   /**
-   * A leader begins or ended: what it did not bring into the history never was. Returns the
-   * sessions that were to be and are not; owners and ends that were proposed are forgotten.
+   * Discards uncommitted state when the leader changes: the owners, the proposed closes, and the
+   * sessions whose createSession txn was never committed. Returns those sessions.
    */
   forgetProposed(): readonly Session[] {
     const dropped: Session[] = []
@@ -195,25 +200,28 @@ export class SessionTracker {
     return dropped
   }
 
-  /** ok, sessionExpired (unknown or closing), or sessionMoved (another connection owns it). */
+  /**
+   * Returns ok, sessionExpired for an unknown or closing session, or sessionMoved for a wrong
+   * owner.
+   */
   check(id: bigint, owner: object): number {
     const session = this.#sessions.get(id)
     if (session === undefined || session.closing) return ErrorCode.sessionExpired
-    // The first to ask owns a session that nobody has claimed since the start.
+    // A session without an owner belongs to the first connection or learner that uses it.
     session.owner ??= owner
     return session.owner === owner ? ErrorCode.ok : ErrorCode.sessionMoved
   }
 
-  /** After closeSession was applied. */
+  /** Removes a session after its closeSession txn has been applied. */
   remove(id: bigint): void {
     const session = this.#sessions.get(id)
     if (session === undefined) return
-    // A connection may still hold the object; its touches must fail.
+    // A connection may still refer to this object, and its touches must fail.
     session.closing = true
     this.#sessions.delete(id)
   }
 
-  /** Sessions whose deadline has come, marked closing; each is returned once. */
+  /** Marks the expired sessions as closing and returns them. Each is returned only once. */
   expire(now: number): readonly Session[] {
     const due: Session[] = []
     if (this.#nextBucket === undefined) return due
@@ -234,7 +242,7 @@ export class SessionTracker {
     return this.#sessions.values()
   }
 
-  /** What a snapshot keeps: the history's, nothing that is only proposed. */
+  /** Returns the timeout of each committed session by id, for a snapshot. */
   timeouts(): Map<bigint, number> {
     const timeouts = new Map<bigint, number>()
     for (const { id, timeoutMs, committed } of this.#sessions.values()) {

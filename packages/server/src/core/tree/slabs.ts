@@ -1,18 +1,18 @@
 /**
- * Memory for the records of znodes, outside of JavaScript's heap, where the collector would have to
- * look at each of them again and again.
+ * Memory for znode records outside the JavaScript heap, so that the garbage collector does not have
+ * to scan them.
  *
- * Records are put one behind the other, and what is let go leaves a gap. A slab of which more than half
- * is gaps is sparse: what lives there is to be moved on, and it goes (`ZnodeTable.tidyUp`). So memory
- * stays within twice of what lives, and nothing is moved without as much having been let go before.
+ * Records are appended to a slab, and a freed record leaves a gap. A slab is sparse if more than
+ * half of it is gaps. `ZnodeTable.tidyUp` then moves its live records and frees it. So the slabs
+ * use at most twice the live bytes, and compaction never copies more than was freed before.
  */
 const SLAB_BYTES = 64 * 1024
-/** A larger one gets a slab of its own. */
+/** A larger record gets a slab of its own. */
 const SHARED_RECORD_BYTES_MAX = 8 * 1024
 
 export class Slab {
   readonly buffer: Buffer
-  /** Of the same bytes. */
+  /** A view of the same bytes as `buffer`. */
   readonly view: DataView
   usedBytes = 0
   liveBytes = 0
@@ -25,18 +25,18 @@ export class Slab {
 }
 
 export class Slabs {
-  /** By their numbers; there is no slab 0. */
+  /** The slabs by number. The number 0 is never used. */
   readonly #slabs: (Slab | undefined)[] = [undefined]
   readonly #freeNumbers: number[] = []
   readonly #sparse: number[] = []
-  /** What comes next is put here. */
+  /** The number of the slab to which new records are appended. */
   #open = this.#add(SLAB_BYTES)
 
   get(number: number): Slab {
     return this.#slabs[number] as Slab
   }
 
-  /** Gives the number of a slab; the last `length` bytes that are used there are the record's. */
+  /** Reserves `length` bytes and returns the slab's number. They are the last used bytes there. */
   reserve(length: number): number {
     const isLarge = length > SHARED_RECORD_BYTES_MAX
     if (!isLarge && this.get(this.#open).usedBytes + length > SLAB_BYTES) {
@@ -56,7 +56,9 @@ export class Slabs {
     if (number !== this.#open) this.#look(number)
   }
 
-  /** The number of one whose records are to be moved on, and then to be told to `remove`. */
+  /**
+   * Returns the number of a sparse slab. The caller must move its records and then call `remove`.
+   */
   takeSparse(): number | undefined {
     return this.#sparse.pop()
   }

@@ -1,26 +1,27 @@
 /**
- * Keeps a tree's digest at little cost. Only a snapshot and recovery ask for the sum. So a changed
- * node is just taken out of it, and put back when somebody asks: one CRC then stands for all changes
- * in between, and a tree that a leader sends costs none.
+ * Maintains the digest of a tree lazily, because it is rarely read. A changed znode is only
+ * subtracted from the sum, and is added again when the sum is read. One CRC then covers all changes
+ * in between, and loading a tree computes no CRC at all.
  *
- * To put back a whole tree at once would be a pause. So the walk of a snapshot does it node by node
- * (`settle`), and what changes while somebody follows the sum is listed. That list is bounded.
+ * Adding a whole tree at once would pause the server, so writing a snapshot adds each znode as it
+ * passes (`settle`). While the sum is being followed, the changed znodes are kept in a bounded
+ * list.
  */
 import { DigestSum } from './digest.ts'
 import type { ZnodeTable } from './znode-table.ts'
 import type { Znode } from './znode.ts'
 
 const LISTED_COUNT_MAX = 1024
-/** One that is larger than this is a pause of its own. */
+/** Limits the data of the listed znodes, because computing their CRCs blocks the server. */
 const LISTED_BYTES_MAX = 2 * 1024 * 1024
 
 export class TreeDigest {
   readonly #sum = new DigestSum()
   readonly #nodes: ZnodeTable
-  /** Nodes that are not in the sum, listed or not. */
+  /** The number of znodes that are missing from the sum, whether they are listed or not. */
   #missingCount = 0
   #isFollowed = false
-  /** By their ids. */
+  /** The ids of the znodes that have changed while the sum was being followed. */
   readonly #listed: number[] = []
   #listedBytes = 0
 
@@ -28,22 +29,22 @@ export class TreeDigest {
     this.#nodes = nodes
   }
 
-  /** Of the tree as it is now; a live object that later calls change. */
+  /** The digest of the current tree. Later changes modify the returned object. */
   get sum(): DigestSum {
     this.#settleListed()
     if (this.#missingCount > 0) for (const node of this.#nodes) this.settle(node)
-    // Who asks will ask again.
+    // A caller that reads the sum once will probably read it again.
     this.#isFollowed = true
     return this.#sum
   }
 
-  /** Whether the sum will be asked for soon, so that it is to be kept up to date. */
+  /** Sets whether the sum will be read soon, and should therefore be kept up to date. */
   follow(isFollowed: boolean): void {
     this.#isFollowed = isFollowed
     if (!isFollowed) this.#forgetListed()
   }
 
-  /** The node is new, or not what it was. */
+  /** Takes a new or changed znode out of the sum until it is settled. */
   onChanged(node: Znode): void {
     if (node.digest === undefined) return
     this.#sum.subtract(node.digest)
@@ -62,7 +63,7 @@ export class TreeDigest {
     node.digest = 0
   }
 
-  /** Puts the node into the sum where it is missing there. */
+  /** Adds the znode to the sum if it is missing from it. */
   settle(node: Znode): void {
     if (node.digest !== undefined) return
     node.digest = node.computeDigest()
@@ -72,7 +73,7 @@ export class TreeDigest {
 
   #settleListed(): void {
     for (const id of this.#listed) {
-      // Of one that was removed meanwhile a new one may have the id: it is settled as well.
+      // A new znode may have taken the id of a deleted one. Settling it is harmless.
       const node = this.#nodes.at(id)
       if (node !== undefined) this.settle(node)
     }

@@ -1,9 +1,10 @@
 /**
- * The two watch tables of a tree and the rules that join them (ZooKeeper 3.9 `DataTree`).
+ * The data watches and the child watches of a tree (ZooKeeper 3.9 `DataTree`).
  *
- * One change fires in a fixed order: the node's data watches, then for a delete its child watches
- * (except whom the data watch has told), then the parent's child watches. A persistent watch stands
- * in both tables; a recursive one in the data table only, so that it never hears ChildrenChanged.
+ * A change fires watches in a fixed order: first the znode's data watches, then for a delete its
+ * child watches (except for watchers that were just notified), then the parent's child watches. A
+ * persistent watch is in both tables. A recursive watch is only in the data table, so it never gets
+ * NodeChildrenChanged.
  */
 import { AddWatchMode, ErrorCode, EventType, WatcherType } from '@baton/jute'
 import type { SetWatches, SetWatches2 } from '@baton/jute'
@@ -13,7 +14,7 @@ import type { Watcher, WatchEvent } from './watch-manager.ts'
 import type { Znode } from './znode.ts'
 import { NO_ZXID } from './zxid.ts'
 
-/** Which modes of which table a `WatcherType` means; `check` of persistent looks at data alone. */
+/** The watch modes that each `WatcherType` selects in the data table and in the child table. */
 const typeRows: Readonly<Record<number, { readonly data: number; readonly child: number }>> = {
   [WatcherType.children]: { data: 0, child: WatchMode.standard },
   [WatcherType.data]: { data: WatchMode.standard, child: 0 },
@@ -37,7 +38,7 @@ export class TreeWatches {
     return this.data.size + this.child.size
   }
 
-  /** A node came or went. */
+  /** Fires the watches for a created or deleted znode. */
   fire(
     type: typeof EventType.nodeCreated | typeof EventType.nodeDeleted,
     path: string,
@@ -57,7 +58,7 @@ export class TreeWatches {
     if (this.data.size > 0) this.data.trigger(eventOf(type, path, zxid, node.acl))
   }
 
-  /** False for an unknown mode. */
+  /** Adds a persistent or recursive watch. Returns false for an unknown mode. */
   add(path: string, mode: number, watcher: Watcher): boolean {
     if (mode === AddWatchMode.persistent) {
       this.data.add(path, watcher, WatchMode.persistent)
@@ -90,9 +91,9 @@ export class TreeWatches {
   }
 
   /**
-   * A client came back: tells it what it missed since its last zxid, arms the rest again. No ACL is
-   * asked, as in ZooKeeper: the watch stood, its client waits for the event, and learns of nothing
-   * that reading the znode again would not show it.
+   * Restores the watches of a client that has reconnected. A watch fires at once if it has missed a
+   * change since the client's last zxid. As in ZooKeeper, no ACL is checked: the client had the
+   * watch before, and the event reveals nothing that reading the znode again would not reveal.
    */
   rearm(request: SetWatches | SetWatches2, watcher: Watcher): void {
     const since = request.relativeZxid
@@ -118,10 +119,9 @@ export class TreeWatches {
   }
 
   /**
-   * The tree was replaced by a later state of it, `since` being where `old` stood: watchers are
-   * told what they missed by the rules of `rearm`, and the rest is armed here. Returns whom that
-   * cannot help: a persistent watch stands for every single change, and those are not known. Their
-   * connections must end, so that they look for themselves.
+   * Takes over the watches of an older tree, whose last zxid was `since`. Watches that have missed
+   * a change fire, as in `rearm`. Returns the watchers with a persistent watch: they expect every
+   * single change, which is unknown, so the caller must close their connections.
    */
   adopt(old: TreeWatches, since: number): ReadonlySet<Watcher> {
     const lost = new Set<Watcher>()
@@ -134,7 +134,7 @@ export class TreeWatches {
       if (modes !== WatchMode.standard) lost.add(watcher)
       const before = old.#get(path)
       const node = this.#get(path)
-      // As when it happens: one event of a deletion for both watches.
+      // As for a live deletion, a watcher with both kinds of watch gets only one event.
       if (node === undefined && before !== undefined && old.data.has(path, watcher)) continue
       this.#rearmOn(this.child, path, watcher, after => childMissed(after, since))
     }
@@ -159,7 +159,9 @@ function childMissed(node: Znode | undefined, since: number): EventType | undefi
   return node.pzxid > since ? EventType.nodeChildrenChanged : undefined
 }
 
-/** A watch in the data table is one of getData, or of exists where there was no node. */
+/**
+ * Returns the event that a data watch has missed. Without `before`, the watch came from `exists`.
+ */
 function dataMissed(
   before: Znode | undefined,
   node: Znode | undefined,

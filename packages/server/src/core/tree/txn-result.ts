@@ -1,24 +1,24 @@
-/** What applying a txn came to, for the reply to whoever asked (`DataTree.ProcessTxnResult`). */
+/** The result of applying a txn, from which the reply is built (`DataTree.ProcessTxnResult`). */
 import { Writer } from '@baton/jute'
 import { STAT_WIRE_BYTES, type Znode } from './znode.ts'
 
 export interface TxnResult {
   readonly type: number
-  /** A code of `ErrorCode`. */
+  /** The `ErrorCode` of the operation. */
   readonly error: number
   readonly path: string | undefined
-  /** Whose stat belongs in the reply; true to this operation until the next txn is applied. */
+  /** The znode whose stat goes into the reply. It is valid only until the next txn is applied. */
   readonly node: Znode | undefined
   /**
-   * Of a part of a multi: the wire's 68 bytes as they stood right after it, since a later part may
-   * change the node again.
+   * For a part of a multi, the encoded stat (68 bytes) right after that part. A later part may
+   * change the znode again.
    */
   readonly stat: Buffer | undefined
-  /** Of a multi. */
+  /** For a multi, the result of each operation. */
   readonly parts: readonly TxnResult[] | undefined
 }
 
-/** `node`: whose stat belongs in the reply. */
+/** Creates a result. `node` is the znode whose stat goes into the reply. */
 export function outcome(
   type: number,
   error: number,
@@ -28,7 +28,7 @@ export function outcome(
   return { type, error, path, node, stat: undefined, parts: undefined }
 }
 
-/** The same with the stat as it stands now. */
+/** Returns a copy of the result that includes the znode's current stat. */
 export function withStat(result: TxnResult): TxnResult {
   if (result.node === undefined) return result
   const writer = new Writer(STAT_WIRE_BYTES)

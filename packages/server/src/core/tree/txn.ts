@@ -1,10 +1,11 @@
 /**
- * A txn: what the log keeps, what a proposal carries, what the tree applies. It says what became of
- * a request, not what was asked: versions and names are the new ones, so that applying it twice
- * leaves the tree as applying it once.
+ * Encodes and decodes txns, which the log stores, proposals carry and the tree applies. A txn
+ * contains the result of a request, such as the new version and the final path, so applying it
+ * twice has the same effect as applying it once.
  *
- * On disk: {TxnHeader, record of the header's type, TxnDigest}. Ours carry no digest, nor do error
- * txns of ZooKeeper, whose readers take its absence (3.9 `SerializeUtils.deserializeTxn`).
+ * On disk, a txn is a `TxnHeader`, the record for the header's type, and an optional `TxnDigest`.
+ * Baton writes no digest. ZooKeeper accepts that, because its own error txns have none either
+ * (ZooKeeper 3.9 `SerializeUtils.deserializeTxn`).
  */
 import {
   CreateTxn,
@@ -49,7 +50,7 @@ export type Txn =
   | { readonly type: typeof OpCode.error; readonly body: ErrorTxn }
   | { readonly type: typeof OpCode.multi; readonly body: readonly Txn[] }
 
-/** What a multi may hold: what a client may list, and what became of it. */
+/** Whether a txn of this type may be part of a multi txn. */
 function isPart(type: number): boolean {
   const row = wireOperations[type]
   return row?.txn !== undefined && (row.listedAs !== undefined || type === OpCode.deleteContainer)
@@ -57,10 +58,10 @@ function isPart(type: number): boolean {
 
 const TXN_INITIAL_BYTES = 256
 const TXN_DIGEST_BYTES = 12
-/** Before 3.6 `CreateTxn` ended without `parentCVersion`; -1 means "one more than it is". */
+/** Old versions wrote `CreateTxn` without `parentCVersion`. The value -1 means "increment by 1". */
 const PARENT_CVERSION_UNKNOWN = -1
 
-/** `header.type` must be the txn's. */
+/** Writes a txn with its header. `header.type` must equal `txn.type`. */
 export function writeTxn(writer: Writer, header: TxnHeader, txn: Txn): void {
   TxnHeader.write(writer, header)
   writeBody(writer, txn)
@@ -87,7 +88,7 @@ function bodyType(type: number): AnyType {
   return body
 }
 
-/** Throws `JuteError` on bytes that are no txn. The txn's buffers are views of `bytes`. */
+/** Decodes a txn, or throws `JuteError`. The buffers in the result are views into `bytes`. */
 export function decodeTxn(bytes: Uint8Array): {
   readonly header: TxnHeader
   readonly txn: Txn
@@ -127,7 +128,7 @@ function readCreate(reader: Reader): CreateTxn {
     return CreateTxn.read(reader)
   } catch (error) {
     if (!(error instanceof JuteError)) throw error
-    // Perhaps the older shape, which lacks the last four bytes: read it with them made up.
+    // This may be the old format without `parentCVersion`. Append that field and try again.
     const padded = Buffer.alloc(reader.end - start + 4)
     reader.buffer.copy(padded, 0, start, reader.end)
     padded.writeInt32BE(PARENT_CVERSION_UNKNOWN, reader.end - start)

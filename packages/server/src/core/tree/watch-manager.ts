@@ -1,29 +1,35 @@
 /**
- * Who wants to hear of which path. One manager holds data watches, another child watches.
+ * A table of watches by path (ZooKeeper 3.9 `WatchManager`). A tree has one for data watches and
+ * one for child watches.
  *
- * A watch is keyed by (path, watcher): asking twice yields one event. On one key a bitmask of modes
- * can stand at once: standard (gone once it fired), persistent, persistent recursive (hears of
- * every descendant too). An event goes to each watcher at most once, in the order in which the
- * watchers came to the path, then to the recursive watchers of the parents, nearest first.
- * (ZooKeeper 3.9 `WatchManager`; ZOOKEEPER-4466 for the modes.)
+ * A watch is identified by its path and its watcher, so setting it twice yields one event. It can
+ * have several modes at once (ZOOKEEPER-4466): standard (removed when it fires), persistent, and
+ * persistent recursive (which also covers all descendants). Each watcher gets an event at most
+ * once. The watchers of the path come first, in the order of registration, and then the recursive
+ * watchers of its ancestors, nearest first.
  */
 import type { ACL, EventType } from '@baton/jute'
 
-/** A connection; its identity is the key. */
+/** A client connection that receives watch events. Watchers are compared by identity. */
 export interface Watcher {
   process(event: WatchEvent): void
 }
 
-/** One object for all watchers of one trigger. */
+/** A watch event. All its watchers share the same object. */
 export interface WatchEvent {
   readonly type: EventType
-  /** The node that changed, also for recursive watches. */
+  /** The path of the znode that changed, even for a recursive watch on an ancestor. */
   readonly path: string
-  /** Of the txn that did it; -1 for what setWatches catches up with. */
+  /**
+   * The zxid of the txn that caused the event, or -1 for a missed event that setWatches reports.
+   */
   readonly zxid: number
-  /** The node's: whoever may not READ must not hear of it (CVE-2024-23944). undefined: all may. */
+  /**
+   * The znode's ACL. A watcher without the READ permission must not get the event (CVE-2024-23944).
+   * If undefined, every watcher gets it.
+   */
   readonly acl: readonly ACL[] | undefined
-  /** The event's frame, kept by the first connection that makes it. */
+  /** The encoded frame. The first connection that sends the event caches it here. */
   encoded: Uint8Array | undefined
 }
 
@@ -32,13 +38,13 @@ export const ALL_MODES = WatchMode.standard | WatchMode.persistent | WatchMode.r
 const NO_WATCHERS: ReadonlyMap<Watcher, number> = new Map()
 
 export class WatchManager {
-  /** path -> watcher -> modes */
+  /** The bitmask of modes, by path and then by watcher. */
   readonly #table = new Map<string, Map<Watcher, number>>()
   readonly #pathsOf = new Map<Watcher, Set<string>>()
   #recursiveCount = 0
   #size = 0
 
-  /** (path, watcher) pairs. */
+  /** The number of watches, which are pairs of a path and a watcher. */
   get size(): number {
     return this.#size
   }
@@ -69,12 +75,12 @@ export class WatchManager {
     paths.add(path)
   }
 
-  /** Whether a watch of any of `modes` stands. */
+  /** Whether the watcher has a watch on the path with at least one of `modes`. */
   has(path: string, watcher: Watcher, modes: number = ALL_MODES): boolean {
     return ((this.#table.get(path)?.get(watcher) ?? 0) & modes) !== 0
   }
 
-  /** Takes `modes` away; false where none of them stood. */
+  /** Removes `modes` from a watch. Returns false if the watch had none of them. */
   remove(path: string, watcher: Watcher, modes: number = ALL_MODES): boolean {
     const watchers = this.#table.get(path)
     const standing = watchers?.get(watcher) ?? 0
@@ -91,8 +97,9 @@ export class WatchManager {
   }
 
   /**
-   * Tells the watchers of `event.path` and the recursive ones above it, except those in `except`.
-   * Returns whom it told, for the next trigger of the same change.
+   * Sends the event to the watchers of its path and to the recursive watchers above it, except
+   * those in `except`. Returns the matching watchers, so that the next event of the same change can
+   * skip them.
    */
   trigger(event: WatchEvent, except?: ReadonlySet<Watcher>): ReadonlySet<Watcher> | undefined {
     if (this.#table.size === 0) return undefined
@@ -104,7 +111,7 @@ export class WatchManager {
     return told
   }
 
-  /** Every watch that stands: path, watcher, modes. */
+  /** Yields the path, the watcher and the modes of every watch. */
   *entries(): Generator<readonly [string, Watcher, number]> {
     for (const [path, watchers] of this.#table) {
       for (const [watcher, modes] of watchers) yield [path, watcher, modes]
@@ -116,7 +123,7 @@ export class WatchManager {
     const watchers = this.#table.get(path)
     for (const [watcher, modes] of watchers ?? NO_WATCHERS) {
       told.add(watcher)
-      // Deleting the current entry of a map while it is walked is well defined.
+      // It is safe to delete the current entry of a Map while iterating over it.
       if ((modes & WatchMode.standard) !== 0 && watchers !== undefined) {
         this.#keep(path, watchers, watcher, modes & ~WatchMode.standard)
       }
@@ -140,7 +147,7 @@ export class WatchManager {
     }
   }
 
-  /** Leaves only `modes` on the pair; none means the pair goes. */
+  /** Sets the modes of a watch, and removes the watch if no mode is left. */
   #keep(path: string, watchers: Map<Watcher, number>, watcher: Watcher, modes: number): void {
     const before = watchers.get(watcher) ?? 0
     if ((before & ~modes & WatchMode.recursive) !== 0) this.#recursiveCount--

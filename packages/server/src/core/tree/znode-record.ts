@@ -1,14 +1,14 @@
 /**
- * The bytes of a znode, in memory as in a snapshot (ZooKeeper 3.9 `DataTree.serializeNode`), so that a
- * snapshot is written and read by copying:
+ * The binary record of a znode. It is the same in memory and in a snapshot (ZooKeeper 3.9
+ * `DataTree.serializeNode`), so snapshots are written and read by copying:
  *
- *   length, path; length, data; number of the ACL list; stat
+ *   path length, path, data length, data, ACL number, stat
  *
- * Data that is null has length -1. Positions are counted from the start of the view.
+ * Null data has the length -1. All offsets count from the start of the view.
  */
 import { assert } from '@baton/runtime'
 
-/** Where the fields lie in an encoded `StatPersisted`, and its size. */
+/** The offset of each field in an encoded `StatPersisted`. */
 export const StatOffset = {
   czxid: 0,
   mzxid: 8,
@@ -27,12 +27,12 @@ export const ACL_BYTES = 8
 const NULL_DATA = -1
 const TWO_32 = 0x1_0000_0000
 const WORD_BYTES = 4
-/** Of 2^32, by the golden ratio. */
+/** 2^32 divided by the golden ratio, the usual factor for multiplicative hashing. */
 const HASH_FACTOR = 0x9e37_79b1 | 0
-/** Up to here a loop beats a native copy. */
+/** Up to this size, a loop is faster than a native copy. */
 export const LOOPED_BYTES_MAX = 256
 
-/** The same memory twice. */
+/** A `Buffer` and a `DataView` of the same memory. */
 export interface Bytes {
   readonly buffer: Buffer
   readonly view: DataView
@@ -42,12 +42,12 @@ export function recordBytes(pathBytes: number, dataBytes: number): number {
   return LENGTH_BYTES + pathBytes + LENGTH_BYTES + dataBytes + ACL_BYTES + STAT_PERSISTED_BYTES
 }
 
-/** Where the length of the data stands, in the record that begins at `at`. */
+/** Returns the offset of the data length in the record that starts at `at`. */
 export function dataAt(view: DataView, at: number): number {
   return at + LENGTH_BYTES + view.getInt32(at)
 }
 
-/** Where the number of the ACL list stands. */
+/** Returns the offset of the ACL number in the record that starts at `at`. */
 export function aclAt(view: DataView, at: number): number {
   const data = dataAt(view, at)
   return data + LENGTH_BYTES + Math.max(0, view.getInt32(data))
@@ -61,7 +61,7 @@ export function endOf(view: DataView, at: number): number {
   return statAt(view, at) + STAT_PERSISTED_BYTES
 }
 
-/** With a stat of zeros. The path is the first bytes of `path`. */
+/** Writes a record with a stat of zeros. The path is the first `pathBytes` bytes of `path`. */
 export function writeRecord(
   to: Bytes,
   at: number,
@@ -83,13 +83,13 @@ export function writeRecord(
   for (let i = 0; i < STAT_PERSISTED_BYTES; i += WORD_BYTES) view.setInt32(stat + i, 0)
 }
 
-/** `at`: where the length stands. */
+/** Writes the length of the data at `at`, followed by the data. */
 export function writeData({ buffer, view }: Bytes, at: number, data: Uint8Array | null): void {
   view.setInt32(at, data === null ? NULL_DATA : data.length)
   if (data !== null) buffer.set(data, at + LENGTH_BYTES)
 }
 
-/** A number that fits a double. */
+/** Reads a 64-bit integer, which must fit into a double. */
 export function getLong(view: DataView, at: number): number {
   return view.getInt32(at) * TWO_32 + view.getUint32(at + 4)
 }
@@ -100,7 +100,7 @@ export function setLong(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, value >>> 0)
 }
 
-/** By words, little-endian as processors are: that takes half the time of bytes. */
+/** Copies a range of bytes. Short ranges are copied in 32-bit words, twice as fast as in bytes. */
 export function copy(from: Bytes, start: number, end: number, to: Bytes, at: number): void {
   if (end - start > LOOPED_BYTES_MAX) {
     from.buffer.copy(to.buffer, at, start, end)
@@ -116,7 +116,7 @@ export function copy(from: Bytes, start: number, end: number, to: Bytes, at: num
   for (; i < end; i++) target.setUint8(i + shift, view.getUint8(i))
 }
 
-/** Whether `other` has the same bytes from `at` on. */
+/** Whether the bytes from `start` to `end` equal those of the other buffer from `at` on. */
 export function isSame(
   { view }: Bytes,
   start: number,
@@ -134,9 +134,9 @@ export function isSame(
 }
 
 /**
- * Paths that differ in their last byte alone have hashes side by side: numbered znodes come and go in
- * their order, and so memory is read in order. A client can choose paths that have the same hash, and
- * make a server slow, as it can by filling the memory.
+ * Hashes a path. Paths that differ only in their last byte get adjacent hashes, so sequential
+ * znodes access memory in order. A client could slow the server down with colliding paths, but it
+ * could also simply fill the memory.
  */
 export function hashOf({ view }: Bytes, start: number, end: number): number {
   if (start === end) return 0
@@ -148,7 +148,7 @@ export function hashOf({ view }: Bytes, start: number, end: number): number {
   return (hash + view.getUint8(last)) | 0
 }
 
-/** Multiplying spreads what is new to the upper bits, and the shift brings it down again. */
+/** Mixes a word into the hash. The product spreads it to the high bits, and the shift back down. */
 function mix(hash: number, word: number): number {
   const product = Math.imul(hash ^ word, HASH_FACTOR)
   return product ^ (product >>> 15)

@@ -1,26 +1,26 @@
 /**
- * The numbers of each znode, in rows of one table. The number of a row names its znode for as long as
- * it lives. Row 0 is nobody's: in a column that names znodes, 0 says that there is none.
+ * A table with one row of integers per znode. The row number is the znode's id for as long as the
+ * znode exists. Row 0 is unused, so 0 means "none" in a column that refers to znodes.
  *
- * The table grows by pages, and never moves what it has: so no znode waits for a larger copy.
+ * The table grows by pages and never moves existing rows, so growth causes no pause.
  */
 export const NONE = 0
 
 export const Column = {
-  /** Of the path. */
+  /** The hash of the znode's path. */
   hash: 0,
   nextInBucket: 1,
   parent: 2,
-  /** Its children are a ring: the first one's previous is the last. */
+  /** The children form a circular list, in which the first child's `previous` is the last child. */
   firstChild: 3,
   next: 4,
   previous: 5,
   childCount: 6,
-  /** Where its record lies. No slab: the row is free. */
+  /** The slab and the offset of the znode's record. Slab 0 means that the row is free. */
   slab: 7,
   offset: 8,
   digest: 9,
-  /** 1: its digest is not known. */
+  /** 1 if the znode's digest has to be computed again. */
   isChanged: 10,
 } as const
 export type Column = (typeof Column)[keyof typeof Column]
@@ -31,9 +31,9 @@ const PAGE_ROWS = 1 << PAGE_BITS
 
 export class ZnodeRows {
   readonly #pages: Int32Array[] = []
-  /** Behind the last row that was ever used. */
+  /** The number of the first row that has never been used. */
   #end = 1
-  /** Free rows are linked by `next`. */
+  /** The first free row. The column `next` links the free rows. */
   #firstFree = NONE
 
   get end(): number {
@@ -50,7 +50,7 @@ export class ZnodeRows {
     page[(id & (PAGE_ROWS - 1)) * COLUMN_COUNT + column] = value
   }
 
-  /** A row of zeros. */
+  /** Allocates a row filled with zeros, and returns its number. */
   take(): number {
     const free = this.#firstFree
     if (free !== NONE) {
@@ -72,7 +72,7 @@ export class ZnodeRows {
     this.#firstFree = id
   }
 
-  /** As the last one. */
+  /** Appends `child` to the children of `parent`. */
   addChild(parent: number, child: number): void {
     const first = this.get(parent, Column.firstChild) || child
     const last = this.get(first, Column.previous) || child

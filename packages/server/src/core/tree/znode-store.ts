@@ -1,6 +1,6 @@
 /**
- * What a tree keeps of its znodes, outside of JavaScript's heap: for each a row of numbers
- * (`znode-rows.ts`) and a record (`znode-record.ts`). The number of the row is the znode's id.
+ * Stores the znodes of a tree outside the JavaScript heap. Each znode has a row of integers
+ * (`znode-rows.ts`) and a record (`znode-record.ts`). The row number is the znode's id.
  */
 import type { Reader } from '@baton/jute'
 import type { AclCache } from './acl-cache.ts'
@@ -11,10 +11,12 @@ import { Column, ZnodeRows } from './znode-rows.ts'
 export class ZnodeStore {
   readonly rows = new ZnodeRows()
   readonly acls: AclCache
-  /** `zookeeper.extendedTypesEnabled`. */
+  /** Whether TTL znodes are enabled (`zookeeper.extendedTypesEnabled`). */
   readonly extendedTypes: boolean
   readonly #slabs = new Slabs()
-  /** Up to the end of either, the slab has the reader's bytes, `shift` further on. */
+  /**
+   * The last bulk copy by `addCopy`: `slab` has the bytes of `from`, at their offset plus `shift`.
+   */
   #copiedAhead: { readonly from: Reader; readonly slab: Slab; readonly shift: number } | undefined
 
   constructor(acls: AclCache, extendedTypes: boolean) {
@@ -22,7 +24,7 @@ export class ZnodeStore {
     this.extendedTypes = extendedTypes
   }
 
-  /** A new znode with room for a record of this length. */
+  /** Allocates a znode with room for a record of `length` bytes, and returns its id. */
   add(length: number): number {
     const id = this.rows.take()
     this.#place(id, length)
@@ -30,8 +32,8 @@ export class ZnodeStore {
   }
 
   /**
-   * A new znode whose record stands in `from`. The records that follow it there come next, and will
-   * follow it in the slab: one copy for all of them takes a fraction of the time of one for each.
+   * Allocates a znode and copies its record from a snapshot. The following records will be stored
+   * right after it, so they are copied too: one large copy is much faster than many small ones.
    */
   addCopy(from: Reader, at: number, length: number): number {
     const id = this.add(length)
@@ -58,7 +60,7 @@ export class ZnodeStore {
     return this.rows.get(id, Column.offset)
   }
 
-  /** Makes room for data of another length; what it holds then is arbitrary. */
+  /** Moves a record to make room for data of another length. The new data is uninitialized. */
   resizeData(id: number, length: number): void {
     const slab = this.rows.get(id, Column.slab)
     const from = this.#slabs.get(slab)
@@ -76,7 +78,9 @@ export class ZnodeStore {
     this.#letGo(slab, at)
   }
 
-  /** Moves on what lives in sparse slabs. `idAt`: whose path the record has, if anybody's. */
+  /**
+   * Moves the live records out of sparse slabs. `idAt` finds the znode that has a record's path.
+   */
   tidyUp(idAt: (from: Slab, at: number) => number): void {
     this.#copiedAhead = undefined
     for (let slab = this.#slabs.takeSparse(); slab !== undefined; slab = this.#slabs.takeSparse()) {

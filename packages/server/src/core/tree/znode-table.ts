@@ -1,7 +1,7 @@
 /**
- * The znodes of a tree by path. As objects in a Map, a million of them stop the server again and again:
- * where the Map doubles, and where the collector looks at each. So they are outside of JavaScript's heap
- * (`ZnodeStore`), and a `Znode` is a view of one that is made when somebody asks for it.
+ * The znodes of a tree, by path. A million objects in a Map would pause the server whenever the Map
+ * doubles or the garbage collector scans them. So the znodes live outside the JavaScript heap
+ * (`ZnodeStore`), and a `Znode` is only a view that is created on demand.
  */
 import type { Reader } from '@baton/jute'
 import type { AclCache, AclEntry } from './acl-cache.ts'
@@ -21,9 +21,9 @@ const SLASH = 0x2f
 export class ZnodeTable {
   readonly #store: ZnodeStore
   readonly #index: PathIndex
-  /** The path that is looked for. */
+  /** A reusable buffer for the bytes of the path that is being looked up. */
   #key: Bytes = new Slab(KEY_BYTES)
-  /** Of the znode restored last: a snapshot has most right behind a sibling. */
+  /** The parent of the last restored znode. In a snapshot, most znodes follow a sibling. */
   #lastParent = NONE
 
   constructor(acls: AclCache, extendedTypes: boolean) {
@@ -35,13 +35,13 @@ export class ZnodeTable {
     return this.#index.size
   }
 
-  /** undefined where nobody has the id. */
+  /** Returns the znode with this id, or undefined if the id is unused. */
   at(id: number): Znode | undefined {
     const isThere = this.#store.rows.get(id, Column.slab) !== NONE
     return isThere ? new Znode(this.#store, id) : undefined
   }
 
-  /** The root is ''. */
+  /** Returns the znode at `path`, if any. The path of the root is ''. */
   get(path: string): Znode | undefined {
     const end = this.#writeKey(path)
     const id = this.#find(this.#key, 0, end, hashOf(this.#key, 0, end))
@@ -49,14 +49,14 @@ export class ZnodeTable {
   }
 
   /**
-   * Each behind its parent. The tree may change between two steps: who is deleted is left out then,
-   * and who is made may be.
+   * Yields all znodes, each after its parent. The tree may change during the iteration. Deleted
+   * znodes are then skipped, and new ones may be missed.
    */
   *[Symbol.iterator](): Generator<Znode, void> {
     const { rows } = this.#store
-    // Rows are used again, so a parent may have a later one than its child: it is told ahead of its row.
+    // Rows are reused, so a parent can have a higher id than its child. It is then yielded early.
     const told = new Set<number>()
-    // Rows that come later are all of new znodes, and under load they are a hundred thousand.
+    // Rows added later contain only new znodes, and under load there can be very many of them.
     const { end } = rows
     for (let id = NONE + 1; id < end; id++) {
       if (told.delete(id)) continue
@@ -69,7 +69,7 @@ export class ZnodeTable {
     }
   }
 
-  /** The highest above `id`, or `id` itself, that a walk which has come to `id` has yet to tell. */
+  /** Returns the highest ancestor of `id` that the iteration has not yielded yet, or else `id`. */
   #top(id: number, told: ReadonlySet<number>): number {
     const { rows } = this.#store
     let top = id
@@ -78,7 +78,7 @@ export class ZnodeTable {
     return top
   }
 
-  /** Adds a znode whose path is new; its stat is zero. `parent`: undefined for the root. */
+  /** Adds a znode with a new path and a stat of zeros. `parent` is undefined for the root. */
   add(path: string, parent: Znode | undefined, data: Uint8Array | null, acl: AclEntry): Znode {
     const end = this.#writeKey(path)
     const id = this.#store.add(recordBytes(end, data?.length ?? 0))
@@ -92,8 +92,8 @@ export class ZnodeTable {
   }
 
   /**
-   * Adds the next znode of a snapshot, which is there to its last byte. undefined where its parent is
-   * missing, or it comes twice: then the table is good for nothing.
+   * Adds the next znode of a snapshot. `reader` must contain its complete record. Returns undefined
+   * if the parent is missing or the path is a duplicate. The table must then be discarded.
    */
   restore(reader: Reader): Znode | undefined {
     const at = reader.offset
@@ -111,7 +111,7 @@ export class ZnodeTable {
     return this.#join(id, hash, parent)
   }
 
-  /** It has no children. */
+  /** Removes a znode, which must have no children. */
   remove(node: Znode): void {
     const { id } = node
     this.#store.rows.leaveParent(id)
@@ -120,7 +120,7 @@ export class ZnodeTable {
     this.#lastParent = NONE
   }
 
-  /** To be called between txns: gives back memory that was let go in pieces. */
+  /** Compacts the memory of the records. Call this only between txns, because it moves znodes. */
   tidyUp(): void {
     this.#store.tidyUp(this.#ownerOf)
   }
@@ -137,7 +137,7 @@ export class ZnodeTable {
     return new Znode(this.#store, id)
   }
 
-  /** Puts the bytes of the path into `#key`, and gives their number. */
+  /** Encodes the path into `#key`, and returns its length in bytes. */
   #writeKey(path: string): number {
     if (path.length * UTF8_BYTES_MAX > this.#key.buffer.length) {
       this.#key = new Slab(2 * UTF8_BYTES_MAX * path.length)
@@ -151,7 +151,9 @@ export class ZnodeTable {
     return path.length
   }
 
-  /** By the bytes of its path, which are `key` from `start` to `end`. */
+  /**
+   * Returns the id of the znode whose path is the bytes of `key` from `start` to `end`, or NONE.
+   */
   #find(key: Bytes, start: number, end: number, hash: number): number {
     const { rows } = this.#store
     let id = this.#index.first(hash)

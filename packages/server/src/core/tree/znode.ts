@@ -1,9 +1,9 @@
 /**
- * A view of one znode, made when somebody asks for it, and good until the next txn. What it shows lies
- * in the bytes that the wire, the snapshot and the digest want (`ZnodeStore`): a read reply copies them.
+ * A view of one znode, which is created on demand and is valid until the next txn. `ZnodeStore`
+ * keeps the fields already encoded, so replies, snapshots and the digest can copy the bytes.
  *
- * `cversion` in here counts creates of children and nothing else (it names sequential children);
- * what clients see is 2 * cversion - numChildren, the number of creates and deletes.
+ * The internal `cversion` counts only the creations of children, and numbers sequential children.
+ * Clients see 2 * cversion - numChildren, which counts both creations and deletions.
  */
 import type { Writer } from '@baton/jute'
 import type { AclEntry } from './acl-cache.ts'
@@ -17,14 +17,14 @@ import type { ZnodeStore } from './znode-store.ts'
 
 export type ZnodeKind = 'persistent' | 'ephemeral' | 'container' | 'ttl'
 
-/** `EphemeralType.CONTAINER`: the owner of a container node. */
+/** The `ephemeralOwner` that marks a container znode (`EphemeralType.CONTAINER`). */
 export const CONTAINER_OWNER = -(1n << 63n)
-/** `EphemeralType.TTL`: this mark with the TTL in the low 40 bits. */
+/** The `ephemeralOwner` of a TTL znode is this mark plus the TTL in the low 40 bits. */
 export const TTL_OWNER_MARK = -(1n << 56n)
 
 /**
- * Whether an owner that is no session known is a time to live, as the server that wrote it had them
- * switched on: in the form of today, or in that of release 3.5.3 (`EphemeralTypeEmulate353`).
+ * Whether an unknown `ephemeralOwner` looks like the mark of a TTL znode, written by a server that
+ * had TTLs enabled. The format of ZooKeeper 3.5.3 counts too (`EphemeralTypeEmulate353`).
  */
 export function looksLikeTtl(owner: bigint): boolean {
   const high = BigInt.asUintN(64, owner) >> 40n
@@ -32,7 +32,9 @@ export function looksLikeTtl(owner: bigint): boolean {
 }
 
 export const STAT_WIRE_BYTES = 68
-/** Offsets in the wire's `Stat` where it differs: pzxid comes after two counts. */
+/**
+ * The offsets at which the wire's `Stat` differs from `StatPersisted`: two counts precede pzxid.
+ */
 const WIRE_DATA_LENGTH = 52
 const WIRE_CHILD_COUNT = 56
 const WIRE_PZXID = 60
@@ -44,11 +46,11 @@ export interface NewStat {
 }
 
 export class Znode {
-  /** Another's, once this one is deleted. */
+  /** The znode's row number. Another znode may reuse it after this one is deleted. */
   readonly id: number
   readonly #store: ZnodeStore
   #slab: Bytes
-  /** Where its record begins there, the length of its data stands, and its stat. */
+  /** The offsets in the slab of the record, of its data length, and of its stat. */
   #at = 0
   #data = 0
   #stat = 0
@@ -67,15 +69,15 @@ export class Znode {
     this.#stat = statAt(view, this.#at)
   }
 
-  /** '' for the root. */
+  /** The znode's path, which is '' for the root. */
   get path(): string {
     return this.#slab.buffer.toString('utf8', this.#at + LENGTH_BYTES, this.#data)
   }
-  /** Of the path as text. */
+  /** The length of the path in characters. */
   get pathLength(): number {
     const { buffer } = this.#slab
     let length = 0
-    // Bytes that begin with the bits 10 go on with a character; none takes two units: see `path.ts`.
+    // Skip UTF-8 continuation bytes. Valid paths have no surrogate pairs (see `path.ts`).
     for (let i = this.#at + LENGTH_BYTES; i < this.#data; i++) {
       if (((buffer[i] as number) & 0xc0) !== 0x80) length++
     }
@@ -99,18 +101,18 @@ export class Znode {
   get version(): number {
     return this.#int(StatOffset.version)
   }
-  /** Creates of children so far: the next sequential number. */
+  /** The number of children ever created, which is also the next sequence number. */
   get cversion(): number {
     return this.#int(StatOffset.cversion)
   }
   get aversion(): number {
     return this.#int(StatOffset.aversion)
   }
-  /** Session id, `CONTAINER_OWNER`, or the TTL mark. Makes a BigInt. */
+  /** The session id, `CONTAINER_OWNER`, or a TTL mark. Reading it allocates a BigInt. */
   get ephemeralOwner(): bigint {
     return this.#slab.view.getBigInt64(this.#stat + StatOffset.ephemeralOwner)
   }
-  /** Without extended types a TTL owner counts as a session, as in ZooKeeper. */
+  /** The kind of the znode. Without extended types, a TTL znode counts as ephemeral, as in Java. */
   get kind(): ZnodeKind {
     const high = this.#int(StatOffset.ephemeralOwner)
     const low = this.#int(StatOffset.ephemeralOwner + 4)
@@ -121,11 +123,11 @@ export class Znode {
   get acl(): AclEntry {
     return this.#store.acls.get(getLong(this.#slab.view, this.#acl))
   }
-  /** 0 for null, too. */
+  /** The size of the data in bytes, which is 0 for null data. */
   get dataLength(): number {
     return this.#acl - this.#data - LENGTH_BYTES
   }
-  /** A copy. */
+  /** A copy of the znode's data. */
   get data(): Uint8Array | null {
     const { buffer, view } = this.#slab
     if (view.getInt32(this.#data) < 0) return null
@@ -134,7 +136,7 @@ export class Znode {
   get childCount(): number {
     return this.#store.rows.get(this.id, Column.childCount)
   }
-  /** CRC-32 as a signed int; 0 where the node does not count; undefined: see `TreeDigest`. */
+  /** The znode's signed CRC-32, or undefined while `TreeDigest` has not added it to the sum. */
   get digest(): number | undefined {
     const { rows } = this.#store
     return rows.get(this.id, Column.isChanged) === 1 ? undefined : rows.get(this.id, Column.digest)
@@ -144,7 +146,7 @@ export class Znode {
     this.#store.rows.set(this.id, Column.digest, digest ?? 0)
   }
 
-  /** In the order in which they came. */
+  /** Returns the children in the order in which they were added. */
   children(): readonly Znode[] {
     const { rows } = this.#store
     const children: Znode[] = []
@@ -159,7 +161,7 @@ export class Znode {
     return this.children().map(({ path }) => baseName(path))
   }
 
-  /** The stat of a node just made. */
+  /** Sets the stat of a newly created znode. */
   initialise(stat: NewStat): void {
     this.#setLong(StatOffset.czxid, stat.zxid)
     this.#setLong(StatOffset.mzxid, stat.zxid)
@@ -184,7 +186,7 @@ export class Znode {
     setLong(this.#slab.view, this.#acl, id)
   }
 
-  /** Writes in place where the size is the same. */
+  /** Sets the data, the version, the mzxid and the mtime. Data of the same size is overwritten. */
   setData(
     data: Uint8Array | null,
     version: number,
@@ -202,13 +204,13 @@ export class Znode {
     return digestOf(this.#slab, this.#at)
   }
 
-  /** The 68 bytes of the wire's `Stat`. */
+  /** Writes the znode's `Stat` for a reply, which takes 68 bytes. */
   writeStat(writer: Writer): void {
     const to = writer.reserve(STAT_WIRE_BYTES)
     const out = writer.buffer
     const from = this.#slab.buffer
     const at = this.#stat
-    // Loops beat native copies at these sizes.
+    // At these sizes, a loop is faster than a native copy.
     for (let i = 0; i < WIRE_DATA_LENGTH; i++) out[to + i] = from[at + i] as number
     for (let i = 0; i < 8; i++) {
       out[to + WIRE_PZXID + i] = from[at + StatOffset.pzxid + i] as number
@@ -218,34 +220,34 @@ export class Znode {
     out.writeInt32BE(this.childCount, to + WIRE_CHILD_COUNT)
     const { kind } = this
     if (kind === 'container' || kind === 'ttl') {
-      // They belong to nobody as clients see it.
+      // Clients see an `ephemeralOwner` of 0 for container and TTL znodes.
       out.fill(0, to + StatOffset.ephemeralOwner, to + WIRE_DATA_LENGTH)
     }
   }
 
-  /** As a jute buffer: -1 for null. */
+  /** Writes the data as a jute buffer. Null data has the length -1. */
   writeData(writer: Writer): void {
     this.#write(writer, this.#data, this.#acl)
   }
 
-  /** As a jute vector of strings, in no order. */
+  /** Writes the names of the children as a jute vector of strings, unsorted. */
   writeChildren(writer: Writer): void {
     writer.int(this.childCount)
     const above = this.#data - this.#at
     for (const child of this.children()) {
-      // Behind the path above and a slash.
+      // The child's name starts after the parent's path and a slash.
       const name = child.#at + above + 1
       writer.int(child.#data - name)
       child.#write(writer, name, child.#data)
     }
   }
 
-  /** What a snapshot keeps: path, data, ACL number, stat. */
+  /** Writes the znode's record for a snapshot: path, data, ACL number and stat. */
   writeRecord(writer: Writer): void {
     this.#write(writer, this.#at, this.#stat + STAT_PERSISTED_BYTES)
   }
 
-  /** Where the number of its ACL list stands. */
+  /** The offset of the znode's ACL number in the slab. */
   get #acl(): number {
     return this.#stat - ACL_BYTES
   }
