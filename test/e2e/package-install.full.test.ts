@@ -147,7 +147,9 @@ testInstall('the deb: an upgrade and a downgrade restart what runs and move no r
     hdfs: {
       'dfs.namenode.shared.edits.dir': journal,
       'dfs.journalnode.edits.dir': '/var/lib/hadoop-hdfs/journal',
-      'dfs.ha.fencing.methods': 'shell(/etc/baton/fencing/always-fail.sh)',
+      'dfs.ha.fencing.methods': 'shell(/bin/false)',
+      // A controller finds its NameNode's process by the port.
+      'dfs.namenode.rpc-address.mycluster.nn2': 'nn2.example.com:8021',
       'dfs.namenode.name.dir.mycluster.nn1': 'file:///var/lib/hadoop-hdfs/nn1',
       'dfs.namenode.name.dir.mycluster.nn2': 'file:///var/lib/hadoop-hdfs/nn2',
     },
@@ -174,11 +176,12 @@ testInstall('the deb: an upgrade and a downgrade restart what runs and move no r
     until(command, async () => (await baton(command)).exitCode === 0, { everyMs: 500 })
   await succeeds('zkfc -D dfs.ha.namenode.id=nn1 -formatZK -nonInteractive')
   await succeeds('reference-namenode --conf /etc/hadoop/conf --id nn1 --format')
+  // The unit of a NameNode may or may not say Group=hadoop. The lease has to work with both.
   for (const id of ['nn1', 'nn2']) {
     const command = ['baton', 'reference-namenode', '--conf', '/etc/hadoop/conf', '--id', id]
     const nameNode = new Child({
       name: id,
-      command: root.inside(command, { user: 'hdfs:hadoop' }),
+      command: root.inside(command, { user: id === 'nn1' ? 'hdfs' : 'hdfs:hadoop' }),
       logFile: join(folder, `${id}.log`),
     })
     undo.push(() => nameNode.kill())
@@ -188,6 +191,12 @@ testInstall('the deb: an upgrade and a downgrade restart what runs and move no r
   await until('nn1 is active', async () => /nn1\S* active/.test(await states()))
   await systemd.start('baton-zkfc-nn2.service')
   await until('nn2 is standby', async () => /nn2\S* standby/.test(await states()))
+
+  const hasLease = async () => {
+    const { text } = await baton('status')
+    return text.includes('nn2 takes over in about') && !text.includes('cannot freeze')
+  }
+  await until('the lease works', hasLease, { everyMs: 500 })
 
   const lock = async () => {
     const get =
@@ -210,7 +219,17 @@ testInstall('the deb: an upgrade and a downgrade restart what runs and move no r
     expect(await lock()).toBe(held)
     expect(await states()).toMatch(/nn1\S* active/)
   }
+  // With the account of Bigtop's packages, the running NameNodes have another than its primary group.
+  await root.run(
+    'sed -i -E "/^hdfs:/s/:[0-9]+::/:$(getent group hdfs | cut -d: -f3)::/" /etc/passwd',
+  )
+  expect((await root.run('id -gn hdfs')).stdout.trim()).toBe('hdfs')
   await keepsRoles(await release('99.0.0'))
+  await until(
+    'the lease works after the upgrade',
+    async () => (await baton('status')).text.includes('nn2 takes over in about'),
+    { everyMs: 500 },
+  )
   systemd.knowsRestartKillSignal = false
   await keepsRoles(deb)
 

@@ -66,16 +66,17 @@ export class StandInSystemd {
     const one = (name: string): string => all(name).at(-1) ?? ''
     const state = one('StateDirectory')
     const { path } = this.#root
+    // Without a group, chown and chroot take the user's primary group, as systemd does.
+    const owner = `${one('User')}:${one('Group')}`
     if (state !== '') {
       mkdirSync(join(path, '/var/lib', state), { recursive: true })
-      const owner = `${one('User')}:${one('Group')}`
       await this.#root.run(`chown ${owner} /var/lib/${state}`)
     }
     const command = one('ExecStart').replaceAll('%S', '/var/lib').split(' ')
     const env = all('Environment').flatMap(text => text.split(' '))
     const child = new Child({
       name: unit,
-      command: this.#root.inside(command, { user: `${one('User')}:${one('Group')}`, env }),
+      command: this.#root.inside(command, { user: owner.replace(/:$/, ''), env }),
       logFile: join(this.#logs, `${unit}.log`),
     })
     const service = { child, isStopping: false }
@@ -119,7 +120,10 @@ export class StandInSystemd {
   }
 
   #settings(unit: string, name: string): string[] {
-    const text = readFileSync(this.#root.file(this.#path(unit)), 'utf8')
+    const folder = this.#root.file(`/etc/systemd/system/${unit}.d`)
+    const dropIns = existsSync(folder) ? readdirSync(folder).map(file => join(folder, file)) : []
+    const files = [this.#root.file(this.#path(unit)), ...dropIns]
+    const text = files.map(file => readFileSync(file, 'utf8')).join('\n')
     return [...text.matchAll(new RegExp(`^${name}=(.*)$`, 'gm'))].map(([, value = '']) => value)
   }
 

@@ -74,6 +74,7 @@ purge() {
     rm -rf "$path" || say "$path could not be deleted" >&2
   done <<END
 /etc/baton the configuration
+/etc/systemd/system/baton-zkfc.service.d/00-namenode-group.conf the group of the controller
 /var/lib/baton-server the data of the coordination server
 /var/lib/baton-zkfc the state of the controller
 /var/log/baton the logs

@@ -11,11 +11,11 @@ deploy=$program/deploy
 add_group() {
   getent group "$1" >/dev/null || groupadd --system "$1"
 }
-add_user() { # name, home, shell, further options
-  name=$1 home=$2 shell=$3
-  shift 3
+add_user() { # name, primary group, home, shell, further options
+  name=$1 group=$2 home=$3 shell=$4
+  shift 4
   getent passwd "$name" >/dev/null ||
-    useradd --system --gid "$name" --home-dir "$home" --no-create-home --shell "$shell" "$@" "$name"
+    useradd --system --gid "$group" --home-dir "$home" --no-create-home --shell "$shell" "$@" "$name"
 }
 copy_missing() { # directory, files
   directory=$1
@@ -27,11 +27,26 @@ copy_missing() { # directory, files
 }
 
 add_group baton
-add_user baton /var/lib/baton-server /usr/sbin/nologin
-# The accounts of the NameNodes, as Hadoop's own packages make them.
+add_user baton baton /var/lib/baton-server /usr/sbin/nologin
+# The account of the NameNodes. With hadoop as its primary group, a NameNode gets the same group as
+# its controller whether or not its unit says Group=hadoop.
 add_group hadoop
 getent passwd hdfs >/dev/null || add_group hdfs
-add_user hdfs /var/lib/hadoop-hdfs /bin/bash --groups hadoop
+add_user hdfs hadoop /var/lib/hadoop-hdfs /bin/bash --groups hdfs,hadoop
+
+# The controller needs the group of its NameNode, and by default gets the primary group of hdfs.
+# If the NameNode of this host runs with another group, give the controller that group.
+drop_in=/etc/systemd/system/baton-zkfc.service.d/00-namenode-group.conf
+for file in $(grep -lsxz -e -Dproc_namenode -e reference-namenode /proc/[0-9]*/cmdline); do
+  owner=$(stat -c %u:%g "${file%/*}" 2>/dev/null) || continue
+  [ "${owner%:*}" = "$(id -u hdfs)" ] && [ "${owner#*:}" != "$(id -g hdfs)" ] || continue
+  [ ! -e "$drop_in" ] || break
+  group=$(getent group "${owner#*:}") || continue
+  mkdir -p "${drop_in%/*}"
+  printf '# The group of the NameNode when baton-ha was installed.\n[Service]\nGroup=%s\n' \
+    "${group%%:*}" >"$drop_in"
+  echo "baton-ha: the NameNode runs with the group ${group%%:*}, so the controller will too: $drop_in"
+done
 
 [ -d /var/lib/baton-server ] || install -d -o baton -g baton -m 700 /var/lib/baton-server
 [ -d /var/log/baton ] || install -d -m 755 /var/log/baton

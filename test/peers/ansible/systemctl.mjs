@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { execa } from 'execa'
+import { execa, execaSync } from 'execa'
 
 const FOLDERS = ['/etc', '/usr/local/lib', '/usr/lib'].map(folder => `${folder}/systemd/system`)
 const PIDS = '/run/services'
@@ -55,7 +55,8 @@ const ACTS = {
   start(unit, settings) {
     if (pidOf(unit) !== undefined) return
     const all = key => settings.get(key) ?? []
-    const [user, group] = ['User', 'Group'].map(key => all(key).at(-1) ?? 'root')
+    const user = all('User').at(-1) ?? 'root'
+    const group = all('Group').at(-1) ?? execaSync('id', ['-g', user]).stdout
     for (const name of all('StateDirectory')) mkdirSync(`/var/lib/${name}`, { recursive: true })
     const log = openSync(`/var/log/${unit}.log`, 'a')
     const account = [`--reuid=${user}`, `--regid=${group}`, '--init-groups']

@@ -18,7 +18,8 @@ baton_hadoop_conf_dir: /etc/hadoop/conf
 
 # The account of the NameNodes. It also runs JournalNodes and controllers.
 baton_hdfs_user: hdfs
-baton_hdfs_group: hadoop
+# Empty: the units keep their own group. A controller needs the group that its NameNode runs with.
+baton_hdfs_group: ''
 # With Kerberos, what `baton status` needs there to ask the others: README.md has an example.
 baton_hdfs_environment: []
 
