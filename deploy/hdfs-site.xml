@@ -52,7 +52,8 @@
   </property>
   <!--
     The methods are tried in this order, one per line. sshfence is fast while the old host answers. The
-    second method can switch the host off if it does not answer.
+    second method switches the host off, and gives up after 25 s. If both fail, as after a power cut,
+    the failover relies on the lease of the old host's controller.
   -->
   <property>
     <name>dfs.ha.fencing.methods</name>

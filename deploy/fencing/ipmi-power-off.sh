@@ -9,6 +9,12 @@
 # The password stays in its file: arguments and environment can be read by others.
 set -u
 
+# The script gives up after this time. A host that loses its power often takes its BMC with it, and
+# the failover waits for this script before it relies on the lease. `baton status` reads this line.
+BATON_FENCING_LIMIT_SECONDS=25
+# The time for one ipmitool command. Raise both limits for a slow BMC.
+command_seconds=10
+
 list=${BATON_BMC_LIST:-/etc/baton/fencing/bmc.conf}
 polls=${BATON_POWER_POLLS:-60}
 host=${target_host:-${source_host:-}}
@@ -48,14 +54,16 @@ done < <(rows)
   echo "others of this host may read the password in $secret: chmod 600 $secret" >&2
 
 ipmi() {
-  timeout 20 ipmitool -I lanplus -H "$bmc" -U "$user" -f "$secret" chassis power "$1"
+  local left=$((BATON_FENCING_LIMIT_SECONDS - SECONDS))
+  [ "$left" -gt 0 ] || return 1
+  timeout $((left < command_seconds ? left : command_seconds)) \
+    ipmitool -I lanplus -H "$bmc" -U "$user" -f "$secret" chassis power "$1"
 }
 
+# Sets `state` to the answer of the BMC, which is empty if the BMC does not answer.
 off() {
-  case $(ipmi status) in
-    *'Power is off'*) return 0 ;;
-    *) return 1 ;;
-  esac
+  state=$(ipmi status)
+  [[ $state == *'Power is off'* ]]
 }
 
 # A rehearsal: the controller asks every few minutes whether this would work, and nothing may happen.
@@ -69,8 +77,11 @@ if off; then
   echo "$host is off already"
   exit 0
 fi
-ipmi off || echo "the BMC $bmc did not take the command; asking for its state" >&2
-while [ "$polls" -gt 0 ]; do
+if ! ipmi off; then
+  [ -n "$state" ] || fail "the BMC $bmc of $host does not answer as $user"
+  echo "the BMC $bmc did not take the command; asking for its state" >&2
+fi
+while [ "$polls" -gt 0 ] && [ "$SECONDS" -lt "$BATON_FENCING_LIMIT_SECONDS" ]; do
   if off; then
     echo "$host is off"
     exit 0

@@ -192,6 +192,23 @@ describe('the fencing examples', () => {
       expect(all).toContain('does not report')
     })
 
+    test('gives up after two commands if the BMC does not answer', async () => {
+      await program('ipmitool', 'echo "$@" >> "$0.calls"; exit 1')
+      const { exitCode, all } = run('ipmi-power-off.sh', { ...variables(), BATON_POWER_POLLS: '' })
+      expect([exitCode, all]).toEqual([1, expect.stringContaining('does not answer as admin')])
+      const calls = await readFile(join(directory, 'ipmitool.calls'), 'utf8')
+      expect(calls.match(/\w+$/gm)).toEqual(['status', 'off'])
+    })
+
+    test('ends at its declared limit if the BMC hangs after the first answers', async () => {
+      await program('ipmitool', '[ -e "$0.off" ] && exec sleep 600; touch "$0.${!#}"; echo on')
+      // Bash takes SECONDS from the environment, so the script starts 2 s before its limit.
+      const late = { ...variables(), BATON_POWER_POLLS: '', SECONDS: '23' }
+      const { exitCode, all, durationMs } = run('ipmi-power-off.sh', late)
+      expect([exitCode, all]).toEqual([1, expect.stringContaining('does not report')])
+      expect(durationMs).toBeLessThan(9000)
+    })
+
     test('a host that is not in the list is not touched', async () => {
       await writeFile(list(), row('other.example.com'))
       expect(run('ipmi-power-off.sh', variables()).exitCode).toBe(1)

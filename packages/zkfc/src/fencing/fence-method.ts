@@ -123,6 +123,8 @@ export interface RehearsalVerdict {
   readonly outcome: RehearsalOutcome
   /** What was found, or why it would fail, in plain words. */
   readonly text: string
+  /** The longest time that the method may run. Present only if a failover waits for its end. */
+  readonly limitMs?: number
 }
 
 const OUTPUT_LENGTH_MAX = 8 * 1024

@@ -108,6 +108,14 @@ describe('shell', () => {
     })
   })
 
+  test('the time limit is the one that a script declares, or else the configured one', async () => {
+    const quick = script('quick.sh', 'BATON_FENCING_LIMIT_SECONDS=25')
+    const slow = script('slow.sh', 'BATON_FENCING_LIMIT_SECONDS=900')
+    const commands = [quick, slow, script('own.sh', AWARE), `${quick}; sleep 60`]
+    const found = await Promise.all(commands.map(outcomeOf))
+    expect(found.map(({ limitMs }) => limitMs)).toEqual([25_000, 300_000, 300_000, 300_000])
+  })
+
   test('whatever may not know of rehearsals is never run', async () => {
     const aware = script('aware.sh', AWARE)
     const unaware = script(

@@ -46,10 +46,14 @@ const ABBREVIATED_LENGTH = 20
 const PROGRAM = /^\s*(\/[\w./+@%-]+)(?=[\s;&|]|$)/
 /** One program and its arguments: nothing that could start a second one, which might fence. */
 const SIMPLE_COMMAND = /^[^;&|<>()`\n]*$/
-/** Whether it is there, and names the variable of a rehearsal outside of its comments. */
+/**
+ * Examines a script without running it. Prints the time limit that the script declares, if any, and
+ * exits with 0 if the script uses the rehearsal variable outside of its comments.
+ */
 const LOOK = `
 [ -e "$1" ] || exit 3
 [ -f "$1" ] && [ -x "$1" ] || exit 4
+head -c 1000000 "$1" | sed -nE 's/^BATON_FENCING_LIMIT_SECONDS=([0-9]+)$/\\1/p' | tail -n 1
 head -c 1000000 "$1" | sed -E 's/(^|[[:space:];])#.*//' | grep -aq ${REHEARSAL_VARIABLE} || exit 5`
 const LOOK_TIMEOUT_MS = 5000
 const LOOKED: Readonly<Record<number, string>> = {
@@ -142,20 +146,36 @@ export class ShellCommandFencer implements FenceMethod {
    * every other it is told whether the program is there.
    */
   async rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
-    const { exec } = this.#runtime
     const command = this.#commandFor('zkfc')
     const file = PROGRAM.exec(command)?.[1]
-    if (file === undefined) return { outcome: 'partly', text: `nothing was tried: ${NOT_CALLED}` }
-    const { exitCode } = await exec.run(['bash', '-c', LOOK, 'bash', file], {
+    if (file === undefined) {
+      const text = `nothing was tried: ${NOT_CALLED}`
+      return { outcome: 'partly', text, limitMs: this.#timeoutMs }
+    }
+    const { exitCode, stdout } = await this.#runtime.exec.run(['bash', '-c', LOOK, 'bash', file], {
       timeoutMs: LOOK_TIMEOUT_MS,
       env: FALLBACK_ENVIRONMENT,
       signal,
     })
+    const isSimple = SIMPLE_COMMAND.test(command)
+    const declaredMs = isSimple && /^\d+\n?$/.test(stdout) ? Number(stdout) * 1000 : Infinity
+    const limitMs = Math.min(declaredMs, this.#timeoutMs)
     const problem = LOOKED[exitCode]
-    if (problem !== undefined) return { outcome: 'failed', text: `${file} ${problem}` }
-    if (exitCode !== TAKES_REHEARSAL || !SIMPLE_COMMAND.test(command)) {
-      return { outcome: 'partly', text: `${file} is there, and was not called: ${NOT_CALLED}` }
+    if (problem !== undefined) return { outcome: 'failed', text: `${file} ${problem}`, limitMs }
+    if (exitCode !== TAKES_REHEARSAL || !isSimple) {
+      const text = `${file} is there, and was not called: ${NOT_CALLED}`
+      return { outcome: 'partly', text, limitMs }
     }
+    return { ...(await this.#runRehearsal(file, target, signal)), limitMs }
+  }
+
+  async #runRehearsal(
+    file: string,
+    target: FenceTarget,
+    signal: AbortSignal,
+  ): Promise<RehearsalVerdict> {
+    const { exec } = this.#runtime
+    const command = this.#commandFor('zkfc')
     const variables = addressVariables(target, 'zkfc', this.#commands.length === 2)
     const result = await exec.run(['bash', '-e', '-c', command], {
       timeoutMs: REHEARSAL_LIMIT_MS,
