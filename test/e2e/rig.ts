@@ -132,9 +132,10 @@ export class Rig {
     await until('the JournalNode listens', () => canConnect('127.0.0.1', rpc), { watch: [child] })
   }
 
-  startNameNode(id: NameNodeId): Child {
+  /** `prefix`: a command that runs the NameNode, such as `setpriv …`. */
+  startNameNode(id: NameNodeId, prefix: readonly string[] = []): Child {
     const args = ['--conf', this.conf, '--id', id]
-    const child = this.#child(id, [...BATON, 'reference-namenode', ...args])
+    const child = this.#child(id, [...prefix, ...BATON, 'reference-namenode', ...args])
     writeFileSync(join(this.directory, 'pids', id), `${child.pid}\n`)
     this.nameNodes.set(id, child)
     return child

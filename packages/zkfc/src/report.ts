@@ -126,14 +126,26 @@ export interface PlaceReport {
 
 export interface LeaseReport {
   readonly leaseMs: number
-  /** The JournalNodes, as text that is alike where they are the same. */
+  /** Identifies the JournalNodes. Two controllers with the same JournalNodes have the same text. */
   readonly quorum: string
   /**
-   * Why its own active NameNode would go on while another takes over, so that nobody may; empty: it is
-   * frozen by then. null: its NameNode is not active, or that is not known yet.
+   * Why the controller holds no lease for its active NameNode. Empty if it holds one. Null if the
+   * NameNode is not active, or the first attempt is still running.
    */
   readonly problem: string | null
   readonly isFrozen: boolean
+  /** Present if the controller could not freeze its NameNode, whether active or standby. */
+  readonly freezeProblem?: FreezeProblem
+}
+
+/** Why a controller cannot freeze or kill its NameNode. Both texts begin in lower case. */
+export interface FreezeProblem {
+  readonly cause: string
+  readonly remedy: string
+}
+
+export function describeFreezeProblem({ cause, remedy }: FreezeProblem): string {
+  return `${cause}. To fix this, ${remedy}`
 }
 
 export interface LastFailover {
@@ -156,6 +168,7 @@ export interface ReportSources {
   readonly problems: () => readonly string[]
   readonly fencingProofs: () => readonly FencingProof[]
   readonly lease: () => LeaseReport | null
+  readonly freezeProblem: () => FreezeProblem | undefined
 }
 
 /** Puts the report together from what the parts know, and from the events that were told. */
@@ -191,7 +204,7 @@ export class Reporter {
   }
 
   report(): ControllerReport {
-    const { core, wallTime, problems, fencingProofs, lease } = this.#sources
+    const { core, wallTime, problems, fencingProofs } = this.#sources
     const { nameserviceId, namenodeId } = this.#identity
     const { health, nameNode, elector } = core
     const { role } = elector.state
@@ -234,8 +247,18 @@ export class Reporter {
       problems: problems(),
       lastFailover: this.#lastFailover,
       fencingProofs: fencingProofs(),
-      lease: lease(),
+      lease: this.#lease(),
     }
+  }
+
+  /** The lease keeper never hears of a process that was not found, so its report lacks the cause. */
+  #lease(): LeaseReport | null {
+    const lease = this.#sources.lease()
+    const freezeProblem = this.#sources.freezeProblem()
+    if (lease === null || freezeProblem === undefined || lease.problem === '') return lease
+    const { isActive } = this.#sources.core.elector
+    const problem = isActive ? describeFreezeProblem(freezeProblem) : lease.problem
+    return { ...lease, problem, freezeProblem }
   }
 
   #otherHolder(role: string): string | null {

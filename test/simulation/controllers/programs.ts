@@ -201,6 +201,9 @@ function localProcesses(cluster, id) {
         ports: [...ports],
       })
     },
+    async inspect(ports) {
+      return { identity: await this.listener(ports) }
+    },
     gone(identity) {
       if (identity.bootId !== bootId()) return Promise.resolve('unknown')
       return Promise.resolve(running() === undefined ? 'gone' : 'alive')

@@ -15,9 +15,11 @@ import type { StepContext } from './step-context.ts'
  * All of it only while the health connection stands that the process answered on: between its end
  * and the first answer on the next one another process may have taken the ports. A look that was
  * still under way at the end is void, what was recorded before stays good until another answers.
- * A look walks through all of /proc, so it is taken twice on a connection at most.
+ * A search walks through all of /proc, so it is repeated at once only one time. Later attempts are
+ * rare but never end, because the cause may pass: a child process can briefly share the socket.
  */
-const LOOKS_MAX = 2
+const QUICK_SEARCHES_MAX = 2
+const SEARCH_AGAIN_MS = 30_000
 const EVIDENCE_PAUSE_MS = 10
 
 export interface ActiveProcessState {
@@ -28,6 +30,8 @@ export interface ActiveProcessState {
   recordingId: number
   /** How often the process was looked for on this connection. */
   lookCount: number
+  /** When the last search began. */
+  searchedMs: number
   /** Its end is being proven. */
   proof: { readonly untilMs: number; waiting: number; retryMs: number } | null
 }
@@ -38,6 +42,7 @@ export class ActiveProcess {
     identity: null,
     recordingId: 0,
     lookCount: 0,
+    searchedMs: 0,
     proof: null,
   }
   readonly #settings: FailoverSettings
@@ -48,11 +53,13 @@ export class ActiveProcess {
     this.#context = context
   }
 
-  /** Looks for the process, unless it is known, being looked for, or was not found twice. */
+  /** Looks for the process, unless it is known, being looked for, or was recently not found twice. */
   record(): void {
     const s = this.state
     if (!s.isLinked || s.identity !== null || s.recordingId !== 0) return
-    if (s.lookCount >= LOOKS_MAX) return
+    const { now } = this.#context
+    if (s.lookCount >= QUICK_SEARCHES_MAX && now < s.searchedMs + SEARCH_AGAIN_MS) return
+    s.searchedMs = now
     s.lookCount += 1
     s.recordingId = this.#context.nextId()
     this.#context.emit({ kind: 'recordProcess', id: s.recordingId })

@@ -53,12 +53,17 @@ const thread = (id: number, state: string, { killed = false, flags = 0 } = {}): 
   [`/proc/100/task/${id}/status`]: `Name:\tjava\nSigPnd:\t0000000000000${killed ? 1 : 0}00\n`,
 })
 
+const ids = (uid: number, gid: number): string => `Uid:\t${uid}\t${uid}\nGid:\t${gid}\t${gid}\n`
+
 const PORT = 8020 // 1F54
 
 /** A NameNode with pid 100 that listens on 8020, and two bystanders. */
 function world(changes: Files = {}): FakeProc {
   const files: Files = {
     '/proc/sys/kernel/random/boot_id': 'boot-1\n',
+    '/etc/passwd': 'root:x:0:0::/:/bin/sh\nhdfs:x:1000:7::/:/bin/sh\n',
+    '/etc/group': 'hadoop:x:1000:\n',
+    '/proc/self/status': ids(1000, 1000),
     '/proc/self/ns/pid': 'pid:[1]',
     '/proc/self/ns/net': 'net:[2]',
     '/proc/net/tcp': HEAD + row('0100007F:0050', '0A', 5) + row('00000000:1F54', '0A', 4711),
@@ -116,20 +121,41 @@ describe('the owner of the listening socket', () => {
     expect(await new ProcessScan(world(tables)).listener([PORT])).toEqual(IDENTITY)
   })
 
-  const unknown: readonly (readonly [string, Files])[] = [
-    ['nothing listens', CLOSED],
-    ['only a connection uses the port', { '/proc/net/tcp': row('00000000:1F54', '01', 4711) }],
-    ['a second process holds the socket', { '/proc/300/fd/4': 'socket:[4711]' }],
-    ['its descriptors cannot be read', { '/proc/100/fd': failure('EACCES') }],
-    ['the table cannot be read', { '/proc/net/tcp': failure('EACCES') }],
-    ['it is in another pid namespace', { '/proc/100/ns/pid': 'pid:[9]' }],
-    ['it is in another network namespace', { '/proc/100/ns/net': 'net:[9]' }],
-    ['its namespaces cannot be read', { '/proc/100/ns/net': failure('EACCES') }],
-    ['there is no boot id', { '/proc/sys/kernel/random/boot_id': '(absent)' }],
-    ['its stat makes no sense', { '/proc/100/stat': 'x' }],
-  ]
-  test.each(unknown)('is not known where %s', async (_what, changes) => {
-    expect(await new ProcessScan(world(changes)).listener([PORT])).toBeUndefined()
+  const UNREADABLE: Files = {
+    '/proc/100/fd/7': failure('EACCES'),
+    '/proc/100/ns/pid': failure('EACCES'),
+    '/proc/100/cmdline': 'java\0-Dproc_namenode\0-Xmx4g\0',
+    '/proc/100/status': ids(1000, 1000),
+  }
+  const HIDEPID = '25 1 0:5 / /proc rw - proc proc rw,hidepid=invisible\n'
+
+  test.each<[string, Files]>([
+    ['another network namespace', CLOSED],
+    ['another network namespace', { '/proc/net/tcp': row('00000000:1F54', '01', 4711) }],
+    ['another network namespace', { '/proc/100/ns/net': 'net:[9]' }],
+    ['more than one process (100, 300)', { '/proc/300/fd/4': 'socket:[4711]' }],
+    ['cannot read /proc', { '/proc/net/tcp': failure('EACCES') }],
+    ['cannot read /proc', { '/proc/sys/kernel/random/boot_id': '(absent)' }],
+    ['another PID namespace', { '/proc/100/ns/pid': 'pid:[9]' }],
+    ['another PID namespace', GONE],
+    ['another PID namespace', { ...UNREADABLE, '/proc/100/status': `${ids(1000, 5)}NSpid: 100 1` }],
+    ['hidepid', { ...GONE, '/proc/self/mountinfo': HIDEPID }],
+    ['user hdfs, but the controller runs as user 7', { ...GONE, '/proc/self/status': ids(7, 7) }],
+    [
+      'user hdfs, but the controller runs as user root',
+      { ...UNREADABLE, '/proc/self/status': ids(0, 0) },
+    ],
+    [
+      'group 5, but the controller runs with group hadoop',
+      { ...UNREADABLE, '/proc/100/status': ids(1000, 5) },
+    ],
+    ['process 100, although user and group match', UNREADABLE],
+    ['process 100 has ended', { '/proc/100/ns/net': failure('ENOENT') }],
+    ['process 100 has ended', { '/proc/100/stat': 'x' }],
+  ])('is not found, and the cause says "%s" (case %#)', async (cause, changes) => {
+    const { identity, problem } = await new ProcessScan(world(changes)).inspect([PORT])
+    expect(identity).toBeUndefined()
+    expect(problem?.cause).toContain(cause)
   })
 
   test('must hold every port asked for', async () => {
@@ -220,9 +246,11 @@ describe('a freeze', () => {
   test.each<[string, number, Files]>([
     ['is process 1 of its container', 1, { '/proc/1/stat': stat(1, 999) }],
     ['does not let the controller send signals', 100, { kill: failure('EPERM') }],
-    ['/proc belongs to another PID namespace', 100, { '/proc/self/status': 'NSpid:\t50\t2\n' }],
+    ['process ids of another PID namespace', 100, { '/proc/self/status': 'NSpid:\t50\t2\n' }],
     ['process 100 has ended', 100, GONE],
   ])('is refused with the cause "%s"', (cause, pid, changes) => {
-    expect(new ProcessScan(world(changes)).whyCannotFreeze({ ...IDENTITY, pid })).toContain(cause)
+    const scan = new ProcessScan(world(changes))
+    expect(scan.whyCannotFreeze({ ...IDENTITY, pid })).toContain(cause)
+    expect(scan.signal({ ...IDENTITY, pid }, 'stop')).not.toBe('done')
   })
 })

@@ -1,6 +1,8 @@
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
-import { FREEZE_PROBLEMS } from './freeze-problems.ts'
-import { codeOf, hasSignal, isMissing, numbersOf, parseStat } from './proc-files.ts'
+import { describeFreezeProblem } from '../report.ts'
+import type { FreezeProblem } from '../report.ts'
+import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
+import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
 import { ProcessLooks } from './process-look.ts'
 import type { DumpJavaThreads, ProcessLook } from './process-look.ts'
@@ -22,12 +24,22 @@ import { hasUnreadBytes } from './waiting-requests.ts'
 
 export type Evidence = 'gone' | 'alive' | 'unknown'
 
+/** The result of a search for the NameNode's process. At least one field is present. */
+export interface Inspection {
+  /** Absent if the process was not found. */
+  readonly identity?: ProcessIdentity
+  /** Why the process was not found or cannot be frozen. Absent if it can be frozen. */
+  readonly problem?: FreezeProblem
+}
+
 export interface LocalProcesses {
   /**
    * The one process that holds a LISTEN socket for *every* port of `ports`; undefined where there
    * is none, more than one, or anything could not be read. Never rejects.
    */
   listener(ports: readonly number[]): Promise<ProcessIdentity | undefined>
+  /** Searches like `listener`, and also explains what prevents a freeze. Never rejects. */
+  inspect(ports: readonly number[]): Promise<Inspection>
   /**
    * `gone`: proven: that process has ended and nothing listens on `ports` nor on the recorded ones;
    * or it was killed, and none of its threads will run a program again. `alive`: that very process
@@ -52,7 +64,7 @@ export interface LocalProcesses {
   isStopped(identity: ProcessIdentity): boolean
   /**
    * Why `signal` would not stop or kill the process, and the remedy. Returns undefined if the
-   * signals will work. Linux reports success for some signals that it drops, so `signal` cannot tell.
+   * signals will work.
    */
   whyCannotFreeze(identity: ProcessIdentity): string | undefined
   /** Whether requests from other hosts wait unread in the sockets of the process. Never rejects. */
@@ -76,8 +88,14 @@ const SIGKILL = 9
 const SIGSTOP = 19
 const TCP_TABLES = ['/proc/net/tcp', '/proc/net/tcp6'] as const
 
-/** Inodes of LISTEN sockets, for each port asked for. */
-type Listeners = ReadonlyMap<number, readonly string[]>
+interface ListeningSocket {
+  readonly inode: string
+  /** The user who created the socket. */
+  readonly uid: number
+}
+
+/** The LISTEN sockets of each requested port. */
+type Listeners = ReadonlyMap<number, readonly ListeningSocket[]>
 
 /**
  * `ending`: it got SIGKILL, and `threads` are left, none of which will run a program again. One that
@@ -99,21 +117,44 @@ export class ProcessScan implements LocalProcesses {
   }
 
   async listener(ports: readonly number[]): Promise<ProcessIdentity | undefined> {
+    return (await this.inspect(ports)).identity
+  }
+
+  async inspect(ports: readonly number[]): Promise<Inspection> {
     const listeners = await this.#listeners(ports)
     const here = await this.#surroundings()
-    if (ports.length === 0 || listeners === undefined || here === undefined) return undefined
-    const pid = await this.#soleOwner([...listeners.values()])
-    if (pid === undefined) return undefined
+    const names = await ifReadable(() => this.#proc.list('/proc'))
+    if (listeners === undefined || here === undefined || names === undefined) {
+      return { problem: FREEZE_PROBLEMS.noProc }
+    }
+    const sockets = [...listeners.values()].flat()
+    const [socket] = sockets
+    // The caller has reached the NameNode on this host, so the port is forwarded from here.
+    if (socket === undefined || [...listeners.values()].some(found => found.length === 0)) {
+      return { problem: FREEZE_PROBLEMS.otherNetworkNamespace }
+    }
+    const pids = names.filter(name => /^\d+$/.test(name)).map(Number)
+    const owners = await this.#owners(pids, sockets)
+    if (owners === undefined) return { problem: FREEZE_PROBLEMS.tooManyFiles }
+    const [pid] = owners
+    if (pid === undefined)
+      return { problem: await explainUnseenOwner(this.#proc, pids, socket.uid) }
     const found = await this.#find(pid)
     const there = await this.#namespaces(String(pid))
-    if (found.state !== 'running' || there === undefined) return undefined
-    // The pid may have changed hands since the scan: the start time must be the owner's.
-    if ((await this.#soleOwner([...listeners.values()], [String(pid)])) !== pid) return undefined
-    // A container's process is seen from outside with another pid than it has inside: what the
-    // controller sees of it ends at the container's wall.
-    if (there.pidNamespace !== here.pidNamespace) return undefined
-    if (there.networkNamespace !== here.networkNamespace) return undefined
-    return { pid, startTicks: found.startTicks, ...here, ports: [...ports] }
+    if (found.state !== 'running' || there === undefined)
+      return { problem: FREEZE_PROBLEMS.ended(pid) }
+    // The pid may have been reused since the scan, so check that the start time is the owner's.
+    const isSoleOwner = owners.length === 1 && (await this.#holdsAll(`/proc/${pid}/fd`, sockets))
+    if (!isSoleOwner) return { problem: FREEZE_PROBLEMS.severalOwners(owners) }
+    // A process in a container has another pid inside than outside.
+    if (there.pidNamespace !== here.pidNamespace)
+      return { problem: FREEZE_PROBLEMS.otherPidNamespace }
+    if (there.networkNamespace !== here.networkNamespace) {
+      return { problem: FREEZE_PROBLEMS.otherNetworkNamespace }
+    }
+    const identity = { pid, startTicks: found.startTicks, ...here, ports: [...ports] }
+    const problem = this.#freezeProblem(identity)
+    return problem === undefined ? { identity } : { identity, problem }
   }
 
   async gone(identity: ProcessIdentity, ports: readonly number[]): Promise<Evidence> {
@@ -128,23 +169,18 @@ export class ProcessScan implements LocalProcesses {
     // Read after the process was seen gone: a listener found now belongs to somebody else.
     const listeners = await this.#listeners([...new Set([...ports, ...identity.ports])])
     if (listeners === undefined) return 'unknown'
-    const inodes = [...listeners.values()].flat()
-    if (inodes.length === 0) return 'gone'
+    const sockets = [...listeners.values()].flat()
+    if (sockets.length === 0) return 'gone'
     if (found.state !== 'ending' || found.startTicks !== identity.startTicks) return 'alive'
-    return (await this.#holdsAll(identity.pid, found.threads, inodes)) ? 'gone' : 'alive'
+    // A killed process answers nobody on the sockets that it still holds. Its first thread may have
+    // ended, and then only the other threads show the descriptors.
+    const folder = `/proc/${identity.pid}/task/${found.threads[0] ?? ''}/fd`
+    return (await this.#holdsAll(folder, sockets)) ? 'gone' : 'alive'
   }
 
-  /** Whoever connects to a socket of a process that is ending gets no answer. */
-  async #holdsAll(
-    pid: number,
-    threads: readonly string[],
-    inodes: readonly string[],
-  ): Promise<boolean> {
-    const wanted = new Set(inodes.map(inode => `socket:[${inode}]`))
-    // The first thread may have ended, and then the process shows no descriptors of its own.
-    const folder = `/proc/${pid}/task/${threads[0] ?? ''}/fd`
-    const descriptors = (await this.#attempt(() => this.#proc.list(folder))) ?? []
-    return (await this.#openOf(folder, descriptors, wanted)).size === wanted.size
+  async #holdsAll(folder: string, sockets: readonly ListeningSocket[]): Promise<boolean> {
+    const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
+    return (await this.#countOpen(folder, descriptors, sockets)) === sockets.length
   }
 
   look(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessLook | undefined> {
@@ -154,6 +190,7 @@ export class ProcessScan implements LocalProcesses {
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused' {
     const found = this.#findNow(identity)
     if (typeof found === 'string') return found
+    if (signal !== 'probe' && this.#whySignalsMiss(identity.pid) !== undefined) return 'refused'
     try {
       this.#proc.signal(identity.pid, signal)
       return 'done'
@@ -189,12 +226,23 @@ export class ProcessScan implements LocalProcesses {
   }
 
   whyCannotFreeze(identity: ProcessIdentity): string | undefined {
+    const problem = this.#freezeProblem(identity)
+    return problem && describeFreezeProblem(problem)
+  }
+
+  #freezeProblem(identity: ProcessIdentity): FreezeProblem | undefined {
+    const problem = this.#whySignalsMiss(identity.pid)
+    if (problem !== undefined) return problem
+    const outcome = this.signal(identity, 'probe')
+    if (outcome === 'done') return undefined
+    return FREEZE_PROBLEMS[outcome === 'gone' ? 'ended' : 'signalRefused'](identity.pid)
+  }
+
+  /** The cases in which kill() would succeed, but do nothing or hit another process. */
+  #whySignalsMiss(pid: number): FreezeProblem | undefined {
     // `NSpid` has one id for each namespace from that of /proc down to that of the process.
     if (numbersOf('NSpid', this.#statusNow('self')).length > 1) return FREEZE_PROBLEMS.foreignProc
-    const outcome = this.signal(identity, 'probe')
-    if (outcome === 'gone') return FREEZE_PROBLEMS.ended(identity.pid)
-    if (outcome === 'refused') return FREEZE_PROBLEMS.signalRefused(identity.pid)
-    return identity.pid === 1 ? FREEZE_PROBLEMS.processOne : undefined
+    return pid === 1 ? FREEZE_PROBLEMS.processOne : undefined
   }
 
   /** The text of `/proc/PID/status`, or an empty text if it cannot be read. */
@@ -232,13 +280,13 @@ export class ProcessScan implements LocalProcesses {
   }
 
   async bootId(): Promise<string | undefined> {
-    const text = await this.#attempt(() => this.#proc.read(BOOT_ID))
+    const text = await ifReadable(() => this.#proc.read(BOOT_ID))
     return text?.trim() || undefined
   }
 
   /** undefined: a table cannot be read. No tcp6 table at all is a kernel without IPv6. */
   async #listeners(ports: readonly number[]): Promise<Listeners | undefined> {
-    const found = new Map<number, string[]>(ports.map(port => [port, []]))
+    const found = new Map<number, ListeningSocket[]>(ports.map(port => [port, []]))
     for (const table of TCP_TABLES) {
       const text = await this.#table(table)
       if (text === undefined) return undefined
@@ -247,7 +295,7 @@ export class ProcessScan implements LocalProcesses {
         if (fields[3] !== LISTEN_STATE) continue
         // Whatever address it is bound to: another address of this host may be a way to it.
         const port = Number.parseInt(fields[1]?.split(':').at(-1) ?? '', 16)
-        found.get(port)?.push(fields[9] ?? '')
+        found.get(port)?.push({ inode: fields[9] ?? '', uid: Number(fields[7]) })
       }
     }
     return found
@@ -261,43 +309,36 @@ export class ProcessScan implements LocalProcesses {
     }
   }
 
-  /** The one process that has a socket of each group open, and no other process has any. */
-  async #soleOwner(
-    groups: readonly (readonly string[])[],
-    among?: readonly string[],
-  ): Promise<number | undefined> {
-    if (groups.some(inodes => inodes.length === 0 || inodes.includes(''))) return undefined
-    const wanted = new Set(groups.flat().map(inode => `socket:[${inode}]`))
-    const names = among ?? (await this.#attempt(() => this.#proc.list('/proc')))
-    const pids = (names ?? []).filter(name => /^\d+$/.test(name))
-    if (pids.length === 0 || pids.length > PROCESSES_MAX) return undefined
-    let owner: string | undefined
+  /** The visible processes that hold any of the sockets. Undefined if the scan hits a limit. */
+  async #owners(
+    pids: readonly number[],
+    sockets: readonly ListeningSocket[],
+  ): Promise<readonly number[] | undefined> {
+    if (pids.length > PROCESSES_MAX) return undefined
+    const owners: number[] = []
     let descriptorCount = 0
     for (const pid of pids) {
-      // Another account's descriptors cannot be read; a process of the NameNode's own account can.
-      const descriptors = (await this.#attempt(() => this.#proc.list(`/proc/${pid}/fd`))) ?? []
+      const folder = `/proc/${pid}/fd`
+      const descriptors = (await ifReadable(() => this.#proc.list(folder))) ?? []
       descriptorCount += descriptors.length
       if (descriptorCount > DESCRIPTORS_MAX) return undefined
-      const open = await this.#openOf(`/proc/${pid}/fd`, descriptors, wanted)
-      if (open.size === 0) continue
-      if (owner !== undefined || open.size !== wanted.size) return undefined
-      owner = pid
+      if ((await this.#countOpen(folder, descriptors, sockets)) > 0) owners.push(pid)
     }
-    return owner === undefined ? undefined : Number(owner)
+    return owners
   }
 
-  async #openOf(
+  /** Counts how many of the sockets are among the descriptors in `folder`. */
+  async #countOpen(
     folder: string,
     descriptors: readonly string[],
-    wanted: ReadonlySet<string>,
-  ): Promise<ReadonlySet<string>> {
-    const open = new Set<string>()
+    sockets: readonly ListeningSocket[],
+  ): Promise<number> {
+    const missing = new Set(sockets.map(({ inode }) => `socket:[${inode}]`))
     for (const descriptor of descriptors) {
-      const link = await this.#attempt(() => this.#proc.link(`${folder}/${descriptor}`))
-      if (link !== undefined && wanted.has(link)) open.add(link)
-      if (open.size === wanted.size) break
+      missing.delete((await ifReadable(() => this.#proc.link(`${folder}/${descriptor}`))) ?? '')
+      if (missing.size === 0) break
     }
-    return open
+    return sockets.length - missing.size
   }
 
   /** `ended`: there is no such process, or only its zombie, which holds nothing any more. */
@@ -344,19 +385,9 @@ export class ProcessScan implements LocalProcesses {
   async #namespaces(
     pid: string,
   ): Promise<Pick<ProcessIdentity, 'pidNamespace' | 'networkNamespace'> | undefined> {
-    const pidNamespace = await this.#attempt(() => this.#proc.link(`/proc/${pid}/ns/pid`))
-    const networkNamespace = await this.#attempt(() => this.#proc.link(`/proc/${pid}/ns/net`))
+    const pidNamespace = await ifReadable(() => this.#proc.link(`/proc/${pid}/ns/pid`))
+    const networkNamespace = await ifReadable(() => this.#proc.link(`/proc/${pid}/ns/net`))
     if (pidNamespace === undefined || networkNamespace === undefined) return undefined
     return { pidNamespace, networkNamespace }
-  }
-
-  /** undefined where the kernel does not let it be read, whatever the reason. */
-  async #attempt<T>(read: () => Promise<T>): Promise<T | undefined> {
-    try {
-      return await read()
-    } catch (error) {
-      if (codeOf(error) !== undefined) return undefined
-      throw error
-    }
   }
 }

@@ -1,29 +1,74 @@
 import { expect, test } from 'vitest'
-import { noLocalProcesses } from '../../test/support/no-local-processes.ts'
+import { FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { NameNodeProcess } from './name-node-process.ts'
 
-const LOOK = { isStopped: false, cpuMs: 0, readBytes: 0, diskWaits: [], disks: [] }
+const FOUND = { identity: { pid: 7 } }
+const HIDDEN = { problem: FREEZE_PROBLEMS.otherPidNamespace }
+
+function setUp(changes: object = {}) {
+  const host = { nowMs: 0, inspection: FOUND, look: {}, isShared: true, searchCount: 0, ...changes }
+  const warnings: string[] = []
+  const process = new NameNodeProcess({
+    runtime: {
+      clock: { now: () => host.nowMs },
+      logger: { warn: (_, text) => warnings.push(text) },
+    },
+    localProcesses: {
+      inspect: () => {
+        host.searchCount += 1
+        return Promise.resolve(host.inspection)
+      },
+      look: () => Promise.resolve(host.look),
+    },
+    nameNode: { sharesHost: () => Promise.resolve(host.isShared) },
+    ports: [8020],
+    config: { leaseMs: 4000, hungLimitMs: 12_000, healthTimeoutMs: 45_000 },
+  })
+  const reply = async (count: number): Promise<void> => {
+    for (let done = 0; done < count; done += 1) await process.checkAccess()
+  }
+  return { host, warnings, process, reply }
+}
 
 test.each([
-  ['this system has no /proc', undefined, true, {}],
-  ['it is on another host', LOOK, false, {}],
-  ['another account or in another container', LOOK, true, undefined],
-  ['another account or in another container', undefined, true, {}],
-  [undefined, LOOK, true, {}],
-])(
-  'the start says what keeps it from watching the NameNode: %s',
-  async (why, look, shares, found) => {
-    const told = []
-    const withLook = why === 'this system has no /proc' ? {} : { look: () => Promise.resolve(look) }
-    const process = new NameNodeProcess({
-      runtime: { logger: { warn: (_, text) => told.push(text) } },
-      localProcesses: { ...noLocalProcesses, ...withLook, listener: () => Promise.resolve(found) },
-      nameNode: { sharesHost: () => Promise.resolve(shares) },
-      ports: [8020],
-      config: { hungLimitMs: 12_000, healthTimeoutMs: 45_000 },
-    })
-    await process.warnIfInvisible()
-    expect(told).toHaveLength(why === undefined ? 0 : 1)
-    expect(told.join()).toContain(why ?? '')
-  },
-)
+  ['the NameNode runs on another host. To fix this, run', { isShared: false }],
+  ['another PID namespace than the controller. To fix this, run', { inspection: HIDDEN }],
+  ['the statistics in /proc/7 are not readable', { look: undefined }],
+])('the log says once: %s', async (text, changes) => {
+  const { host, warnings, reply } = setUp(changes)
+  await reply(3)
+  host.nowMs += 60_000
+  await reply(3)
+  expect(warnings).toEqual([expect.stringContaining(text)])
+})
+
+test('a NameNode that can be frozen is checked once for each connection', async () => {
+  const { host, warnings, process, reply } = setUp()
+  await reply(3)
+  host.nowMs += 60_000
+  await reply(3)
+  expect([host.searchCount, warnings, process.freezeProblem]).toEqual([1, [], undefined])
+  host.inspection = HIDDEN
+  process.onConnected()
+  await reply(2)
+  expect(process.freezeProblem).toBe(HIDDEN.problem)
+})
+
+test('a problem that has passed is no longer reported after the next check', async () => {
+  const { host, process, reply } = setUp({ inspection: HIDDEN })
+  await reply(4)
+  expect([host.searchCount, process.freezeProblem]).toEqual([1, HIDDEN.problem])
+  host.inspection = FOUND
+  host.nowMs += 30_000
+  await reply(2)
+  expect(process.freezeProblem).toBeUndefined()
+})
+
+test('a NameNode that exits during the search causes no warning', async () => {
+  const { host, warnings, process, reply } = setUp({ inspection: HIDDEN })
+  await reply(1)
+  host.inspection = FOUND
+  process.onConnected()
+  await reply(2)
+  expect(warnings).toEqual([])
+})

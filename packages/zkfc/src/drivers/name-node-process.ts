@@ -1,15 +1,18 @@
 import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config.ts'
 import type { Effect, InputBody, ProcessIdentity } from '../core/inputs-and-effects.ts'
+import { describeFreezeProblem } from '../report.ts'
+import type { FreezeProblem } from '../report.ts'
 import type { EventSender } from './event-sender.ts'
+import { FREEZE_PROBLEMS } from './freeze-problems.ts'
 import type { HaServiceClient } from './ha-service-client.ts'
-import type { LocalProcesses } from './local-processes.ts'
+import type { Inspection, LocalProcesses } from './local-processes.ts'
 import type { RemoteNodes } from './remote-nodes.ts'
 import { fetchProgress, fetchThreadDump, fetchTxid } from './thread-dump.ts'
 import type { NameNodeWeb } from './thread-dump.ts'
 
 export interface NameNodeProcessOptions {
-  readonly runtime: Pick<Runtime, 'network' | 'logger'>
+  readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
   readonly localProcesses: LocalProcesses
   readonly nameNode: HaServiceClient
   /** All on which the NameNode serves RPC: its process owns every one of them. */
@@ -18,50 +21,89 @@ export interface NameNodeProcessOptions {
   readonly remoteNodes: RemoteNodes
   readonly config: Pick<
     ZkfcConfig,
-    'hungLimitMs' | 'healthTimeoutMs' | 'threadDumpTimeoutMs' | 'threadDumpBytesMax'
+    'leaseMs' | 'hungLimitMs' | 'healthTimeoutMs' | 'threadDumpTimeoutMs' | 'threadDumpBytesMax'
   >
   readonly events: Pick<EventSender, 'send'>
   readonly step: (input: InputBody) => void
 }
 
-/** What the core wants to know of the process of our NameNode, and does to it. */
+/** A search reads all open files of this user's processes, so a failed one is repeated rarely. */
+const RECHECK_MS = 30_000
+
+/** Finds, watches and kills the process of the local NameNode on behalf of the core. */
 export class NameNodeProcess {
   readonly #options: NameNodeProcessOptions
-  #isVisibilityChecked = false
+  #freezeProblem: FreezeProblem | undefined
+  /** The result of the last search on this health connection, until the next reply confirms it. */
+  #inspection: Inspection | undefined
+  #connectionCount = 0
+  #checkAtMs = -Infinity
+  #lastWarning = ''
 
   constructor(options: NameNodeProcessOptions) {
     this.#options = options
   }
 
-  /**
-   * Called as soon as the NameNode answers, so that people know early what is done if it hangs. Only the
-   * first call does something.
-   */
-  async warnIfInvisible(): Promise<void> {
-    const { runtime, config } = this.#options
-    if (this.#isVisibilityChecked || config.hungLimitMs === 0) return
-    this.#isVisibilityChecked = true
-    const why = await this.#whyInvisible()
-    if (why === undefined) return
-    const text =
-      `cannot watch the NameNode's process: ${why}. Should it hang, another takes over after ` +
-      `${config.healthTimeoutMs} ms of silence and a fence; should it be busy for so long, too`
-    runtime.logger.warn({}, text)
+  /** Why the NameNode could not be frozen, if the last check found a problem. */
+  get freezeProblem(): FreezeProblem | undefined {
+    return this.#freezeProblem
   }
 
-  async #whyInvisible(): Promise<string | undefined> {
+  /** A new health connection may lead to a new process, which has to be checked again. */
+  onConnected(): void {
+    this.#connectionCount += 1
+    this.#inspection = undefined
+    this.#checkAtMs = -Infinity
+  }
+
+  /**
+   * Checks whether the NameNode can be frozen, so that operators learn of a problem while it is
+   * still a standby. Call this after each health reply. A result counts only at the next reply,
+   * because a NameNode that exits during the search would look like one that is hidden.
+   */
+  async checkAccess(): Promise<void> {
     const { runtime, localProcesses, nameNode, ports } = this.#options
-    if (localProcesses.look === undefined) return 'this system has no /proc'
-    if (!(await nameNode.sharesHost(runtime.network))) return 'it is on another host'
-    const identity = await localProcesses.listener(ports)
-    const look = identity && (await localProcesses.look(identity, false))
-    return look === undefined ? 'it runs as another account or in another container' : undefined
+    const previous = this.#inspection
+    this.#inspection = undefined
+    if (previous !== undefined) return this.#accept(previous)
+    if (runtime.clock.now() < this.#checkAtMs) return
+    this.#checkAtMs = Infinity
+    const connectionCount = this.#connectionCount
+    const inspection = (await nameNode.sharesHost(runtime.network))
+      ? await localProcesses.inspect(ports)
+      : { problem: FREEZE_PROBLEMS.otherHost }
+    if (connectionCount === this.#connectionCount) this.#inspection = inspection
+  }
+
+  async #accept({ identity, problem }: Inspection): Promise<void> {
+    const { runtime, localProcesses, config } = this.#options
+    this.#freezeProblem = problem
+    if (problem !== undefined) {
+      this.#checkAtMs = runtime.clock.now() + RECHECK_MS
+      if (config.leaseMs === 0 && config.hungLimitMs === 0) return
+      return this.#warn(
+        `cannot freeze or kill the NameNode: ${describeFreezeProblem(problem)}. Until then, a ` +
+          'failover after the loss of this host or a hang needs a working fencing method',
+      )
+    }
+    if (identity === undefined || config.hungLimitMs === 0) return
+    if ((await localProcesses.look?.(identity, false)) !== undefined) return
+    this.#warn(
+      `cannot watch the NameNode's process: the statistics in /proc/${identity.pid} are not ` +
+        `readable. If the NameNode hangs or is busy for ${config.healthTimeoutMs} ms, it is fenced`,
+    )
+  }
+
+  #warn(text: string): void {
+    if (text !== this.#lastWarning) this.#options.runtime.logger.warn({}, text)
+    this.#lastWarning = text
   }
 
   async record(id: number): Promise<void> {
     const { runtime, nameNode, localProcesses, ports, step } = this.#options
     const shared = await nameNode.sharesHost(runtime.network)
     const identity = shared ? await localProcesses.listener(ports) : undefined
+    if (identity === undefined) this.#checkAtMs = -Infinity
     step({ kind: 'processRecorded', id, ...(identity === undefined ? {} : { identity }) })
   }
 

@@ -53,6 +53,16 @@ export function hasSignal(
   return (BigInt(`0x${bits}`) & (1n << BigInt(signal - 1))) !== 0n
 }
 
+/** Resolves to undefined if the kernel refuses the read, for whatever reason. */
+export async function ifReadable<T>(read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read()
+  } catch (error) {
+    if (codeOf(error) !== undefined) return undefined
+    throw error
+  }
+}
+
 /** There is no such process, thread or file, or not any more. */
 export function isMissing(error: unknown): boolean {
   const code = codeOf(error)

@@ -45,7 +45,8 @@ export class RunningController implements CoreOwner {
       isFrozen: lease?.keeper.isFrozen === true,
     })
     if (input.kind === 'statusReplied') heartbeat.heard(input.status.state)
-    if (input.kind === 'healthReplied') void process.warnIfInvisible()
+    if (input.kind === 'healthConnected') process.onConnected()
+    if (input.kind === 'healthReplied') void process.checkAccess()
     lease?.keeper.follow()
     breadcrumb.follow(!this.#runner.isClosed && needsBreadcrumb(this.core))
   }

@@ -164,6 +164,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     problems: () => [pauses.problem, ...fencers.problems].filter(text => text !== ''),
     fencingProofs: () => fence.proofs(),
     lease: () => lease?.keeper.report ?? null,
+    freezeProblem: () => process.freezeProblem,
   })
   events.addListener(reporter.listener)
   const rpc = new ZkfcRpcServer({

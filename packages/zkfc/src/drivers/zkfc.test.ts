@@ -263,6 +263,7 @@ describe('the process of the NameNode is proven gone', () => {
     const left = [...verdicts]
     world.localProcesses = {
       listener: () => Promise.resolve(identity),
+      inspect: () => Promise.resolve({ identity }),
       gone: () => Promise.resolve(left.shift() ?? 'unknown'),
       bootId: () => Promise.resolve('boot-1'),
     }

@@ -1,8 +1,10 @@
+import { FREEZE_PROBLEMS } from '../../src/drivers/freeze-problems.ts'
 import type { LocalProcesses } from '../../src/drivers/local-processes.ts'
 
 /** A host without /proc: nothing is known, so a breadcrumb always stays. */
 export const noLocalProcesses: LocalProcesses = {
   listener: () => Promise.resolve(undefined),
+  inspect: () => Promise.resolve({ problem: FREEZE_PROBLEMS.noProc }),
   gone: () => Promise.resolve('unknown'),
   bootId: () => Promise.resolve(undefined),
   signal: () => 'refused',

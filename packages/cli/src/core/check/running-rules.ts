@@ -47,6 +47,20 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       ]),
   },
   {
+    name: 'cannot-freeze',
+    severity: 'warning',
+    find: ({ statuses }) =>
+      statuses
+        .flatMap(({ findings }) => findings)
+        .filter(({ rule }) => rule === 'cannot-freeze')
+        .map(({ about: id, why, remedy }) => ({
+          key: '',
+          files: [],
+          why: `${id}: ${why}`,
+          remedy,
+        })),
+  },
+  {
     name: 'host-loss',
     severity: 'notice',
     find: ({ site, statuses }) =>

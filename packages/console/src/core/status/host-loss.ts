@@ -10,7 +10,7 @@
  * | `nobody`                      | `sshfence` alone is left, or a person is to decide                  |
  */
 import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
-import type { LeaseReport } from '@baton/zkfc'
+import type { FencingProof, LeaseReport } from '@baton/zkfc'
 import { proofsOf, reportOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 
@@ -20,6 +20,8 @@ export interface HostLoss {
   readonly text: string
 }
 
+/** A placeholder for clusters that rely on the lease alone. It fails at once. */
+const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
 /** The time in which the old active is asked in vain, with some for clocks that do not run alike. */
 const AROUND_LEASE_MS = 6_000
@@ -58,7 +60,9 @@ function takenOver(
   const why = whyNoPromise(facts, active, reportOf(controller)?.lease, id)
   if (typeof why === 'number') {
     const seconds = Math.round((facts.sessionTimeoutMs + why + AROUND_LEASE_MS) / 1_000)
-    return { outcome: 'covered', text: `${id} takes over in about ${seconds} s` }
+    const tried = idle < 0 ? methods : methods.slice(0, idle)
+    const text = `${id} takes over in about ${seconds} s${describeScriptDelay(tried, rehearsed)}`
+    return { outcome: 'covered', text }
   }
   const able = methods.filter(method => !needsHost(method))
   if (able.length === 0) {
@@ -67,6 +71,16 @@ function takenOver(
   }
   const text = `${id} takes over only if ${able.join(' or ')} can fence without it: ${why}`
   return { outcome: 'perhaps', text }
+}
+
+/** A failover waits for the end of each script, even after the lease has expired. */
+function describeScriptDelay(methods: readonly string[], proofs: readonly FencingProof[]): string {
+  const scripts = methods.filter(method => !needsHost(method) && !FAILS_AT_ONCE.test(method))
+  if (scripts.length === 0) return ''
+  const limits = scripts.map(script => proofs.find(({ method }) => method === script)?.limitMs)
+  const totalMs = limits.reduce<number>((sum, limitMs = Infinity) => sum + limitMs, 0)
+  const time = totalMs === Infinity ? 'the time' : `up to ${Math.ceil(totalMs / 1_000)} s`
+  return `, plus ${time} for ${scripts.join(' and ')}`
 }
 
 /** Why no promise helps; a number: a promise stands, and so long the one that takes over has to wait. */
@@ -88,6 +102,9 @@ function whyNoPromise(
     return journalNodes === undefined
       ? 'the shared edits are not on JournalNodes'
       : `the controller of ${own === null ? active.id : taker} uses no lease (baton.zkfc.lease.ms)`
+  }
+  if (own.freezeProblem !== undefined) {
+    return `the controller of ${active.id} cannot use a lease: ${own.freezeProblem.cause}`
   }
   if (own.problem === null) return `the controller of ${active.id} has no lease yet`
   if (own.problem !== '') return `the controller of ${active.id} cannot use a lease: ${own.problem}`

@@ -835,6 +835,34 @@ test.each(withHung)(
   },
 )
 
+test('a standby that its controller cannot freeze is reported with cause and remedy', () => {
+  const freezeProblem = { cause: 'it runs as user hdfs', remedy: 'run the controller as hdfs' }
+  const standby = told('nn2', { lease: { ...LEASE, problem: null, freezeProblem } })
+  const status = statusOf({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })
+  const why = expect.stringContaining(freezeProblem.cause)
+  expect(status.findings).toMatchObject([
+    { rule: 'cannot-freeze', about: 'nn2', why, remedy: freezeProblem.remedy },
+  ])
+  expect(status.hostLoss?.outcome).toBe('covered')
+})
+
+test.each([
+  ['', [{ method: 'shell(/bin/false)', limitMs: 300_000 }]],
+  ['', [{ method: 'shell(/bin/true)', limitMs: 300_000 }, HOST_OFF]],
+  [', plus the time for shell(host-off.sh)', [HOST_OFF]],
+  [
+    ', plus up to 325 s for shell(host-off.sh) and shell(own.sh)',
+    [
+      { ...HOST_OFF, limitMs: 25_000 },
+      { method: 'shell(own.sh)', limitMs: 300_000 },
+    ],
+  ],
+])('the estimate for a lost host includes the scripts that run: "20 s%s"', (delay, scripts) => {
+  const standby = nameNode('nn2', 'standby', provenBy({}, ...scripts))
+  const { hostLoss } = statusOf({ ...well, nameNodes: [nn1, standby] })
+  expect(hostLoss).toEqual({ outcome: 'covered', text: `nn2 takes over in about 20 s${delay}` })
+})
+
 test('a proof of another host counts, and stands with its age', () => {
   const nameNodes = [
     nameNode('nn1', 'active', { fencing: notTried }),

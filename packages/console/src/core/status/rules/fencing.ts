@@ -1,7 +1,7 @@
 /** Whether the next active could make sure of the old one. */
 import { ageText } from '@baton/runtime'
 import { fencesNothing, isLeftToPeople } from '@baton/zkfc'
-import { proofsOf, spareOf, told, type FoundProof } from '../answers.ts'
+import { proofsOf, reportOf, spareOf, told, type FoundProof } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
@@ -50,18 +50,32 @@ export const FENCING_RULES: readonly Rule[] = [
       }),
   },
   {
+    name: 'cannot-freeze',
+    severity: 'warning',
+    find: ({ nameNodes }) =>
+      nameNodes.flatMap(({ id, status, controller }) => {
+        const problem = reportOf(controller)?.lease?.freezeProblem
+        if (problem === undefined || status.kind === 'silent') return []
+        const why = `its controller cannot freeze it, and so offers no lease: ${problem.cause}`
+        return [{ about: id, why, remedy: problem.remedy }]
+      }),
+  },
+  {
     name: 'host-loss',
     severity: 'warning',
     find: ({ hostLoss, active }) =>
       hostLoss?.outcome !== 'nobody'
         ? []
-        : active.map(({ id, host }) => ({
-            about: id,
-            why: `if ${host} loses its power or its network, ${hostLoss.text}`,
-            remedy:
-              "run Baton's controller beside each NameNode, as the same user, or add a method that" +
-              ' can switch the host off: deploy/fencing.md',
-          })),
+        : active.map(({ id, host, controller }) => {
+            const forLease =
+              reportOf(controller)?.lease?.freezeProblem?.remedy ??
+              "run Baton's controller with a lease beside each NameNode"
+            return {
+              about: id,
+              why: `if ${host} loses its power or its network, ${hostLoss.text}`,
+              remedy: `${forLease}, or add a method that can switch the host off: deploy/fencing.md`,
+            }
+          }),
   },
 ]
 
