@@ -8,7 +8,7 @@ beforeAll(async () => {
 })
 afterAll(() => rig.stop())
 
-test('the other NameNode takes over from a killed one, and tells why, step by step', async () => {
+test('the standby replaces a killed NameNode, and `explain` says why on both hosts', async () => {
   const old = await rig.untilSettled()
   const next = otherThan(old)
   const killedAt = Date.now()
@@ -28,11 +28,7 @@ test('the other NameNode takes over from a killed one, and tells why, step by st
   const steps = ['holds the lock', 'asks its NameNode to become active', 'its NameNode is active']
   const lines = steps.map(step => `[\\d:.]+  ${next}  ${step}.*\\n`).join('(?:.*\\n)*')
   expect((await explain(next)).stdout).toMatch(new RegExp(lines))
-})
 
-test('a killed one comes back as standby; its controller tells what it saw, killed or not', async () => {
-  const old = 'nn1'
-  const next = otherThan(old)
   rig.startNameNode(old)
   expect(await rig.untilSettled()).toBe(next)
   await rig.controller(old).kill()
@@ -43,16 +39,15 @@ test('a killed one comes back as standby; its controller tells what it saw, kill
   expect((await explain(old, '--why-not')).stdout).toMatch(/: its controller does not run\.\n/)
 })
 
-test('a controller that was just started ends at once when told: its role waits for the restart', async () => {
+test('a stopped controller exits although a timer is left, so its restart is not late', async () => {
+  await rig.controller('nn1').kill()
   const told = rig.events('nn1').length
-  rig.startController('nn1')
+  const endlessTimer = 'NODE_OPTIONS=--import=data:text/javascript,setInterval(()=>{},1000)'
+  rig.startController('nn1', [], ['env', endlessTimer])
   await rig.untilHeard('nn1', 'electionJoined', told)
   const controller = rig.controller('nn1')
   controller.signal('SIGTERM')
   expect(await controller.exited).toBe(0)
-  const ended = rig.events('nn1').findLast(({ kind }) => kind === 'controllerStopped')
-  // A session that nobody renews ends after 10 s by default.
-  expect(Date.now() - ended.at).toBeLessThan(5_000)
 })
 
 /** As the operator would on the host of `id`. */

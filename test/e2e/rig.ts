@@ -268,7 +268,7 @@ export class Rig {
       clientPort: String(this.serverPort),
       clientPortAddress: '127.0.0.1',
     })
-    writeFileSync(join(this.conf, 'zoo.cfg'), zoo)
+    writeFileSync(join(this.conf, 'zoo.cfg'), `${zoo}admin.enableServer=false\n`)
     const core = {
       'hadoop.tmp.dir': join(this.directory, 'tmp'),
       'ha.zookeeper.quorum': this.connectString,

@@ -5,6 +5,9 @@ import type { NameNodeProbe } from './name-node-probe.ts'
 /** How many questions about paths are under way at once. */
 const QUESTIONS = 32
 
+/** After this time without an answer, the writer tries the other NameNode. */
+const REQUEST_TIMEOUT_MS = 5_000
+
 export interface EditWriterOptions {
   /** Threads that write side by side. Default 1. */
   readonly threads?: number
@@ -79,9 +82,9 @@ export class EditWriter {
 
   /** Returns whether the NameNode acknowledged the request. */
   async #request(id: string, path: string): Promise<boolean> {
-    if (this.#isReadOnly) return this.#probe.exists(id, '/').catch(() => false)
+    if (this.#isReadOnly) return this.#probe.exists(id, '/', REQUEST_TIMEOUT_MS).catch(() => false)
     this.#pendingEdits += 1
-    const isAcknowledged = await this.#probe[this.#edit](id, path)
+    const isAcknowledged = await this.#probe[this.#edit](id, path, REQUEST_TIMEOUT_MS)
     this.#pendingEdits -= 1
     if (isAcknowledged) this.acknowledged.push(path)
     return isAcknowledged

@@ -52,8 +52,8 @@ const setSafeMode = clientCall<'enter' | 'leave'>('setSafeMode', action => [
 const saveNamespace = clientCall<undefined>('saveNamespace', () => [])
 const rollEdits = clientCall<undefined>('rollEdits', () => [])
 
-/** For an administrator's requests, which may have much to do. */
-const ADMIN_MS_MAX = 120_000
+/** The default time limit of a request. Only a NameNode that hangs should reach it. */
+const PATIENCE_MS = 120_000
 
 interface ClientPath {
   readonly path: string
@@ -121,69 +121,64 @@ export class NameNodeProbe {
     )
   }
 
-  /** The ids that answer active now. */
-  async active(): Promise<readonly string[]> {
-    const found = await this.#answerActive()
+  /** Returns the NameNodes that report `active` within the time limit of `state`. */
+  async active(rpcTimeoutMs?: number): Promise<readonly string[]> {
+    const found = await this.#answerActive(rpcTimeoutMs)
     // The answers of one look are not of one moment: the role may have moved between them.
-    return found.length > 1 ? this.#answerActive() : found
+    return found.length > 1 ? this.#answerActive(rpcTimeoutMs) : found
   }
 
-  async #answerActive(): Promise<readonly string[]> {
+  async #answerActive(rpcTimeoutMs?: number): Promise<readonly string[]> {
     const ids = [...this.#addresses.keys()]
-    const states = await Promise.all(ids.map(id => this.state(id)))
+    const states = await Promise.all(ids.map(id => this.state(id, rpcTimeoutMs)))
     return ids.filter((_, index) => states[index] === 'active')
   }
 
   /** True where this NameNode acknowledged the edit. */
-  async makeDirectory(id: string, path: string): Promise<boolean> {
-    return this.#ask(id, mkdirs, { path }).then(isTrue, () => false)
+  async makeDirectory(id: string, path: string, timeoutMs?: number): Promise<boolean> {
+    return this.#ask(id, mkdirs, { path }, timeoutMs).then(isTrue, () => false)
   }
 
   /** A file without blocks, made under another name, closed, renamed; true where all was done. */
-  async createAndRename(id: string, path: string): Promise<boolean> {
+  async createAndRename(id: string, path: string, timeoutMs?: number): Promise<boolean> {
     const part = `${path}.part`
     const named = { path: part, clientName: `client of ${path}` }
     try {
-      await this.#ask(id, create, named)
-      if (!isTrue(await this.#ask(id, complete, named))) return false
-      return isTrue(await this.#ask(id, rename, { from: part, to: path }))
+      await this.#ask(id, create, named, timeoutMs)
+      if (!isTrue(await this.#ask(id, complete, named, timeoutMs))) return false
+      return isTrue(await this.#ask(id, rename, { from: part, to: path }, timeoutMs))
     } catch {
       return false // refused or not answered: whoever asks is told by that
     }
   }
 
-  async exists(id: string, path: string): Promise<boolean> {
-    const reply = await this.#ask(id, getFileInfo, { path })
+  async exists(id: string, path: string, timeoutMs?: number): Promise<boolean> {
+    const reply = await this.#ask(id, getFileInfo, { path }, timeoutMs)
     return reply.byteLength > 0
   }
 
   async setSafeMode(id: string, action: 'enter' | 'leave'): Promise<void> {
-    await this.#ask(id, setSafeMode, action, ADMIN_MS_MAX)
+    await this.#ask(id, setSafeMode, action)
   }
 
   async saveNamespace(id: string): Promise<void> {
-    await this.#ask(id, saveNamespace, undefined, ADMIN_MS_MAX)
+    await this.#ask(id, saveNamespace, undefined)
   }
 
   async rollEdits(id: string): Promise<void> {
-    await this.#ask(id, rollEdits, undefined, ADMIN_MS_MAX)
+    await this.#ask(id, rollEdits, undefined)
   }
 
   /** Does what `haadmin -transitionToActive --forcemanual` does. */
   async forceActive(id: string): Promise<void> {
-    await this.#ask(
-      id,
-      HAServiceProtocol.transitionToActive,
-      { source: 'userForced' },
-      ADMIN_MS_MAX,
-    )
+    await this.#ask(id, HAServiceProtocol.transitionToActive, { source: 'userForced' })
   }
 
   #ask<Request, Response>(
     id: string,
     method: Method<Request, Response>,
     request: Request,
-    rpcTimeoutMs = 5_000,
+    rpcTimeoutMs = PATIENCE_MS,
   ) {
     const options = { rpcTimeoutMs, connectTimeoutMs: 1_000 }
     return this.#client.call(this.#address(id), method, request, options)

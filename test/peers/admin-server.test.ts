@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ZooKeeper } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'
-import { freePorts, Teardown, until } from '../harness/child.ts'
+import { canConnect, freePorts, Teardown, until } from '../harness/child.ts'
 import { EnsembleServer } from '../harness/ensemble-server.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 
@@ -34,6 +34,7 @@ async function start(kind, directory) {
   })
   const child = server.start()
   await until(`the ${kind} server serves`, () => server.mode(), { watch: [child] })
+  await until('its AdminServer listens', () => canConnect('127.0.0.1', admin), { watch: [child] })
   const zk = new ZooKeeper({ runtime: createNodeRuntime(), connectString: server.connectString })
   teardown.add(() => zk.close())
   await zk.create('/app', null)

@@ -51,7 +51,10 @@ test('the servers are exchanged one after the other, and back, while a client wr
   // The second does not come well: the run ends there, and the leader is left alone.
   const broken = '/etc/systemd/system/baton-server.service.d/zz.conf'
   await second.write(broken, 'ExecStart=\nExecStart=/bin/false\n')
-  const stopped = await ansible.play('from-java.yml', '-e', 'baton_wait_seconds=6')
+  // Only the broken host gets a short time limit: the first one must not race against it.
+  const waitSeconds = `{{ 2 if inventory_hostname == '${second.name}' else 300 }}`
+  const limit = JSON.stringify({ baton_wait_seconds: waitSeconds })
+  const stopped = await ansible.play('from-java.yml', '-e', limit)
   expect(stopped.exitCode, stopped.text).not.toBe(0)
   expect(stopped.text).toContain('journalctl -u baton-server -n 50')
   const halfWay = { [first.name]: 'baton', [second.name]: '', [leader.name]: 'java' }

@@ -18,6 +18,8 @@ test('ours leads two servers of 3.4, and follows one of them on a copy of its tr
   const ours = ensemble.server(3)
   await ours.kill()
   ours.wipe()
+  // Until they notice the kill, the others still say that they follow.
+  await ensemble.leader()
   await ensemble.serving([ensemble.server(1), ensemble.server(2)])
   await client.setData('/old', Buffer.from('led by 3.4'))
   ours.start()

@@ -34,6 +34,7 @@ test('servers of both kinds have two addresses each, and find each other', async
     const leader = await ensemble.leader()
     await clientOf(teardown, ensemble).create(`/round-${round}`, null)
     await leader.kill()
+    await ensemble.leader()
     await ensemble.serving(ensemble.others(leader.sid))
     leader.start()
     await ensemble.serving()

@@ -44,6 +44,8 @@ test.each([
   await client.create('/after', Buffer.from('2'))
   await first.stop()
   await third.kill()
+  // Until they notice the kill, the others still say that they follow.
+  await ensemble.leader()
 
   await ensemble.serving([second, fourth])
   const reader = clientOf(teardown, second)

@@ -130,7 +130,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
   })
 
   test('a ticket that is over counts as none, and what began with it goes on', async () => {
-    await kdc.logIn('alice', keytabs.alice, '2s')
+    await kdc.logIn('alice', keytabs.alice, '6s')
     const client = gssapi.initiate(service, 'ticketCache')
     const server = gssapi.accept(keytabs.service)
     await client.step(await server.step(await client.step()))
@@ -138,9 +138,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
       const context = gssapi.initiate(service, 'ticketCache')
       return context.step().catch((error: unknown) => error)
     }
-    await expect
-      .poll(ask, { timeout: 10_000 })
-      .toMatchObject({ message: 'Ticket expired', lacksCredential: true })
+    await expect.poll(ask).toMatchObject({ message: 'Ticket expired', lacksCredential: true })
     const bytes = new Uint8Array([1, 2, 3])
     expect(server.unwrap(client.wrap(bytes, { encrypted: true })).bytes).toEqual(bytes)
     await kdc.logIn('alice', keytabs.alice)

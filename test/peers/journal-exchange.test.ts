@@ -76,10 +76,14 @@ test('ordinary restarts of Java leave a finalized segment beside one in progress
       const { finalized, inProgress } = heldBy(index)
       return inProgress.some(txid => finalized.includes(txid))
     }
+    const hasLeftover = (): boolean => {
+      const { finalized, inProgress } = heldBy(index)
+      return inProgress.some(txid => txid <= Math.max(...finalized))
+    }
     // Not every restart falls into the middle of a segment.
     const isDoubleAfterRestart = async (): Promise<boolean> => {
       await restart(index, 'java')
-      for (let look = 0; look < LOOKS && !isDouble(); look++) await sleep(500)
+      for (let look = 0; look < LOOKS && hasLeftover() && !isDouble(); look++) await sleep(500)
       return isDouble()
     }
     await until(`JournalNode ${index} has both`, isDoubleAfterRestart)

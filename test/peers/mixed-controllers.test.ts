@@ -14,6 +14,7 @@ import { LockWatch } from '../harness/lock-watch.ts'
  * one ended.
  */
 const IDS = ['nn1', 'nn2'] as const
+const ANSWER_MS = 60_000
 const teardown = new Teardown()
 let cluster: HadoopCluster
 let lock: LockWatch
@@ -65,7 +66,7 @@ test("ours takes the place of Java's, whose lock spells the host in another way"
   const ours = cluster.startController('baton', 'nn1')
   const waits = (): boolean => ours.log.includes('the lock is our own, of an earlier session')
   await until('our controller waits for the old lock', waits, { watch: [ours] })
-  expect(await cluster.probe.active()).toEqual(['nn1'])
+  expect(await cluster.probe.active(ANSWER_MS)).toEqual(['nn1'])
   const isNew = async (): Promise<boolean> =>
     ((await lock.read()) ?? before)?.owner !== before?.owner
   await until('a new session holds the lock', isNew)
@@ -102,7 +103,7 @@ test("while ours pauses Java's haadmin moves no role, and Java's controller is n
   const failover = first.stderr.includes('EOFException') ? await ask() : first
   expect(failover.exitCode).not.toBe(0)
   expect(failover.stderr).toMatch(/paused until .*: new disks/)
-  expect(await cluster.probe.active()).toEqual(['nn1'])
+  expect(await cluster.probe.active(ANSWER_MS)).toEqual(['nn1'])
   await cluster.baton('resume', [])
   await cluster.failOver('java', 'nn2')
   await cluster.failOver('baton', 'nn1')

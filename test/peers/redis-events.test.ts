@@ -45,7 +45,6 @@ const pause = (ms: number): Promise<void> =>
 function makeSink(entries: Record<string, string> = {}): RedisEventSink {
   const conf: Record<string, string> = {
     'baton.events.redis.url': redis.url,
-    'baton.events.redis.command-timeout.ms': '200',
     'baton.events.redis.stream-length-max': String(STREAM_LENGTH_MAX),
     ...entries,
   }
@@ -113,7 +112,10 @@ async function drained(made: RedisEventSink): Promise<void> {
 const range = (to: number): readonly number[] => Array.from({ length: to }, (_, at) => at + 1)
 
 test('a Redis killed, hung and restarted under events ends with all of them', async () => {
-  const made = makeSink({ 'baton.events.redis.queue-max': '10000' })
+  const made = makeSink({
+    'baton.events.redis.queue-max': '10000',
+    'baton.events.redis.command-timeout.ms': '200',
+  })
   const source = new EventSource(made.listener)
   await source.pass(50)
   redis.signal('SIGSTOP')

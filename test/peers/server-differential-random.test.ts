@@ -9,7 +9,7 @@ import {
 } from './differential/random-comparison.ts'
 
 /** Of those that are played unless told: two minutes' worth, known to be answered alike. */
-const STREAMS = 300
+const STREAMS = import.meta.env.MODE === 'peers-all' ? 300 : 100
 
 const seed = Number(process.env['BATON_SEED'] ?? 1)
 const seconds = Number(process.env['BATON_SECONDS'] ?? 120)

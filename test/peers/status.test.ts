@@ -41,7 +41,8 @@ test('it reads the same numbers as they write', async () => {
   const txid = before.nameNodes[0].lastTxid + 3
   expect(after.nameNodes[0].lastTxid).toBe(txid)
   const held = { lastTxid: txid, epoch: 1, isBehind: false }
-  expect(after.journalNodes).toMatchObject([held, held, held])
+  // The NameNode acknowledges an edit before the slowest JournalNode has it.
+  await expect.poll(async () => (await look()).journalNodes).toMatchObject([held, held, held])
 })
 
 test('baton check finds nothing grave in their files, nor in what they say', async () => {

@@ -319,7 +319,7 @@ export class Host {
       (host, at) => `server.${at + 1}=${host.address}:${host.port(2888)}:${host.port(3888)}`,
     )
     const zoo = [
-      ...['tickTime=1000', 'initLimit=10', 'syncLimit=5'],
+      ...['tickTime=1000', 'initLimit=10', 'syncLimit=5', 'admin.enableServer=false'],
       `dataDir=${this.directory}/server`,
       ...[`clientPort=${this.port(2181)}`, `clientPortAddress=${this.address}`, ...servers],
     ]

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Teardown } from '../harness/child.ts'
+import { until, type Teardown } from '../harness/child.ts'
 import { deedsOf } from './hands.ts'
 import { DAEMONS, Hosts } from './hosts.ts'
 import type { Host } from './hosts.ts'
@@ -11,6 +11,7 @@ import { isAsExpected, type Says, type Situation } from './read-table.ts'
  */
 
 const LOOK_EVERY_MS = 400
+const WHOLE_HISTORY = 'history --limit 1000'
 
 export interface Shown {
   readonly exitCode: number
@@ -56,12 +57,12 @@ export class Stage {
 
   async play({ given, do: steps, says: expected }: Situation): Promise<Played> {
     await this.#makeReady(given)
-    const beganAt = Date.now()
+    const oldCount = await this.#countChanges()
     for (const step of steps) await this.#do(step)
     const shown = await this.#untilShown(expected)
     await this.#options.onShown?.(shown)
     const { deeds, last } = await this.#follow()
-    const history = await this.#history(beganAt)
+    const history = await this.#newChanges(oldCount, expected)
     return { says: { ...this.#told(shown), history }, deeds, last }
   }
 
@@ -132,19 +133,40 @@ export class Stage {
     }
   }
 
-  /** What changed since, the oldest first: who took over, how long none was active, and why. */
-  async #history(sinceMs: number): Promise<readonly string[]> {
-    const { stdout } = await this.desk.baton('history')
-    const rows = stdout
-      .split('\n')
-      .slice(1, -1)
-      .map(row => row.split(/ {2,}/))
-    const isNew = ([, time = '']: readonly string[]): boolean =>
-      Date.parse(`${time.replace(' ', 'T')}Z`) >= Math.floor(sinceMs / 1000) * 1000
-    return rows
-      .filter(isNew)
-      .map(([, , moved, noneFor, why]) => this.hosts.named(`${moved}, none for ${noneFor}: ${why}`))
-      .reverse()
+  /**
+   * Counts the changes in the history, once it has recorded that nn1 became active. The times in the
+   * history cannot separate old changes from new ones, because they are rounded to seconds.
+   */
+  async #countChanges(): Promise<number> {
+    const count = async (): Promise<number | false> => {
+      const { stdout } = await this.desk.baton(`${WHOLE_HISTORY} --json`)
+      const { changes } = JSON.parse(stdout)
+      return changes[0]?.to === 'nn1' && changes.length
+    }
+    const options = { withinMs: this.#options.patienceMs, everyMs: LOOK_EVERY_MS }
+    return until('the history says that nn1 became active', count, options)
+  }
+
+  /**
+   * Returns the changes after the first `oldCount`, the oldest first. A controller records a change
+   * after it has made it, so this waits for the expected rows.
+   */
+  async #newChanges(oldCount: number, expected: Says): Promise<readonly string[]> {
+    const endAt = Date.now() + this.#options.patienceMs
+    for (;;) {
+      const { stdout } = await this.desk.baton(WHOLE_HISTORY)
+      const history = stdout
+        .split('\n')
+        .slice(1, -1)
+        .reverse()
+        .slice(oldCount)
+        .map(row => row.split(/ {2,}/))
+        .map(([, , moved, noneFor, why]) =>
+          this.hosts.named(`${moved}, none for ${noneFor}: ${why}`),
+        )
+      if (isAsExpected({ ...expected, history }, expected) || Date.now() > endAt) return history
+      await sleep(LOOK_EVERY_MS)
+    }
   }
 
   /** A step of the table: `HOST: …`, or what is typed at the desk. */
