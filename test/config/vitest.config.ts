@@ -1,22 +1,45 @@
 import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
-import type { Reporter } from 'vitest/node'
+import { parseCLI, type Reporter } from 'vitest/node'
 
 const PEERS = 'test/peers/**'
-/** What takes long: fresh seeds, known bugs put back, many processes. */
+/** Tests that take long, because they try fresh seeds, put known bugs back, or start many processes. */
 const FULL = '**/*.full.test.ts'
 const ALL = ['packages/*/src/**/*.test.ts', 'test/**/*.test.ts']
 
-/** What each `npm run test…` runs: a file's name and place say where it belongs. */
+/**
+ * Each of these files takes a second or more: it repeats a case for many seeds or crash points,
+ * moves much data, derives keys, or waits for real processes. CI runs them all. `npm test` runs
+ * them only if its arguments select files, as in `npm test -- packages/server`.
+ */
+const SLOW = [
+  'packages/**/*-{crash,fuzz}.test.ts',
+  'packages/cli/src/{journal/journal,stored-state/server-data}.test.ts',
+  'packages/client/src/zookeeper-node.test.ts',
+  'packages/hadoop/src/conf/credentials.test.ts',
+  'packages/journal/src/writer/quorum-journal-upgrade.test.ts',
+  'packages/runtime/src/node/{log-file,node-exec-group}.test.ts',
+  'packages/security/src/key-store/read-key-store.test.ts',
+  'packages/server/src/clients/zookeeper-server-connections.test.ts',
+  'packages/server/src/quorum-server-{full-disk,last-copy,stuck}.test.ts',
+  'packages/server/src/storage/{backup,log-rewrite,snapshot-stream,torn-tail}.test.ts',
+  'packages/server/src/storage/{file-txn-snap-log-rewritten,txn-log-range}.test.ts',
+  'packages/zkfc/src/control/pause-by-hand.test.ts',
+  'test/simulation/{simulation,*/*}.test.ts',
+]
+const selectsFiles = parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0
+
+/** The files of each suite, by the value of `--mode`. */
 const SUITES: Readonly<Record<string, { include: string[]; exclude: string[] }>> = {
-  test: { include: ALL, exclude: [FULL, PEERS] },
+  test: { include: ALL, exclude: [FULL, PEERS, ...(selectsFiles ? [] : SLOW)] },
+  ci: { include: ALL, exclude: [FULL, PEERS] },
   full: { include: ALL, exclude: [PEERS] },
   peers: { include: [`${PEERS}/*.test.ts`], exclude: [FULL] },
   'peers-all': { include: [`${PEERS}/*.test.ts`], exclude: [] },
 }
 
-/** A file of real processes takes a minute: it is named when it begins, its tests as they end. */
-const BEGINS: Reporter = {
+/** Prints the name of a file when it starts, because its first result may take a minute. */
+const PRINT_FILE_NAME: Reporter = {
   onTestModuleStart: file => void process.stdout.write(`${file.relativeModuleId}\n`),
 }
 
@@ -28,16 +51,16 @@ export default defineConfig(({ mode }) => ({
     setupFiles: ['test/config/setup.ts'],
     root: new URL('../..', import.meta.url).pathname,
     globalSetup: 'test/harness/clean-up.ts',
-    // A test that hangs ends some time; one on a busy machine, or one that only computes, must not.
+    // These limits only end a test that hangs. A test on a busy machine must not reach them.
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },
-    // A fresh process for each file takes longer than most files do.
+    // Starting a process for each file would take longer than most files do.
     isolate: mode.startsWith('peers'),
-    // One more than the processors: many tests wait for processes and disks.
+    // One more worker than processors, because many tests wait for processes and disks.
     maxWorkers: availableParallelism() + 1,
-    reporters: mode.startsWith('peers') ? [BEGINS, 'verbose'] : ['default'],
-    // The real parts take memory and processors: one file at a time.
+    reporters: mode.startsWith('peers') ? [PRINT_FILE_NAME, 'verbose'] : ['default'],
+    // Hadoop and ZooKeeper need much memory and processor time, so their files run one at a time.
     fileParallelism: !mode.startsWith('peers'),
   },
 }))
