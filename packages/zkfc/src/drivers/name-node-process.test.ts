@@ -8,6 +8,7 @@ const HIDDEN = { problem: FREEZE_PROBLEMS.otherPidNamespace }
 function setUp(changes: object = {}) {
   const host = { nowMs: 0, inspection: FOUND, look: {}, isShared: true, searchCount: 0, ...changes }
   const warnings: string[] = []
+  const recordedPids: number[] = []
   const process = new NameNodeProcess({
     runtime: {
       clock: { now: () => host.nowMs },
@@ -18,16 +19,18 @@ function setUp(changes: object = {}) {
         host.searchCount += 1
         return Promise.resolve(host.inspection)
       },
+      listener: () => Promise.resolve({ pid: 8 }),
       look: () => Promise.resolve(host.look),
     },
     nameNode: { sharesHost: () => Promise.resolve(host.isShared) },
     ports: [8020],
+    step: ({ identity }) => recordedPids.push(identity.pid),
     config: { leaseMs: 4000, hungLimitMs: 12_000, healthTimeoutMs: 45_000 },
   })
   const reply = async (count: number): Promise<void> => {
     for (let done = 0; done < count; done += 1) await process.checkAccess()
   }
-  return { host, warnings, process, reply }
+  return { host, warnings, recordedPids, process, reply }
 }
 
 test.each([
@@ -52,6 +55,15 @@ test('a NameNode that can be frozen is checked once for each connection', async 
   process.onConnected()
   await reply(2)
   expect(process.freezeProblem).toBe(HIDDEN.problem)
+})
+
+test('an activation searches for the process only if it is not known on this connection', async () => {
+  const { recordedPids, process, reply } = setUp()
+  await reply(2)
+  await process.record(1)
+  process.onConnected()
+  await process.record(2)
+  expect(recordedPids).toEqual([7, 8])
 })
 
 test('a problem that has passed is no longer reported after the next check', async () => {

@@ -36,6 +36,8 @@ export class NameNodeProcess {
   #freezeProblem: FreezeProblem | undefined
   /** The result of the last search on this health connection, until the next reply confirms it. */
   #inspection: Inspection | undefined
+  /** The process that answers on this health connection, once a search has found it. */
+  #identity: ProcessIdentity | undefined
   #connectionCount = 0
   #checkAtMs = -Infinity
   #lastWarning = ''
@@ -53,6 +55,7 @@ export class NameNodeProcess {
   onConnected(): void {
     this.#connectionCount += 1
     this.#inspection = undefined
+    this.#identity = undefined
     this.#checkAtMs = -Infinity
   }
 
@@ -78,6 +81,7 @@ export class NameNodeProcess {
   async #accept({ identity, problem }: Inspection): Promise<void> {
     const { runtime, localProcesses, config } = this.#options
     this.#freezeProblem = problem
+    this.#identity = identity
     if (problem !== undefined) {
       this.#checkAtMs = runtime.clock.now() + RECHECK_MS
       if (config.leaseMs === 0 && config.hungLimitMs === 0) return
@@ -99,10 +103,11 @@ export class NameNodeProcess {
     this.#lastWarning = text
   }
 
+  /** An activation waits for this, so it uses the result of the standby's search if there is one. */
   async record(id: number): Promise<void> {
     const { runtime, nameNode, localProcesses, ports, step } = this.#options
     const shared = await nameNode.sharesHost(runtime.network)
-    const identity = shared ? await localProcesses.listener(ports) : undefined
+    const identity = shared ? (this.#identity ?? (await localProcesses.listener(ports))) : undefined
     if (identity === undefined) this.#checkAtMs = -Infinity
     step({ kind: 'processRecorded', id, ...(identity === undefined ? {} : { identity }) })
   }
