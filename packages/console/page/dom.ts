@@ -1,7 +1,7 @@
 /**
- * The page is built anew at each event, and what stands there is brought to be the same: focus, a
- * selected text and the place one has scrolled to outlast it. All text goes in as text, and turns
- * nothing beside it round.
+ * The page is rebuilt on each event, and only the differences are applied to the DOM. This keeps
+ * the focus, the selection and the scroll position. Strings are inserted as text, never as HTML,
+ * and control characters such as right-to-left marks are made visible.
  */
 import { visibleText } from '@baton/runtime'
 
@@ -33,7 +33,7 @@ function nodesOf(child: Child): readonly (Node | string)[] {
   return child instanceof Node ? [child] : child.flatMap(nodesOf)
 }
 
-/** Makes the content of `shown` that of `wanted`. An `id` is found again wherever it has moved. */
+/** Updates `shown` to match `wanted`. A child with an `id` is reused even if it has moved. */
 export function update(shown: Element, wanted: Element): void {
   for (const { name } of [...shown.attributes]) {
     if (!wanted.hasAttribute(name)) shown.removeAttribute(name)

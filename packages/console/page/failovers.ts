@@ -1,4 +1,4 @@
-/** Each change of the active NameNode: why it happened, and how long none was active. */
+/** Renders the list of failovers, each with its cause and the length of its outage. */
 import type { Failover, Phase } from '@baton/console/web'
 import { durationText } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
@@ -12,19 +12,19 @@ const PHASES: Readonly<Record<Phase['name'], string>> = {
   activated: 'new one active',
 }
 
-/** One that took a moment shall not look like the worst there can be. */
+/** The scale is at least this long, so that a short outage does not fill the whole width. */
 const SCALE_MIN_MS = 10_000
-/** Even an outage of a moment is seen, and a phase only where it is more than a hairline. */
+/** Even a very short outage gets a visible bar. A narrow phase gets no separator. */
 const WIDTH_MIN_PERCENT = 0.4
 const PHASE_MIN_PERCENT = 1.5
 
 export interface Shown {
   readonly failovers: readonly Failover[]
-  /** Why something is missing here. */
+  /** Messages that explain why the list may be incomplete. */
   readonly problems: readonly string[]
-  /** By id, whether the steps of one are shown. */
+  /** Whether the steps of a failover are expanded, by element id. */
   readonly open: ReadonlyMap<string, boolean>
-  /** Since when nobody is active, where that is so. */
+  /** The duration of the current outage, if there is one. */
   readonly outageMs: number | undefined
 }
 
@@ -53,7 +53,7 @@ export function failovers({ failovers: all, problems, open, outageMs }: Shown): 
   )
 }
 
-/** A first start is none. Where something is missing, nobody knows that there was none. */
+/** The text for a list without failovers. It is more cautious if the history is incomplete. */
 function noneYet(problems: readonly string[]): Element {
   const known = problems.length === 0 ? 'There has been none yet.' : 'None is known here.'
   const more =
@@ -66,7 +66,7 @@ function soFar(durationMs: number): Failover['outage'] {
   return { durationMs, seenMs: durationMs, text: `${durationText(durationMs)} so far` }
 }
 
-/** All bars are to this one. */
+/** Renders the axis that all bars share. */
 function scale(longestMs: number): Child {
   const ends = ['0 s', durationText(longestMs)].map(text => element('span', {}, text))
   return element('p', { class: 'axis', 'aria-hidden': 'true' }, ends)
@@ -127,12 +127,12 @@ function whyText({ why, from, fencedBy, failedCount }: Failover): string {
 function phasesText(phases: readonly Phase[]): string {
   const told = phases
     .filter(({ durationMs }) => durationMs > 0)
-    // Each stays in one line.
+    // No-break spaces keep each phase on one line.
     .map(({ name, text }) => `${PHASES[name]} ${text}`.replaceAll(' ', '\u00A0'))
   return told.length === 0 ? '' : `Time until: ${told.join(' · ')}`
 }
 
-/** What nobody saw is pale: the outage may have begun at its left end, or as late as it is full. */
+/** Renders an outage. The unobserved part is pale: the outage began somewhere within it. */
 function bar(
   phases: readonly Phase[],
   { durationMs, seenMs }: NonNullable<Failover['outage']>,
@@ -141,7 +141,7 @@ function bar(
   const percentOf = (ms: number): number => (ms / longestMs) * 100
   const part = (name: string, x: number, width: number): Element =>
     drawing('rect', { class: name, x: `${x.toFixed(2)}%`, width: `${width.toFixed(2)}%` })
-  // The last one ends with the outage.
+  // The last phase ends with the outage, so count back to the start of the first phase.
   let endMs = durationMs - phases.reduce((sum, phase) => sum + phase.durationMs, 0)
   const cuts = phases.slice(0, -1).flatMap(phase => {
     endMs += phase.durationMs

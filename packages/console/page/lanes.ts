@@ -1,4 +1,4 @@
-/** Who was active when, a lane for each NameNode: from some time ago at the left to now. */
+/** Renders a timeline with one lane per NameNode that shows when it was active. */
 import type { NameserviceStatus } from '@baton/console/status'
 import type { ActivePeriod } from '@baton/console/web'
 import { drawing, element } from './dom.ts'
@@ -21,7 +21,7 @@ interface Span {
 
 export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[]): Element {
   const { atMs, nameNodes, lastActive } = status
-  // Where no controller moves the role nobody tells since when one is active.
+  // Without automatic failover, nothing records when a NameNode became active.
   const isKnown = periods.length > 0 || nameNodes.some(({ controller: one }) => one?.lock)
   const [ms, begin] = spanOf(status, periods)
   const span = { fromMs: atMs - ms, untilMs: atMs }
@@ -32,7 +32,7 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
     )
     const since = own.find(({ untilMs }) => untilMs === null)?.fromMs ?? controller?.lock?.sinceMs
     const isLast = lastActive?.namenodeId === id
-    // Nobody has told that it ceased to be active, and it does not say that it is.
+    // A NameNode that does not answer may still be active, unless an event has ended its period.
     const name = state === 'active' || isLast ? 'active' : state === null ? 'active perhaps' : ''
     const untilMs = isLast ? lastActive.untilMs : atMs
     const now = name !== '' && since !== undefined ? bar(name, span, since, untilMs) : undefined
@@ -55,7 +55,7 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
   )
 }
 
-/** The shortest that has the last few changes, or as many of them as fit. */
+/** Picks the shortest time span that shows the last few role changes, or as many as fit. */
 function spanOf(
   { atMs }: NameserviceStatus,
   periods: readonly ActivePeriod[],
@@ -77,7 +77,7 @@ function bar(
   const percentOf = (atMs: number): number =>
     Math.min(1, Math.max(0, (atMs - fromMs) / (untilMs - fromMs))) * 100
   const x = percentOf(begin ?? fromMs)
-  // Even one that was active for a moment is seen.
+  // The minimum width keeps a very short period visible.
   return drawing('rect', {
     class: name,
     x: `${Math.min(x, 99.6).toFixed(2)}%`,

@@ -1,4 +1,4 @@
-/** Shows what the console's stream tells, once a second, and says so when it tells nothing. */
+/** Renders each update from the console's event stream, and warns if the updates stop. */
 import type { NameserviceStatus } from '@baton/console/status'
 import type { ConsoleHistory, HeardNameservice } from '@baton/console/web'
 import { ageText, visibleText } from '@baton/runtime'
@@ -9,9 +9,9 @@ import { topology } from './topology.ts'
 import { byLoudness, findings, gistOf, gistOfHeard, verdict, type Gist } from './verdict.ts'
 import { dayOf, sentence, timeOfDay } from './words.ts'
 
-/** The console tells once a second; parts that hang take a look some seconds. */
+/** Updates come once a second, but hung components can delay one by a few seconds. */
 const SILENT_AFTER_MS = 6_000
-/** In the background only the title is seen, and a browser has few connections to one server. */
+/** A hidden tab polls rarely: only its title is visible, and browsers limit open connections. */
 const BACKGROUND_EVERY_MS = 30_000
 
 interface Told {
@@ -24,7 +24,7 @@ let history: ConsoleHistory | undefined
 let heardAt = performance.now()
 let isBroken = false
 let stream: EventSource | undefined
-/** What somebody has opened or closed, by its id. */
+/** The sections that the user has opened or closed, by element id. */
 const toggled = new Map<string, boolean>()
 
 const page = document.querySelector('#page') as Element
@@ -68,7 +68,7 @@ document.addEventListener('visibilitychange', () => {
 setInterval(() => {
   if (document.hidden || !isLost()) return
   show()
-  // The browser itself tries again only where nobody answered.
+  // The browser reconnects by itself after a network error, but not after an HTTP error.
   if (stream?.readyState === EventSource.CLOSED) connect()
 }, 1_000)
 setInterval(() => {
@@ -78,7 +78,7 @@ setInterval(() => {
     .catch(onBroken)
 }, BACKGROUND_EVERY_MS)
 
-// What is closed is not even built, so it is opened here and not by the browser.
+// The content of a closed section is not rendered, so the page handles the toggle itself.
 page.addEventListener('click', event => {
   const details = (event.target as Element).closest('summary')?.parentElement
   if (!(details instanceof HTMLDetailsElement)) return
@@ -148,7 +148,7 @@ function show(): void {
   )
   update(page, wanted)
   const text = isLost() ? 'The console does not answer' : visibleText(textOf(parts))
-  // Read out by a screen reader when it changes, and only then.
+  // Screen readers announce this element on every write, so write it only if the text changed.
   if (news.textContent !== text) news.textContent = text
   document.title = text
 }
@@ -181,7 +181,7 @@ function clock(atMs: number): Element {
   )
 }
 
-/** Open where something is wrong. */
+/** Renders one of several nameservices. It is expanded by default if it has a problem. */
 function oneOfMany({ name, tone, says, more, content }: Part): Element {
   const id = `ns-${name}`
   const isOpen = toggled.get(id) ?? tone !== 'calm'

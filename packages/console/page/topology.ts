@@ -1,5 +1,5 @@
 /**
- * What runs where, and who talks to whom: four columns, each of which talks to the next alone.
+ * Renders the components in four columns, with lines for the connections between neighbors:
  *
  *     JournalNodes <- NameNodes <- controllers -> coordination servers
  */
@@ -8,7 +8,7 @@ import { ageText } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
 import { numberText } from './words.ts'
 
-/** `active`: has the role, or acts for it. `missing`: somebody has to see to it. */
+/** `active` marks the active NameNode and the lock holder. `missing` needs attention. */
 type Grade = 'active' | 'well' | 'missing' | 'unknown'
 
 interface Part {
@@ -21,7 +21,7 @@ interface Part {
 
 interface Column {
   readonly title: string
-  /** What it is for. */
+  /** What the components in this column do. */
   readonly task: string
   readonly parts: readonly Part[]
 }
@@ -90,14 +90,14 @@ function part({ grade, name, state, address, facts }: Part): Element {
   )
 }
 
-/** A long name goes on behind a dot, and not in the midst of a word. */
+/** Lets a long address wrap after a dot, colon or hyphen instead of inside a word. */
 function breakable(address: string): Child {
   return address.split(/(?<=[.:-])/).flatMap((piece, at) => {
     return at === 0 ? [piece] : [element('wbr', {}), piece]
   })
 }
 
-/** Lines from each part at the left to each at the right, by way of one that all share. */
+/** Draws a line from each component of two columns to a shared vertical line between them. */
 function talk(to: 'left' | 'right', what: string, left: Column, right: Column): Child {
   if (left.parts.length === 0 || right.parts.length === 0) return undefined
   const ends = [left.parts, right.parts].flatMap((parts, side) =>
@@ -146,13 +146,13 @@ const FENCING: Readonly<Record<string, string>> = {
   nothing: 'its fencing does nothing, tested',
 }
 
-/** By the controllers of the others, which would have to do it. */
+/** Describes the result of the other controllers' fencing rehearsals against this NameNode. */
 function fencingText({ fencing }: NameNodeStatus): string | undefined {
   const proof = fencing === null ? undefined : FENCING[fencing.outcome]
   return fencing && proof ? `${proof} ${ageText(fencing.ageMs)} ago` : undefined
 }
 
-/** undefined: people move the role. */
+/** Returns undefined if automatic failover is off. */
 function controller({ id, controller: own }: NameNodeStatus, atMs: number): Part | undefined {
   if (own === null) return undefined
   const { address, isAlive, lock } = own

@@ -1,22 +1,22 @@
-/** What matters first: does HDFS serve, would it survive the next failure, and what is to be done. */
+/** Renders the top of the page: the verdict, the findings and their remedies. */
 import type { NameserviceStatus } from '@baton/console/status'
 import type { HeardNameservice } from '@baton/console/web'
 import { element, type Child } from './dom.ts'
 import { sentence } from './words.ts'
 
-/** `alarm`: an outage, or danger. `wary`: HDFS serves, and somebody has to see to it. */
+/** `alarm` is an outage or a danger. `wary` means that HDFS is available but needs attention. */
 export type Tone = 'alarm' | 'wary' | 'calm'
 const LOUDEST_FIRST: readonly Tone[] = ['alarm', 'wary', 'calm']
 
-/** One nameservice in two sentences. */
+/** The summary of one nameservice. */
 export interface Gist {
   readonly name: string
   readonly tone: Tone
-  /** Whether it serves. */
+  /** Says whether HDFS is available. */
   readonly says: string
-  /** Whether it would survive, or who was the last to serve: a whole sentence. */
+  /** A full sentence on whether a failover is possible, or on the last active NameNode. */
   readonly more: string | undefined
-  /** What would come of the loss of a whole host. */
+  /** Says what happens if the active NameNode's host is lost. */
   readonly hostLoss?: string | undefined
 }
 
@@ -30,7 +30,7 @@ export function gistOf(status: NameserviceStatus): Gist {
   return { name, tone, says: serving, more, hostLoss: lost }
 }
 
-/** Its parts are not asked from here, so that nobody can say whether it would survive. */
+/** Summarizes another cluster. Its events do not show whether a failover is possible. */
 export function gistOfHeard({ nameservice: name, active }: HeardNameservice): Gist {
   const more = 'According to the events of its controllers.'
   if (active === null) return { name, tone: 'alarm', says: 'NO NameNode is active', more }
@@ -41,7 +41,7 @@ export function byLoudness<T extends Gist>(all: readonly T[]): readonly T[] {
   return LOUDEST_FIRST.flatMap(tone => all.filter(one => one.tone === tone))
 }
 
-/** Of one nameservice its verdict, of several how many need somebody. */
+/** Renders the verdict of a single nameservice, or how many of several need attention. */
 export function verdict(all: readonly Gist[]): Element {
   const [first, second] = byLoudness(all)
   if (first === undefined) return header(NONE)
@@ -56,7 +56,7 @@ export function verdict(all: readonly Gist[]): Element {
 const NONE: Gist = { name: '', tone: 'wary', says: 'there is no nameservice', more: undefined }
 
 function header({ name, tone, says, more, hostLoss }: Gist): Element {
-  // "NO NameNode is active: nothing runs": the news is large, and its reason is beside it.
+  // In "NO NameNode is active: nothing runs", only the text before the colon is the heading.
   const [news = '', reason] = says.split(/: (.*)/)
   return element(
     'header',
@@ -73,7 +73,7 @@ interface Finding {
   readonly about: string
   readonly why: string
   readonly remedy: string | null
-  /** What would do harm now. */
+  /** An action that would do harm now. */
   readonly never?: string | undefined
 }
 
@@ -104,7 +104,7 @@ export function findings(all: readonly Finding[]): Child {
   )
 }
 
-/** A command is read as it is typed: no line ends between `--` and its name. */
+/** Keeps an option such as `--json` on one line, so that a command can be copied correctly. */
 function withOptions(text: string): Child {
   return text
     .split(/(?<= )(--?[a-zA-Z]{1,20})/)

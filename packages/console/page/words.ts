@@ -1,4 +1,4 @@
-/** Times are those of the controllers' hosts in UTC, as in every other output of Baton. */
+/** Formats a time in UTC, like all other output of Baton. */
 export function timeOfDay(atMs: number): string {
   return new Date(atMs).toISOString().slice(11, 19)
 }
@@ -15,14 +15,14 @@ export function numberText(value: number): string {
   return NUMBER.format(value)
 }
 
-/** As it begins a sentence; a name such as `nn1`, `hdfs@ops` or `root at ops` stays as it is. */
+/** Capitalizes the first word, unless it is a name such as `nn1`, `hdfs@ops` or `root at ops`. */
 export function capital(text: string): string {
   return /^[a-z]+(?![\w.@/-]|:\d| at \S+ ask)/.test(text)
     ? text.slice(0, 1).toUpperCase() + text.slice(1)
     : text
 }
 
-/** With its full stop, where it has none. */
+/** Capitalizes the text and adds a period if it has none. */
 export function sentence(text: string): string {
   return /[.!?…]$/.test(text) ? capital(text) : `${capital(text)}.`
 }

@@ -9,7 +9,7 @@ import type {
 } from '../src/shared-events/redis-event-sink.ts'
 import type { StreamEntry } from '../src/shared-events/stream-entry.ts'
 
-/** A store whose mood a test sets: `up`, `down` (refuses), `hung` (never answers). */
+/** A fake store. Tests set its `mood`: `up`, `down` (refuses) or `hung` (never answers). */
 export class FakeStore implements StreamStore {
   readonly name = 'Redis at fake:6379'
   readonly entries: StreamEntry[] = []
@@ -20,18 +20,18 @@ export class FakeStore implements StreamStore {
   abortedCount = 0
   readonly #hanging: { readonly answer: () => void; readonly fail: (error: Error) => void }[] = []
 
-  /** As a process killed while asked: what it has not answered fails, and so does the next. */
+  /** Simulates a crash of the server: pending calls fail, and so do later ones. */
   kill(): void {
     this.mood = 'down'
     for (const { fail } of this.#hanging.splice(0)) fail(new Error('read ECONNRESET'))
   }
 
-  /** Calls that wait for an answer. */
+  /** The number of calls that are waiting for an answer. */
   get hangingCount(): number {
     return this.#hanging.length
   }
 
-  /** Answers at last what it left hanging. */
+  /** Answers all pending calls. */
   release(): void {
     for (const { answer } of this.#hanging.splice(0)) answer()
   }
@@ -56,7 +56,7 @@ export class FakeStore implements StreamStore {
     }
   }
 
-  /** Resolves once `condition` holds, looked at after every change. */
+  /** Resolves once `condition` is true. It is checked after every change. */
   until(condition: () => boolean): Promise<void> {
     return new Promise(resolve => {
       const look = (): void => {

@@ -30,7 +30,7 @@ afterAll(async () => {
   await rm(directory, { recursive: true })
 })
 
-/** `until`: the answer goes on for ever. */
+/** For a streaming response, `until` is the text at which to stop reading. */
 function ask(
   path,
   { host = 'localhost', method = 'GET', until = undefined, agent = undefined } = {},

@@ -1,4 +1,4 @@
-/** The console's web server: one page, its stream of events, and the same as data. It only reads. */
+/** The console's read-only web server. It serves the page, its event stream, JSON and metrics. */
 import { readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
@@ -14,21 +14,21 @@ import type {
 import { nodeHttp } from '@baton/runtime/node'
 import { EventStream, statusMetrics, type ConsoleFeed } from '../web/index.ts'
 
-/** How many viewers and others may be connected; each takes a socket and some kilobytes. */
+/** The limit on open connections. Each costs a socket and a few kilobytes. */
 const CONNECTIONS_MAX = 1_000
 
-/** The answer to who may not look, or what that to who may has to carry. */
+/** The result of a login: a 401 or 403 response, or the headers to add on success. */
 export type Admission = HttpAnswer | (Pick<HttpAnswer, 'headers'> & { readonly status?: undefined })
 
 export interface ConsoleAccess {
   readonly logger: Logger
-  /** Absent: HTTP. */
+  /** Without it, the server uses plain HTTP. */
   readonly tls?: TlsSource
-  /** Absent: everybody may look. Must not reject for what a peer sent. */
+  /** Without it, no login is required. `identify` must not reject because of a bad request. */
   readonly logIn?: { identify(target: string, request: HttpRequest): Promise<Admission> }
 }
 
-/** The page may load and ask nothing but this server, and nobody may frame it. */
+/** These headers let the page load only from this server, and forbid embedding it in a frame. */
 const HEADERS = {
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
@@ -49,12 +49,12 @@ const FILES: Readonly<Record<string, readonly [file: string, type: string]>> = {
   '/icon.svg': ['icon.svg', 'image/svg+xml'],
 }
 
-/** A proxy in between shall hand on each event at once. */
+/** `X-Accel-Buffering` tells a reverse proxy to forward each event at once. */
 const OF_EVENTS = { 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' }
 
 type Route = () => HttpAnswer | Promise<HttpAnswer>
 
-/** `directory`: of the page's files. Rejects with `NetworkError` where it cannot listen. */
+/** Serves the page's files from `directory`. Rejects with `NetworkError` if it cannot listen. */
 export async function serveConsole(
   address: Address,
   feed: ConsoleFeed,
@@ -81,7 +81,7 @@ export async function serveConsole(
     const refusal = refusalOf(request, address)
     if (refusal !== undefined) return refusal
     const [path = '/'] = target.split('?')
-    // Monitors and load balancers log in nowhere, and learn nothing there.
+    // The liveness route needs no login: load balancers cannot log in, and it reveals nothing.
     const admission = path === LIVE ? undefined : await logIn?.identify(target, request)
     if (admission?.status !== undefined) return admission
     const found = await (routes.get(path) ?? notFound)()
@@ -107,8 +107,8 @@ const notFound: Route = () =>
   textAnswer(404, 'There is / for people, /status.json, /metrics and /health/live\n')
 
 /**
- * On loopback a page of anybody's could have its own name resolve to this address and read what
- * stands here: only names that are always this machine's are served.
+ * Protects against DNS rebinding. Any website could resolve its own name to a loopback address and
+ * read the console, so a server on loopback accepts only local names in the Host header.
  */
 function refusalOf(request: HttpRequest, { host, port }: Address): HttpAnswer | undefined {
   const asked = (request.header('host') ?? '').replace(/:\d*$/, '').toLowerCase()

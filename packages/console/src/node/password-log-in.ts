@@ -1,11 +1,11 @@
-/** Who may look, by a file of names and passwords (HTTP Basic, RFC 7617). */
+/** HTTP Basic authentication (RFC 7617) against a file of user names and passwords. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { textAnswer } from '@baton/runtime'
 import type { HttpRequest } from '@baton/runtime'
 import type { Admission } from './console-server.ts'
 
 const BASIC = /^Basic +([A-Za-z0-9+/=]+)$/i
-/** Hashes, as htpasswd writes them: apr1, bcrypt, SHA and crypt. */
+/** Matches the hashes that htpasswd writes: apr1, bcrypt, SHA and crypt. */
 const HASHED = /^(\$(apr1|2[aby]|[156])\$|\{SHA\})/
 
 export class PasswordLogIn {
@@ -15,11 +15,11 @@ export class PasswordLogIn {
     this.#known = known
   }
 
-  /** Reads lines `name:password`; gives a text where one is wrong, which holds no word of theirs. */
+  /** Parses `name:password` lines. For a bad file, returns an error text that quotes nothing. */
   static read(text: string): PasswordLogIn | string {
     const known = new Set<string>()
     for (const [at, spaced] of text.split(/\r?\n/).entries()) {
-      // A byte order mark counts as a space, too.
+      // `trim` also removes a byte order mark.
       const line = spaced.trim()
       if (line === '' || line.startsWith('#')) continue
       const [, name = '', password = ''] = /^([^:]*):(.*)$/.exec(line) ?? []
@@ -35,7 +35,7 @@ export class PasswordLogIn {
   async identify(_target: string, request: Pick<HttpRequest, 'header'>): Promise<Admission> {
     const [, token = ''] = BASIC.exec(request.header('authorization') ?? '') ?? []
     const said = digest(Buffer.from(token, 'base64').toString('utf8'))
-    // All are compared, so that the time it takes tells nothing.
+    // Compare with every entry, so that the response time reveals nothing.
     const hits = [...this.#known].filter(one => timingSafeEqual(digest(one), said))
     if (hits.length > 0) return { headers: {} }
     const answer = textAnswer(401, 'A name and a password are needed\n')

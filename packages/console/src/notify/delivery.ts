@@ -1,19 +1,19 @@
-/** How notifications get to the operator: by a program of his own, or to an HTTP address. */
+/** Delivers notifications by running the operator's program or by posting to a URL. */
 import { HttpError, requestHttp, type Exec, type Runtime } from '@baton/runtime'
 import type { Notification } from '../core/notify/notification-core.ts'
 
 const WITHIN_MS = 30_000
 const HTTP_WITHIN_MS = 10_000
-/** Such an address is on the internet: the authorities that Node trusts are trusted. */
+/** The URL is usually on the internet, so Node's default certificate authorities are used. */
 const ANY_AUTHORITY = {}
 const SAID_LENGTH_MAX = 300
 
-/** Resolves with why a notification did not arrive, or undefined. */
+/** Resolves with undefined on success, or with the reason why the delivery failed. */
 export type Deliver = (notification: Notification) => Promise<string | undefined>
 
 /**
- * Runs `command` by bash, with the notification as one line of JSON on standard input and its
- * sentence in `BATON_NEWS`.
+ * Runs `command` with bash. It gets the notification as one line of JSON on standard input, and
+ * the notification's text in `BATON_NEWS`.
  */
 export function byProgram(
   exec: Exec,
@@ -33,8 +33,8 @@ export function byProgram(
 }
 
 /**
- * Sends a POST of JSON. What is told of a failure names the host alone: the rest of such a URL is
- * often a secret.
+ * Posts the notification as JSON. An error message names only the host, because the rest of a
+ * webhook URL is often a secret.
  */
 export function byHttp({ clock, network }: Pick<Runtime, 'clock' | 'network'>, url: URL): Deliver {
   const access = { clock, network, httpsNetwork: network.secured(() => ANY_AUTHORITY) }

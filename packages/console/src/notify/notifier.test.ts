@@ -27,7 +27,7 @@ const CANNOT_FENCE = [
   event(1, 'retryScheduled', { what: 'becoming active', delayMs: 9, attempt: 1 }),
 ]
 
-/** The notifier of nn2's controller; `looks` is how the nameservice stands, look by look. */
+/** Creates the notifier of nn2's controller. `looks` holds the result of each status poll. */
 function start({ looks = [], send }) {
   const sim = new Simulation({ seed: 1 })
   const sent = []

@@ -12,18 +12,18 @@ import {
 export interface NotifierOptions {
   readonly runtime: { readonly clock: Clock; readonly logger: Logger }
   readonly nodes: NameNodeIds
-  /** Resolves with how the nameservice stands; undefined: nobody could tell. Never rejects. */
+  /** Resolves with the nameservice's status, or undefined if the poll failed. Never rejects. */
   readonly look: () => Promise<NameserviceStatus | undefined>
-  /** Resolves with why a notification did not arrive, or undefined. Never rejects. */
+  /** Resolves with undefined on success, or with the reason for the failure. Never rejects. */
   readonly send: (notification: Notification) => Promise<string | undefined>
 }
 
 const WAITING_MAX = 100
 const PAUSES_MS = [2_000, 10_000, 60_000] as const
 
-/** Sends notifications to the operator's own program or address, one after the other. Nobody waits for it. */
+/** Sends notifications one at a time in the background. The controller never waits for them. */
 export class Notifier {
-  /** For the controller, whose events are taken here. */
+  /** Register this listener with the controller. */
   readonly listener: EventListener = event => this.#step({ kind: 'event', event })
   readonly #options: NotifierOptions
   readonly #runner: CoreRunner<NotificationInput, NotificationEffect>
@@ -41,13 +41,13 @@ export class Notifier {
     })
   }
 
-  /** Notifications that wait are not sent any more. */
+  /** Stops the notifier. Queued notifications are not sent. */
   close(): void {
     this.#isClosed = true
     this.#runner.close()
   }
 
-  /** A mistake of ours in this core must not end the controller that it runs beside. */
+  /** Catches errors, because a bug in the notification core must not crash the controller. */
   #step(input: NotificationInput): void {
     if (this.#isClosed) return
     try {

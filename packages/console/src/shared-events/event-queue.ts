@@ -15,14 +15,14 @@ export interface Dropped {
 }
 
 /**
- * Events that wait to be written, the oldest first. When it is full the oldest go, and are counted:
- * after an outage the newest events say more about what is wrong than the first ones. Events that
- * are being written count as well, and go first: a write that hangs must not make it any longer.
+ * A bounded queue of events that are waiting to be written. When it is full, the oldest event is
+ * dropped and counted, because the newest events say most about a current problem. Events that are
+ * being written count toward the limit too, so a hung write cannot make the queue grow.
  */
 export class EventQueue {
   readonly #lengthMax: number
   #waiting: QueuedEvent[] = []
-  /** How many of the oldest are being written. */
+  /** How many events at the head of the queue are being written. */
   #takenCount = 0
   /** How many were dropped while they were being written. */
   #takenDroppedCount = 0
@@ -35,7 +35,7 @@ export class EventQueue {
     this.#lengthMax = lengthMax
   }
 
-  /** How many wait, with those that are being written. */
+  /** The number of queued events, including those that are being written. */
   get length(): number {
     return this.#waiting.length
   }
@@ -52,7 +52,7 @@ export class EventQueue {
     this.#takenDroppedCount += 1
   }
 
-  /** Gives up to `countMax` of the oldest, to be written now; `confirm` or `giveBack` must follow. */
+  /** Returns up to `countMax` of the oldest events. Call `confirm` or `giveBack` afterwards. */
   take(countMax: number): readonly QueuedEvent[] {
     assert(this.#takenCount + this.#takenDroppedCount === 0, 'one batch at a time')
     const taken = this.#waiting.slice(0, countMax)
@@ -60,31 +60,31 @@ export class EventQueue {
     return taken
   }
 
-  /** Removes the events that `take` gave: they are written. */
+  /** Removes the events of the last `take` after a successful write. */
   confirm(): void {
     this.#waiting.splice(0, this.#takenCount)
     const dropped = this.#dropped
     if (dropped !== undefined) {
-      // Events that were dropped in the meantime were written after all.
+      // Events that were dropped during the write did arrive, so they do not count as lost.
       const count = dropped.count - this.#takenDroppedCount
       this.#dropped = count === 0 ? undefined : { ...dropped, count }
     }
     this.#endTaking()
   }
 
-  /** Keeps the events that `take` gave, in their place: they could not be written. */
+  /** Leaves the events of the last `take` at the head of the queue after a failed write. */
   giveBack(): void {
     this.#endTaking()
   }
 
-  /** Gives the events that were dropped since the last call. */
+  /** Returns and resets the record of events that were dropped since the last call. */
   takeDropped(): Dropped | undefined {
     const dropped = this.#dropped
     this.#dropped = undefined
     return dropped
   }
 
-  /** Keeps what `takeDropped` gave, for the next call: it could not be written. */
+  /** Restores the result of `takeDropped` after a failed write. */
   giveBackDropped(dropped: Dropped): void {
     const since = this.#dropped
     this.#dropped = {

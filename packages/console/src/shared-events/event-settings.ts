@@ -1,4 +1,4 @@
-/** Keys of the events that go into Redis, one row each. */
+/** The configuration keys for writing events to Redis. */
 import { ms, row, text, whole } from '@baton/runtime/settings'
 
 export const REDIS_URL = row('baton.events.redis.url', text, undefined, {

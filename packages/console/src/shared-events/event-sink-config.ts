@@ -14,8 +14,8 @@ export interface SinkConfiguration {
 }
 
 /**
- * Makes the sink of a controller; undefined where `baton.events.redis.url` is not set. It connects
- * at the first event.
+ * Creates a controller's event sink, or returns undefined if `baton.events.redis.url` is not set.
+ * The sink connects when it gets its first event.
  */
 export function createRedisEventSink(
   conf: SinkConfiguration,
@@ -26,8 +26,8 @@ export function createRedisEventSink(
 }
 
 /**
- * Reads what all controllers of a nameservice told, the oldest first; undefined where
- * `baton.events.redis.url` is not set. Rejects where Redis does not answer.
+ * Reads the events of all controllers of a nameservice, the oldest first. Resolves with undefined
+ * if `baton.events.redis.url` is not set, and rejects if Redis does not answer.
  */
 export async function readSharedEvents(
   conf: SinkConfiguration,
@@ -38,7 +38,7 @@ export async function readSharedEvents(
   return lines?.flatMap(line => eventOf(line) ?? [])
 }
 
-/** Makes a reader that follows the events; undefined as above. It connects at the first question. */
+/** Creates a reader that connects on first use. Undefined if no Redis URL is configured. */
 export function createSharedEventReader(
   conf: SinkConfiguration,
   { clock }: Pick<Runtime, 'clock'>,
@@ -47,7 +47,7 @@ export function createSharedEventReader(
   return configured && new SharedEventReader(clock, configured.store, configured.keyPrefix)
 }
 
-/** Throws a `ConfigurationError` with all problems at once, without the URL's password. */
+/** Throws one `ConfigurationError` that lists all problems and omits the URL's password. */
 function readSinkConfiguration(
   conf: SinkConfiguration,
 ): (ValuesOf<typeof REDIS_KEYS> & { readonly store: RedisStreamStore }) | undefined {

@@ -95,7 +95,7 @@ test('what hangs in the store counts for the bound of the queue', async () => {
   store.mood = 'up'
   store.release()
   await store.until(() => store.field('sequence').at(-1) === '20')
-  // 2 was being written when it had to go from the queue, so the hole begins after it.
+  // Event 2 was dropped from the queue while it was being written, so the gap begins after it.
   expect(store.field('sequence')).toEqual(['1', '2', '0', ...range(16, 20)])
   expect(store.field('text')[2]).toContain('13 events are missing here')
   await sink.close()

@@ -5,38 +5,38 @@ import { EventQueue, type Dropped } from './event-queue.ts'
 import { toStreamEntry, type StreamEntry } from './stream-entry.ts'
 
 /*
- * Copies every event of a controller into a Redis Stream, one stream a nameservice, so that many
- * controllers leave one history.
+ * Copies every event of a controller into a Redis Stream. There is one stream per nameservice, so
+ * its controllers share one history.
  *
- * The controller must never feel it: `listener` puts the event into a bounded queue and returns,
- * nothing is awaited by the caller, and whatever Redis does (refuses, hangs, answers nonsense) ends
- * in a longer wait here. One loop writes: connect, send a batch, forget it once the server has
- * confirmed it. After any failure the connection is thrown away, since a late answer on it could
- * not be told from a new one, the batch goes back to the head of the queue, and the next try waits
- * with back-off and jitter. So an event is written at least once, in order; `source` and `sequence`
- * show a reader what came twice. What a full queue dropped is said in the stream, in its place.
+ * Redis must never slow the controller down. `listener` only adds the event to a bounded queue.
+ * One loop connects, sends a batch, and removes the batch from the queue once Redis confirms it.
+ * After any failure, the loop discards the connection, because a late reply could be mistaken for
+ * a new one. It then retries the batch with back-off and jitter.
+ *
+ * Events are therefore written in order and at least once. A reader detects duplicates by `source`
+ * and `sequence`. If the queue overflows, an `eventsDropped` entry marks the gap in the stream.
  */
 
 export interface StreamConnection {
   /** Resolves once the server confirmed every entry. */
   add(entries: readonly StreamEntry[]): Promise<void>
-  /** Closes at once; an `add` under way fails. */
+  /** Closes the connection at once. A pending `add` fails. */
   close(): void
 }
 
 export interface StreamStore {
   /** The name for logs, without credentials. */
   readonly name: string
-  /** Aborted, it leaves nothing behind that could keep the process alive. */
+  /** Aborting `signal` must release everything that could keep the process alive. */
   connect(signal: AbortSignal): Promise<StreamConnection>
 }
 
 export interface SinkOptions {
   readonly keyPrefix: string
   readonly queueLengthMax: number
-  /** How long a connect may take, and a batch. */
+  /** The timeout for connecting, and for writing one batch. */
   readonly commandTimeoutMs: number
-  /** How long `close` may wait for what is queued. */
+  /** How long `close` waits for queued events to be written. */
   readonly closeTimeoutMs: number
 }
 
@@ -45,11 +45,11 @@ type SinkRuntime = Pick<Runtime, 'clock' | 'random' | 'logger'>
 const BATCH_COUNT_MAX = 64
 const BACK_OFF_MS_MIN = 100
 const BACK_OFF_MS_MAX = 10_000
-/** 8 bytes, as hex, tell one run of one controller from every other. */
+/** The length of the random id that identifies one run of one controller. */
 const SOURCE_BYTES = 8
 
 export class RedisEventSink {
-  /** For the controller, whose events are taken here. */
+  /** Register this listener with the controller. */
   readonly listener: EventListener
   readonly #runtime: SinkRuntime
   readonly #store: StreamStore
@@ -61,9 +61,9 @@ export class RedisEventSink {
   #failureCount = 0
   #sequence = 0
   #state: 'open' | 'closing' | 'closed' = 'open'
-  /** What is still under way when `close` runs out of time ends with this. */
+  /** Aborts all pending work when `close` runs out of time. */
   readonly #giveUp = new AbortController()
-  /** Ends the wait after a failure early. */
+  /** Interrupts the back-off after a failure. */
   #waiting = new AbortController()
 
   constructor(runtime: SinkRuntime, store: StreamStore, options: SinkOptions) {
@@ -76,28 +76,28 @@ export class RedisEventSink {
     this.listener = event => this.#take(event)
   }
 
-  /** Events that a full queue lost, ever. */
+  /** The total number of events that were lost because the queue was full. */
   get droppedTotal(): number {
     return this.#queue.droppedTotal
   }
 
-  /** Events that the store has not confirmed yet. */
+  /** The number of events that the store has not confirmed yet. */
   get queuedCount(): number {
     return this.#queue.length
   }
 
-  /** Writes what is queued if the store takes it within `closeTimeoutMs`; then lets go. */
+  /** Waits up to `closeTimeoutMs` for queued events to be written, then disconnects. */
   async close(): Promise<void> {
     if (this.#state !== 'open') return
     this.#state = 'closing'
     this.#waiting.abort()
     const written = this.#writing ?? Promise.resolve()
-    // Running out of time is no error here: what is left is counted below.
+    // A timeout is not an error here. The unwritten events are logged below.
     await this.#within(this.#options.closeTimeoutMs, written).catch(() => undefined)
     this.#state = 'closed'
     this.#giveUp.abort()
     this.#waiting.abort()
-    // At once: all that the loop could wait for has just ended.
+    // This resolves at once, because everything that the loop could wait for was just aborted.
     await written
     this.#disconnect()
     if (this.queuedCount === 0) return
@@ -120,11 +120,12 @@ export class RedisEventSink {
       if (this.#state !== 'open') break
       await this.#backOff()
     }
-    // In the same turn as the last look at the queue: an event that comes next starts a new loop.
+    // No `await` may come between the last check of the queue and this line, or an event could be
+    // queued without starting a new loop.
     this.#writing = undefined
   }
 
-  /** Resolves with false where that failed: the connection is gone, and the batch back in the queue. */
+  /** Resolves with false on failure. The connection is then closed, and the batch stays queued. */
   async #writeBatch(): Promise<boolean> {
     const { commandTimeoutMs } = this.#options
     const dropped = this.#queue.takeDropped()
@@ -153,7 +154,7 @@ export class RedisEventSink {
       return await this.#within(this.#options.commandTimeoutMs, connecting)
     } catch (error) {
       giveUp.abort()
-      // One that comes after we gave up would stay open for nobody; a failure was told above.
+      // Close a connection that arrives after the timeout. The caller reports the failure.
       connecting.then(
         late => late.close(),
         () => undefined,
@@ -172,7 +173,7 @@ export class RedisEventSink {
     return toStreamEntry(event, { keyPrefix, source: this.#source, sequence })
   }
 
-  /** Has sequence 0, since it comes from the sink itself and is no event of the controller. */
+  /** The entry has sequence 0, because it comes from the sink and not from the controller. */
   #droppedEntry({ last, count }: Dropped): StreamEntry {
     const { at, nameserviceId, namenodeId } = last
     const cause = 'the event store could not be written for too long'
@@ -187,12 +188,12 @@ export class RedisEventSink {
     this.#failureCount = 0
   }
 
-  /** Logs one line for an outage: the log must not grow with its length. */
+  /** Logs only the first failure of an outage, so that a long outage does not fill the log. */
   #failed(error: unknown): void {
     this.#failureCount += 1
-    // After the end `close` has said what was not written.
+    // Once the sink is closed, `close` reports the unwritten events.
     if (this.#failureCount > 1 || this.#state === 'closed') return
-    // The message only: the error object of a client may hold the command with its password.
+    // Log only the message, because the error object may contain a command with the password.
     const reason = error instanceof Error ? error.message : 'unknown error'
     this.#runtime.logger.warn(
       { store: this.#store.name },
@@ -209,7 +210,7 @@ export class RedisEventSink {
     return sleep(this.#runtime.clock, waitMs, this.#waiting.signal)
   }
 
-  /** Rejects after `limitMs`, and at once when the sink gives up. */
+  /** Waits for `work`. Rejects after `limitMs`, or at once when the sink is closed. */
   async #within<T>(limitMs: number, work: Promise<T>): Promise<T> {
     const { signal } = this.#giveUp
     let cancel: Cancel = () => undefined

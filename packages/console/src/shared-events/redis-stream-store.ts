@@ -3,17 +3,16 @@ import type { StreamConnection, StreamStore } from './redis-event-sink.ts'
 import type { StreamEntry } from './stream-entry.ts'
 
 /*
- * Redis Streams through ioredis, with everything clever switched off: no reconnecting, no queue of
- * its own, no retry of a command. The sink does these, so that there is one place that decides and
- * one bound on memory.
+ * Accesses Redis Streams through ioredis, with its reconnecting, offline queue and retries turned
+ * off. The sink does all of that itself, so there is one retry policy and one limit on memory.
  */
 
 const DISCONNECT_TIMEOUT_MS = 50
 
 export interface RedisStreamOptions {
-  /** `redis://` or `rediss://`, may hold user and password; never shown. */
+  /** A `redis://` or `rediss://` URL. It may contain a password, so it is never printed. */
   readonly url: string
-  /** Entries kept a stream; Redis trims when it is cheap, so some more may be there. */
+  /** The number of entries to keep per stream. Redis trims lazily, so there may be more. */
   readonly streamLengthMax: number
   readonly timeoutMs: number
 }
@@ -22,7 +21,7 @@ export class RedisStreamStore implements StreamStore {
   readonly name: string
   readonly #options: RedisStreamOptions
 
-  /** Throws `RangeError` where the URL is none; the message leaves it out. */
+  /** Throws `RangeError` for an invalid URL. The message does not contain the URL. */
   constructor(options: RedisStreamOptions) {
     this.name = nameOf(options.url)
     this.#options = options
@@ -36,7 +35,7 @@ export class RedisStreamStore implements StreamStore {
     }
   }
 
-  /** Reads one field of every entry, the oldest first; nothing where there is no such stream. */
+  /** Reads one field of every entry, the oldest first. A missing stream counts as empty. */
   async read(key: string, field: string): Promise<readonly string[]> {
     const redis = await this.open()
     try {
@@ -49,14 +48,14 @@ export class RedisStreamStore implements StreamStore {
     }
   }
 
-  /** Opens a plain connection: whoever asks for it closes it. */
+  /** Opens an ioredis connection. The caller must close it. */
   async open(signal: AbortSignal = new AbortController().signal): Promise<Redis> {
     const { url, timeoutMs } = this.#options
     const redis = new Redis(url, {
       lazyConnect: true,
       connectTimeout: timeoutMs,
       commandTimeout: timeoutMs,
-      // A server that hangs answers no FIN, and the process must not stay alive waiting for it.
+      // A hung server does not answer a FIN, and waiting for it would keep the process alive.
       disconnectTimeout: DISCONNECT_TIMEOUT_MS,
       enableOfflineQueue: false,
       enableReadyCheck: false,
@@ -64,7 +63,7 @@ export class RedisStreamStore implements StreamStore {
       maxRetriesPerRequest: 0,
       retryStrategy: () => null,
     })
-    // The cause of a failed connect comes here; the promise says no more than "closed".
+    // Only this event has the cause of a failed connect. The promise just rejects with "closed".
     let cause: Error | undefined
     redis.on('error', (error: Error) => {
       cause = error
@@ -73,7 +72,7 @@ export class RedisStreamStore implements StreamStore {
     signal.addEventListener('abort', onAbort)
     try {
       await redis.connect()
-      // ioredis calls itself connected before the password was checked.
+      // ioredis reports a connection before the password is checked, so test it with a command.
       await redis.ping()
     } catch (error) {
       redis.disconnect()
@@ -85,7 +84,7 @@ export class RedisStreamStore implements StreamStore {
   }
 }
 
-/** Sends all commands in one write, and waits for every answer; rejects with the first failure. */
+/** Pipelines all entries and waits for every reply. Rejects with the first failure. */
 async function addAll(
   redis: Redis,
   entries: readonly StreamEntry[],
@@ -99,13 +98,13 @@ async function addAll(
   }
 }
 
-/** `words`: a name, its value, the next name, and so on. */
+/** Finds a field's value in `words`, in which names and values alternate. */
 export function fieldOf(words: readonly string[], field: string): string | undefined {
   const at = words.findIndex((word, index) => index % 2 === 0 && word === field)
   return at < 0 ? undefined : words[at + 1]
 }
 
-/** The same error without the command and its arguments, which ioredis hangs on it. */
+/** Copies an error without the command and arguments that ioredis attaches, such as a password. */
 export function plainError(error: unknown): Error {
   return new Error(error instanceof Error ? error.message : 'the connection failed')
 }

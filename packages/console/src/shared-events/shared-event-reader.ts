@@ -4,11 +4,11 @@ import type { ControllerEvent } from '@baton/zkfc'
 import type { Redis } from 'ioredis'
 import { fieldOf, plainError, type RedisStreamStore } from './redis-stream-store.ts'
 
-/** Kept of each nameservice: the events of many failovers, or of some hours in which every try fails. */
+/** The limit per nameservice. It covers many failovers, or some hours of failing retries. */
 const EVENTS_MAX = 5_000
-/** How many entries are asked for at a time. */
+/** How many entries one request reads. */
 const PAGE_LENGTH = 1_000
-/** Redis may hold many other keys, which all have to be gone through. */
+/** New streams are searched for rarely, because SCAN has to walk all keys in Redis. */
 const FIND_EVERY_MS = 60_000
 
 interface Stream {
@@ -18,8 +18,8 @@ interface Stream {
 }
 
 /**
- * Follows what the controllers of all nameservices tell, those of other clusters too: at first the
- * newest, then with one question what is new in any.
+ * Follows the event streams of all nameservices in Redis, including those of other clusters. It
+ * first reads the newest events of each stream, and then polls all streams with one XREAD.
  */
 export class SharedEventReader {
   readonly #clock: Pick<Clock, 'now'>
@@ -35,13 +35,13 @@ export class SharedEventReader {
     this.#keyPrefix = keyPrefix
   }
 
-  /** All events that were read by now, by nameservice, the oldest first. */
+  /** The events read so far, by nameservice, the oldest first. */
   get events(): ReadonlyMap<string, readonly ControllerEvent[]> {
     const { length } = this.#keyPrefix
     return new Map([...this.#streams].map(([key, { events }]) => [key.slice(length), events]))
   }
 
-  /** Rejects where Redis does not answer; the next call connects anew. */
+  /** Reads new events. Rejects if Redis does not answer; the next call then reconnects. */
   async follow(): Promise<void> {
     try {
       this.#redis ??= await this.#store.open()

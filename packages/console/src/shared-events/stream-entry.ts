@@ -1,7 +1,7 @@
 import { describeEvent } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 
-/** One entry of a stream: its key, and fields with their values in order. */
+/** One stream entry: the key of its stream, and its fields in order. */
 export interface StreamEntry {
   readonly key: string
   readonly fields: readonly (readonly [name: string, value: string])[]
@@ -10,9 +10,9 @@ export interface StreamEntry {
 const JSON_LENGTH_MAX = 16 * 1024
 
 /**
- * `source` and `sequence` together name an event for good: after a lost answer an entry is written
- * again, and a reader drops the second. An event too long for an entry (a thread dump) leaves its
- * JSON out and keeps the text.
+ * Converts an event to a stream entry. `source` and `sequence` identify the event, so a reader can
+ * drop an entry that was written twice after a lost reply. For a very large event, such as a thread
+ * dump, the entry has only the text and not the JSON.
  */
 export function toStreamEntry(
   event: ControllerEvent,

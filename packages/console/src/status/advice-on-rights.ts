@@ -3,13 +3,13 @@ import type { Configuration, LogIn } from '@baton/hadoop'
 export interface Asker {
   readonly conf: Configuration
   readonly user: string
-  /** undefined: Kerberos is off. */
+  /** Undefined if Kerberos is off. */
   readonly logIn?: LogIn | undefined
 }
 
 /**
- * What to do where the rights of whoever asks do not suffice. With Kerberos they are those of the
- * ticket, whoever the user is.
+ * Returns the remedy for a user who lacks the permission for a query. With Kerberos, permissions
+ * depend on the ticket and not on the operating system's user.
  */
 export function adviceOnRights({ conf, logIn, user }: Asker): string {
   if (logIn === undefined) {

@@ -4,7 +4,7 @@ import { HttpError } from '@baton/runtime'
 import type { ControllerAnswer } from '@baton/zkfc'
 import { ANSWER_WITHIN_MS, NO_ANSWER, REFUSED, type Answer } from '../core/status/facts.ts'
 
-/** For each call. */
+/** The timeouts of each RPC. */
 export const CALL_LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }
 
 const IPC_WORDS: Readonly<Record<IpcErrorCode, string>> = {
@@ -21,7 +21,7 @@ const IPC_WORDS: Readonly<Record<IpcErrorCode, string>> = {
   tooLarge: 'another program answers there',
 }
 
-/** What asking a part came to. Rethrows our own mistakes. */
+/** Turns the result or error of a query into an `Answer`. Unexpected errors are rethrown. */
 export async function answerOf<T>(asked: Promise<T>): Promise<Answer<T>> {
   try {
     return { kind: 'told', value: await asked }
@@ -32,7 +32,7 @@ export async function answerOf<T>(asked: Promise<T>): Promise<Answer<T>> {
     if (error instanceof NotInAnswer || error instanceof ProtocolError) {
       return { kind: 'withheld', why: error.message }
     }
-    // A NameNode is asked by RPC, too, which tells whether it lives.
+    // This does not count as silence, because the RPC query decides whether a NameNode is running.
     if (error instanceof HttpError) {
       return { kind: 'withheld', why: 'its web port does not answer' }
     }
@@ -42,8 +42,8 @@ export async function answerOf<T>(asked: Promise<T>): Promise<Answer<T>> {
 }
 
 /**
- * What asking a controller came to. null: it lives, and does not say. So does Hadoop's own, whose
- * protocol has only calls that move the role, and one with Kerberos that lets nobody in.
+ * Turns a controller's reply into an `Answer`. The value is null if the controller is running but
+ * gives no report: Hadoop's controller has no such call, and Kerberos may have refused the login.
  */
 export async function answerOfController<T>(
   asked: Promise<ControllerAnswer<T>>,
@@ -59,12 +59,12 @@ function answerOfCall({ code, message }: IpcError): Answer<never> {
   return { kind: 'silent', why: IPC_WORDS[code] }
 }
 
-/** A part answered, and does not do its work. */
+/** A component answered that it is out of service. */
 export class NotWorking extends Error {
   override readonly name = 'NotWorking'
 }
 
-/** A part answered, and what was asked is not in the answer. */
+/** A component answered, but the reply lacks the requested information. */
 export class NotInAnswer extends Error {
   override readonly name = 'NotInAnswer'
 }

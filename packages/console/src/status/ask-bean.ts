@@ -5,8 +5,8 @@ import { NotInAnswer } from './answer-of.ts'
 const LIMITS = { withinMs: ANSWER_WITHIN_MS, bytesMax: 1024 * 1024 }
 
 /**
- * Figures of a Hadoop server, from `/jmx` at its web port, `scheme://host:port`. `query`: `qry=<bean>`, or
- * `get=<bean>::<attribute>` where the whole bean is long.
+ * Reads a JMX bean from `/jmx` of a Hadoop server. `web` is `scheme://host:port`. `query` is
+ * `qry=<bean>`, or `get=<bean>::<attribute>` for one attribute of a large bean.
  */
 export async function askBean(
   access: HttpAccess,

@@ -10,7 +10,7 @@ const UNREACHED: Readonly<Record<string, string>> = {
   ENOTFOUND: 'its host name does not resolve',
 }
 
-/** Asks by the word `srvr`, which servers of all releases answer unless told not to. */
+/** Queries a server with the four-letter word `srvr`, which all releases allow by default. */
 export async function askCoordinationServer(
   runtime: Pick<Runtime, 'network' | 'clock'>,
   address: Address,

@@ -1,6 +1,6 @@
 /**
- * What JournalNodes hold, by their protocol for NameNodes. Not by `/jmx`: figures of Java's are up to
- * ten seconds old there, and one would seem to lack edits that it has.
+ * Queries the JournalNodes through QJournalProtocol. `/jmx` is not used, because Hadoop's values
+ * there are up to ten seconds old, and a JournalNode would seem to lack edits that it has.
  */
 import { QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import { wholeManifest, type JournalPeers } from '@baton/journal'
@@ -16,7 +16,7 @@ export interface JournalTools {
 
 const NOT_FORMATTED = 'org.apache.hadoop.hdfs.qjournal.protocol.JournalNotFormattedException'
 const FORBIDDEN = /AccessControl|Authorization/
-/** Within this time an edit reaches every JournalNode that is written to. */
+/** An edit reaches all working JournalNodes within this time. */
 const CATCH_UP_MS = 500
 
 export async function askJournalNodes(
@@ -28,7 +28,7 @@ export async function askJournalNodes(
   const isLess = ({ answer }: JournalNodeFacts): boolean =>
     (told(answer)?.lastTxid ?? newest) < newest
   if (!first.some(isLess)) return first
-  // They were not all asked at the same moment: those with less are asked again.
+  // The replies are from slightly different times, so query the lagging JournalNodes again.
   await sleep(tools.clock, CATCH_UP_MS)
   return Promise.all(
     first.map(async (one, at): Promise<JournalNodeFacts> => {
@@ -55,7 +55,7 @@ async function askOne(
 function blankOrOutOfUse(error: unknown): null {
   const { className = '', shortMessage = '' } = error instanceof RemoteException ? error : {}
   if (className === NOT_FORMATTED) return null
-  // As when its disk fails: it answers, and takes no edits.
+  // The JournalNode answers but accepts no edits, for example because its disk has failed.
   if (className !== '' && !FORBIDDEN.test(className)) throw new NotWorking(shortMessage)
   throw error
 }

@@ -1,4 +1,4 @@
-/** What a NameNode says of itself: by HAServiceProtocol, and at its web port. */
+/** Queries a NameNode through HAServiceProtocol and its web port. */
 import { HAServiceProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import type { HttpAccess } from '@baton/runtime'
 import type { HaServiceTarget } from '@baton/zkfc'
@@ -14,7 +14,7 @@ export interface NameNodeTools {
 }
 
 const UNHEALTHY = 'org.apache.hadoop.ha.HealthCheckFailedException'
-/** One attribute at a time: the whole bean names every DataNode. */
+/** Attributes are read one at a time, because the whole bean lists every DataNode. */
 const INFO = 'get=Hadoop:service=NameNode,name=NameNodeInfo::'
 
 export async function askNameNode(
@@ -50,7 +50,7 @@ async function askHealth({ client }: NameNodeTools, target: HaServiceTarget): Pr
   }
 }
 
-/** The last txid that the NameNode wrote, or applied where it is standby. */
+/** Returns the last txid that the NameNode has written or, as a standby, applied. */
 async function askLastTxid(tools: NameNodeTools, target: HaServiceTarget): Promise<number> {
   const text = await askInfo(tools, target, 'JournalTransactionInfo')
   const txid = Number(/"LastAppliedOrWrittenTxId":"?(\d+)/.exec(text)?.[1] ?? Number.NaN)
@@ -59,8 +59,8 @@ async function askLastTxid(tools: NameNodeTools, target: HaServiceTarget): Promi
 }
 
 /**
- * Whether an active NameNode is saving its namespace; undefined: its web port does not say. Its edit log
- * has no open segment meanwhile (Hadoop 3.5 `FSImage.saveNamespace`).
+ * Returns whether an active NameNode is saving its namespace, or undefined if the query fails.
+ * During a save, the edit log has no open segment (Hadoop 3.5 `FSImage.saveNamespace`).
  */
 export async function askIsSaving(
   tools: NameNodeTools,

@@ -1,6 +1,6 @@
 import type { Clock } from '@baton/runtime'
 
-/** For what takes long to find out: until `everyMs` have passed, who asks gets what was found last. */
+/** Wraps an expensive function so that its result is reused for `everyMs`. */
 export function atMostEvery<T>(clock: Pick<Clock, 'now'>, everyMs: number, find: () => T): () => T {
   let last: { readonly found: T; readonly atMs: number } | undefined
   return () => {

@@ -1,22 +1,22 @@
-/** How `ha.zookeeper.quorum` differs from a list of servers that was changed without restarts. */
+/** Compares `ha.zookeeper.quorum` with the ensemble's members after a dynamic reconfiguration. */
 import { formatAddress, NetworkError, type Address, type Network } from '@baton/runtime'
 
-/** The port of a member whose line does not say where its clients connect. */
+/** Stands for the client port of a member whose `server.N` line has none. It matches any port. */
 export const ANY_PORT = 0
 
 export interface ChangedEnsemble {
-  /** Configured, and no members any more. */
+  /** Servers that are configured but are no longer members. */
   readonly removed: readonly Address[]
   /** Members that are not configured. */
   readonly added: readonly Address[]
 }
 
 interface Place extends Address {
-  /** One host may be spelt in several ways. */
+  /** The host name and its IP addresses, because one host may be spelled in several ways. */
   readonly names: readonly string[]
 }
 
-/** `members`: empty where the list was never changed. */
+/** `members` is empty if the ensemble was never reconfigured. */
 export async function changedEnsemble(
   network: Pick<Network, 'resolve'>,
   configured: readonly Address[],

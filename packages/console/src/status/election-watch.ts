@@ -11,7 +11,7 @@ import { ANY_PORT } from './changed-ensemble.ts'
 const LIMITS = { timeoutMs: ANSWER_WITHIN_MS }
 const CLOSE_WITHIN_MS = 500
 
-/** Reads the znodes of an election, all in one session. */
+/** Reads the election's znodes. All queries share one ZooKeeper session. */
 export class ElectionWatch {
   readonly #open: () => ZooKeeper
   readonly #clock: Runtime['clock']
@@ -35,7 +35,7 @@ export class ElectionWatch {
   }
 
   ask(): Promise<Answer<ElectionFacts>> {
-    // There may be a ticket by now.
+    // Log in again, because the user may have obtained a Kerberos ticket since the last attempt.
     if (this.#zookeeper.state === 'authFailed') this.#zookeeper = this.#open()
     return answerOf(this.#ask())
   }
@@ -57,7 +57,7 @@ export class ElectionWatch {
     }
   }
 
-  /** ZooKeeper before 3.5 has no such list. */
+  /** Reads the members from `/zookeeper/config`, which does not exist before ZooKeeper 3.5. */
   async #servers(): Promise<readonly Address[]> {
     const found = await orAbsent(this.#zookeeper.getConfig(LIMITS))
     return membersIn(String(found?.data ?? ''), this.#isSecured)
@@ -73,7 +73,10 @@ export class ElectionWatch {
   }
 }
 
-/** A server may have its port in `clientPort` and not in its line, and no line has the port for TLS. */
+/**
+ * Parses the members' client addresses. A port is unknown if the server sets it in `clientPort`,
+ * or if clients use TLS, because `server.N` lines never contain the secure port.
+ */
 export function membersIn(config: string, isSecured: boolean): readonly Address[] {
   const members = changedServers(config.replace(/^server\.\d+=[^;\n]*$/gm, `$&;${ANY_PORT}`))
   return isSecured ? members.map(({ host }) => ({ host, port: ANY_PORT })) : members

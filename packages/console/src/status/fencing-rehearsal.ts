@@ -6,25 +6,25 @@ import type { FencingFacts } from '../core/status/facts.ts'
 import { spareOf } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
 
-/** How long a rehearsal may take: a login by ssh is part of it. */
+/** The time limit of a rehearsal, which includes an ssh login. */
 const WITHIN_MS = 5_000
 const EVERY_MS = 60_000
-/** The operator's own Java class, which Hadoop's controllers load. */
+/** Matches a custom fencing class, which only Hadoop's controllers can load. */
 const JAVA_CLASS = /^\s*[\w$]+(?:\.[\w$]+)+\s*(?:\(|$)/m
 
 export interface FencingRehearsalOptions {
   readonly runtime: Runtime
   readonly environment: Readonly<Record<string, string | undefined>>
   /**
-   * Whether a controller of this host would have to fence that NameNode: another host may lack keys
-   * and scripts.
+   * True if a controller on this host would have to fence the target. Other hosts may lack the ssh
+   * keys and scripts, so a rehearsal there would prove nothing.
    */
   readonly isOurs: boolean
 }
 
 type Rehearsed = Omit<FencingFacts, 'mistakes' | 'methods'>
 
-/** Finds out once a minute whether a NameNode could be fenced, without harm to it. */
+/** Tests at most once a minute whether a NameNode could be fenced, without harming it. */
 export class FencingRehearsal {
   readonly #target: HaServiceTarget
   readonly #options: FencingRehearsalOptions
@@ -53,7 +53,7 @@ export class FencingRehearsal {
     }
   }
 
-  /** `whyNot`: what makes a rehearsal pointless now; the configuration is judged all the same. */
+  /** If `whyNot` gives a reason to skip the rehearsal, only the configuration is checked. */
   async ask(whyNot: string | undefined): Promise<FencingFacts> {
     const known = { mistakes: this.#mistakes, methods: this.#fencer?.methodNames ?? [] }
     const { isOurs } = this.#options

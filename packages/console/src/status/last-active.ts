@@ -1,4 +1,4 @@
-/** Who was active last, and until when: by what controllers told, and by what this host's have kept. */
+/** Finds the last active NameNode from the controllers' events and this host's state files. */
 import { DiskError, type Runtime } from '@baton/runtime'
 import { holderOf, mergeEvents, readEventFiles, readHeartbeats, roleChanges } from '@baton/zkfc'
 import type { ControllerEvent, HeartbeatRecord } from '@baton/zkfc'
@@ -6,14 +6,14 @@ import { activePeriodsOf } from '../web/active-periods.ts'
 import { atMostEvery } from './at-most-every.ts'
 import type { LastActive } from '../core/status/facts.ts'
 
-/** The files hold much to read, and change little while nobody is active. */
+/** The result is cached, because the files are large and change little during an outage. */
 const ASKED_EVERY_MS = 5_000
 
 export interface LastActiveOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk'>
   readonly nameservice: string
   readonly nodes: readonly string[]
-  /** Of controllers on this host. */
+  /** The state directories of the controllers on this host. */
   readonly directories: readonly string[]
   readonly askEvents: (namenodeId: string) => Promise<readonly ControllerEvent[]>
 }
@@ -37,7 +37,7 @@ export function lastActiveReader(
   })
 }
 
-/** `events`: in any order, some of them twice. */
+/** `events` may be in any order and may contain duplicates. */
 export function lastActiveOf(
   events: readonly ControllerEvent[],
   heartbeats: readonly HeartbeatRecord[],
@@ -50,7 +50,7 @@ export function lastActiveOf(
   const last = activePeriodsOf(roleChanges(all, nodes)).at(-1)
   if (last !== undefined) {
     const { namenode: namenodeId, fromMs, untilMs } = last
-    // Where it was killed with its controller, nobody told its end.
+    // If the controller died with its NameNode, no event records the end. Use its last event.
     const lastEvent = all.findLast(event => event.namenodeId === namenodeId)
     seen.push({ namenodeId, untilMs: untilMs ?? lastEvent?.at ?? fromMs ?? 0 })
   }
@@ -61,7 +61,10 @@ export function lastActiveOf(
 
 const TELLS_HOLDER: ReadonlySet<string> = new Set(['lockHeldByOther', 'lockAcquired', 'lockLost'])
 
-/** Whose lock a controller of this host watched as long as it lived, where that was told last of all. */
+/**
+ * If the last lock event shows a local controller waiting for another's lock, the holder counts
+ * as active until the local controller's last heartbeat.
+ */
 function watchedOf(
   events: readonly ControllerEvent[],
   heartbeats: readonly HeartbeatRecord[],

@@ -1,14 +1,14 @@
 import type { Clock } from '@baton/runtime'
 import type { Answer } from '../core/status/facts.ts'
 
-/** So long is waited for a part that took long in the last look. */
+/** How long a poll waits for a new answer before it uses the previous one. */
 const SHORT_MS = 300
-/** Older answers say nothing about now. */
+/** An answer older than this is never reused. */
 const LAST_AGE_MS_MAX = 5_000
 
 /**
- * Looks that follow each other do not wait again for a part that hangs: else the others would be shown
- * late just when a host is lost. Its last answer stands in until a new one has come.
+ * Lets repeated polls reuse the last answer of a component that is slow to reply. Otherwise a lost
+ * host would delay the status of all other components just when it matters most.
  */
 export class LastAnswers {
   readonly #clock: Pick<Clock, 'now' | 'after'>
@@ -19,8 +19,8 @@ export class LastAnswers {
   }
 
   /**
-   * What `asked` comes to, or the last answer where that takes long and `mayStandIn` takes it for good
-   * enough. `key` names the question.
+   * Resolves with the result of `asked`. If that is slow and `mayStandIn` accepts the previous
+   * answer for `key`, it resolves with the previous answer instead.
    */
   async orLast<T>(key: string, asked: Promise<T>, mayStandIn: (last: T) => boolean): Promise<T> {
     const last = this.#last.get(key)
@@ -36,7 +36,7 @@ export class LastAnswers {
     return Promise.race([newest, short])
   }
 
-  /** The same, where only silence stands in: what a part told may have changed since. */
+  /** Like `orLast`, but reuses only a failure, because a successful answer may be outdated. */
   orLastSilence<T>(key: string, asked: Promise<Answer<T>>): Promise<Answer<T>> {
     return this.orLast(key, asked, ({ kind }) => kind !== 'told')
   }

@@ -50,14 +50,14 @@ export interface NameserviceWatchOptions {
   readonly nameservice: string
   /** The user name that the servers see. */
   readonly user: string
-  /** Where Kerberos is on: `user` is then for messages alone. */
+  /** Present if Kerberos is on. `user` is then used only in messages. */
   readonly logIn?: LogIn | undefined
   readonly webTicket?: GetWebTicket | undefined
   /** The environment of the fencing methods. */
   readonly environment: Readonly<Record<string, string | undefined>>
-  /** IP literals of this machine. */
+  /** The IP addresses of this host. */
   readonly localAddresses: readonly string[]
-  /** What starts a NameNode; absent: Hadoop's own script. */
+  /** Returns the command that starts a NameNode. The default is Hadoop's own script. */
   readonly startCommand?: ((namenodeId: string) => string) | undefined
 }
 
@@ -68,7 +68,7 @@ interface Part {
   readonly fencing: FencingRehearsal
 }
 
-/** Asks every part of one nameservice, all at once, as often as `look` is called. */
+/** Queries all components of one nameservice in parallel each time `look` is called. */
 export class NameserviceWatch {
   readonly #options: NameserviceWatchOptions
   readonly #tools: NameNodeTools
@@ -104,7 +104,7 @@ export class NameserviceWatch {
     })
   }
 
-  /** Connects to nobody yet. Rejects with `ConfigurationError`. */
+  /** Reads the configuration without connecting. Rejects with `ConfigurationError`. */
   static async create(options: NameserviceWatchOptions): Promise<NameserviceWatch> {
     const { conf, nameservice, runtime } = options
     const ids = getNameNodeIds(conf, nameservice)
@@ -135,7 +135,7 @@ export class NameserviceWatch {
     const [nameNodes, coordination, journalNodes] = await Promise.all([
       this.#askNameNodes(),
       this.#askCoordination(),
-      // Those that seem to be behind are asked twice.
+      // This can be slow, because JournalNodes that seem to lag are queried twice.
       this.#journal &&
         lastAnswers.orLast(
           'journal',
@@ -158,7 +158,7 @@ export class NameserviceWatch {
     return this.#parts.map(({ target }) => target.ref.namenodeId)
   }
 
-  /** Asks the controller of a NameNode for its events; undefined where it does not tell them. */
+  /** Fetches events from a NameNode's controller. Resolves with undefined if that fails. */
   async askEvents(namenodeId: string, request: EventsRequest): Promise<EventsPage | undefined> {
     const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
     if (part === undefined || this.#coordination === undefined) return undefined
@@ -166,7 +166,7 @@ export class NameserviceWatch {
     return answer.kind === 'told' ? answer.value : undefined
   }
 
-  /** Whether that active NameNode is saving its namespace; undefined where it does not say. */
+  /** Returns whether an active NameNode is saving its namespace, or undefined if unknown. */
   async askIsSaving(namenodeId: string): Promise<boolean | undefined> {
     const part = this.#parts.find(({ target }) => target.ref.namenodeId === namenodeId)
     return part && askIsSaving(this.#tools, part.target)
@@ -207,13 +207,13 @@ export class NameserviceWatch {
     const first = await Promise.all(this.#parts.map(part => this.#askNameNode(part)))
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
     const found = active.length < 2 ? first : await this.#askActiveAgain(first, active)
-    // NameNodes tell their health to the superuser alone, which controllers are.
+    // Only the superuser may check health, so an answer means that this is the controllers' user.
     const isControllers = found.some(({ health }) => health.kind === 'told')
     return Promise.all(
       this.#parts.map(async ({ fencing }, at) => {
         const node = found[at]
         assert(node !== undefined, 'each was asked')
-        // On a host that is down a rehearsal would only take its time.
+        // A rehearsal against a host that is down would only wait for its timeout.
         const silence = node.status.kind === 'silent' ? 'it does not answer' : undefined
         const isRehearsed = proofsOf(found, node.id).length > 0
         const whyNot = isRehearsed ? 'the controllers rehearse it' : silence
@@ -250,8 +250,9 @@ export class NameserviceWatch {
   }
 
   /**
-   * Two answers of one look may be from before and after a failover. So they are asked one after
-   * the other, the first once more at the end: only if all are active still, two are at once.
+   * Two "active" answers may be from before and after a failover. So this queries those NameNodes
+   * one after the other, and the first one again at the end. If all still report active, they
+   * really were active at the same time.
    */
   async #askActiveAgain(
     found: readonly Asked[],
@@ -272,7 +273,7 @@ function isActive({ status }: Asked): boolean {
   return status.kind === 'told' && status.value.state === 'active'
 }
 
-/** The coordination service, where controllers meet. */
+/** Access to the coordination service that the controllers use. */
 interface Coordination {
   readonly servers: readonly Address[]
   readonly chroot: string
@@ -282,7 +283,7 @@ interface Coordination {
   close(): Promise<void>
 }
 
-/** Resolves with undefined where nobody needs HTTPS, or whoever asks may not read the key stores. */
+/** Resolves with undefined if plain HTTP is available, or if the key stores cannot be read. */
 async function httpsNetworkOf({
   conf,
   runtime,
@@ -303,7 +304,7 @@ async function coordinationOf(
   const own = target?.conf ?? conf
   const read = (from: Configuration) => readZkfcConfig(from, nameservice, runtime)
   try {
-    // Not everybody may read a file with a password, and without one most can be told.
+    // This user may not be allowed to read the password file. Most znodes are readable without it.
     const config = await read(own).catch((error: unknown) => {
       const isForbidden = error instanceof ConfigurationError && /EACCES/.test(error.message)
       if (isForbidden) return read(own.with([['ha.zookeeper.auth', '']]))
@@ -355,7 +356,7 @@ async function partsOf(
 ): Promise<readonly Part[]> {
   const isLocal = await Promise.all(
     targets.map(async ({ address }) => {
-      const ips = await runtime.network.resolve(address.host).catch(() => []) // then it is not here
+      const ips = await runtime.network.resolve(address.host).catch(() => []) // treated as remote
       return ips.some(ip => localAddresses.includes(ip) || isLoopbackOrAny(ip))
     }),
   )

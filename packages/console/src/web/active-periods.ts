@@ -1,19 +1,19 @@
 import type { RoleChange } from '@baton/zkfc'
 
-/** How many are kept of each nameservice. */
+/** How many periods are kept per nameservice. */
 const PERIODS_MAX = 200
 
-/** A time in which one NameNode was active. Wall times, ms since 1970. */
+/** A period in which one NameNode was active. Times are in ms since 1970. */
 export interface ActivePeriod {
   readonly nameservice: string
   readonly namenode: string
-  /** null: before the first event that is known. */
+  /** Null if the period began before the first known event. */
   readonly fromMs: number | null
-  /** null: it was active when the last event was told. */
+  /** Null if the NameNode was still active at the last known event. */
   readonly untilMs: number | null
 }
 
-/** Who was active when, by the changes of the role; both have the oldest first. */
+/** Turns role changes into active periods. Both lists are sorted with the oldest first. */
 export function activePeriodsOf(changes: readonly RoleChange[]): readonly ActivePeriod[] {
   const byNameservice = new Map<string, ActivePeriod[]>()
   for (const change of changes) {
@@ -24,7 +24,7 @@ export function activePeriodsOf(changes: readonly RoleChange[]): readonly Active
   return [...byNameservice.values()].flatMap(periods => periods.slice(-PERIODS_MAX))
 }
 
-/** Ends the last one, and begins that of the new active. */
+/** Closes the last period, and opens one for the new active NameNode. */
 function follow(periods: ActivePeriod[], change: RoleChange): void {
   const { nameserviceId: nameservice, at, from, to, endedAt = at, withoutActive, events } = change
   const { lastActiveAt = at } = change

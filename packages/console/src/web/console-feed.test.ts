@@ -2,7 +2,7 @@ import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { ConsoleFeed } from './console-feed.ts'
 
-/** Runs `body` with a feed whose looks take `lookMs`, and counts them. */
+/** Runs `body` with a feed whose polls take `lookMs`, and records each poll. */
 async function withFeed(lookMs, body, stateIn = _ => 'active') {
   const sim = new Simulation({ seed: 'feed' })
   let isDone = false

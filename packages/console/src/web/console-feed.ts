@@ -3,31 +3,31 @@ import type { NameserviceStatus } from '../status/index.ts'
 import type { ConsoleHistory } from './failovers.ts'
 
 const LOOK_EVERY_MS = 1_000
-/** While a role moves, and for some time after: so that its end is shown as soon as it is there. */
+/** The poll interval during and shortly after a failover, so that its end is shown at once. */
 const LOOK_SOON_MS = 250
 const MOVING_MS = 5_000
-/** A part that hangs takes a look 2 s: the next one begins all the same. */
+/** Polls may overlap, because a hung component makes a poll take 2 s. */
 const LOOKS_MAX = 3
 
 export type Message = 'status' | 'history'
 
-/** Somebody who is shown everything anew as it changes. */
+/** A client that receives every update. */
 export interface Viewer {
-  /** Whether the viewer has not taken all yet that it was given: it gets the newest once it has. */
+  /** True if the viewer has not consumed the previous updates. It later gets only the newest. */
   readonly isBehind: boolean
-  /** `text`: JSON in one line. */
+  /** Sends an update. `text` is one line of JSON. */
   show(message: Message, text: string): void
 }
 
 export interface ConsoleSource {
   look(): Promise<readonly NameserviceStatus[]>
-  /** Resolves with undefined where no controller has told anything since the last history. */
+  /** Resolves with undefined if there are no new events since the last call. */
   history(): Promise<ConsoleHistory | undefined>
 }
 
 /**
- * Looks once a second while somebody watches, and shows each what was found: a hundred viewers cost
- * the cluster as much as one, and none, or only such as take nothing, cost it nothing.
+ * Polls the cluster once a second and sends the result to all viewers, so a hundred viewers cause
+ * the same load as one. It does not poll while there are no viewers, or all of them are behind.
  */
 export class ConsoleFeed {
   readonly #clock: Clock
@@ -55,7 +55,7 @@ export class ConsoleFeed {
     const history = this.#shown.get('history')
     if (history !== undefined) viewer.show('history', history)
     const status = this.#shown.get('status')
-    // An older one would say that a NameNode is active which has died since.
+    // An old status could show a NameNode as active that has died since.
     if (status !== undefined && this.#isYoung) viewer.show('status', status)
     this.#cancel ??= this.#clock.every(LOOK_SOON_MS, () => this.#onTick())
     this.#onTick()
@@ -67,14 +67,14 @@ export class ConsoleFeed {
     }
   }
 
-  /** Who asks often gets what the last second's look found. */
+  /** Returns the current statuses. A poll from the last second is reused. */
   async statuses(): Promise<readonly NameserviceStatus[]> {
     if (!this.#isYoung) this.#current = this.#lookNow()
     await this.#current
     return this.#statuses
   }
 
-  /** The same, with the history, as one JSON text. */
+  /** Returns the statuses and the history as one JSON text. */
   async now(): Promise<string> {
     await this.statuses()
     const { status = '{}', history = '{}' } = Object.fromEntries(this.#shown)
@@ -103,7 +103,7 @@ export class ConsoleFeed {
     this.#underWay += 1
     try {
       const nameservices = await this.#source.look()
-      // One that took longer must not put back what a later one has shown.
+      // A slow poll must not overwrite the result of a later one.
       if (number < this.#shownLook) return
       this.#shownLook = number
       const roles = JSON.stringify(nameservices.map(one => one.nameNodes.map(({ state }) => state)))

@@ -1,7 +1,7 @@
 import type { HttpReader } from '@baton/runtime'
 import type { Message, Viewer } from './console-feed.ts'
 
-/** One browser that watches, by server-sent events. Of what it is too slow for only the newest waits. */
+/** Sends server-sent events to one browser. A slow browser gets only the newest of each kind. */
 export class EventStream implements Viewer {
   readonly #reader: HttpReader
   readonly #waiting = new Map<Message, string>()

@@ -1,26 +1,26 @@
 import type { ControllerEvent, EventsPage, EventsRequest } from '@baton/zkfc'
 
-/** The events of many failovers, or of some hours in which every try fails. */
+/** This limit covers many failovers, or some hours of failing retries. */
 const EVENTS_MAX = 5_000
 
-/** Follows what one controller tells: at first the newest of it, then only what is new. */
+/** Follows the events of one controller. It reads the newest page first, then only new events. */
 export class EventTail {
   readonly #read: (request: EventsRequest) => Promise<EventsPage | undefined>
   #events: readonly ControllerEvent[] = []
   #next = ''
   #following: Promise<void> | undefined
 
-  /** `read`: resolves with undefined where there is no answer now. */
+  /** `read` resolves with undefined if the controller does not answer. */
   constructor(read: (request: EventsRequest) => Promise<EventsPage | undefined>) {
     this.#read = read
   }
 
-  /** Oldest first. */
+  /** The events read so far, the oldest first. */
   get events(): readonly ControllerEvent[] {
     return this.#events
   }
 
-  /** Resolves when all is known that the controller has told by now. */
+  /** Resolves once all current events of the controller have been read. */
   follow(): Promise<void> {
     this.#following ??= this.#readNew().finally(() => {
       this.#following = undefined

@@ -1,4 +1,4 @@
-/** What controllers told, as the page shows it: each change of the active NameNode with its phases. */
+/** Turns the controllers' events into the page's list of failovers and their phases. */
 import { durationText } from '@baton/runtime'
 import {
   describeChange,
@@ -11,26 +11,26 @@ import {
 import type { ControllerEvent, NameNodeIds, RoleChange } from '@baton/zkfc'
 import { activePeriodsOf, type ActivePeriod } from './active-periods.ts'
 
-/** How many are shown of each nameservice. `baton history` lists the others. */
+/** How many failovers are shown per nameservice. `baton history` lists the older ones. */
 const FAILOVERS_MAX = 30
-/** How many steps of one failover are shown: a round of tries that fail may go on for hours. */
+/** How many steps of one failover are shown. Failing retries can go on for hours. */
 const STEPS_MAX = 60
 
 export interface ConsoleHistory {
-  /** Why something is missing here, and what to do. */
+  /** Messages that explain why the history may be incomplete, and what to do. */
   readonly problems: readonly string[]
-  /** The newest first. */
+  /** Sorted with the newest first. */
   readonly failovers: readonly Failover[]
-  /** Who was active when. Programs that read the JSON know it by this name. */
+  /** The periods in which each NameNode was active. The name is part of the JSON format. */
   readonly turns: readonly ActivePeriod[]
-  /** Nameservices of other clusters, whose parts are not asked. */
+  /** The nameservices of other clusters, whose components are not queried. */
   readonly heard: readonly HeardNameservice[]
 }
 
-/** A nameservice that is known by what its controllers wrote into Redis alone. */
+/** A nameservice that is known only from the events that its controllers wrote to Redis. */
 export interface HeardNameservice {
   readonly nameservice: string
-  /** When a controller told something last. */
+  /** The time of the last event. */
   readonly atMs: number
   readonly active: string | null
   readonly nameNodes: readonly HeardNameNode[]
@@ -39,44 +39,44 @@ export interface HeardNameservice {
 export interface HeardNameNode {
   readonly id: string
   readonly sinceMs: number
-  /** Why it is active, or is not, and what a person can do. */
+  /** Why the NameNode is or is not active. */
   readonly reason: string
   readonly advice: string | null
 }
 
 export interface Failover {
   readonly nameservice: string
-  /** Times here are wall times, ms since 1970. */
+  /** When the failover began, in ms since 1970. */
   readonly atMs: number
-  /** `null`, here and below: nobody, or not known. */
+  /** The old and the new active NameNode. Null if there is none, or it is unknown. */
   readonly from: string | null
   readonly to: string | null
-  /** The whole failover in a sentence or two. */
+  /** A summary of the failover in one or two sentences. */
   readonly text: string
-  /** What began the failover. */
+  /** The cause of the failover. */
   readonly why: string
-  /** The method that fenced the old active; null: none had to, or could. */
+  /** The method that fenced the old active NameNode. Null if none was needed or none succeeded. */
   readonly fencedBy: string | null
-  /** Tries to make a NameNode active that failed. */
+  /** The number of failed attempts to make a NameNode active. */
   readonly failedCount: number
   readonly isOver: boolean
   /** How long no NameNode was active. */
   readonly outage: Outage | null
   readonly phases: readonly Phase[]
   readonly steps: readonly Step[]
-  /** How many steps are left out between the first and the last. */
+  /** How many steps are omitted from the middle of `steps`. */
   readonly omittedCount: number
 }
 
 export interface Outage {
-  /** The longest that it can have been, or all that is known of it. */
+  /** The duration of the outage, or its upper bound if its start was not observed. */
   readonly durationMs: number
-  /** The part of that which somebody saw. */
+  /** The part of `durationMs` that a controller observed. */
   readonly seenMs: number
   readonly text: string
 }
 
-/** It ends when the old active was seen to be gone, the lock was won, … */
+/** One phase of an outage, named after the event that ends it. */
 export interface Phase {
   readonly name: 'seen' | 'locked' | 'steppedDown' | 'fenced' | 'activated'
   readonly durationMs: number
@@ -85,16 +85,16 @@ export interface Phase {
 
 export interface Step {
   readonly atMs: number
-  /** The NameNode whose controller tells it. */
+  /** The id of the NameNode whose controller recorded the step. */
   readonly who: string
   readonly what: string
-  /** What a fencing method wrote. */
+  /** The output of a fencing method. */
   readonly output: readonly string[]
 }
 
 /**
- * All that the page shows of the past. `nodes`: the NameNodes of the nameservices that are asked
- * themselves.
+ * Builds the history that the page shows. `nodes` lists the NameNodes of the nameservices that the
+ * console queries directly. Events of other nameservices go into `heard`.
  */
 export function historyOf(
   events: readonly ControllerEvent[],
@@ -169,7 +169,7 @@ function endsOf(events: readonly ControllerEvent[]): readonly ControllerEvent[] 
 
 type Mark = readonly [name: Phase['name'], isIt: (event: ControllerEvent) => boolean]
 
-/** The moments that end a phase; a later try counts more than the one that failed before it. */
+/** Returns a predicate for the event that ends each phase. */
 function marksOf({ from, to }: RoleChange): readonly Mark[] {
   const isNext = (event: ControllerEvent): boolean => event.namenodeId === to
   return [
@@ -181,7 +181,7 @@ function marksOf({ from, to }: RoleChange): readonly Mark[] {
   ]
 }
 
-/** They begin when the old active ceased to be. Clocks of two hosts may differ: no phase is below zero. */
+/** Splits an outage into phases. Durations are clamped at zero, because host clocks may differ. */
 function phasesOf(change: RoleChange): readonly Phase[] {
   const { withoutActive, events } = change
   const found = marksOf(change).flatMap(([name, isIt]) => {
@@ -190,7 +190,7 @@ function phasesOf(change: RoleChange): readonly Phase[] {
   })
   const end = found.at(-1)
   if (end?.name !== 'activated' || withoutActive === undefined) return []
-  // What nobody saw has no phases.
+  // Only the observed part of the outage is split into phases.
   const { precision, durationMs, leastMs } = withoutActive
   let last = end.at - (precision === 'between' ? leastMs : durationMs)
   return found.map(mark => {

@@ -1,4 +1,4 @@
-/** The verdict and the findings of `baton status` as metrics, so that alerts say what it says. */
+/** Exports the verdict and findings of `baton status` as metrics, so that alerts agree with it. */
 import { prometheusText } from '@baton/runtime'
 import type { NameserviceStatus, Outcome } from '../status/index.ts'
 
@@ -28,7 +28,7 @@ export function statusMetrics(statuses: readonly NameserviceStatus[]): string {
       help: 'The problems that baton status finds, by severity, kind and part.',
       type: 'gauge',
       samples: statuses.flatMap(({ nameservice, findings }) => {
-        // Prometheus takes each set of labels only once.
+        // Prometheus allows each set of labels only once, so equal findings are counted.
         const counted = new Map<string, { labels: Record<string, string>; value: number }>()
         for (const { severity, rule, about } of findings) {
           const key = `${rule} ${about}`

@@ -1,6 +1,7 @@
 /**
- * Decides what the operator is notified of, each once: who became active and why, that a NameNode cannot
- * be made active, and that the next failure would be an outage. A core of its own beside the controller's.
+ * Decides when to notify the operator: after a failover, when a NameNode cannot be made active, and
+ * when the next failure would cause an outage. Each case is reported once. This core runs in the
+ * controller's process, but is independent of the controller's core.
  */
 import { Effects, type Core } from '@baton/runtime'
 import { adviceOn, ControllerStory, describeChange } from '@baton/zkfc'
@@ -8,33 +9,33 @@ import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 import type { NameserviceStatus } from '../../status/index.ts'
 
 export interface Notification {
-  /** The same where a notification is sent twice, as after a time-out. */
+  /** Stays the same when a notification is sent again, so the receiver can drop duplicates. */
   readonly id: string
   readonly kind: 'failover' | 'failoverFailed' | 'protectionLost'
   /** Wall time, ms since 1970. */
   readonly atMs: number
   readonly nameservice: string
-  /** The NameNode whose controller sends it. */
+  /** The id of the NameNode whose controller sends the notification. */
   readonly namenode: string
-  /** All of it, as a sentence for people. */
+  /** The whole message as readable text. */
   readonly text: string
 }
 
 export type NotificationInput =
   | { readonly kind: 'event'; readonly event: ControllerEvent }
   | { readonly kind: 'tick' }
-  /** `status`: undefined where nobody could tell it. */
+  /** The result of a status poll. `status` is undefined if the poll failed. */
   | { readonly kind: 'looked'; readonly status: NameserviceStatus | undefined }
 
 export type NotificationEffect =
   | { readonly kind: 'send'; readonly notification: Notification }
-  /** The answer is the input `looked`. */
+  /** Requests a status poll. The result comes back as the input `polled`. */
   | { readonly kind: 'look' }
 
-/** After a failover the old active is on its way back, so that a look would find one missing. */
+/** The first poll waits, so that the old active NameNode has time to restart after a failover. */
 const FIRST_LOOK_MS = 60_000
 const LOOK_EVERY_MS = 60_000
-/** A finding may be gone by itself: it counts when a second look finds it, too. */
+/** A finding may be transient, so it is reported only if a second poll confirms it. */
 const SECOND_LOOK_MS = 15_000
 
 export class NotificationCore implements Core<NotificationInput, NotificationEffect> {
@@ -42,7 +43,7 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
   readonly #story: ControllerStory
   #lookDueMs = Infinity
   #isFailing = false
-  /** The gravest finding of the last look, and the one that a notification was sent of. */
+  /** The most severe finding of the last poll, and the last finding that was reported. */
   #found = ''
   #sent = ''
 
@@ -76,7 +77,7 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
   #onEvent(event: ControllerEvent, now: number): void {
     const change = this.#story.take(event)
     const { failure, role } = this.#story.view ?? {}
-    // One controller looks for all: that of the active NameNode.
+    // Only the controller of the active NameNode polls, so that a problem is reported once.
     if (role !== 'active') this.#lookDueMs = Infinity
     else if (this.#lookDueMs === Infinity) this.#lookDueMs = now + FIRST_LOOK_MS
     const wasFailing = this.#isFailing

@@ -1,4 +1,4 @@
-/** What can be read off the answers of single parts. */
+/** Helpers that read the answers of individual components. */
 import { isLeftToPeople } from '@baton/zkfc'
 import type { ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, NameNodeFacts } from './facts.ts'
@@ -7,16 +7,16 @@ export function reportOf(controller: NameNodeFacts['controller']): ControllerRep
   return (controller && told(controller.answer)) ?? undefined
 }
 
-/** What a controller found out about a method that it would fence with. */
+/** The result of a fencing rehearsal, together with the controller that ran it. */
 export interface FoundProof extends FencingProof {
-  /** The NameNode whose controller found it out. */
+  /** The id of the NameNode whose controller ran the rehearsal. */
   readonly by: string
   readonly ageMs: number
 }
 
 const BEST_FIRST = ['proven', 'partly', 'failed'] as const
 
-/** The best of several methods decides, since they are run one after the other until one has fenced. */
+/** Returns the best result. One working method is enough, because all are tried in turn. */
 export function bestOf<T extends Pick<FencingProof, 'outcome'>>(
   proofs: readonly T[],
 ): T | undefined {
@@ -28,7 +28,7 @@ interface Rehearsed extends Pick<FencingProof, 'outcome' | 'method'> {
   readonly isOld?: boolean
 }
 
-/** Says which method is left where others fail; undefined: none. */
+/** Describes the method that can still fence if others fail. Undefined if there is none. */
 export function spareOf(proofs: readonly Rehearsed[]): string | undefined {
   const mayFence = ({ outcome, isOld, method }: Rehearsed): boolean =>
     outcome !== 'failed' && isOld !== true && !isLeftToPeople(method)
@@ -40,7 +40,7 @@ export function spareOf(proofs: readonly Rehearsed[]): string | undefined {
     : `${method} is left, which can be tested only in part`
 }
 
-/** What the controllers of the others say about fencing `id`; an earlier Baton's says nothing. */
+/** Collects the results of all controllers' fencing rehearsals against the NameNode `id`. */
 export function proofsOf(
   nameNodes: readonly Pick<NameNodeFacts, 'id' | 'controller'>[],
   id: string,

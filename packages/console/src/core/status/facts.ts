@@ -1,72 +1,72 @@
-/** What was asked of the parts of one nameservice, and what they answered: all that a status rests on. */
+/** The answers of all components of one nameservice. The status is computed from them alone. */
 import type { ServiceStatus } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
 import type { ControllerReport, Pause } from '@baton/zkfc'
 
 export type Answer<T> =
   | { readonly kind: 'told'; readonly value: T }
-  /** The part did not answer, or not in time, or does not do its work. */
+  /** The component did not answer in time, or it answered that it is out of service. */
   | { readonly kind: 'silent'; readonly why: string }
-  /** The part answered, and did not say what was asked. */
+  /** The component answered but did not give the information, for example to this user. */
   | { readonly kind: 'withheld'; readonly why: string }
 
-/** How long an answer may take: long enough for a busy server, short enough for a person who waits. */
+/** The timeout of each query: long enough for a busy server, short enough for an operator. */
 export const ANSWER_WITHIN_MS = 2_000
 
-/** Why a part is silent, where what to do depends on it: it hangs, or its host is gone. */
+/** The `why` of a timeout. Rules compare against it to detect a hung process or a lost host. */
 export const NO_ANSWER = `no answer in ${ANSWER_WITHIN_MS / 1_000} s`
 
-/** Why a part is silent whose host is there, and whose program is not. */
+/** The `why` of a refused connection: the host is up, but the program is not running. */
 export const REFUSED = 'nothing listens there'
 
 export interface NameserviceFacts {
   readonly nameservice: string
-  /** When the parts were asked: ms since 1970. */
+  /** When the components were queried, in ms since 1970. */
   readonly atMs: number
-  /** What to do where the rights of whoever asks do not suffice. */
+  /** The remedy to show if the current user lacks the permission for a query. */
   readonly adviceOnRights: string
   readonly nameNodes: readonly NameNodeFacts[]
-  /** What the coordination service says of the election; undefined: no controller moves the role. */
+  /** The state of the election in ZooKeeper. Undefined if automatic failover is off. */
   readonly election: Answer<ElectionFacts> | undefined
-  /** What keeps a controller from starting with this configuration; empty: nothing. */
+  /** The configuration error that would stop a controller from starting, or an empty text. */
   readonly misconfigured: string
-  /** The members of the ensemble, also where the configuration of this host has others. */
+  /** The current members of the ensemble, even if this host's configuration lists others. */
   readonly coordinationServers: readonly CoordinationServerFacts[]
-  /** What `ha.zookeeper.quorum` names and should not, and what it lacks. */
+  /** How `ha.zookeeper.quorum` differs from the current members of the ensemble. */
   readonly staleQuorum?: {
     readonly removed: readonly string[]
     readonly added: readonly string[]
-    /** The path at its end, which has to stay; empty: none. */
+    /** The chroot suffix of the connect string, which a corrected value must keep. May be empty. */
     readonly chroot: string
   }
-  /** undefined: the edits are not on JournalNodes. */
+  /** Undefined if the shared edits are not on JournalNodes. */
   readonly journalNodes: readonly JournalNodeFacts[] | undefined
-  /** How long the lock outlives a host that is gone. */
+  /** The ZooKeeper session timeout. The lock of a lost host remains for this long. */
   readonly sessionTimeoutMs: number
-  /** Known by what controllers told and kept, which is asked for where no NameNode is active. */
+  /** Derived from the controllers' events. It is looked up only while no NameNode is active. */
   readonly lastActive?: LastActive | undefined
 }
 
 export interface LastActive {
   readonly namenodeId: string
-  /** The last moment at which it is known to have been active. */
+  /** The last time at which the NameNode is known to have been active, in ms since 1970. */
   readonly untilMs: number
 }
 
 export interface NameNodeFacts {
   readonly id: string
-  /** `host:port`, as all addresses here. */
+  /** `host:port`, like all addresses in this file. */
   readonly address: string
   readonly host: string
-  /** What starts it, on its host; absent: Hadoop's own script. */
+  /** The command that starts the NameNode on its host. The default is Hadoop's own script. */
   readonly startCommand?: string | undefined
   readonly status: Answer<ServiceStatus>
-  /** What it says is wrong with itself; empty: it is well. */
+  /** The message of the NameNode's failed health check, or an empty text if it is healthy. */
   readonly health: Answer<string>
   readonly lastTxid: Answer<number>
-  /** Why it is in safe mode; empty: it is not. */
+  /** The NameNode's safe mode message, or an empty text if it is not in safe mode. */
   readonly safeMode: Answer<string>
-  /** undefined: no controller moves the role. */
+  /** Undefined if automatic failover is off. */
   readonly controller: ControllerFacts | undefined
   readonly fencing: FencingFacts
 }
@@ -77,19 +77,19 @@ export function toStart({ startCommand }: Pick<NameNodeFacts, 'startCommand'>): 
 
 export interface ControllerFacts {
   readonly address: string
-  /** null: the controller lives, and does not tell more. */
+  /** The value is null if the controller is running but gives no report, like Hadoop's own. */
   readonly answer: Answer<ControllerReport | null>
 }
 
 /** How this NameNode would be fenced. */
 export interface FencingFacts {
-  /** The methods in the files of this host, by the names that proofs have, too. */
+  /** The methods in this host's configuration, named as in the results of rehearsals. */
   readonly methods: readonly string[]
-  /** What is wrong with the configuration itself. */
+  /** Errors in the fencing configuration. */
   readonly mistakes: readonly string[]
-  /** What would go wrong from this host; `withheld` where it is none that would have to fence it. */
+  /** The methods that failed a rehearsal from this host. `withheld` if no rehearsal was run. */
   readonly failures: Answer<readonly string[]>
-  /** In words, the method that is left where those in `failures` fail; absent: none. */
+  /** Describes the method that can still fence despite `failures`, if there is one. */
   readonly spare?: string | undefined
 }
 
@@ -97,39 +97,39 @@ export interface ElectionFacts {
   /** Whether `zkfc -formatZK` was run for this nameservice. */
   readonly isFormatted: boolean
   readonly lock: LockFacts | undefined
-  /** The id of the NameNode that the next active has to fence. */
+  /** The id of the NameNode that must be fenced before another one becomes active. */
   readonly breadcrumb: string | undefined
-  /** The pauses that hold, which controllers that were down have not heard of. */
+  /** The current pauses as stored in ZooKeeper. A controller that was down may not know them. */
   readonly pauses: readonly Pause[]
-  /** The coordination servers, where their list was changed while they served. */
+  /** The members of the ensemble after a dynamic reconfiguration. Empty if there was none. */
   readonly servers?: readonly Address[]
 }
 
 export interface LockFacts {
   readonly namenodeId: string
-  /** `0x…`, as ZooKeeper prints it. */
+  /** The id of the session that holds the lock, in hex as ZooKeeper prints it. */
   readonly session: string
   readonly sinceMs: number
-  /** The address of the controller that holds the lock, and therefore lives. */
+  /** The address that the lock holder has written into the lock znode. */
   readonly controllerAddress: string
 }
 
 export interface CoordinationServerFacts {
   readonly address: string
-  /** null: the server runs, and has no leader to serve with. */
+  /** The value is null if the server is running but not serving, because it has no leader. */
   readonly answer: Answer<{ readonly mode: string; readonly zxid: string } | null>
 }
 
 export interface JournalNodeFacts {
   readonly address: string
-  /** null: the JournalNode holds nothing, as with a new disk or in a new cluster. */
+  /** The value is null if the JournalNode is not formatted, as with a new disk or cluster. */
   readonly answer: Answer<JournalFacts | null>
 }
 
 export interface JournalFacts {
   readonly lastTxid: number
-  /** The newest epoch that it promised to a writer. */
+  /** The JournalNode's `lastPromisedEpoch`. */
   readonly epoch: number
-  /** Whether it still lacked, a moment after the others were asked, what they had then. */
+  /** True if a second query showed that it still lacks edits that the others had at the first. */
   readonly isBehind: boolean
 }

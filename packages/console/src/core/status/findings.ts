@@ -1,4 +1,4 @@
-/** What is wrong, the gravest first: what the table of rules finds, where enough answers to judge. */
+/** Applies the rules to a nameservice and returns the findings, the most severe first. */
 import { whyNot } from './answers.ts'
 import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
@@ -11,7 +11,7 @@ export interface Finding extends Found {
 }
 
 export function findingsOf(view: View): readonly Finding[] {
-  // What is down is then said once, not part by part.
+  // A total outage is one finding, not one for each component.
   if (isEverythingDown(view)) return judge(view).filter(({ rule }) => rule === 'everything-down')
   if (isCutOff(view)) return [CUT_OFF]
   return nobodyTells(view) ?? judge(view)
@@ -36,14 +36,14 @@ export const CUT_OFF: Finding = {
   gist: 'nothing answers this host',
 }
 
-/** Whether nothing at all answers: then it is more likely this host that is cut off. */
+/** If no component answers at all, this host is more likely cut off than the cluster down. */
 function isCutOff(view: View): boolean {
   return answersOf(view).every(({ kind }) => kind === 'silent')
 }
 
 /**
- * Finds NameNodes that tell nothing, as without a ticket where Kerberos is on: all other findings
- * would rest on nothing.
+ * Returns a single finding if all NameNodes refuse to report their state, for example to a user
+ * without a Kerberos ticket. No other rule can give a reliable result then.
  */
 function nobodyTells(view: View): readonly Finding[] | undefined {
   const { nameNodes } = view

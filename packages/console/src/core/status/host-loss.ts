@@ -1,13 +1,11 @@
 /**
- * What becomes of HDFS if the host of the active NameNode loses its power or its network, which no
- * login and no answer of that host can prove.
+ * Predicts what happens if the host of the active NameNode loses its power or its network. Such a
+ * host answers neither ssh nor RPC, so it cannot confirm that its NameNode has stopped.
  *
- * | another takes over            | where                                                               |
- * | `covered`                     | that controller promises to freeze its NameNode, over the same      |
- * |                               | JournalNodes as the one that takes over                             |
- * | `unfenced`                    | a method counts that fences nothing                                 |
- * | `perhaps`                     | a program of the operator's own can fence without that host         |
- * | `nobody`                      | `sshfence` alone is left, or a person is to decide                  |
+ * - `covered`: the lease is enough. Both controllers use it, with the same JournalNodes.
+ * - `unfenced`: a standby takes over because of a method that succeeds without fencing.
+ * - `perhaps`: a standby takes over only if the operator's script can fence the lost host.
+ * - `nobody`: no standby takes over, because only `sshfence` is left or a person must decide.
  */
 import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
 import type { FencingProof, LeaseReport } from '@baton/zkfc'
@@ -23,7 +21,7 @@ export interface HostLoss {
 /** A placeholder for clusters that rely on the lease alone. It fails at once. */
 const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
-/** The time in which the old active is asked in vain, with some for clocks that do not run alike. */
+/** The timeout of the request to step down, plus the margin for clock drift. */
 const AROUND_LEASE_MS = 6_000
 
 export function hostLossOf(
@@ -51,7 +49,7 @@ function takenOver(
       text: `nobody takes over: ${people} leaves the decision to a person`,
     }
   }
-  // Beside `sshfence` the promise is waited for; a program that succeeds is taken at its word.
+  // The lease is awaited while `sshfence` runs. Without it, a script's success counts at once.
   const idle = methods.findIndex(fencesNothing)
   if (idle >= 0 && !methods.slice(0, idle).some(needsHost)) {
     const text = `${id} takes over, and nothing makes sure that ${active.id} is gone: ${methods[idle]} fences nothing`
@@ -83,7 +81,7 @@ function describeScriptDelay(methods: readonly string[], proofs: readonly Fencin
   return `, plus ${time} for ${scripts.join(' and ')}`
 }
 
-/** Why no promise helps; a number: a promise stands, and so long the one that takes over has to wait. */
+/** Returns the lease time in ms if the failover can rely on the lease, or else the reason. */
 function whyNoPromise(
   { journalNodes }: NameserviceFacts,
   active: NameNodeFacts,

@@ -14,7 +14,7 @@ const REPORT = {
   ...{ atMs: SINCE, pauses: [], problems: [], fencingProofs: [], lease: LEASE },
   health: { state: 'notResponding' },
 }
-/** What a controller says of itself. */
+/** Builds a controller that answers with the given report. */
 function told(id: string, report: object): Pick<NameNodeFacts, 'controller'> {
   const answer = tell({ ...REPORT, ...report } as unknown as ControllerReport)
   return { controller: { address: `${id}.example.com:8019`, answer } }
@@ -84,7 +84,7 @@ const unready = {
   status: tell({ state: 'standby', readyToBecomeActive: false, notReadyReason: 'safemode' }),
 }
 const HOST_OFF = { method: 'shell(host-off.sh)', outcome: 'proven' }
-/** What the controller of nn2 says about fencing nn1, method by method. */
+/** Builds the controller of nn2 with the given rehearsal results against nn1. */
 const provenBy = (...proofs: readonly object[]): object => {
   const common = { namenodeId: 'nn1', method: 'sshfence', text: 'it may', isOld: false }
   const fencingProofs = proofs.map(proof => {
@@ -130,11 +130,11 @@ test('a coordination service that lost its data is to be formatted, and no name 
 interface Situation {
   readonly differs: Partial<NameserviceFacts>
   readonly outcome: string
-  /** What stands first: does HDFS serve, would it survive. */
+  /** The expected text of the verdict. */
   readonly says: string
-  /** The gravest finding: severity, rule, whom it is about. */
+  /** The most severe finding, as "severity rule about". */
   readonly finding: string
-  /** What to do, and what not. */
+  /** Patterns for the remedy and for the action to avoid. */
   readonly advice?: RegExp
   readonly never?: RegExp
 }
@@ -173,7 +173,7 @@ const askedInVain = {
 }
 
 const SITUATIONS: Readonly<Record<string, Situation>> = {
-  // HDFS does not serve, or its data is in danger
+  // Critical: HDFS is unavailable, or its data is in danger.
   'two are active': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'active')] },
     outcome: 'twoActive',
@@ -353,7 +353,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     never: /haadmin -failover before that: .* both would shut down/,
   },
 
-  // It serves, and would not survive the next failure
+  // Errors: HDFS is available, but would not survive the next failure.
   'the standby is down': {
     differs: { nameNodes: [nn1, down('nn2')] },
     outcome: 'notReady',
@@ -383,7 +383,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     },
     outcome: 'notReady',
     says: nobody('no controller runs'),
-    // The one that is started first has its NameNode become active.
+    // The first controller to start makes its NameNode active.
     finding: 'error active-without-controller controller of nn1',
     advice: /^on nn1\.example\.com: systemctl start baton-zkfc/,
   },
@@ -548,7 +548,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /^put sshfence on a line before it/,
   },
 
-  // Nobody can tell
+  // The state cannot be determined.
   'the coordination service does not let us in': {
     differs: { election: withheld },
     outcome: 'cannotTell',
@@ -562,7 +562,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'unclear controllers-misconfigured configuration',
   },
 
-  // It would survive, with less to spare
+  // Warnings: HDFS would survive a failure, but has less redundancy.
   'one standby of two is paused': {
     differs: {
       nameNodes: [
@@ -746,7 +746,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning journalnode-behind jn1.example.com:8485',
   },
 
-  // Good to know
+  // Notices.
   'the health of one is not told': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'standby', { health: withheld })] },
     outcome: 'ready',

@@ -1,4 +1,4 @@
-/** The one value that everything an operator looks at shows: how a nameservice stands. */
+/** The status of a nameservice. `baton status`, the web page and the metrics all show it. */
 import type { ServiceState } from '@baton/hadoop'
 import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof } from '@baton/zkfc'
@@ -11,21 +11,21 @@ import { viewOf, type View } from './view.ts'
 
 export interface NameserviceStatus {
   readonly nameservice: string
-  /** When the parts were asked: ms since 1970. */
+  /** When the components were queried, in ms since 1970. */
   readonly atMs: number
   readonly verdict: Verdict
-  /** The gravest first. */
+  /** Sorted by severity, the most severe first. */
   readonly findings: readonly Finding[]
-  /** What would become of HDFS if the host of the active NameNode were gone; null: it has no standby. */
+  /** What happens if the active NameNode's host is lost. Null if no failover is possible now. */
   readonly hostLoss: HostLoss | null
-  /** Who was active last, where nobody is now; null: somebody is, or nobody knows. */
+  /** The last active NameNode during an outage. Null if there is no outage, or it is unknown. */
   readonly lastActive: LastActive | null
   readonly nameNodes: readonly NameNodeStatus[]
   readonly coordinationServers: readonly CoordinationServerStatus[]
   readonly journalNodes: readonly JournalNodeStatus[]
 }
 
-/** Here and below `null` means that it is not known; `silence` then says why. */
+/** In this and the following types, null means unknown. `silence` says why a query failed. */
 export interface NameNodeStatus {
   readonly id: string
   readonly address: string
@@ -34,18 +34,18 @@ export interface NameNodeStatus {
   readonly isHealthy: boolean | null
   readonly isInSafeMode: boolean | null
   readonly lastTxid: number | null
-  /** How many txns it has not applied that the active one wrote. */
+  /** How many transactions this NameNode lags behind the active NameNode. */
   readonly behindTxns: number | null
-  /** null: nobody moves the role by itself, so that there is no controller. */
+  /** Null if automatic failover is off, so that there is no controller. */
   readonly controller: ControllerStatus | null
-  /** Whether the controllers of the others could fence it; null: none of them says. */
+  /** Whether the other controllers could fence this NameNode. Null if none has reported it. */
   readonly fencing: FencingStatus | null
   readonly silence?: string
 }
 
-/** The outcome of each controller's best method, and of these the worst; the age of the oldest. */
+/** The worst outcome among each controller's best method, and the age of the oldest result. */
 export interface FencingStatus {
-  /** `nothing`: it would count as fenced by a method that fences nothing. */
+  /** `nothing` means that the best method succeeds without fencing, like `shell(/bin/true)`. */
   readonly outcome: FencingProof['outcome'] | 'nothing'
   readonly ageMs: number
 }
@@ -53,9 +53,9 @@ export interface FencingStatus {
 export interface ControllerStatus {
   readonly address: string
   readonly isAlive: boolean
-  /** The lock of the election, where this one holds it. */
+  /** The election lock, if this controller holds it. */
   readonly lock: { readonly session: string; readonly sinceMs: number } | null
-  /** What the controller says of itself; null: Hadoop's own does not. */
+  /** The controller's own report. Null for Hadoop's controller, which has none. */
   readonly report: ControllerReport | null
 }
 
@@ -69,7 +69,7 @@ export interface CoordinationServerStatus {
 export interface JournalNodeStatus {
   readonly address: string
   readonly lastTxid: number | null
-  /** The newest epoch that it promised to a writer. */
+  /** The JournalNode's `lastPromisedEpoch`. */
   readonly epoch: number | null
   readonly isBehind: boolean | null
   readonly silence?: string
@@ -112,7 +112,7 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
     isHealthy: isNone(health),
     isInSafeMode: not(isNone(safeMode)),
     lastTxid: txid ?? null,
-    // The two were not asked at the very same moment.
+    // The NameNodes were queried at slightly different times, so the difference can be negative.
     behindTxns: txid === undefined || newest === undefined ? null : Math.max(0, newest - txid),
     controller:
       controller === undefined

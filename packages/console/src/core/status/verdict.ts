@@ -1,4 +1,4 @@
-/** The two things that matter first: does HDFS serve, and would it survive the next failure. */
+/** The verdict answers two questions: is HDFS available, and would it survive a failure? */
 import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
 import { idsOf, reportOf, told } from './answers.ts'
@@ -7,8 +7,8 @@ import type { Severity } from './rules/index.ts'
 import type { View } from './view.ts'
 
 /**
- * `ready`: it serves, and another NameNode can take over. `notReady`: it serves, and none can.
- * `cannotTell`: too little answered.
+ * `ready`: one NameNode is active, and another can take over. `notReady`: one is active, but no
+ * other can take over. `cannotTell`: too few components answered.
  */
 export type Outcome = 'ready' | 'notReady' | 'noneActive' | 'twoActive' | 'cannotTell'
 
@@ -16,18 +16,18 @@ export interface Verdict {
   readonly outcome: Outcome
   /** `serving` and `survival`, as two sentences. */
   readonly text: string
-  /** Whether HDFS serves: "nn1 is active". */
+  /** Says whether HDFS is available, for example "nn1 is active". */
   readonly serving: string
   /**
-   * Whether it would survive: "No standby can take over: nn2 is down". Where nothing serves: which was the
-   * last to do so, if that is known.
+   * Says whether a failover is possible, for example "No standby can take over: nn2 is down".
+   * During an outage, it names the last active NameNode if that is known.
    */
   readonly survival: string
-  /** That of the gravest finding; null: there is none. */
+  /** The severity of the most severe finding, or null if there are no findings. */
   readonly severity: Severity | null
 }
 
-/** Rules that say that clients are hit, and nothing of a failover. */
+/** These rules affect clients, but do not prevent a failover. */
 const NOT_OF_FAILOVERS: ReadonlySet<string> = new Set(['active-in-safe-mode'])
 
 export function verdictOf(view: View, findings: readonly Finding[]): Verdict {
@@ -63,7 +63,7 @@ export function verdictOf(view: View, findings: readonly Finding[]): Verdict {
   return judged('ready', serving, `${candidate.id} can take over${how}`)
 }
 
-/** Rules that say that too little answered to judge. */
+/** These rules mean that too few components answered for any verdict. */
 const BLIND: ReadonlySet<string> = new Set(['nothing-answers', 'not-let-in'])
 
 const REASONS_MAX = 3
@@ -88,7 +88,7 @@ function lastActiveText({ lastActive, atMs }: View): string {
   return `${namenodeId} was active last, until ${timeOfDay(untilMs)}, ${ageText(atMs - untilMs)} ago`
 }
 
-/** Why clients cannot write although one is active. */
+/** Returns a clause that says why clients cannot write to the active NameNode, or no text. */
 function hindrance({ active, isJournalLost }: View): string {
   if (isJournalLost) return ', and cannot write'
   const isStuck = active.some(one => reportOf(one.controller)?.silence?.isProven === true)
@@ -99,13 +99,13 @@ function hindrance({ active, isJournalLost }: View): string {
 
 const NOBODY = 'No standby can take over: '
 
-/** What a failover would come to, by the rule that found it, where a standby could take over. */
+/** The opening words for rules whose effect is not simply that no standby can take over. */
 const COMES_TO: Readonly<Record<string, string>> = {
   'fencing-would-fail': 'If it hangs, no standby can take over: ',
   'fences-nothing': 'A failover could damage the file system: ',
 }
 
-/** Names all that the gravest rule found, since several NameNodes may be down. */
+/** Lists every finding of the most severe rule, because several NameNodes may be down. */
 function whyNobody(findings: readonly Finding[], candidate: string | undefined): string {
   const [worst] = findings.filter(({ gist }) => gist !== undefined)
   if (worst?.rule === 'active-hangs' && candidate !== undefined) {

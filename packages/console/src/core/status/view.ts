@@ -10,28 +10,28 @@ import type {
 } from './facts.ts'
 import { hostLossOf, type HostLoss } from './host-loss.ts'
 
-/** The facts, and what several rules need that follows from them. */
+/** The facts, plus derived values that several rules need. */
 export interface View extends NameserviceFacts {
   readonly active: readonly NameNodeFacts[]
-  /** NameNodes that are neither active nor observers: standbys, and those that do not answer. */
+  /** The NameNodes that are neither active nor observers, including those that do not answer. */
   readonly others: readonly NameNodeFacts[]
-  /** Standbys that would take over, by all that is known. */
+  /** The standbys that could take over now, as far as the facts show. */
   readonly candidates: readonly NameNodeFacts[]
-  /** The pauses that hold, as any controller knows them. */
+  /** The current pauses, merged from the reports of all controllers. */
   readonly pauses: readonly Pause[]
-  /** What the coordination service told; undefined where it did not, or is not in use. */
+  /** The value of `election`. Undefined if ZooKeeper did not answer or is not used. */
   readonly told: ElectionFacts | undefined
-  /** Whether too few JournalNodes keep the edit log: no NameNode can write, and one that tries ends itself. */
+  /** True if the JournalNodes have no majority. A NameNode that tries to write then exits. */
   readonly isJournalLost: boolean
-  /** NameNodes that the files of this host have at an address where they are not, as their controllers say. */
+  /** The NameNodes whose address in this host's configuration differs from the real one. */
   readonly wrongAddresses: readonly WrongAddress[]
-  /** What becomes of HDFS if the host of the active NameNode is gone; undefined: nobody moves roles. */
+  /** What happens if the active NameNode's host is lost. Undefined if no failover is possible. */
   readonly hostLoss: HostLoss | undefined
 }
 
 export interface WrongAddress {
   readonly id: string
-  /** `host:port`, by the files of this host, and by its controller. */
+  /** The address in this host's configuration. The NameNode's controller uses `rightAddress`. */
   readonly address: string
   readonly rightAddress: string
 }
@@ -59,7 +59,7 @@ export function viewOf(facts: NameserviceFacts): View {
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
     told: election,
     isJournalLost,
-    // Without one of the two services nobody takes over, whatever the host does.
+    // No failover is possible without JournalNodes and ZooKeeper, so there is nothing to predict.
     hostLoss:
       isJournalLost || election === undefined
         ? undefined
@@ -67,7 +67,7 @@ export function viewOf(facts: NameserviceFacts): View {
   }
 }
 
-/** That of each part. */
+/** Returns the answers of all NameNodes, controllers, ZooKeeper servers and JournalNodes. */
 export function answersOf(view: View): readonly Answer<unknown>[] {
   const { nameNodes, coordinationServers, journalNodes = [] } = view
   return [
@@ -76,12 +76,12 @@ export function answersOf(view: View): readonly Answer<unknown>[] {
   ]
 }
 
-/** Whether a JournalNode does not do its work as a member of the majority. */
+/** True if a JournalNode is unreachable or not formatted, and so does not count for a majority. */
 export function isMissing({ answer }: JournalNodeFacts): boolean {
   return answer.kind === 'silent' || (answer.kind === 'told' && answer.value === null)
 }
 
-/** Where a NameNode is, by the files of its own controller, else of any that tells. */
+/** Returns a NameNode's addresses as its own controller, or else another one, reports them. */
 export function placeOf(nameNodes: readonly NameNodeFacts[], id: string): PlaceReport | undefined {
   const own = nameNodes.filter(node => node.id === id)
   const others = nameNodes.filter(node => node.id !== id)
@@ -114,7 +114,7 @@ function pausesIn(
   election: ElectionFacts | undefined,
 ): readonly Pause[] {
   const reports = nameNodes.flatMap(({ controller }) => reportOf(controller) ?? [])
-  // Controllers that are down will know of a pause once they run again.
+  // If no controller reports, use the pauses in ZooKeeper, which apply once a controller starts.
   if (reports.length === 0) return election?.pauses ?? []
   const byScope = new Map(
     reports.flatMap(({ pauses }) => pauses.map(pause => [pause.namenodeId, pause] as const)),
@@ -130,7 +130,7 @@ function isFit({ status, health, controller }: NameNodeFacts): boolean {
 
 const KERBEROS_ALONE = 'SIMPLE authentication is not enabled'
 
-/** What to do where a part answers, and does not tell us what we ask. */
+/** Returns the remedy for a component that answers but refuses a query. */
 export function toBeTold({ adviceOnRights }: View, answer: Answer<unknown>): string {
   return whyNot(answer).startsWith(KERBEROS_ALONE)
     ? 'the cluster uses Kerberos, but the configuration of this host does not: copy the files of a NameNode'

@@ -6,7 +6,7 @@ import { whereNoOther, type Found, type Rule } from './rule.ts'
 
 export const CONTROLLER_RULES: readonly Rule[] = [
   {
-    // First: where none runs, the one that is started first has its NameNode become active.
+    // This rule comes first. If no controller runs, the first to start makes its NameNode active.
     name: 'active-without-controller',
     severity: view => (isNoneThere(view) ? 'error' : 'warning'),
     find: view =>
@@ -70,7 +70,7 @@ function withoutController(
       { about, why, remedy, gist: `the controller of ${id} is not at the configured address` },
     ]
   }
-  // One that hangs runs already, so that `start` would do nothing.
+  // `systemctl start` does nothing for a hung controller, because its process is still running.
   const remedy =
     whyNot(answer) === NO_ANSWER
       ? "systemctl restart baton-zkfc (Hadoop's own: hdfs --daemon stop zkfc, then start)"
@@ -83,7 +83,7 @@ function withoutController(
   ]
 }
 
-/** The same host may be spelt in several ways. */
+/** Compares only the ports, because the same host may be spelled in several ways. */
 function isSamePort(a: string, b: string): boolean {
   return a.split(':').at(-1) === b.split(':').at(-1)
 }

@@ -1,4 +1,4 @@
-/** Whether the next active could make sure of the old one. */
+/** Rules that check whether the old active NameNode could be fenced in a failover. */
 import { ageText } from '@baton/runtime'
 import { fencesNothing, isLeftToPeople } from '@baton/zkfc'
 import { proofsOf, reportOf, spareOf, told, type FoundProof } from '../answers.ts'
@@ -32,7 +32,7 @@ export const FENCING_RULES: readonly Rule[] = [
   },
   {
     name: 'fences-nothing',
-    // Only JournalNodes keep an old NameNode from writing.
+    // Without JournalNodes, nothing stops the old active NameNode from writing.
     severity: ({ journalNodes }) => (journalNodes === undefined ? 'error' : 'warning'),
     find: view => view.active.flatMap(node => fencedByNothing(view, node)),
   },
@@ -79,7 +79,7 @@ export const FENCING_RULES: readonly Rule[] = [
   },
 ]
 
-/** The methods in the order in which they are run, by what the controllers say, which have their own files. */
+/** Returns the methods in order. The controllers' reports win over this host's configuration. */
 function methodsOf(
   { nameNodes }: View,
   { id, fencing: { methods } }: NameNodeFacts,
@@ -98,7 +98,8 @@ function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
       ? 'both may then write, which damages the file system'
       : 'it can no longer write, but may keep answering clients with old data'
   const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off, another becomes active beside it: ${so}`
-  // Without any method no controller starts, and nobody takes over from a host that is gone.
+  // Removing the method is not always safe: a controller needs at least one method to start,
+  // and without a lease, this method is the only way to replace a lost host.
   const remedy = methods.every(fencesNothing)
     ? 'put sshfence on a line before it in dfs.ha.fencing.methods, and keep it as the last'
     : view.hostLoss?.outcome === 'covered'
@@ -107,7 +108,7 @@ function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
   return [{ about: `fencing of ${id}`, why, remedy, gist: `${method} fences nothing` }]
 }
 
-/** What is wrong with fencing a NameNode; `withSpare`: another method would do it. */
+/** The fencing problems of a NameNode, split by whether another method could still fence it. */
 interface FencingFaults {
   readonly withSpare: readonly Found[]
   readonly withoutSpare: readonly Found[]
@@ -121,7 +122,7 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
     'correct dfs.ha.fencing.methods or the file that it names (no restart is needed). Otherwise nobody' +
     ` takes over from ${id} if it hangs`
   const proofs = proofsOf(nameNodes, id)
-  // Its own controller freezes it in time, whatever becomes of the methods.
+  // With a lease, the NameNode's own controller freezes it in time even if all methods fail.
   const isPromised = hostLoss?.outcome === 'covered' && active.some(one => one.id === id)
   const promised = isPromised ? `the lease of its own controller is enough` : undefined
   const rehearsed = proofs.flatMap(proof => {

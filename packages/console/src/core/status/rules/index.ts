@@ -1,7 +1,4 @@
-/**
- * What can be wrong with a nameservice: one row a finding; of those of one severity the first is
- * told first.
- */
+/** All status rules. Findings of the same severity are shown in the order of this list. */
 import { CONTROLLER_RULES } from './controllers.ts'
 import { FENCING_RULES } from './fencing.ts'
 import { NAMENODE_RULES, SAFE_MODE_RULES } from './name-nodes.ts'

@@ -1,4 +1,4 @@
-/** No NameNode is active: why, by what the controllers say and by what answers. */
+/** Rules that explain why no NameNode is serving clients. */
 import { ageText } from '@baton/runtime'
 import { adviceOn } from '@baton/zkfc'
 import type { FailureReport, FencingReport, TransitionReport } from '@baton/zkfc'
@@ -76,7 +76,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
   },
 ]
 
-/** Whether the rules here say what to do for that NameNode: other advice for it could harm. */
+/** True if a rule in this file has advice for the NameNode. Other advice could then do harm. */
 export function isExplained(view: View, id: string): boolean {
   const isUnfenced = failuresIn(view).some(({ failure }) => failure.unfenced === id)
   const isFenced = fencesIn(view).some(({ fencing }) => fencing.namenodeId === id)
@@ -85,19 +85,19 @@ export function isExplained(view: View, id: string): boolean {
   return [...hanging(view), ...frozen(view), ...moving].some(node => node.id === id)
 }
 
-/** Whether another NameNode has the lock already, and is about to become active in its place. */
+/** True if another NameNode holds the lock and is about to replace the NameNode `id`. */
 function isBeingReplaced({ active, told, nameNodes }: View, id: string): boolean {
   const owner = nameNodes.find(node => node.id === told?.lock?.namenodeId)
   const isUnderWay = active.length === 0 && owner?.status.kind === 'told' && owner.id !== id
   return isUnderWay && told?.breadcrumb === id
 }
 
-/** Whether the hosts are there, and no program of this nameservice is. */
+/** True if all components refuse connections: the hosts are up, but no program is running. */
 export function isEverythingDown(view: View): boolean {
   return view.nameNodes.length > 0 && answersOf(view).every(answer => whyNot(answer) === REFUSED)
 }
 
-/** Names the commands in an order in which each program finds those that it waits for. */
+/** Lists the start commands so that each component starts after those that it depends on. */
 function toStartAll({ nameNodes, coordinationServers, journalNodes = [] }: View): string {
   const hostsOf = (parts: readonly { readonly address: string }[]): string =>
     [...new Set(parts.map(({ address }) => hostOf(address)))].join(', ')
@@ -156,7 +156,7 @@ interface Fence {
   readonly forMs: number
 }
 
-/** The fencing that runs now, while nobody is active; one that has failed is told in its place. */
+/** Returns the fences in progress during an outage. Retries are left to `fencing-failed`. */
 function fencesIn({ active, nameNodes }: View): readonly Fence[] {
   if (active.length > 0) return []
   return nameNodes.flatMap(by => {
@@ -166,7 +166,7 @@ function fencesIn({ active, nameNodes }: View): readonly Fence[] {
   })
 }
 
-/** How long fencing may well take: a login by ssh, or a host that is switched off. */
+/** Fencing that takes longer than this probably hangs. An ssh login or a power-off is faster. */
 const FENCE_MS = 30_000
 
 function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
@@ -190,7 +190,7 @@ interface Transition {
   readonly transition: TransitionReport
 }
 
-/** NameNodes that answer no RPC because they are becoming active, or stepping down for a switchover. */
+/** Returns the NameNodes that answer no RPC because they are becoming active or stepping down. */
 function transitionsIn({ active, nameNodes }: View): readonly Transition[] {
   if (active.length > 0) return []
   return nameNodes.flatMap(node => {
@@ -233,7 +233,7 @@ function toStartAnew(node: NameNodeFacts): string {
   return whyNot(node.status) === REFUSED ? start : `end its process (kill -9), then ${start}`
 }
 
-/** A NameNode that is started anew is standby, and says so to whoever wants to fence it. */
+/** A restarted NameNode is a standby and confirms that when asked, so it needs no fencing. */
 function toFreeOf(node: NameNodeFacts): string {
   const { id, host, status } = node
   if (status.kind === 'told')
@@ -250,8 +250,8 @@ function frozen({ nameNodes }: View): readonly NameNodeFacts[] {
 }
 
 /**
- * NameNodes that have the role and answer nobody, or say that they are active while requests of
- * clients wait for ever.
+ * Returns the NameNodes that hold the lock but do not answer, and those that report active while
+ * their controller has proven that client requests are stuck.
  */
 function hanging(view: View): readonly NameNodeFacts[] {
   const { active, told, nameNodes, pauses } = view
@@ -281,7 +281,7 @@ function hangs({ candidates, isJournalLost }: View, node: NameNodeFacts): Found 
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
 }
 
-/** What makes a NameNode active: the first case that applies. */
+/** Returns the remedy for an outage. The first case that applies wins. */
 function toGetAnActive(view: View): string {
   const { pauses, election, told: asked, candidates, nameNodes, isJournalLost } = view
   const [candidate] = candidates
@@ -310,7 +310,7 @@ function toGetAnActive(view: View): string {
 
 const NEXT = 'correct the problems below; a controller then acts by itself'
 
-/** A NameNode that does not answer may be active: `-failover` fences it, `-transitionToActive` does not. */
+/** A silent NameNode may still be active. `-failover` fences it; `-transitionToActive` does not. */
 function byHand({ nameNodes }: View, { id }: NameNodeFacts): string {
   const silent = nameNodes.find(({ status }) => status.kind !== 'told')
   return silent === undefined

@@ -1,4 +1,4 @@
-/** Who has the active role, by the NameNodes' own word, the lock and the breadcrumb. */
+/** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
 import { idsOf, reportOf, told } from '../answers.ts'
 import type { Rule } from './rule.ts'
 
@@ -8,7 +8,8 @@ export const DANGER_RULES: readonly Rule[] = [
     severity: 'critical',
     find: ({ active, told: election, journalNodes }) => {
       if (active.length < 2) return []
-      // Whoever came later began a segment of its own, and may not have the lock where it was forced.
+      // The NameNode that became active last has the highest txid, because it began a new segment.
+      // It may not hold the lock if an operator forced the transition.
       const newest = Math.max(...active.map(({ lastTxid }) => told(lastTxid) ?? 0))
       const writing = active.filter(({ lastTxid }) => told(lastTxid) === newest)
       const isPlain = journalNodes !== undefined && writing.length === 1
@@ -34,7 +35,7 @@ export const ROLE_RULES: readonly Rule[] = [
     find: ({ others, active, nameNodes, election }) => {
       if (others.length > 0 || active.length !== 1) return []
       const observer = nameNodes.find(({ status }) => told(status)?.state === 'observer')
-      // Where controllers move the role it is refused without. No controller minds an observer.
+      // With automatic failover, haadmin needs --forcemanual. That is safe for an observer.
       const byForce = election === undefined ? '' : ' --forcemanual'
       return [
         {
@@ -67,7 +68,7 @@ export const ROLE_RULES: readonly Rule[] = [
     find: view => {
       const { told: election, active, candidates } = view
       if (election?.isFormatted !== true || election.lock !== undefined) return []
-      // Without a controller nobody can hold it, and that is said.
+      // If a controller is down, another rule reports that as the cause.
       if (active.length !== 1 || candidates.length === 0) return []
       const why = 'no controller holds the lock, though one lives: none takes part in the election'
       const hosts = view.nameNodes.map(({ host }) => host).join(', ')

@@ -1,20 +1,22 @@
 import type { View } from '../view.ts'
 
 /**
- * `critical`: HDFS does not serve, or its data is in danger. `error`: it serves, and would not survive
- * the next failure. `unclear`: nobody can tell. `warning`: it would survive, with less to spare.
- * `notice`: good to know.
+ * - `critical`: HDFS is unavailable, or its data is in danger.
+ * - `error`: HDFS is available, but would not survive the next failure.
+ * - `unclear`: the state could not be determined.
+ * - `warning`: HDFS would survive a failure, but has less redundancy than it should.
+ * - `notice`: for information only.
  */
 export const SEVERITIES = ['critical', 'error', 'unclear', 'warning', 'notice'] as const
 export type Severity = (typeof SEVERITIES)[number]
 
 export interface Found {
-  /** The part that it is about: an id or an address. */
+  /** The affected component, as an id or an address. */
   readonly about: string
   readonly why: string
-  /** What ends the situation. It does harm in no case that fits the finding. */
+  /** What the operator should do. It must be safe in every situation that matches the rule. */
   readonly remedy: string
-  /** What people may be tempted to do, and what that would destroy. */
+  /** A harmful action that an operator may be tempted to take, and its consequence. */
   readonly never?: string
   /** Why no standby can take over, in a few words: "nn2 is down". */
   readonly gist?: string
@@ -26,7 +28,7 @@ export interface Rule {
   readonly find: (view: View) => readonly Found[]
 }
 
-/** One standby that cannot take over matters less where another one can. */
+/** A problem with one standby is an error only if no other standby can take over. */
 export function whereNoOther({ candidates }: View): Severity {
   return candidates.length === 0 ? 'error' : 'warning'
 }

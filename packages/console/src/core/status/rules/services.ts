@@ -1,4 +1,4 @@
-/** The two services that controllers and NameNodes rest on. */
+/** Rules for the coordination service and the JournalNodes. */
 import { hostOf, reportOf, told, whyNot } from '../answers.ts'
 import { REFUSED, type Answer, type NameNodeFacts } from '../facts.ts'
 import { isMissing, type View } from '../view.ts'
@@ -12,12 +12,12 @@ interface Member {
   readonly answer: Answer<unknown>
 }
 
-/** A program that hangs runs already: `start` would do nothing. */
+/** A hung program needs `restart`, because `start` does nothing while its process exists. */
 function verbFor({ answer }: Member): 'start' | 'restart' {
   return answer.kind === 'told' || whyNot(answer) === REFUSED ? 'start' : 'restart'
 }
 
-/** The commands that have all of them run, each with the hosts that it is for. */
+/** Returns the systemctl commands that bring the members back, each with its hosts. */
 function toHaveRun(unit: string, members: readonly Member[]): string {
   return (['start', 'restart'] as const)
     .flatMap(verb => {
@@ -34,7 +34,7 @@ function toGetBack(unit: string, member: Member): string {
   return `on ${hostOf(member.address)}: systemctl ${verb} ${unit}; ${more}, see its log`
 }
 
-/** NameNodes whose controllers take part in the election now, by their own word. */
+/** Returns the NameNodes whose controllers report that they take part in the election. */
 function meeting({ nameNodes }: View): readonly NameNodeFacts[] {
   return nameNodes.filter(({ controller }) => {
     const report = reportOf(controller)
@@ -43,7 +43,7 @@ function meeting({ nameNodes }: View): readonly NameNodeFacts[] {
   })
 }
 
-/** Whether the controllers meet at other servers than the files of this host name. */
+/** True if the controllers use other servers or another znode than this host's configuration. */
 function isElsewhere(view: View): boolean {
   const { election, told: asked, coordinationServers } = view
   const isMissed =
@@ -56,7 +56,7 @@ function isElsewhere(view: View): boolean {
 export const LOST_SERVICE_RULES: readonly Rule[] = [
   {
     name: 'journal-majority',
-    // Whoever is active cannot write, and ends itself when it tries.
+    // The active NameNode cannot write, and exits when it tries.
     severity: 'critical',
     find: ({ active: [active], journalNodes = [], isJournalLost }) => {
       if (!isJournalLost) return []
@@ -115,7 +115,7 @@ export const LOST_SERVICE_RULES: readonly Rule[] = [
       if (election?.isFormatted !== false || isElsewhere(view)) return []
       const about = 'coordination service'
       const gist = 'the znode of the controllers is missing'
-      // A controller that took part in the election knows better than the configuration.
+      // A controller that is waiting for the znode has used it before, so the name is correct.
       if (nameNodes.some(({ controller }) => reportOf(controller)?.task === 'awaitParent')) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
         const remedy = 'baton zkfc -formatZK on one host: the controllers continue by themselves'
@@ -166,7 +166,7 @@ export const MISSING_MEMBER_RULES: readonly Rule[] = [
   },
   {
     name: 'quorum-out-of-date',
-    // Somebody may leave servers out on purpose, such as observers.
+    // A missing server is only a notice, because operators may omit observers on purpose.
     severity: ({ staleQuorum }) => (staleQuorum?.removed.length ? 'warning' : 'notice'),
     find: ({ staleQuorum, coordinationServers }) => {
       const { removed = [], added = [], chroot = '' } = staleQuorum ?? {}

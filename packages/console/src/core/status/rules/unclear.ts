@@ -1,4 +1,4 @@
-/** Findings of what nobody could tell, and notices, which are only good to know. */
+/** Rules for information that could not be obtained, and notices. */
 import { proofsOf, whyNot } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { Rule } from './rule.ts'
