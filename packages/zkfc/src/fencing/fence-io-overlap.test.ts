@@ -8,8 +8,8 @@ import { NodeFencer } from './index.ts'
 import { configuration, FakeExec, fencingRuntime } from '../../test/fencing/fake-exec.ts'
 
 /*
- * A fence that was called off is still ending (its program survives the kill for a moment, the far
- * side of ssh has its own limit) when the next activation wants to fence.
+ * These tests start a new fence while a canceled one is still finishing. That happens because a
+ * killed program needs a moment to exit.
  */
 const NN2: NodeRef = {
   nameserviceId: 'ns',
@@ -24,7 +24,7 @@ interface Bench {
   readonly io: FenceIo
   readonly exec: FakeExec
   readonly inputs: InputBody[]
-  /** Lets the program that was started first end. */
+  /** Lets the oldest running program exit. */
   readonly endFirst: (result: Partial<ExecResult>) => void
 }
 

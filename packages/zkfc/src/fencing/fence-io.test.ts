@@ -19,7 +19,7 @@ interface Bench {
   readonly io: FenceIo
   readonly exec: FakeExec
   readonly inputs: InputBody[]
-  /** What the clock was asked for and not called off. */
+  /** The pending timers, by their delay. */
   readonly timers: Map<number, () => void>
 }
 
@@ -58,7 +58,7 @@ const turns = async (): Promise<void> => {
 
 const never = (): Promise<never> => new Promise(() => {})
 
-/** Answers each lookup with the next of these; whatever comes after them is never answered. */
+/** Answers DNS lookups with these results in order. Further lookups never get an answer. */
 function answering(...answers: readonly Promise<readonly string[]>[]): Resolve {
   const left = [...answers]
   return () => left.shift() ?? never()
@@ -88,7 +88,7 @@ describe('the address that methods may print', () => {
     expect(b.inputs).toMatchObject([{ kind: 'fenced', id: 1, ok: true }])
   })
 
-  /** A fence whose lookup is late, and the address its method got. */
+  /** Runs a fence whose DNS lookup times out, and returns the address that its method received. */
   const lateFence = async (b: Bench, id: number): Promise<string | undefined> => {
     b.io.methods(id, NN2)
     await turns()

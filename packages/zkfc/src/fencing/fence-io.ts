@@ -19,23 +19,23 @@ export interface FenceIoOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
   readonly ipc: IpcClient
   readonly connectTimeoutMs: number
-  /** Why our own NameNode would not let us make it active; undefined while it would. */
+  /** Returns why the controller cannot log in to its own NameNode, or undefined if it can. */
   readonly whyLockedOut: () => string | undefined
-  /** Every NameNode as configured: a znode names hosts as Java prints them, not as they connect. */
+  /** The configured addresses. A znode has a host as Java prints it, which may not be reachable. */
   readonly targets: readonly HaServiceTarget[]
   /** The NameNodes of `targets` that this controller may have to fence. */
   readonly others: readonly NodeRef[]
   readonly rehearsalIntervalMs: number
   readonly fencers: Pick<ReloadedFencers, 'get' | 'refresh'>
-  /** undefined: it is switched off, or cannot be. */
+  /** Undefined if the lease is turned off, or the shared edits are not on JournalNodes. */
   readonly lease: LeaseFence | undefined
   readonly step: (input: InputBody) => void
   readonly events: Pick<EventSender, 'send'>
 }
 
 /**
- * Carries out the two stages of fencing; which one and when is the core's business. While none runs,
- * the methods are rehearsed.
+ * Performs the two stages of fencing when the core asks for them: the request to step down, and
+ * the fencing methods. While neither is running, it rehearses the methods.
  */
 export class FenceIo {
   readonly #options: FenceIoOptions
@@ -59,18 +59,18 @@ export class FenceIo {
     })
   }
 
-  /** Until `stop`, the IPs of the configured NameNodes and the methods are kept ready for a fence. */
+  /** Starts the periodic rehearsals and the DNS lookups of all NameNodes. `stop` ends both. */
   start(): void {
     this.#stopFollowing = this.#ips.follow(this.#options.targets.map(({ address }) => address.host))
     this.#rehearser.start()
   }
 
-  /** Whether each method would work now, by its last rehearsal. */
+  /** Returns the result of the last rehearsal of each method. */
   proofs(): readonly FencingProof[] {
     return this.#rehearser.proofs()
   }
 
-  /** Asks the old active to step down: one try, one limit over connecting and calling. */
+  /** Asks the old active NameNode once to step down. `limitMs` covers the connect and the call. */
   graceful(id: number, node: NodeRef, limitMs: number): void {
     const { ipc, connectTimeoutMs, step, runtime, targets } = this.#options
     const abort = this.#begin(id)
@@ -108,7 +108,7 @@ export class FenceIo {
       return step({ kind: 'fenced', id, ok: false, text })
     }
     const { signal } = this.#begin(id)
-    // A fence that was called off may need a moment to end (a killed program, at most two seconds).
+    // Wait for a canceled fence to finish. Its killed program may need up to two seconds to exit.
     const before = Promise.all([this.#lastMethods, this.#refreshed])
     const result = before.then(() => this.#run(node, signal))
     this.#lastMethods = result

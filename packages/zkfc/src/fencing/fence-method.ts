@@ -3,12 +3,12 @@ import { readSetting, type Setting } from '@baton/runtime/settings'
 
 export const FENCING_METHODS_KEY = 'dfs.ha.fencing.methods'
 
-/** `dfs.ha.fencing.methods` (or a key a method reads) is wrong; exit code 4 at start. */
+/** The fencing configuration is invalid. At startup, the controller then exits with code 4. */
 export class BadFencingConfigurationError extends Error {
   override readonly name = 'BadFencingConfigurationError'
 }
 
-/** The part of a Hadoop configuration that fencing reads: the target's, with its keys promoted. */
+/** The target NameNode's configuration, in which its suffixed keys override the generic ones. */
 export interface FencingConfiguration {
   get(key: string): string | undefined
   getTrimmed(key: string): string | undefined
@@ -17,20 +17,20 @@ export interface FencingConfiguration {
   keys(): Iterable<string>
 }
 
-/** The NameNode to be fenced. `port`: its service RPC port where it has one, else its RPC port. */
+/** The NameNode to fence. `port` is its service RPC port if it has one, or else its RPC port. */
 export interface FenceTarget {
   readonly nameserviceId: string
   readonly namenodeId: string
   readonly host: string
   readonly port: number
-  /** Text of Java's InetSocketAddress: `host/1.2.3.4:8020`, unresolved `host/<unresolved>:8020`. */
+  /** The address as Java prints it: `host/1.2.3.4:8020`, or `host/<unresolved>:8020`. */
   readonly addressText: string
 }
 
 /**
- * What a NameNode is to the failover in hand. `zkfc`: the old active, alone. The other two are the
- * two nodes of a manual `haadmin -failover`: `becomingActive` the one it goes to, `becomingStandby`
- * the one it comes from (Java: FenceMethod with a transition state, HDFS-14090).
+ * The target's role in the failover. A controller fences only the old active NameNode (`zkfc`).
+ * A manual `haadmin -failover` runs each method for both the new active NameNode (`becomingActive`)
+ * and the old one (`becomingStandby`), as Hadoop does since HDFS-14090.
  */
 export type FenceRole = 'zkfc' | 'becomingActive' | 'becomingStandby'
 
@@ -40,9 +40,9 @@ export interface FenceAttempt {
   readonly method: string
   readonly target: string
   readonly ok: boolean
-  /** Why it counts as fenced or as failed, in plain words. */
+  /** A readable explanation of the success or failure. */
   readonly cause: string
-  /** What the program wrote, at most 8 KiB of it. */
+  /** The program's output, cut to 8 KiB. */
   readonly output: string
   readonly durationMs: number
   readonly exitCode?: number
@@ -58,27 +58,27 @@ export type FencingRuntime = Pick<Runtime, 'clock' | 'exec' | 'logger'> & {
   readonly network: Pick<Network, 'connect'>
 }
 
-/** What the methods' child processes get from the world besides their target. */
+/** Optional context for creating the fencing methods. */
 export interface FencingSurroundings {
-  /** The controller's own environment, as Java's child processes inherit it. Default: PATH only. */
+  /** The environment that child processes inherit, as in Hadoop. The default has only PATH. */
   readonly environment?: Readonly<Record<string, string | undefined>>
-  /** Whose methods they are, for warnings at the start. */
+  /** The NameNode that these methods fence. It is used in warnings at startup. */
   readonly namenodeId?: string
 }
 
 /** One line of `dfs.ha.fencing.methods`. */
 export interface FencingLine {
   readonly name: string
-  /** Hadoop's class, which stands in its log lines; the name where it has none. */
+  /** The Java class name for log lines that imitate Hadoop's, or `name` if there is no class. */
   readonly className: string
   readonly argument: string | undefined
-  /** The line without comment and surrounding blanks. */
+  /** The line without its comment and surrounding whitespace. */
   readonly text: string
-  /** From 1, in the value as written. */
+  /** The line number within the configured value, starting at 1. */
   readonly number: number
 }
 
-/** What a method is made of. */
+/** The arguments for creating a fencing method. */
 export interface MethodSetup {
   readonly line: FencingLine
   readonly conf: FencingConfiguration
@@ -86,7 +86,7 @@ export interface MethodSetup {
   readonly surroundings: FencingSurroundings
 }
 
-/** What a method hands back; the fencer adds name, target and duration. */
+/** The result of a method. `NodeFencer` adds the method's name, the target and the duration. */
 export type MethodVerdict = Pick<FenceAttempt, 'ok' | 'cause' | 'output' | 'exitCode' | 'timedOut'>
 
 export interface FenceRequest {
@@ -95,33 +95,35 @@ export interface FenceRequest {
   readonly signal: AbortSignal
 }
 
-/** A configured method, its argument checked. Never rejects: every failure is a verdict. */
+/** A validated fencing method. Its calls never reject: a failure is reported in the result. */
 export interface FenceMethod {
-  /** For events and status, which others may read: arguments, which may hold a password, are left out. */
+  /** The name for events and status. It omits a command's arguments, which may hold a password. */
   readonly text: string
   /** The name in Hadoop's log lines: the Java class with its argument. */
   readonly javaText: string
   /**
-   * Beside the promise of the old controller (`lease-fence.ts`). `replaceable`: that does as well.
-   * `runsToItsEnd`: it may do more than fence. `leavesToPeople`: it is there so that nothing else fences.
+   * How the method combines with fencing by lease (`lease-fence.ts`):
+   * - `replaceable`: the method is canceled once the lease has expired.
+   * - `runsToItsEnd`: the failover waits for the method, because it may do more than fence.
+   * - `leavesToPeople`: the lease is not used, because the operator wants a person to decide.
    */
   readonly leasePolicy: 'replaceable' | 'runsToItsEnd' | 'leavesToPeople'
-  /** False: the method would do harm to a node in this role and is left out for it. */
+  /** Returns false if the method must be skipped because it would harm a node in this role. */
   appliesTo(role: FenceRole): boolean
   tryFence(request: FenceRequest): Promise<MethodVerdict>
-  /** Whether it would fence this target now, found out without harm to it. Never rejects. */
+  /** Tests whether the method could fence the target now, without harming it. Never rejects. */
   rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict>
 }
 
-/** `partly`: as far as it can be told without running what might fence. */
+/** `partly` means that the checks passed, but a full test might have fenced the target. */
 export type RehearsalOutcome = 'proven' | 'partly' | 'failed'
 
-/** For one method; a host that is down takes long to say so. */
+/** The time limit for rehearsing one method. Connecting to a dead host takes long to fail. */
 export const REHEARSAL_LIMIT_MS = 60_000
 
 export interface RehearsalVerdict {
   readonly outcome: RehearsalOutcome
-  /** What was found, or why it would fail, in plain words. */
+  /** A readable description of what was tested, or of why the method would fail. */
   readonly text: string
   /** The longest time that the method may run. Present only if a failover waits for its end. */
   readonly limitMs?: number
@@ -130,12 +132,12 @@ export interface RehearsalVerdict {
 const OUTPUT_LENGTH_MAX = 8 * 1024
 const CUT = '\n[...]\n'
 
-/** `dfs.ha.fencing.methods, line 2: what is wrong with it`. */
+/** Prefixes a message with its location, such as `dfs.ha.fencing.methods, line 2: `. */
 export function atLine({ number }: FencingLine, text: string): string {
   return `${FENCING_METHODS_KEY}, line ${number}: ${text}`
 }
 
-/** Of every log line about these NameNodes. */
+/** Returns the structured fields for log lines about these targets. */
 export function logFields(targets: readonly FenceTarget[]): object {
   return {
     nameserviceId: targets[0]?.nameserviceId,
@@ -143,7 +145,7 @@ export function logFields(targets: readonly FenceTarget[]): object {
   }
 }
 
-/** Lines of one try that reach the log; a script in a loop must not fill the disk. */
+/** The limit on logged lines per attempt, so that a looping script cannot fill the disk. */
 const LOGGED_LINES_MAX = 1_000
 
 /** Logs what a program writes, with `prefix` before each line. */
@@ -161,7 +163,7 @@ export function lineLogger(
   }
 }
 
-/** What a program that has ended amounts to. */
+/** Combines a verdict with the output and exit status of the program. */
 export function verdictOn(
   { stdout, stderr, exitCode, timedOut }: ExecResult,
   said: Pick<MethodVerdict, 'ok' | 'cause'>,
@@ -169,7 +171,7 @@ export function verdictOn(
   return { ...said, output: boundedOutput(stdout, stderr), exitCode, timedOut }
 }
 
-/** Both streams for the record: head and tail where it is longer than 8 KiB. */
+/** Joins stdout and stderr. Output longer than 8 KiB is cut in the middle. */
 export function boundedOutput(stdout: string, stderr: string): string {
   const parts = [stdout.trimEnd(), stderr.trimEnd()]
   const text = parts.filter(part => part !== '').join('\n')
@@ -178,7 +180,7 @@ export function boundedOutput(stdout: string, stderr: string): string {
   return text.slice(0, Math.ceil(half)) + CUT + text.slice(-Math.floor(half))
 }
 
-/** Throws `BadFencingConfigurationError`, which names the key. */
+/** Reads a fencing setting. An invalid value throws `BadFencingConfigurationError`. */
 export function readFencing<T>(one: Setting<T>, conf: FencingConfiguration): T {
   return readSetting(one, {
     getTrimmed: key => conf.getTrimmed(key) || undefined,

@@ -11,9 +11,9 @@ import type { MethodRow } from './methods.ts'
  *   method = name [ "(" argument ")" ]          up to the LAST ")", which must end the line
  *   name   = 1*( A-Z / a-z / 0-9 / "." / "$" )
  *
- * So `shell(a (b) c)` works, `shell()` and `sshfence()` do not. Hadoop's own methods may be called by
- * their classes. Any other name is a Java class to Hadoop, which no program without a JVM can run:
- * refused, with the alternative.
+ * So `shell(a (b) c)` is valid, but `shell()` and `sshfence()` are not. Hadoop's built-in methods
+ * may also be given by class name. To Hadoop, any other name is a custom Java class. Baton cannot
+ * run that, so it rejects the line and suggests `shell(...)`.
  */
 
 const WINDOWS_ONLY: ReadonlySet<string> = new Set([
@@ -26,11 +26,11 @@ export interface ParsedLine extends FencingLine {
 }
 
 const METHOD = /^([A-Za-z0-9.$]+)(?:\((.+)\))?$/
-/** ASCII only, as Java's `trim`: a no-break space is an error, not a blank. */
+/** Matches only ASCII whitespace, like Java's `trim`. A no-break space is a syntax error. */
 const BLANK_ENDS = /^[ \t\v\f\r\n]+|[ \t\v\f\r\n]+$/g
 const SHELL_INSTEAD = 'call a program that does the same with shell(...)'
 
-/** Throws `BadFencingConfigurationError` with every line that is wrong. */
+/** Parses the methods. Throws one `BadFencingConfigurationError` that lists all invalid lines. */
 export function parseFencingMethods(value: string): readonly ParsedLine[] {
   const lines: ParsedLine[] = []
   const problems: string[] = []
@@ -47,7 +47,7 @@ export function parseFencingMethods(value: string): readonly ParsedLine[] {
   return lines
 }
 
-/** The name alone: an argument may hold a password. */
+/** Shortens a line for an error message, because its argument may contain a password. */
 function shown(text: string): string {
   const [name = ''] = /^[^\s()=]*\(?/.exec(text) ?? []
   const rest = text.slice(name.length)

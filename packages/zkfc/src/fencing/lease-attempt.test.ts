@@ -8,7 +8,7 @@ import {
 } from '../../test/fencing/fake-exec.ts'
 import { NodeFencer } from './index.ts'
 
-/** ssh to a host that is gone: it ends when it is called off. */
+/** Simulates ssh to a dead host: it runs until it is canceled. Every other command fails. */
 const deadHost = new FakeExec(({ command, options }) => {
   if (command[0] !== 'ssh') return { exitCode: 1 }
   return new Promise(resolve => {

@@ -1,21 +1,21 @@
 import type { FenceAttempt } from './fence-method.ts'
 
-/** The proof by promise (`lease-fence.ts`), run once beside the methods that it can replace. */
+/** Runs fencing by lease (`lease-fence.ts`) once, in parallel with the methods it can replace. */
 export class LeaseAttempt {
   readonly #tryLease: (signal: AbortSignal) => Promise<FenceAttempt>
   readonly #stop = new AbortController()
   readonly #signal: AbortSignal
   #attempt: Promise<FenceAttempt> | undefined
-  /** The promise counts as a fence. */
+  /** True once fencing by lease has succeeded. */
   isProven = false
 
-  /** `signal`: the whole fence is called off. */
+  /** `signal` aborts when the whole fence is canceled. */
   constructor(tryLease: (signal: AbortSignal) => Promise<FenceAttempt>, signal: AbortSignal) {
     this.#tryLease = tryLease
     this.#signal = AbortSignal.any([signal, this.#stop.signal])
   }
 
-  /** Begins it where it has not begun. */
+  /** Starts fencing by lease on the first call. Every call returns the same promise. */
   attempt(): Promise<FenceAttempt> {
     this.#attempt ??= this.#tryLease(this.#signal).then(attempt => {
       this.isProven = attempt.ok
@@ -24,7 +24,7 @@ export class LeaseAttempt {
     return this.#attempt
   }
 
-  /** Calls the method off as soon as the promise has proven enough. */
+  /** Runs a method, and cancels it as soon as fencing by lease succeeds. */
   race(tryMethod: (signal: AbortSignal) => Promise<FenceAttempt>): Promise<FenceAttempt> {
     const proven = new AbortController()
     void this.attempt().then(({ ok }) => {

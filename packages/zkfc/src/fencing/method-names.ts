@@ -1,21 +1,21 @@
 /*
- * What a method is worth, by the name that proofs and attempts have of it: the program without its
- * arguments. So whoever reads a report or an old event sees it, too.
+ * Classifies fencing methods by their display name, which omits a command's arguments. That name
+ * is all that reports and stored events contain, so their readers can use these functions too.
  */
 
-/** The proof by promise (`lease-fence.ts`). */
+/** The method name that is recorded for fencing by lease (`lease-fence.ts`). */
 export const LEASE_METHOD = 'lease'
 
-/** Programs that end with 0 and do nothing; a duplicate has its number behind it. */
+/** Matches commands that succeed without doing anything. A duplicate's name ends in a number. */
 const IDLE = /^shell\(\s*(?:(?:\/usr)?\/bin\/)?(?:true|:|exit( .*)?)\s*\)(?: \d+)?$/
 const FOR_PEOPLE = /^shell\((?:.*\/)?always-fail\.sh\b/
 
-/** The method counts as a fence, and nobody is fenced: `shell(/bin/true)`. */
+/** True for a method that succeeds without fencing, such as `shell(/bin/true)`. */
 export function fencesNothing(method: string): boolean {
   return IDLE.test(method)
 }
 
-/** `deploy/fencing/always-fail.sh`: a person decides, whatever else could be proven. */
+/** True for `always-fail.sh`, which means that a person decides and the lease is not used. */
 export function isLeftToPeople(method: string): boolean {
   return FOR_PEOPLE.test(method)
 }

@@ -4,14 +4,14 @@ import { SHELL_KEYS, ShellCommandFencer } from './shell-command-fencer.ts'
 import { SSH_FENCE_KEYS, SshFenceByTcpPort } from './ssh-fence-by-tcp-port.ts'
 
 export interface MethodRow {
-  /** As in `dfs.ha.fencing.methods`. */
+  /** The name that is used in `dfs.ha.fencing.methods`. */
   readonly name: string
-  /** Hadoop's class, by which the method may be called, too. Absent: Hadoop does not have it. */
+  /** Hadoop's class name, which is accepted as an alias. Absent if Hadoop has no such method. */
   readonly javaClass?: string
-  /** The method works at the host of the NameNode, so it cannot fence one whose host is gone. */
+  /** True if the method runs on the target's host, and so cannot fence a host that is down. */
   readonly needsHost: boolean
   readonly keys: Readonly<Record<string, Setting>>
-  /** Throws `BadFencingConfigurationError` where the argument or a key of the method is wrong. */
+  /** Throws `BadFencingConfigurationError` if the argument or one of the keys is invalid. */
   readonly create: (setup: MethodSetup) => FenceMethod
 }
 
@@ -33,12 +33,12 @@ export const FENCING_METHODS: readonly MethodRow[] = [
   },
 ]
 
-/** By its name or its class. */
+/** Finds a method by its name or its Java class name. */
 export function methodNamed(written: string): MethodRow | undefined {
   return FENCING_METHODS.find(({ name, javaClass }) => written === name || written === javaClass)
 }
 
-/** `method`: with its argument, as proofs and attempts name it. */
+/** True if the method needs the target's host. `method` is a display name like `sshfence(hdfs)`. */
 export function needsHost(method: string): boolean {
   return methodNamed(method.replace(/\(.*$/s, '').replace(/ \d+$/, ''))?.needsHost === true
 }

@@ -145,7 +145,7 @@ describe('shell', () => {
       outcome: 'failed',
       text: `${directory}/gone.sh does not exist`,
     })
-    // Of two commands a controller runs the second.
+    // A controller runs the second of two commands.
     expect(await outcomeOf(`/bin/true, ${plain}; exit 0`)).toMatchObject({
       outcome: 'failed',
       text: `${plain} is no file that this account may execute`,

@@ -17,7 +17,7 @@ const make = (methods: string | undefined, exec = new FakeExec(), lines: LogLine
     fencingRuntime(exec, lines),
   )
 
-/** Ends with exit code 0 for commands that hold "good". */
+/** Succeeds only for commands that contain "good". */
 const goodOrBad = (): FakeExec =>
   new FakeExec(({ command }) => ({ exitCode: command.join(' ').includes('good') ? 0 : 1 }))
 

@@ -17,31 +17,30 @@ import type { LeaseFence } from './lease-fence.ts'
 import { LEASE_METHOD } from './method-names.ts'
 
 /*
- * Runs the configured fencing methods against one NameNode (twin of Java's NodeFencer).
+ * Runs the configured fencing methods against one NameNode, like Hadoop's NodeFencer.
  *
- * The order is the operator's and is kept: one method at a time, the next only after the last has
- * really ended (its process group is dead), the first that says *fenced* ends the run. Racing them
- * would let a slow power-off hit a host that a quick method has already made safe and that has
- * since been started again. An abort, the controller's session being gone, kills the method at work
- * and starts no other: the failover belongs to someone else now.
+ * The methods run in the configured order until one succeeds. Each starts only after the process
+ * group of the previous one has exited. If they ran in parallel, a slow power-off could hit a host
+ * whose NameNode was already fenced and restarted. An abort, for example after the controller lost
+ * its session, kills the running method and starts no other.
  *
- * The promise of the old controller needs nobody at the old host. It is waited for beside `sshfence`,
- * which alone takes 30 s to give a dead host up, and the first proof counts. An operator's own script
- * runs to its end, before or after: it may do more than fence. Where the shipped `always-fail.sh` is
- * in the list, a person decides, and no promise counts.
+ * Fencing by lease needs no answer from the old host. It runs in parallel with `sshfence`, which
+ * takes 30 s to give up on a dead host, and the first success counts. A script always runs to its
+ * end, because it may do more than fence. If `always-fail.sh` is in the list, the lease is not
+ * used, because the operator wants a person to decide.
  */
 
 export interface FenceOptions {
   readonly signal: AbortSignal
-  /** Fences by the promise of the old controller, where no method has done so yet. */
+  /** Fences by the old controller's lease if no method succeeds. */
   readonly lease?: Pick<LeaseFence, 'tryFence'> | undefined
-  /** Told of each attempt as soon as it has ended; `number` counts from 1. */
+  /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
   readonly onAttempt?: (attempt: FenceAttempt, number: number) => void
 }
 
-/** What a rehearsal said of one method. */
+/** The result of rehearsing one method. */
 export interface MethodRehearsal extends RehearsalVerdict {
-  /** Without its arguments; of two that then look alike, the later one has its number behind it. */
+  /** The method's display name. The position is appended if an earlier method has that name. */
   readonly method: string
 }
 
@@ -55,9 +54,9 @@ export class NodeFencer {
   }
 
   /**
-   * From the configuration of the NameNode to be fenced, its suffixed keys promoted. Throws
-   * `BadFencingConfigurationError` naming the key, the line and what is wrong with it. An
-   * empty list passes, as in Java, and is warned of: such a fencer never succeeds.
+   * Creates a fencer from the target's configuration. Throws `BadFencingConfigurationError`
+   * with the key, the line and the mistake. An empty list is accepted as in Hadoop, but causes a
+   * warning, because no method can then succeed.
    */
   static create(
     conf: FencingConfiguration,
@@ -90,12 +89,12 @@ export class NodeFencer {
     return this.#methods.length
   }
 
-  /** As attempts and rehearsals name them. */
+  /** The display names of the methods, as used in attempts and rehearsals. */
   get methodNames(): readonly string[] {
     return this.#methods.map(({ text }) => text)
   }
 
-  /** Whether each method would fence it now; nothing is done to the target. */
+  /** Tests whether each method could fence the target now, without harming it. */
   rehearse(target: FenceTarget, signal: AbortSignal): Promise<readonly MethodRehearsal[]> {
     const names = this.methodNames
     return Promise.all(
@@ -108,15 +107,15 @@ export class NodeFencer {
     )
   }
 
-  /** Never rejects for what a method does; `ok` only if one method said *fenced*. */
+  /** Fences the target. A failing method does not reject the promise; it shows in the result. */
   fence(target: FenceTarget, options: FenceOptions): Promise<FenceResult> {
     return this.#run([{ target, role: 'zkfc' }], options)
   }
 
   /**
-   * The manual `haadmin -failover`: a method counts only if it succeeds for the node that becomes
-   * active and then for the one that becomes standby (Java, HDFS-14090). A method that would kill
-   * the former, sshfence, is left out for it.
+   * Fences for a manual `haadmin -failover`. As in Hadoop (HDFS-14090), a method must succeed first
+   * for the node that becomes active and then for the node that becomes standby. `sshfence` is
+   * skipped for the first node, because it would kill it.
    */
   fenceBoth(
     nodes: { readonly becomingActive: FenceTarget; readonly becomingStandby: FenceTarget },
@@ -179,7 +178,7 @@ export class NodeFencer {
     return { ok: false, attempts }
   }
 
-  /** undefined: no promise counts here. */
+  /** Returns undefined if the lease must not or cannot be used for this fence. */
   #leaseAttempt([task]: readonly Task[], options: FenceOptions): LeaseAttempt | undefined {
     const { lease, signal } = options
     const isForPeople = this.#methods.some(method => method.leasePolicy === 'leavesToPeople')
@@ -196,7 +195,7 @@ export class NodeFencer {
     const { clock } = this.#runtime
     const startedAt = clock.now()
     const verdict = await method.tryFence({ ...task, signal })
-    // The caller has given up the failover: a success that comes now must not let it go on.
+    // A success after the abort must not let the canceled failover continue.
     const late = verdict.ok && signal.aborted
     return {
       ...verdict,
@@ -209,7 +208,7 @@ export class NodeFencer {
   }
 }
 
-/** Each method that was run, and what it said. */
+/** Lists each attempted method with its result. */
 export function summaryOf(attempts: readonly FenceAttempt[]): string {
   if (attempts.length === 0) return 'no fencing method was run'
   return attempts.map(({ method, cause }) => `${method}: ${cause}`).join('; ')

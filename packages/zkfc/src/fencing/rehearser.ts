@@ -13,15 +13,15 @@ import type {
   RehearsalInput,
 } from '../core/fencing/rehearsals.ts'
 
-/** Whether a method would fence a NameNode, by the last try without harm. Times are wall times. */
+/** The result of a method's last rehearsal against one NameNode. Times are in ms since 1970. */
 export interface FencingProof extends Omit<Proof, 'workedAtMs'> {
-  /** When it did not fail last; null: never since the controller started. */
+  /** When a rehearsal last passed. Null if none has passed since the controller started. */
   readonly workedAtMs: number | null
 }
 
 export interface RehearserOptions {
   readonly clock: Clock
-  /** 0: only once, at the start. */
+  /** The time between rehearsals. With 0, there is only one rehearsal, at startup. */
   readonly intervalMs: number
   /** The NameNodes that this controller may have to fence. */
   readonly others: readonly NodeRef[]
@@ -30,7 +30,7 @@ export interface RehearserOptions {
   readonly events: Pick<EventSender, 'send'>
 }
 
-/** Tries every fencing method on every other NameNode, again and again and without harm. */
+/** Periodically tests every fencing method against every other NameNode, without harming it. */
 export class Rehearser {
   readonly #options: RehearserOptions
   readonly #core: Rehearsals
@@ -49,7 +49,7 @@ export class Rehearser {
     })
   }
 
-  /** Chance of its own: what is sampled for a failover must not depend on this. */
+  /** Seeds the jitter from the clock, so that it does not change a failover's random numbers. */
   start(): void {
     this.#runner.step({ kind: 'begin', jitterSeed: this.#options.clock.wallTime() })
   }

@@ -7,10 +7,10 @@ const METHODS = 'dfs.ha.fencing.methods'
 const confOf = (methods, more = {}) =>
   Configuration.fromEntries(Object.entries({ [METHODS]: methods, ...more }))
 
-/** The fencer that the start has made. */
+/** The fencer that was created at startup. */
 const FIRST = { methodCount: 1 }
 
-/** Files that hold what `files` gives, and whose fencers are in use. */
+/** Creates started fencers that reload their configuration from `files`. */
 function started(files) {
   const timers = []
   const clock = {

@@ -6,39 +6,41 @@ import { BadFencingConfigurationError, FENCING_METHODS_KEY } from './fence-metho
 import { NodeFencer } from './node-fencer.ts'
 
 /*
- * Fencing as the files have it now: they are read anew before each fence, beside the graceful step,
- * and every half minute, so that a mistake shows before it matters. Scripts and ssh keys are read by
- * the methods themselves, each time. A file that is broken, half written or slow to come changes
- * nothing: what was read last remains. All other keys wait for a restart, and that is said.
+ * Keeps the fencers in step with the configuration files. The files are read again before each
+ * fence, in parallel with the request to step down. They are also read every 30 s, so that a
+ * mistake is reported before it matters. The methods read their scripts and ssh keys on each use.
+ *
+ * If a file is invalid, half written or slow to read, the previous fencers stay in use. Changes to
+ * keys other than those for fencing need a restart, and are reported as a problem.
  */
 const INTERVAL_MS = 30_000
-/** A local disk answers in a few ms. */
+/** How long a fence waits for the files. A healthy local disk needs a few ms. */
 const WAIT_LIMIT_MS = 200
 
-/** What a controller reads at its start alone, as far as it decides anything. */
+/** Matches the keys that affect the controller but are read only at startup. */
 const READ_AT_START =
   /^(?:ha\.|dfs\.ha\.(?!fencing\.)|baton\.(?:zkfc|events)\.|dfs\.(?:nameservices|nameservice\.id|internal\.nameservices|cluster\.administrators)$|dfs\.namenode\.(?:shared\.edits\.dir|(?:service|lifeline\.)?rpc-|https?-)|hadoop\.security\.|ipc\.client\.connect\.timeout$)/
 
 export interface ReloadedFencersOptions {
   readonly runtime: Runtime
   readonly environment: Readonly<Record<string, string>>
-  /** As the controller was started with it. */
+  /** The configuration at startup. */
   readonly conf: Configuration
-  /** Reads the files again; absent: they are not looked at any more. */
+  /** Reads the configuration files again. If undefined, they are never reloaded. */
   readonly reload: (() => Promise<Configuration>) | undefined
   readonly nameserviceId: string
 }
 
-/** Stands in a problem that a restart ends. */
+/** Part of every problem text that a restart resolves. `baton status` matches on it. */
 export const AFTER_RESTART = 'used only after a restart of the controller'
 
 export class ReloadedFencers {
   readonly #options: ReloadedFencersOptions
-  /** By NameNode id. */
+  /** The fencers in use, by NameNode id. */
   #fencers: ReadonlyMap<string, NodeFencer> = new Map()
-  /** Of the fencers in use. */
+  /** The configuration from which the current fencers were created. */
   #used: Configuration
-  /** As read last, usable or not. */
+  /** The configuration that was read last, even if it was invalid. */
   #seen: Configuration | undefined
   #stop: Cancel = () => {}
   #running: Promise<void> | undefined
@@ -50,7 +52,7 @@ export class ReloadedFencers {
     this.#used = options.conf
   }
 
-  /** `fencers`: as the start checks have allowed them. */
+  /** Starts with the fencers that passed the startup checks. */
   start(fencers: ReadonlyMap<string, NodeFencer>): void {
     const { reload, runtime } = this.#options
     this.#fencers = fencers
@@ -62,12 +64,12 @@ export class ReloadedFencers {
     this.#stop()
   }
 
-  /** undefined: the NameNode cannot be fenced. */
+  /** Returns undefined if no fencing is configured for the NameNode. */
   get(namenodeId: string): NodeFencer | undefined {
     return this.#fencers.get(namenodeId)
   }
 
-  /** What is in the files, and not in use. */
+  /** Describes the changes in the files that have not taken effect. */
   get problems(): readonly string[] {
     const keys = this.#waiting
     const shown =
@@ -78,7 +80,7 @@ export class ReloadedFencers {
     ]
   }
 
-  /** Resolves once the files were read, or after 200 ms. undefined: nothing is to be waited for. */
+  /** Resolves once the files are read, or after 200 ms. Returns undefined if reloading is off. */
   refresh(): Promise<void> | undefined {
     const { reload, runtime } = this.#options
     if (reload === undefined) return undefined
@@ -86,7 +88,7 @@ export class ReloadedFencers {
   }
 
   #refresh(reload: () => Promise<Configuration>): Promise<void> {
-    // One at a time: a disk that hangs is not asked again and again.
+    // Only one read runs at a time, so that reads do not pile up on a hung disk.
     this.#running ??= this.#read(reload).finally(() => (this.#running = undefined))
     return this.#running
   }
@@ -94,7 +96,7 @@ export class ReloadedFencers {
   async #read(reload: () => Promise<Configuration>): Promise<void> {
     try {
       const conf = await reload()
-      // What was judged already is not told again.
+      // Skip unchanged files, so that the same problem is not logged again.
       if (this.#seen !== undefined && changedKeys(this.#seen, conf).length === 0) return
       this.#seen = conf
       const changed = changedKeys(this.#used, conf)
@@ -116,7 +118,7 @@ export class ReloadedFencers {
     }
   }
 
-  /** All or none: half of a file that is being written must not take a method away. */
+  /** Creates all fencers or throws, so that a half-written file cannot remove a method. */
   #fencersOf(conf: Configuration): ReadonlyMap<string, NodeFencer> {
     const { nameserviceId, runtime, environment } = this.#options
     return new Map(
@@ -141,7 +143,10 @@ export class ReloadedFencers {
 
 const isOfFencing = (key: string): boolean => /^(?:dfs\.ha|baton)\.fencing\./.test(key)
 
-/** A file that is replaced may be away for a moment, and with it the keys of ssh, or a time limit. */
+/**
+ * Throws if a fencing key has vanished together with its whole file. A file that is being replaced
+ * may be missing for a moment, and that must not reset the ssh keys or a time limit.
+ */
 function refuseHalf(before: Configuration, after: Configuration, changed: readonly string[]): void {
   const sources = new Set([...after.keys()].map(key => after.sourceOf(key)))
   for (const key of changed) {

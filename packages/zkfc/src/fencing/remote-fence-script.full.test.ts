@@ -8,7 +8,7 @@ import { execa, execaSync } from 'execa'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { REMOTE_SCRIPT, remoteCommand } from './remote-fence-script.ts'
 
-/** The script as the other host runs it, on this host's shells, against a real listener. */
+/** Runs the remote script in each local shell against a real listening process. */
 
 let toolDirectory = ''
 const children = []
@@ -35,7 +35,7 @@ const server = require('node:net').createServer()
 server.listen({ port: 0, host: process.argv[1] }, () => process.send(server.address()))
 `
 
-/** A process that listens; `host` '' is every address. */
+/** Starts a listening process. An empty `host` means all addresses. */
 async function listenElsewhere(host: string) {
   const child = execa(process.execPath, ['-e', LISTENER, host], { ipc: true, reject: false })
   children.push(child)
@@ -45,7 +45,7 @@ async function listenElsewhere(host: string) {
 
 const shells = ['/bin/sh', '/bin/bash'].filter(shell => existsSync(shell))
 
-/** Its exit code, and the last line it said. */
+/** Runs the script, and returns its exit code and its last line of output. */
 function run(shell: string, port: number, path = process.env['PATH']) {
   const place = { env: { PATH: path }, extendEnv: false }
   const options = { ...place, input: REMOTE_SCRIPT, lines: true, reject: false }
@@ -62,7 +62,7 @@ describe.each(shells)('in %s', shell => {
   })
 
   test('without fuser the kernel tables are read by hand', async () => {
-    // The script looks in /sbin and /usr/sbin by itself, where some systems have fuser.
+    // The script adds /sbin and /usr/sbin to PATH, and some systems have fuser there.
     const { child, port } = await listenElsewhere('127.0.0.1')
     const [status, last] = run(shell, port, toolDirectory)
     expect(last).toMatch(new RegExp(`^baton-fence fenced +${child.pid}:`))
@@ -91,7 +91,7 @@ test('a script cut off anywhere before its last line touches nothing', async () 
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   const end = REMOTE_SCRIPT.lastIndexOf('main "$@"')
-  // This test's own process holds the port: were anything killed, it would be the test.
+  // The test's own process holds the port, so any kill would end the test.
   for (const share of [0.3, 0.6, 0.9, 1]) {
     const input = REMOTE_SCRIPT.slice(0, Math.floor(end * share))
     const { stdout } = execaSync('sh', ['-s', String(port), '0'], { input, reject: false })

@@ -1,25 +1,25 @@
 /*
- * What runs on the old active's host: POSIX sh, given to `sh -s` on its standard input, so that the
- * login shell of the account (csh, fish) never has to read it and nothing needs quoting. All of it
- * is one function called in the last line: a script cut off by a broken connection does nothing.
+ * The POSIX shell script that `sshfence` runs on the old active NameNode's host. It is sent to
+ * `sh -s` on standard input, so it needs no quoting and works with any login shell, such as csh.
+ * Only its last line calls `main`, so a script that is cut off by a broken connection does nothing.
  *
- * It says what it found in its last line, `baton-fence <verdict> <detail>`; an exit code alone is
- * never believed, since a forced command or a restricted shell may end with 0 having done nothing.
+ * Its last line of output is `baton-fence <verdict> <detail>`. The exit code alone is not trusted,
+ * because a forced command or a restricted shell may exit with 0 without doing anything.
  *
- * Steps: who holds the port (fuser, else /proc by hand), with the start time of each; SIGKILL; read
- * back, for up to 5 s, that nothing listens and that those very processes have ended. A zombie has
- * ended: it holds no socket and writes nothing, it waits for its parent. fuser is asked even where
- * nothing listens: a NameNode that is shutting down may have closed its listener and still serve
- * accepted connections.
+ * The script finds the processes that hold the port, with fuser or else through /proc, and records
+ * their start times. It sends SIGKILL, then checks for up to 5 s that these processes have exited
+ * and nothing listens on the port. A zombie counts as exited, because it holds no socket and cannot
+ * write. The search also runs if nothing listens, because a NameNode that is shutting down may have
+ * closed its listener and still serve open connections.
  *
- * The time limit is the remote `timeout`'s, which kills the whole group: were the remote side left
- * running after this side gave up, its late kill could hit a NameNode that was started since. Where
- * there is no `timeout`, a watchdog in the script does it for the shell and its child.
+ * The remote `timeout` command kills the script's process group at the time limit. Otherwise a
+ * script that outlives the local ssh could kill a NameNode that was restarted in the meantime. On a
+ * host without `timeout`, a watchdog in the script does the same.
  */
 
 export const VERDICT_MARK = 'baton-fence'
 
-/** What the last line may say. `fenced` and `idle` are successes, `able` is of a rehearsal alone. */
+/** The script's verdicts. `fenced` and `idle` mean success. Only a rehearsal reports `able`. */
 export const VERDICTS = {
   fenced: { ok: true, text: 'the processes on the port were killed and are gone' },
   idle: { ok: true, text: 'logged in, and no process holds the port' },
@@ -46,7 +46,7 @@ export function isVerdictName(name: string): name is VerdictName {
   return Object.hasOwn(VERDICTS, name)
 }
 
-/** One line for the account's login shell, whatever shell that is. */
+/** Builds the remote command line. Its syntax works in every login shell. */
 export function remoteCommand(port: number, limitSeconds: number): string {
   const plain = `sh -s ${port} ${limitSeconds}`
   const limited = `timeout -s KILL ${limitSeconds} sh -s ${port} 0`
@@ -103,7 +103,7 @@ holders() {
 }
 `
 
-/** Who holds the port, as `<pid>:<start time>` each; ends here where there is nobody to kill. */
+/** Collects the port's holders as `<pid>:<start time>` in `$found`, and exits if there are none. */
 const LOOK = `
   port=$1
   limit=$2
@@ -172,7 +172,7 @@ main() {${LOOK}  kill_holders
 main "$@" </dev/null
 `
 
-/** The fencing script up to the kill, of which it only asks whether it would be allowed (signal 0). */
+/** Searches like the fencing script, but only checks the permission to kill (signal 0). */
 export const REMOTE_REHEARSAL = `${FUNCTIONS}
 main() {${LOOK}
   names=

@@ -1,21 +1,16 @@
 /*
- * What the commas in `shell(...)` mean. Hadoop splits the argument at every comma: two parts are
- * two commands (for the node that becomes active, for the one that becomes standby), more are an
- * error; and a controller, which knows no such role, fails on *any* comma, so a plain command with
- * one could never fence. Here:
+ * Interprets commas in `shell(...)`. Hadoop splits the argument at every comma. Two parts are two
+ * commands, one for the node that becomes active and one for the node that becomes standby. More
+ * parts are an error. Hadoop's controller fails on any comma, because it has no such roles.
  *
- *   no comma                       one command
- *   exactly one separating comma   two commands, as in Hadoop; a controller, which fences the node
- *                                  that must stop being active, runs the second
- *   more than one                  one command: Hadoop knows no third
- *
- * A comma separates only where the shell would see it as plain text between words: not inside
- * quotes, parentheses, braces or after a backslash.
+ * Baton reads exactly one separating comma as two commands, and its controller runs the second.
+ * With no comma or with several, the whole argument is one command. A comma does not separate
+ * inside quotes, parentheses, braces or brackets, or after a backslash.
  */
 
 export interface ShellCommands {
   readonly commands: readonly [string] | readonly [string, string]
-  /** What the operator should know, if the reading could surprise. */
+  /** A warning for the operator if the commas may not mean what was intended. */
   readonly warning?: string
 }
 
@@ -39,8 +34,8 @@ export function splitShellArgument(argument: string): ShellCommands {
 }
 
 /**
- * The program alone: its arguments may hold a password. What stands before it, as in
- * `PASSWORD=x program`, is none.
+ * Returns only the program of a command, because its arguments may contain a password. For a
+ * command that does not begin with a program, such as `PASSWORD=x program`, it returns "…".
  */
 export function shownCommand(command: string): string {
   const [, program, rest] = /^\s*([\w./+@%-]+)(?![=\w])\s*(.*)$/s.exec(command) ?? []

@@ -63,7 +63,7 @@ test('the environment holds the configuration and the target, but no secrets', a
   expect(env['dfs_namenode_rpc-address']).toBe('${not.expanded}:8020')
   expect(env['dfs_namenode_rpc_address']).toBe('${not.expanded}:8020')
   expect(env['dfs_namenode_keytab_file']).toBe('/etc/nn.keytab')
-  // A default of Hadoop that nothing else here reads.
+  // This is a Hadoop default that Baton itself never reads.
   expect(env['dfs_datanode_data_dir']).toBe('file://${hadoop.tmp.dir}/dfs/data')
   expect(Object.values(env).join('\n')).not.toContain('hidden')
   expect(env['PATH']).toBe(process.env['PATH'])

@@ -31,9 +31,9 @@ import type { EnvironmentSources } from './shell-environment.ts'
 import { shownCommand, splitShellArgument } from './shell-argument.ts'
 
 /*
- * `shell(COMMAND)`: fenced if `bash -e -c COMMAND` ends with exit code 0 in time (twin of Java's
- * ShellCommandFencer, which waits for ever). The script is the operator's, so its word is taken;
- * anything but a plain 0 is a failure: a time-out, a signal, a missing program.
+ * The `shell(COMMAND)` method succeeds if `bash -e -c COMMAND` exits with 0 within the time limit.
+ * Hadoop's ShellCommandFencer is the same, but has no time limit. The exit code is trusted without
+ * further checks. A timeout, a signal or a missing program counts as a failure.
  */
 
 export const SHELL_KEYS = {
@@ -44,7 +44,7 @@ export const SHELL_KEYS = {
 
 const ABBREVIATED_LENGTH = 20
 const PROGRAM = /^\s*(\/[\w./+@%-]+)(?=[\s;&|]|$)/
-/** One program and its arguments: nothing that could start a second one, which might fence. */
+/** Matches a single program with arguments. A second program in the command might really fence. */
 const SIMPLE_COMMAND = /^[^;&|<>()`\n]*$/
 /**
  * Examines a script without running it. Prints the time limit that the script declares, if any, and
@@ -65,7 +65,7 @@ const SAID_LENGTH_MAX = 300
 
 const NOT_CALLED = 'it does not say that it can be rehearsed without fencing'
 
-/** `deploy/fencing/always-fail.sh`, wherever it was put. */
+/** Matches the shipped `always-fail.sh` in any directory. */
 const NEVER_FENCES = /(^|\/)always-fail\.sh(\s|$)/
 
 export class ShellCommandFencer implements FenceMethod {
@@ -141,9 +141,9 @@ export class ShellCommandFencer implements FenceMethod {
   }
 
   /**
-   * A command that does not know of rehearsals would fence, so it is called only if it is one program
-   * with its arguments, and that program's own text reads the variable which says that this is one. Of
-   * every other it is told whether the program is there.
+   * Runs the command in rehearsal mode only if it is a single script that uses the rehearsal
+   * variable, because any other command would really fence. For other commands, this only checks
+   * that the program exists and is executable.
    */
   async rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
     const command = this.#commandFor('zkfc')
@@ -195,7 +195,7 @@ export class ShellCommandFencer implements FenceMethod {
     return { outcome: 'failed', text: said === '' ? why : `${said} (${why})` }
   }
 
-  /** Two commands: for the node that becomes active, and for the one that must stop being it. */
+  /** With two commands, the first is for the new active NameNode and the second for the old one. */
   #commandFor(role: FenceRole): string {
     const [first, second] = this.#commands
     return role === 'becomingActive' ? first : (second ?? first)
@@ -214,7 +214,7 @@ export class ShellCommandFencer implements FenceMethod {
   }
 }
 
-/** Java's prefix of each output line: 20 characters, "..." in the middle. */
+/** Shortens a command to 20 characters for the prefix of its output lines, as Hadoop does. */
 export function abbreviate(command: string): string {
   if (command.length <= ABBREVIATED_LENGTH) return command
   const keep = ABBREVIATED_LENGTH - 3

@@ -2,29 +2,30 @@ import { hadoopDefault, keysWithDefault, secretKeys } from '@baton/hadoop'
 import type { FenceRole, FenceTarget, FencingConfiguration } from './fence-method.ts'
 
 /*
- * The environment of a shell fencing command, as Java's ShellCommandFencer makes it: the
- * controller's own, then every configuration key with its value as written, Hadoop's defaults among
- * them, then the node's address under a prefix that tells its role. A key stands there as Hadoop 3.5 writes it ("." and "-" as "_",
- * HADOOP-19228) and as its releases before do ("-" stays), so that scripts for either go on working.
+ * Builds the environment of a shell fencing command as Hadoop's ShellCommandFencer does. It holds
+ * the controller's own environment, every configuration key with its raw value (including Hadoop's
+ * defaults), and the target's address under a prefix that depends on its role.
  *
- * One difference: Java hands every password of the configuration to the child and all it starts,
- * readable in /proc/<pid>/environ. Here secrets are left out; `baton.fencing.shell.pass-secrets=true`
- * brings them back for a script that needs them.
+ * Each key appears under two names, so that scripts for any Hadoop release work. Hadoop 3.5
+ * replaces both "." and "-" with "_" (HADOOP-19228), and earlier releases replace only ".".
+ *
+ * Unlike Hadoop, Baton omits passwords, because they would be readable in /proc/<pid>/environ of
+ * the command and all its children. `baton.fencing.shell.pass-secrets=true` includes them.
  */
 
-/** What a shell gets when nobody says what the controller's environment is. */
+/** The environment that is used if the caller does not provide the controller's own. */
 export const FALLBACK_ENVIRONMENT: Readonly<Record<string, string>> = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
 }
 
 /**
- * Set to `true` in a rehearsal alone: the command is to say whether it could fence, and to do nothing.
- * In a fence it must never stand there, wherever it came from: a script that only looked and ended
- * with 0 would count as having fenced.
+ * This variable is `true` in a rehearsal, and tells the script to only check whether it could
+ * fence. It must never be set in a real fence, even if it is inherited: the script would exit with
+ * 0 without fencing, and that would count as a success.
  */
 export const REHEARSAL_VARIABLE = 'BATON_FENCING_REHEARSAL'
 
-/** Linux refuses a program any of whose variables is longer than 128 KiB. */
+/** Longer values are omitted, because Linux refuses to start a program with one over 128 KiB. */
 const VALUE_LENGTH_MAX = 32 * 1024
 
 export interface EnvironmentSources {
@@ -61,9 +62,9 @@ export function shellEnvironment(
 type Prefix = 'target' | 'source'
 
 /**
- * `target_*` for the old active of a controller and for the node that becomes active, `source_*`
- * for the node that becomes standby (Java, HDFS-14090). `bothNames`: a command written for the node
- * that becomes standby reads `source_*` and now runs for a controller.
+ * Returns the variables that describe the target. As in Hadoop (HDFS-14090), they are `source_*`
+ * for the node that becomes standby in a manual failover, and `target_*` otherwise. `bothNames`
+ * sets both, for a controller that runs the second of two commands, which expects `source_*`.
  */
 export function addressVariables(
   target: FenceTarget,

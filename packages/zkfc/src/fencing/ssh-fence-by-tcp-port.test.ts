@@ -44,7 +44,7 @@ test('ssh may ask nothing, uses no agent, and is told the connect time-out', asy
     'ConnectTimeout=30',
     'IdentityAgent=none',
     'StrictHostKeyChecking=no',
-    // RSA with SHA-1 is all that a host of long ago knows.
+    // Old hosts support only RSA with SHA-1.
     'HostKeyAlgorithms=+ssh-rsa',
   ]) {
     expect(line).toContain(`-o ${option}`)

@@ -35,30 +35,31 @@ import {
 import { FALLBACK_ENVIRONMENT } from './shell-environment.ts'
 
 /*
- * `sshfence`, `sshfence(user)`, `sshfence(user:port)`, `sshfence(:port)`: logs in to the old
- * active's host and kills whatever holds the NameNode's RPC port (twin of Java's
- * SshFenceByTcpPort). The system's OpenSSH does the ssh, so keys of any kind and ProxyJump work as
- * in a terminal; nothing may ask a question. It is to work wherever Hadoop's does: with a key file
- * that others may read, which ssh ignores (an agent of its own then holds the key), on a host that
- * was installed anew, and on one so old that it knows RSA with SHA-1 alone.
+ * The `sshfence` method logs in to the old active NameNode's host and kills the process that holds
+ * its RPC port, like Hadoop's SshFenceByTcpPort. The argument is `user`, `user:port` or `:port`.
  *
- * Fenced means: the script on the other side said so after reading back. The Java class calls it
- * success when `nc` is missing there; here nothing missing is ever a success.
+ * It runs the system's OpenSSH without prompts, so all key types and ProxyJump work. It must also
+ * work wherever Hadoop's method does: with a key file that other users can read (ssh ignores such
+ * a file, so a temporary agent supplies the key), on a reinstalled host with a new host key, and
+ * on an old host that supports only RSA with SHA-1.
  *
- * That script sees one host's sockets, and the NameNode may sit behind that host: in a container,
- * behind NAT. Its port is then held by nobody there, or by a forwarder that was killed in its
- * place. So the controller itself connects to the port last (Java's `nc -z`, run there), and a
- * connection that is accepted refutes the script. After a kill it may also be a NameNode that its
- * supervisor has started again in that moment. It began as standby, but nothing tells the two
- * apart from outside; the next try does, since its graceful step is answered by a new process.
+ * Success requires the remote script to confirm that the process is gone. The exit code of ssh is
+ * not enough, because a forced command in `authorized_keys` may exit with 0 without doing anything.
+ * Hadoop reports success if `nc` is missing on the host; here a missing tool is always a failure.
  *
- * A forced command in `authorized_keys` may end with 0 having done nothing, so ssh's exit code alone counts
- * for nothing. The script's own limit is 3 s shorter than ours, so that it never kills a NameNode started
- * since. A request that TCP still held when ssh was killed can reach the host late, for about 100 s.
+ * The remote script sees only that host's sockets, but the NameNode may be in a container or behind
+ * NAT. The script then finds no process, or kills only a port forwarder. So the controller finally
+ * connects to the port itself (Hadoop runs `nc -z` on the host), and fails if the port accepts.
+ * This also fails for a NameNode that was restarted at once as a standby. The next attempt then
+ * succeeds, because the new process answers the request to step down.
+ *
+ * The remote time limit is 3 s shorter than the local one, so that the script does not kill a
+ * NameNode that was restarted later. One risk remains: after ssh is killed, TCP can still deliver
+ * the queued script to the host for about 100 s.
  */
 
 export const SSH_FENCE_KEYS = {
-  // The read-back polls for 5 s; the remote limit must leave it that and a slow fuser.
+  // The minimum leaves the remote script time for a slow fuser and 5 s of checking the kill.
   commandTimeoutMs: row('baton.fencing.ssh.command-timeout.ms', ms(10_000), 30_000),
   knownHosts: row('baton.fencing.ssh.known-hosts', word('strict', 'accept-new', 'off')),
   knownHostsFile: row('baton.fencing.ssh.known-hosts-file', text, undefined, { unit: 'file' }),
@@ -70,17 +71,17 @@ export const SSH_FENCE_KEYS = {
 const REMOTE_MARGIN_MS = 3_000
 const SSH_OWN_EXIT_CODE = 255
 const MISSING_PROGRAM = 127
-/** Nothing in it that ssh would expand. */
+/** Matches an absolute path without characters that ssh would expand. */
 const LITERAL_PATH = /^\/[^%$~]*$/
 const NO_KEY = 'is no private key that ssh can read'
-/** What ssh-keygen says of a file, and what it means. */
+/** Maps the error output of ssh-keygen to a description of the key file's problem. */
 const KEY_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/UNPROTECTED/, 'others may read: it is used all the same, but anybody there can log in with it'],
   [/No such file/, 'does not exist'],
   [/Permission denied/, 'this account may not read'],
   [/passphrase/, 'has a passphrase, which nobody can type here'],
 ]
-/** Of the last connect: one lost SYN is sent again after 1 s. Only dropped packets cost it all. */
+/** The timeout of the final connect. It allows one lost SYN, which is sent again after 1 s. */
 const LAST_CONNECT_TIMEOUT_MS = 2000
 
 const POLICY_OPTIONS = {
@@ -94,7 +95,7 @@ const POLICY_OPTIONS = {
   ],
 } as const
 
-/** The keys go from their files into an agent that lives as long as the command behind them. */
+/** Loads the key files into the ssh agent, runs the remaining arguments, and stops the agent. */
 const WITH_AGENT = `
 count=$1
 shift
@@ -137,7 +138,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     this.#surroundings = surroundings
   }
 
-  /** Killing the node that is to become active would only make the failover fail (Java does). */
+  /** Skips the node that becomes active. Hadoop kills that node too, so its failover fails. */
   appliesTo(role: FenceRole): boolean {
     return role !== 'becomingActive'
   }
@@ -171,14 +172,14 @@ export class SshFenceByTcpPort implements FenceMethod {
       return true
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      return error.code === 'ECONNRESET' // accepted, and cut before this side knew
+      return error.code === 'ECONNRESET' // the peer accepted and then reset the connection
     }
   }
 
   /**
-   * The key files and the login; where the operator allows it (`baton.fencing.ssh.rehearsal`) also
-   * whose process holds the port, and whether the account may kill it. Not unasked: an account, or
-   * a key, may be restricted to a command that fences whoever logs in, and nothing tells so before.
+   * Tests the key files and the login. With `baton.fencing.ssh.rehearsal=commands`, it also checks
+   * that the account may kill the process on the port. That is off by default, because the account
+   * or key may have a forced command that fences on every login, and this cannot be detected first.
    */
   async rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
     const [keys, login] = await Promise.all([
@@ -223,7 +224,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     return { outcome: 'failed', text: loginCause(result, target) }
   }
 
-  /** The port of a NameNode behind that host accepts, and nobody there holds it. */
+  /** Runs the rehearsal script. A port that accepts but has no holder there is a failure. */
   async #tryCommands(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
     const limitS = Math.floor((REHEARSAL_LIMIT_MS - REMOTE_MARGIN_MS) / 1000)
     const result = await this.#ssh(
@@ -242,7 +243,7 @@ export class SshFenceByTcpPort implements FenceMethod {
       : { outcome: 'proven', text: cause }
   }
 
-  /** Once more where ssh ignored a key for its mode: with an agent, which does not look at it. */
+  /** Runs ssh. If ssh ignores a key because of its file mode, this retries through an ssh agent. */
   async #ssh(
     last: readonly string[],
     options: Omit<ExecOptions, 'env'>,
@@ -263,7 +264,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     return run([...withAgent, ...keyFiles, ...this.#command(true), ...last])
   }
 
-  /** The controller's own, without the agent and what could open a question window. */
+  /** The controller's environment, without variables that enable an agent or a password dialog. */
   #environment(): Record<string, string> {
     const environment: Record<string, string> = {}
     const own = this.#surroundings.environment ?? FALLBACK_ENVIRONMENT
@@ -271,11 +272,11 @@ export class SshFenceByTcpPort implements FenceMethod {
       if (value !== undefined && !/^(?:SSH_|DISPLAY$|WAYLAND_)/.test(name))
         environment[name] = value
     }
-    // ssh runs a LocalCommand with it, and a service account's may be nologin.
+    // ssh runs LocalCommand with $SHELL, which may be nologin for a service account.
     return { ...environment, LC_ALL: 'C', SHELL: '/bin/sh' }
   }
 
-  /** Without a destination. The configured keys are offered and no others, or those of the agent. */
+  /** Builds the ssh command up to the destination. It offers the configured keys or the agent's. */
   #command(isWithAgent: boolean): readonly string[] {
     const { user, port, policy, knownHostsFile, connectTimeoutMs } = this.#settings
     const keyFiles = isWithAgent ? [] : this.#settings.keyFiles
@@ -326,7 +327,7 @@ function judge(
   return { ok: VERDICTS[said.name].ok && result.exitCode === 0, cause: said.cause }
 }
 
-/** What the script over there said; undefined: it did not run to its end. */
+/** Parses the remote script's verdict. Returns undefined if the script did not finish. */
 function verdictOf(
   { stdout }: ExecResult,
   target: FenceTarget,
@@ -340,7 +341,7 @@ function verdictOf(
   return { name, cause }
 }
 
-/** Why a rehearsal came to nothing. */
+/** Explains why a rehearsal failed without a verdict from the remote script. */
 function loginCause(result: ExecResult, target: FenceTarget): string {
   const { exitCode, timedOut } = result
   if (timedOut) return `no answer from ${target.host} within ${REHEARSAL_LIMIT_MS / 1000} s`
@@ -366,11 +367,11 @@ function noVerdictCause(exitCode: number, target: FenceTarget): string {
   )
 }
 
-/** ssh says so before it connects: the cause only where it came as far as the login. */
+/** ssh prints these before it connects, so they are the cause only if the host was reached. */
 const KEY_UNUSABLE = /Load key |invalid format|bad permissions|Identity file .* not accessible/
 const KEY_CAUSE = `a key of ${SSH_KEYS.keyFiles.key} cannot be used`
 
-/** What ssh writes, in the order of looking, and what it means for the reader. */
+/** Maps the error output of ssh to a readable cause. The first match wins. */
 const SSH_CAUSES: readonly (readonly [RegExp, string])[] = [
   [
     /HOST IDENTIFICATION HAS CHANGED/,
@@ -416,7 +417,7 @@ function readSettings(conf: FencingConfiguration): Omit<SshSettings, 'user' | 'p
   const knownHostsFile = read(SSH_FENCE_KEYS.knownHostsFile)
   const keyFiles = (read(SSH_KEYS.keyFiles) ?? '').split(',').map(file => file.trim())
   return {
-    // Who names a file of known hosts wants it looked at.
+    // A configured known_hosts file turns host key checking on by default.
     policy:
       read(SSH_FENCE_KEYS.knownHosts) ?? (knownHostsFile === undefined ? 'off' : 'accept-new'),
     keyFiles: keyFiles.filter(file => file !== ''),

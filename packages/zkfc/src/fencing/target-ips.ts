@@ -2,28 +2,27 @@ import { preferredIp } from '@baton/runtime'
 import type { Cancel, Runtime } from '@baton/runtime'
 
 /*
- * The IP of a NameNode to be fenced, for `target_address`: some methods only print it, others find
- * the machine by it, and can do nothing without. A name server is slow or away just when a whole
- * rack is, so a lookup holds a fence up for 200 ms at most; then the last answer counts. That one
- * is asked for anew every minute, since an old address may have become another machine's. A lookup
- * that fails in time leaves no IP, as in Java.
+ * Resolves the IP address of a fencing target for `target_address`. Some scripts need it to find
+ * the machine. DNS tends to fail just when a rack does, so a fence waits at most 200 ms for the
+ * lookup and then uses the last known address. That address is refreshed every minute, because it
+ * may be reassigned to another machine. A lookup that fails quickly gives no address, as in Hadoop.
  */
 
-/** A name known to the host or its cache is there in a few ms. */
+/** A lookup in /etc/hosts or a DNS cache takes only a few ms. */
 const ANSWER_LIMIT_MS = 200
 const REFRESH_INTERVAL_MS = 60_000
 
 export class TargetIps {
   readonly #runtime: Pick<Runtime, 'clock' | 'network'>
   readonly #last = new Map<string, string>()
-  /** One lookup a host: slow ones must not use up the threads that lookups and files share. */
+  /** At most one lookup per host, because slow lookups block the thread pool that file I/O uses. */
   readonly #pending = new Map<string, Promise<string | undefined>>()
 
   constructor(runtime: Pick<Runtime, 'clock' | 'network'>) {
     this.#runtime = runtime
   }
 
-  /** Looks all of them up, now and every minute, until it is cancelled. */
+  /** Resolves all hosts now and then every minute, until the returned function is called. */
   follow(hosts: readonly string[]): Cancel {
     const lookUpAll = (): void => {
       for (const host of hosts) void this.#lookUp(host)
@@ -32,7 +31,7 @@ export class TargetIps {
     return this.#runtime.clock.every(REFRESH_INTERVAL_MS, lookUpAll)
   }
 
-  /** Within 200 ms, or at once when `signal` aborts. */
+  /** Resolves with the host's address within 200 ms, or at once when `signal` aborts. */
   find(host: string, signal: AbortSignal): Promise<string | undefined> {
     return new Promise(resolve => {
       const done = (ip: string | undefined): void => {

@@ -11,7 +11,7 @@ export interface Run {
 
 export const EXITED: ExecResult = { exitCode: 0, stdout: '', stderr: '', timedOut: false }
 
-/** Answers each run with what `answer` says and keeps what it was asked. */
+/** Records each command, and returns the result that `answer` gives for it. */
 export class FakeExec implements Exec {
   readonly runs: Run[] = []
   readonly #answer: (run: Run) => Partial<ExecResult> | Promise<Partial<ExecResult>>
@@ -48,7 +48,7 @@ export function recordingLogger(lines: LogLine[]): Logger {
   return logger
 }
 
-/** Every port is closed, as after a fence that was real. */
+/** A network in which every port refuses connections, as after a successful fence. */
 const closed: Pick<Network, 'connect'> = {
   connect: address => Promise.reject(new NetworkError('ECONNREFUSED', address, 'refused')),
 }
