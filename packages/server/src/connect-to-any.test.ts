@@ -5,7 +5,7 @@ import { connectToAny } from './connect-to-any.ts'
 
 const WAYS = ['a', 'b', 'c'].map(host => ({ host, port: 2888 }))
 
-/** What each host answers to a connect; a host without an answer is silent. */
+/** Connects with the given outcome per host. A host without an outcome never answers. */
 function connect(answers: Readonly<Record<string, string>>): Promise<Connection> {
   const network = {
     connect: ({ host, port }: Address): Promise<Connection> => {
@@ -28,11 +28,11 @@ test.each([
   [{ a: 'open', b: 'open' }, 'a'],
   [{ a: 'ECONNREFUSED', b: 'open' }, 'b'],
   [{ b: 'ENOTFOUND', c: 'open' }, 'c'],
-])('%j: %s is taken', async (answers, host) => {
+])('with the outcomes %j, the connection to %s is used', async (answers, host) => {
   expect((await connect(answers)).remote.host).toBe(host)
 })
 
-test('a server is gone only where every way says so', async () => {
+test('the error is ECONNREFUSED only if every address refuses', async () => {
   const gone = { a: 'ECONNREFUSED', b: 'ECONNREFUSED', c: 'ECONNREFUSED' }
   await expect(connect(gone)).rejects.toMatchObject({ code: 'ECONNREFUSED' })
   const cut = { ...gone, b: 'ETIMEDOUT' }

@@ -45,7 +45,7 @@ async function as(tls, run) {
 
 const byName = options => ({ ...options, trusted })
 
-test('one port takes clients with TLS and without, and ACLs know them by their certificates', async () => {
+test('a unified port accepts plain and TLS clients, and ACLs identify them by certificate', async () => {
   const acl = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
   const made = await as(byName(other), async client => {
     await client.create('/a', null, { acl, mode: CreateMode.persistent })
@@ -53,6 +53,6 @@ test('one port takes clients with TLS and without, and ACLs know them by their c
   })
   expect(made.acl).toEqual([{ perms: Perms.all, id: { scheme: 'x509', id: 'CN=other,O=Example' } }])
   await expect(as(undefined, client => client.getData('/a'))).rejects.toThrow(/noAuth/)
-  // The super user reads all, by his certificate.
+  // The certificate of the super user gives access to everything.
   expect((await as(byName(own), client => client.getData('/a'))).data).toBeNull()
 })

@@ -16,12 +16,12 @@ async function joins(world: EnsembleWorld, through: number, line: string): Promi
 }
 
 test.each([
-  ['at the ports that a changed list has', (sid: number) => `s${sid}:2900:3900`],
+  ['on its new ports', (sid: number) => `s${sid}:2900:3900`],
   [
-    'by the one of its addresses that leads there',
+    'through its only reachable address',
     (sid: number) => `nowhere${sid}:2888:3888|s${sid}:2900:3900`,
   ],
-])('the others find a server %s, also once all have started anew', (_, place) =>
+])('after a reconfiguration, the peers reach a server %s, also after a restart', (_, place) =>
   withEnsemble(
     async world => {
       const { follower, leader } = await aFollower(world)
@@ -34,7 +34,7 @@ test.each([
         Promise.all([follower, leader].map(sid => world.mode(sid))).then(
           modes => modes.sort().join() === 'follower,leader',
         )
-      // The two that moved have to find each other.
+      // The two servers that moved must be able to reach each other.
       world.kill(other)
       await world.until('they serve', 20_000, serve)
       for (const sid of [follower, leader]) world.kill(sid)

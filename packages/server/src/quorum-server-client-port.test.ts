@@ -22,7 +22,7 @@ async function joins(client: RawClient, line: string): Promise<void> {
   expect(await client.call(OpCode.reconfig, request)).toMatchObject({ err: 0 })
 }
 
-test('a changed list moves the port for clients, whose connections stay', () =>
+test('a reconfiguration moves the client port and keeps existing connections', () =>
   withEnsemble(
     async world => {
       const { follower } = await aFollower(world)
@@ -34,13 +34,13 @@ test('a changed list moves the port for clients, whose connections stay', () =>
       expect(await isServed(world, follower, 2181)).toBe(false)
       expect(await client.call(OpCode.create, createBody('/x'))).toMatchObject({ err: 0 })
 
-      // Its zoo.cfg still has the old one.
+      // The server's zoo.cfg still has the old port.
       world.kill(follower)
       world.start(follower)
       await world.until('the same after a restart', 20_000, moved)
       expect(await isServed(world, follower, 2181)).toBe(false)
 
-      // Where it cannot be had, the old one stays.
+      // If the new address is unavailable, the old one stays open.
       const last = await RawClient.session(world.client, { host: `s${follower}`, port: 2182 }, {})
       await joins(last, `${line};elsewhere:2183`)
       await world.sleep(1_000)

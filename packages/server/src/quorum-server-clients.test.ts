@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { withEnsemble } from '../test/support/ensemble-world.ts'
 import { RawClient } from '../test/support/raw-client.ts'
 
-test('where no address is named, clients reach a member at its own host and on loopback', () =>
+test('without clientPortAddress, clients reach a member on its own address and on loopback', () =>
   withEnsemble(async world => {
     await world.leader()
     expect((await world.session(1)).sessionId).not.toBe(0n)
@@ -14,13 +14,13 @@ test('where no address is named, clients reach a member at its own host and on l
     await world.until('a session over loopback', 10_000, () => Promise.resolve(found !== 0n))
   }))
 
-test('servers have any ids, as those that name an address or a rack', () =>
+test('an ensemble works with large server ids, such as those derived from IP addresses', () =>
   withEnsemble(
     async world => {
       const leader = await world.leader()
       const [first = 0] = world.sids.filter(sid => sid !== leader)
       const session = await world.session(first)
-      // The id's last byte begins that of its sessions.
+      // The lowest byte of the server id is the top byte of its session ids.
       expect(BigInt.asUintN(64, session.sessionId) >> 56n).toBe(BigInt(first % 256))
     },
     { sids: [300, 10_101, 192_168_001_003] },

@@ -1,4 +1,4 @@
-/** Learners and leaders that do not come at the same time. */
+/** Tests learners that connect before their leader has been elected. */
 import { PacketType } from '@baton/jute'
 import { NetworkError } from '@baton/runtime'
 import { expect, test } from 'vitest'
@@ -17,17 +17,17 @@ async function dialSoon(world: EnsembleWorld, sid: number): Promise<RawPeer> {
       return await dialQuorumPort(world.client, sid)
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      // Its port is not open yet.
+      // The server's port is not open yet.
       await world.sleep(1)
     }
   }
 }
 
-test('a learner that comes before the election is decided is heard when it is', async () => {
+test('a learner that connects during the election is served when the server becomes leader', async () => {
   await withEnsemble(async world => {
     world.kill(THIRD)
     world.kill(1)
-    // Server 2 looks, and alone it cannot be elected.
+    // Server 2 is looking for a leader, and cannot be elected on its own.
     const early = await dialSoon(world, 2)
     early.say(hello(THIRD, 0))
     await world.sleep(500)
@@ -39,7 +39,7 @@ test('a learner that comes before the election is decided is heard when it is', 
   })
 })
 
-test('a learner that comes early is sent away where nobody is elected within a tick', async () => {
+test('an early learner is disconnected if no leader is elected within a tick', async () => {
   await withEnsemble(async world => {
     world.kill(THIRD)
     world.kill(1)
@@ -49,7 +49,7 @@ test('a learner that comes early is sent away where nobody is elected within a t
   })
 })
 
-test('a learner that comes early to one that then follows is sent away', async () => {
+test('an early learner is disconnected if the server becomes a follower', async () => {
   await withEnsemble(async world => {
     const early = await dialSoon(world, 1)
     early.say(hello(THIRD, 0))
@@ -59,7 +59,7 @@ test('a learner that comes early to one that then follows is sent away', async (
 })
 
 test.each([1, 2, 3, 4])(
-  'a leader that dies as it is elected costs its followers no more than an election (seed %i)',
+  'if a leader dies right after its election, the others need just one more (seed %i)',
   async seed => {
     await withEnsemble(
       async world => {
@@ -87,8 +87,8 @@ test.each([1, 2, 3, 4])(
   },
 )
 
-// In seed 7 two are quicker than the third, which then is the better choice of one of them.
-test.each([7, 8])('a fresh ensemble of three serves soon (seed %i)', async seed => {
+// In seed 7, two servers start before the third, which one of them then prefers.
+test.each([7, 8])('a new ensemble of three serves within a second (seed %i)', async seed => {
   await withEnsemble(
     async world => {
       await world.until('all serve', 1_000, async () => {
@@ -105,10 +105,10 @@ function ballot(leader: number, electionEpoch: number): Ballot {
 }
 
 test.each([
-  ['nobody says anything more', [], false],
-  ['one of five changes its mind', [[1, 5, 3]], false],
+  ['no further ballot arrives', [], false],
+  ['one of five changes its vote', [[1, 5, 3]], false],
   [
-    'so many change their minds that no quorum is left',
+    'so many change their votes that no quorum is left',
     [
       [1, 5, 3],
       [4, 5, 3],
@@ -117,7 +117,7 @@ test.each([
     true,
   ],
   [
-    'they vote for a worse one',
+    'three peers vote for a worse candidate',
     [
       [1, 1, 3],
       [4, 1, 3],
@@ -126,7 +126,7 @@ test.each([
     false,
   ],
   [
-    'they vote for us again',
+    'three peers vote for it again',
     [
       [1, 2, 4],
       [4, 2, 4],
@@ -135,7 +135,7 @@ test.each([
     false,
   ],
   [
-    'they vote in a later round',
+    'three peers vote for another in a later round',
     [
       [1, 1, 4],
       [4, 1, 4],
@@ -144,7 +144,7 @@ test.each([
     true,
   ],
   [
-    'what they say is of an earlier round',
+    'the ballots are from an earlier round',
     [
       [1, 5, 2],
       [4, 5, 2],
@@ -152,13 +152,16 @@ test.each([
     ],
     false,
   ],
-] as const)('where %s the one elected is outvoted: %j: %s', (_, said, outvoted) => {
-  const state = initialElectionState()
-  const early = said.map(([sid, leader, round]) => {
-    return [sid, { ballot: ballot(leader, round), at: 0 }] as const
-  })
-  const proposal = { leader: 2, zxid: 5, peerEpoch: 1 }
-  const election = { ...state, state: 'leading', round: 3, proposal, early: new Map(early) }
-  const core = new FastLeaderElection({ sid: 2, verifier: ensemble(5) }, election)
-  expect(core.isOutvoted(ensemble(5))).toBe(outvoted)
-})
+] as const)(
+  'if %s (ballots %j), whether the elected server is outvoted is %s',
+  (_, said, outvoted) => {
+    const state = initialElectionState()
+    const early = said.map(([sid, leader, round]) => {
+      return [sid, { ballot: ballot(leader, round), at: 0 }] as const
+    })
+    const proposal = { leader: 2, zxid: 5, peerEpoch: 1 }
+    const election = { ...state, state: 'leading', round: 3, proposal, early: new Map(early) }
+    const core = new FastLeaderElection({ sid: 2, verifier: ensemble(5) }, election)
+    expect(core.isOutvoted(ensemble(5))).toBe(outvoted)
+  },
+)

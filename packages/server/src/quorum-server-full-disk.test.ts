@@ -1,4 +1,4 @@
-/** Disks without room, in an ensemble: reads go on, writes wait or go on elsewhere, nothing is lost. */
+/** Tests full disks in an ensemble: reads continue, writes wait or move, and nothing is lost. */
 import {
   CreateRequest,
   encode,
@@ -27,7 +27,7 @@ async function read(client: RawClient, path: string): Promise<number> {
     .err
 }
 
-test('of all servers: reads go on, and the write is done once there is room', async () => {
+test('if all disks are full, reads continue and a write completes once there is space', async () => {
   await withEnsemble(async world => {
     const { leader, follower } = await aFollower(world)
     const [writer, reader] = [await world.session(follower), await world.session(follower)]
@@ -40,7 +40,7 @@ test('of all servers: reads go on, and the write is done once there is room', as
     const room = world.sids.map(sid => fill(world, sid))
     let isDone = false
     const writing = create(writer, '/b').finally(() => (isDone = true))
-    // Longer than syncLimit, and not as long as a session lives that says nothing.
+    // Wait longer than syncLimit, but not so long that the silent sessions expire.
     for (let at = 0; at < 4; at++) {
       await world.sleep(2_000)
       expect([await read(reader, '/a'), await read(atLeader, '/a')]).toEqual([0, 0])
@@ -52,7 +52,7 @@ test('of all servers: reads go on, and the write is done once there is room', as
   })
 })
 
-test('of the leader alone: another one leads, writes go on, and it comes back', async () => {
+test("if only the leader's disk is full, another server leads and the old leader rejoins", async () => {
   await withEnsemble(async world => {
     const { leader } = await aFollower(world)
     const undo = fill(world, leader)
@@ -74,7 +74,7 @@ test('of the leader alone: another one leads, writes go on, and it comes back', 
 
 const NO_ROOM = 'the disk of dataDir is full'
 
-/** Whoever says that it has no room, until now. */
+/** Collects the servers that log a full disk from now on. */
 function toldOf(world: EnsembleWorld): string[] {
   const told: string[] = []
   world.sim.onLog = ({ process, message }) => {
@@ -84,7 +84,7 @@ function toldOf(world: EnsembleWorld): string[] {
 }
 
 test.each(['acceptedEpoch', 'currentEpoch', 'lastServers'])(
-  'no room for %s at the elected one: the others go on, and it follows once there is room',
+  'if the elected server cannot write %s, the others serve and it follows later',
   async pathPart => {
     await withEnsemble(
       async world => {
@@ -106,7 +106,7 @@ test.each(['acceptedEpoch', 'currentEpoch', 'lastServers'])(
   },
 )
 
-test('a promise that is not on the disk makes no leader; the server can still be stopped', async () => {
+test('a server that cannot write acceptedEpoch helps elect no leader, but can be stopped', async () => {
   await withEnsemble(async world => {
     const { leader, follower } = await aFollower(world)
     const told = toldOf(world)
@@ -119,7 +119,7 @@ test('a promise that is not on the disk makes no leader; the server can still be
 })
 
 test.each(['snapshot', 'rewrite.intent'])(
-  "no room for the leader's snapshot (%s): it is taken over once there is",
+  "a follower that cannot write %s installs the leader's snapshot once there is space",
   async pathPart => {
     await withEnsemble(
       async world => {
@@ -140,7 +140,7 @@ test.each(['snapshot', 'rewrite.intent'])(
   },
 )
 
-test('no room for a changed list: the servers go on, and write it once there is', async () => {
+test('a reconfiguration works on a full disk, and its file is written once there is space', async () => {
   await withEnsemble(
     async world => {
       const { leader, follower } = await aFollower(world)

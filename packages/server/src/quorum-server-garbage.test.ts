@@ -1,4 +1,4 @@
-/** A peer whose packets are well formed, and their contents are not, or are lies. */
+/** Tests peers that send well-formed packets with invalid or false contents. */
 import { PacketType } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { Leader } from './core/zab/leader.ts'
@@ -8,7 +8,7 @@ import { dialQuorumPort, joinAs, leadAs, type RawPeer } from '../test/support/ra
 import { ackEpoch, ensemble, hello } from '../test/zab/packets.ts'
 
 const SICK = 3
-/** Longer than anybody waits in silence. */
+/** Longer than any timeout for a silent peer. */
 const LONG_MS = 20_000
 
 async function closed(world: EnsembleWorld, peer: RawPeer): Promise<void> {
@@ -16,9 +16,9 @@ async function closed(world: EnsembleWorld, peer: RawPeer): Promise<void> {
 }
 
 test.each([
-  ['a PING whose sessions end in the middle', PacketType.ping, 5],
-  ['a REVALIDATE without a time-out', PacketType.revalidate, 8],
-])('%s costs its learner the link, and the leader goes on', async (_, type, bytes) => {
+  ['a PING with a truncated list of sessions', PacketType.ping, 5],
+  ['a REVALIDATE without a timeout', PacketType.revalidate, 8],
+])('%s disconnects the learner, and the leader keeps serving', async (_, type, bytes) => {
   await withEnsemble(async world => {
     world.kill(SICK)
     const leader = await world.leader()
@@ -32,7 +32,7 @@ test.each([
   })
 })
 
-test('a REVALIDATE without a verdict has the follower look for another leader', async () => {
+test('a REVALIDATE reply without a result makes the follower start a new election', async () => {
   await withEnsemble(async world => {
     world.kill(SICK)
     const learners: RawPeer[] = []
@@ -45,7 +45,7 @@ test('a REVALIDATE without a verdict has the follower look for another leader', 
     })
     await world.until('it is followed', LONG_MS, () => Promise.resolve(learners.length > 0))
     await world.sleep(LONG_MS)
-    // They came again, or lead themselves: neither is stuck with a leader that it cannot understand.
+    // The servers have reconnected or elected a leader. Neither is stuck with the broken one.
     const modes = [await world.mode(1), await world.mode(2)].sort()
     if (learners.length <= 3) expect(modes).toEqual(['follower', 'leader'])
     expect(learners.filter(({ closed: isClosed }) => !isClosed).length).toBeLessThanOrEqual(2)
@@ -71,14 +71,14 @@ function leaderCore(voters: number, observers = 0): Leader {
   return Leader.begin({ sid: 1, verifier, historyLists: [verifier], ...limits }, history, 0)
 }
 
-test('a follower that promised the last epoch there can be is sent away, not outdone', () => {
+test('a follower whose acceptedEpoch is the highest possible epoch is disconnected', () => {
   const leader = leaderCore(3)
   leader.step({ kind: 'connected', learner: 1 }, 0)
   const effects = leader.step({ kind: 'packet', learner: 1, packet: hello(2, 2 ** 21 - 1) }, 1)
   expect(effects.map(({ kind }) => kind)).toEqual(['close'])
 })
 
-test('an observer that tells of a newer history does not matter, and the leader goes on', () => {
+test('an observer that reports a newer history does not make the leader step down', () => {
   const leader = leaderCore(3, 1)
   for (const [learner, packet] of [
     [1, hello(2, 1)],
@@ -93,7 +93,7 @@ test('an observer that tells of a newer history does not matter, and the leader 
   expect(leader.state.phase).toBe('waitingForEpochAcks')
 })
 
-test('a crowd that says nothing on the quorum port keeps no learner out', async () => {
+test('many silent connections on the quorum port do not keep a learner out', async () => {
   await withEnsemble(async world => {
     world.kill(SICK)
     const leader = await world.leader()

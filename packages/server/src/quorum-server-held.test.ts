@@ -1,4 +1,4 @@
-/** Clients that do more during an election than to wait for its end. */
+/** Tests clients that move to another server during an election. */
 import * as jute from '@baton/jute'
 import { encode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import { expect, test } from 'vitest'
@@ -14,7 +14,7 @@ function create(path: string): Uint8Array {
 }
 
 test.each(Array.from({ length: 4 }, (_, at) => at + 1))(
-  'what waited on a link its client gave up does not run once the session moved (seed %i)',
+  'requests on an abandoned connection do not run after the session has moved (seed %i)',
   async seed => {
     await withEnsemble(
       async world => {
@@ -53,7 +53,7 @@ test.each(Array.from({ length: 4 }, (_, at) => at + 1))(
   },
 )
 
-test('a write that a session sent over another server is not taken for one of this server', () =>
+test('a write sent through another server is not mistaken for a local one with the same cxid', () =>
   withServing(async world => {
     const deliveries = world.server
     world.server.serve(
@@ -67,7 +67,7 @@ test('a write that a session sent over another server is not taken for one of th
     )
     const password = sessionPassword(77n)
     const client = await world.session({ sessionId: 77n, password })
-    // Its first program asked another server for /old, with the same number; it is logged here.
+    // The session sent /old through another server with the same cxid. That txn is logged here.
     const cnxn = undefined
     const times = { receivedMs: 0, wallTimeMs: 0 }
     const ask = { cnxn, sessionId: 77n, xid: 1, type: OpCode.create, ...times }

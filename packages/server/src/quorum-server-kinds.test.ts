@@ -1,4 +1,4 @@
-/** Ensembles of unusual make. */
+/** Tests ensembles with unusual configurations. */
 import * as jute from '@baton/jute'
 import { encode, ErrorCode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import { expect, test } from 'vitest'
@@ -17,7 +17,7 @@ async function modeBecomes(world: EnsembleWorld, sid: number, mode: string): Pro
   await world.until(`${sid} is ${mode}`, 60_000, async () => (await world.mode(sid)) === mode)
 }
 
-test('a single voter with an observer serves, and again after both were killed', async () => {
+test('one voter with one observer serves, also after both were killed and restarted', async () => {
   await withEnsemble(
     async world => {
       await modeBecomes(world, 2, 'observer')
@@ -37,7 +37,7 @@ test('a single voter with an observer serves, and again after both were killed',
   )
 })
 
-test('of three groups of three two are enough, and one and a part of another are not', async () => {
+test('with three groups of three, a quorum needs a majority in two of the groups', async () => {
   await withEnsemble(
     async world => {
       await world.leader()
@@ -57,7 +57,7 @@ test('of three groups of three two are enough, and one and a part of another are
   )
 })
 
-test('a server that only reads serves whole again once there is a quorum', async () => {
+test('a read-only server accepts writes again once there is a quorum', async () => {
   await withEnsemble(
     async world => {
       const leader = await world.leader()

@@ -1,4 +1,4 @@
-/** A txn may be larger than what was asked, and the followers take only so much. */
+/** Tests requests that produce a txn larger than the request. Followers limit the size of txns. */
 import {
   AuthPacket,
   CreateMode,
@@ -18,7 +18,7 @@ const SMALL = { jvmFlags: [['jute.maxbuffer', '4096']] } as const
 const create = (path: string, acl: readonly ACL[], flags: number): Buffer =>
   encode(CreateRequest, { path, data: null, acl, flags })
 
-/** Fails where a server gives its leader up, or its followers, in the next seconds. */
+/** Fails if any server loses its leader or its followers in the next few seconds. */
 async function expectCalm(world: EnsembleWorld): Promise<void> {
   const ends: string[] = []
   world.sim.onLog = ({ process, message }) => {
@@ -28,7 +28,7 @@ async function expectCalm(world: EnsembleWorld): Promise<void> {
   expect(ends).toEqual([])
 }
 
-test('the end of a session with any number of ephemerals disturbs no server', async () => {
+test('closing a session with very many ephemeral znodes disturbs no server', async () => {
   await withEnsemble(async world => {
     const leader = await world.leader()
     await world.sleep(1_000)
@@ -46,7 +46,7 @@ test('the end of a session with any number of ephemerals disturbs no server', as
   }, SMALL)
 })
 
-test('nor do the identities of who makes a node, however long they are', async () => {
+test('an ACL that expands to very long identities is refused and disturbs no server', async () => {
   await withEnsemble(async world => {
     const leader = await world.leader()
     await world.sleep(1_000)

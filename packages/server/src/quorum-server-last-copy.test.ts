@@ -1,4 +1,4 @@
-/** Servers that lost their disks found an ensemble, and the last one that has the old data meets it. */
+/** Servers that lost their disks form a new ensemble, which the last server with old data joins. */
 import { CreateRequest, encode, OpCode, OPEN_ACL_UNSAFE, PacketType } from '@baton/jute'
 import type { Runtime } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
@@ -12,7 +12,7 @@ import { TxnMaker } from '../test/tree/txn-maker.ts'
 
 const LATER = { zxid: zxidOf(3, 9), peerEpoch: 3 }
 
-/** Server 3 has `/old`, and the others are gone. */
+/** Leaves only server 3 running, with the znode `/old`, and wipes the other servers' disks. */
 async function untilOneIsLeft(world: EnsembleWorld): Promise<void> {
   const client = await world.session(await world.leader())
   expect((await client.call(OpCode.create, create('/old'))).err).toBe(0)
@@ -25,7 +25,7 @@ async function untilOneIsLeft(world: EnsembleWorld): Promise<void> {
   }
 }
 
-/** Server 1 leads as Java does, with `tree`, where `isCut` says whether it would first send TRUNC. */
+/** Lets server 1 act as a Java leader with `tree`. With `isCut`, it first sends TRUNC. */
 async function followJava(world: EnsembleWorld, tree: DataTree, isCut = false): Promise<void> {
   let isReady = false
   const onLearner = async (peer: RawPeer, { clock }: Runtime): Promise<void> => {
@@ -57,7 +57,7 @@ function keptOf(world: EnsembleWorld): readonly string[] {
   return [...new Set(paths.flatMap(path => /^\/data\/kept[^/]*/.exec(path) ?? []))]
 }
 
-/** What a server would begin with that is given these files. */
+/** Returns the tree that a server would recover from these directories. */
 function open(
   world: EnsembleWorld,
   sid: number,
@@ -71,11 +71,11 @@ function open(
   })
 }
 
-describe('a Java leader, which does not say when its ensemble was founded', () => {
+describe('a Java leader, which does not report when its ensemble was founded', () => {
   test.each([
     ['sends its tree', false],
     ['would cut the log back, and is asked for its tree', true],
-  ])('%s: what has nothing in common with that is kept aside', async (_, isCut) => {
+  ])('%s: the follower keeps a copy of its unrelated data', async (_, isCut) => {
     await withEnsemble(async world => {
       await untilOneIsLeft(world)
       const other = new TxnMaker()
@@ -87,7 +87,7 @@ describe('a Java leader, which does not say when its ensemble was founded', () =
     })
   })
 
-  test('sends a tree with a znode that the server has: then it was only behind', async () => {
+  test('sends a tree that shares a znode with the follower, so no copy is kept', async () => {
     await withEnsemble(async world => {
       await untilOneIsLeft(world)
       await followJava(world, await open(world, 3, ['/data']))
@@ -100,7 +100,7 @@ const SEEDS = import.meta.env.MODE === 'full' ? 150 : 4
 const create = (path: string): Buffer =>
   encode(CreateRequest, { path, data: null, acl: OPEN_ACL_UNSAFE, flags: 0 })
 
-/** Whoever leads: a write, if it is answered within a second. */
+/** Tries a write on each running server, and returns whether one is answered within a second. */
 async function write(world: EnsembleWorld, path: string): Promise<boolean> {
   for (const sid of world.running.keys()) {
     if ((await world.mode(sid)) !== 'leader') continue
@@ -112,7 +112,7 @@ async function write(world: EnsembleWorld, path: string): Promise<boolean> {
 }
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
-  'neither loses anything, whatever the servers go through (seed %i)',
+  'neither the old copy nor the new ensemble loses data under random faults (seed %i)',
   async seed => {
     await withEnsemble(
       async world => {

@@ -1,4 +1,4 @@
-/** What the servers of an ensemble measure of one another, as `mntr` tells it. */
+/** Tests the replication metrics that `mntr` reports in an ensemble. */
 import { OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { withEnsemble, type EnsembleWorld } from '../test/support/ensemble-world.ts'
@@ -11,7 +11,7 @@ async function metrics(world: EnsembleWorld, sid: number): Promise<Record<string
 
 const WRITES = 20
 
-test('latencies of reads, updates, proposals, syncs and elections', () =>
+test('mntr counts the latencies of reads, updates, proposals, syncs and elections', () =>
   withEnsemble(async world => {
     const leader = await world.leader()
     const [follower = 0, other = 0] = world.sids.filter(sid => sid !== leader)

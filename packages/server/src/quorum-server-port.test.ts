@@ -1,4 +1,4 @@
-/** What unidentified connections and broken peers do to a leader's quorum port. */
+/** Tests unidentified connections and broken peers on a leader's quorum port. */
 import { OpCode, PacketType, writeQuorumPacket, Writer } from '@baton/jute'
 import { describe, expect, test } from 'vitest'
 import { withEnsemble, type EnsembleWorld } from '../test/support/ensemble-world.ts'
@@ -6,10 +6,10 @@ import { dialQuorumPort } from '../test/support/raw-peers.ts'
 import { createBody } from '../test/support/serving-world.ts'
 import { hello } from '../test/zab/packets.ts'
 
-/** Longer than a leader waits in silence. */
+/** Longer than the leader's timeout for a silent peer. */
 const LONG_MS = 20_000
 
-/** type i32, zxid i64, then what the row says. */
+/** Encodes the start of a packet: its type (i32), its zxid (i64), and then the given fields. */
 function head(type: number, ...rest: number[]): Buffer {
   const bytes = Buffer.alloc(12 + 4 * rest.length)
   bytes.writeInt32BE(type, 0)
@@ -29,7 +29,7 @@ interface Watched {
   readonly ended: string[]
 }
 
-/** What is said of the quorum port from now on, and whose role ends. */
+/** Records the warnings about the quorum port, and the servers whose role ends. */
 function watch({ sim }: EnsembleWorld): Watched {
   const seen: Watched = { warnings: [], ended: [] }
   sim.onLog = ({ level, message, process }) => {
@@ -47,7 +47,7 @@ async function allServe(world: EnsembleWorld): Promise<number> {
   return world.leader()
 }
 
-describe('a connection is closed with one warning that says why, and nobody else notices', () => {
+describe('bad input on the quorum port closes only that connection, with one warning', () => {
   const whole = followerInfo(3)
   const type = PacketType.followerInfo
   const rows: readonly (readonly [string, Buffer, string])[] = [
@@ -68,7 +68,7 @@ describe('a connection is closed with one warning that says why, and nobody else
     ],
     ['nothing at all', Buffer.alloc(0), 'it did not say who it is within 10000 ms'],
   ]
-  test.each(rows)('%s', async (_, bytes, warning) => {
+  test.each(rows)('the input is %s', async (_, bytes, warning) => {
     await withEnsemble(async world => {
       const leader = await allServe(world)
       const seen = watch(world)

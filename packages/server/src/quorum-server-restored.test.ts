@@ -1,4 +1,4 @@
-/** One server gets a backup back; the others still have what came after it. */
+/** One server is restored from a backup, while the others still have newer data. */
 import { CreateRequest, encode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import type { Disk } from '@baton/runtime'
 import { expect, test } from 'vitest'
@@ -21,7 +21,7 @@ async function create(world: EnsembleWorld, sid: number, path: string): Promise<
   expect((await client.call(OpCode.create, body)).err).toBe(0)
 }
 
-/** Runs on the host of a server. */
+/** Runs a function on the host of a server. */
 function on<T>(world: EnsembleWorld, sid: number, run: (disk: Disk) => Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     world.sim.host(`s${sid}`).spawn('tool', ({ disk }) => run(disk).then(resolve, reject))
@@ -40,10 +40,10 @@ async function treeOf(world: EnsembleWorld, sid: number, dataDir: string): Promi
   return ['/before', '/after', '/new'].filter(path => tree.get(path) !== undefined)
 }
 
-test('the others take it over, whatever they have, and keep that aside', async () => {
+test('the other servers adopt the restored tree and keep a copy of their own data', async () => {
   await withEnsemble(async world => {
     await create(world, await world.leader(), '/before')
-    // Of a server that runs.
+    // The backup is taken from a running server.
     const { path } = await on(world, 1, async disk =>
       writeBackup(disk, '/backup', await readHistory(disk, dataDirectories(PLACE)), 'none'),
     )
@@ -70,7 +70,7 @@ test('the others take it over, whatever they have, and keep that aside', async (
   })
 })
 
-test('a majority that served on meanwhile neither loses its data nor gets the restored tree', async () => {
+test('a majority that kept serving neither loses its data nor adopts the restored tree', async () => {
   await withEnsemble(async world => {
     await create(world, await world.leader(), '/before')
     const old = await on(world, 1, disk => readHistory(disk, dataDirectories(PLACE)))

@@ -1,4 +1,4 @@
-/** Nothing may take for ever, and nothing that goes on may be cut off. */
+/** Tests that stalled transfers time out, and that slow but active ones do not. */
 import {
   AckEpoch,
   CreateRequest,
@@ -25,11 +25,11 @@ async function snapThenSilence(peer: RawPeer): Promise<void> {
   peer.send(PacketType.leaderInfo, zxidOf(2, 0), Buffer.from([0, 1, 0, 0]))
   await peer.next()
   peer.send(PacketType.snap, zxidOf(1, 7))
-  // No session, and the first bytes of the ACLs.
+  // A session count of zero, followed by the first bytes of the ACL table.
   peer.connection.send(Buffer.alloc(6))
 }
 
-test('a leader that falls silent in the middle of its snapshot is given up', async () => {
+test('a follower gives up on a leader that falls silent during a snapshot transfer', async () => {
   await withEnsemble(async world => {
     world.kill(THIRD)
     const learners: RawPeer[] = []
@@ -49,7 +49,7 @@ test('a leader that falls silent in the middle of its snapshot is given up', asy
 
 const NODE_COUNT = 12
 const NODE_BYTES = 500_000
-/** With 64 KiB a read, 6 MB take about 18 s; initLimit is 10 s. */
+/** At 64 KiB per read, 6 MB take about 18 s. initLimit is 10 s. */
 const READ_PAUSE_MS = 200
 
 async function fill(client: RawClient): Promise<void> {
@@ -61,7 +61,7 @@ async function fill(client: RawClient): Promise<void> {
   }
 }
 
-test('a learner that takes the snapshot for longer than initLimit is not sent away', async () => {
+test('a learner that reads a snapshot for longer than initLimit stays connected', async () => {
   await withEnsemble(
     async world => {
       world.kill(THIRD)
@@ -88,7 +88,7 @@ test('a learner that takes the snapshot for longer than initLimit is not sent aw
   )
 })
 
-test('a learner that takes nothing of the snapshot is sent away after initLimit', async () => {
+test('a learner that reads nothing of a snapshot is disconnected after initLimit', async () => {
   await withEnsemble(
     async world => {
       world.kill(THIRD)
@@ -115,7 +115,7 @@ async function allServe(world: EnsembleWorld): Promise<void> {
   })
 }
 
-test('a server back before its leader saw it go does not ask without a pause', async () => {
+test('a server that restarts before its leader notices retries with pauses', async () => {
   await withEnsemble(
     async world => {
       await allServe(world)
@@ -136,7 +136,7 @@ test('a server back before its leader saw it go does not ask without a pause', a
   )
 })
 
-test('a leader that sends everybody away is asked again, but not without a pause', async () => {
+test('a follower retries a leader that closes every connection, with pauses', async () => {
   await withEnsemble(async world => {
     world.kill(THIRD)
     let count = 0
@@ -154,7 +154,7 @@ test('a leader that sends everybody away is asked again, but not without a pause
 })
 
 test.each(Array.from({ length: 10 }, (_, at) => at + 1))(
-  'a server can be stopped whatever it is about (seed %i)',
+  'a server can be stopped at any moment of its startup (seed %i)',
   async seed => {
     await withEnsemble(
       async world => {
@@ -173,7 +173,7 @@ test.each(Array.from({ length: 10 }, (_, at) => at + 1))(
 const UNCOMMITTED = zxidOf(1, 7)
 const COMMITTED = zxidOf(1, 5)
 
-test('where TRUNC from a Java leader cannot be done, it is asked for its tree', async () => {
+test("a follower that cannot carry out a Java leader's TRUNC requests a snapshot instead", async () => {
   await withEnsemble(async world => {
     world.kill(THIRD)
     world.kill(2)
@@ -194,14 +194,17 @@ test('where TRUNC from a Java leader cannot be done, it is asked for its tree', 
   })
 })
 
-/** The first time all of its tree, later only what was committed of it. True: it has that. */
+/**
+ * Acts as a leader: sends the whole tree first, and later only the committed part. Returns whether
+ * the learner acknowledged it.
+ */
 async function lead(peer: RawPeer, count: number): Promise<boolean> {
   const zxid = zxidOf(count === 1 ? 2 : 3, 0)
   await peer.next()
   peer.send(PacketType.leaderInfo, zxid, Buffer.from([0, 1, 0, 0]))
   const told = await peer.next()
   if (count === 2) {
-    // A leader of ours would know from this that TRUNC is of no use.
+    // A Baton leader would conclude from this that TRUNC cannot work.
     expect(told?.zxid).toBe(UNCOMMITTED)
     expect(decode(AckEpoch, told?.data ?? Buffer.alloc(0)).baseZxid).toBe(UNCOMMITTED)
     peer.send(PacketType.trunc, COMMITTED)

@@ -11,7 +11,7 @@ function read(path: string, watch = false): Uint8Array {
   return encode(jute.PathAndWatchRequest, { path, watch })
 }
 
-test('three fresh servers elect one leader, and a write on one is read on all', async () => {
+test('three new servers elect one leader, and a write on one server is visible on all', async () => {
   await withEnsemble(async world => {
     const leader = await world.leader()
     const followers = world.sids.filter(sid => sid !== leader)
@@ -52,7 +52,7 @@ test('when the leader is killed the others elect another and no write is lost', 
 })
 
 test.each(Array.from({ length: 12 }, (_, at) => at + 1))(
-  'all five of a fresh ensemble serve soon, however they start (seed %i)',
+  'all five servers of a new ensemble serve soon, in any order of starting (seed %i)',
   async seed => {
     await withEnsemble(
       async world => {

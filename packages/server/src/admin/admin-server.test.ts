@@ -9,7 +9,7 @@ import { jsonPieces } from './json-text.ts'
 
 const SUPER = 'DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU='
 
-/** Served beside `world`, whose snapshots are files of ten bytes. */
+/** Creates an AdminServer for `world`. Its snapshots are fake files of ten bytes. */
 function adminOf(world, { settings = '', restore = async () => 11 } = {}) {
   const { server } = world
   const { clock } = world.client
@@ -32,7 +32,7 @@ function adminOf(world, { settings = '', restore = async () => 11 } = {}) {
   }
 }
 
-test('commands are answered by each of their names, others with an error', () =>
+test('a command is answered under each of its names, and an unknown command gets an error', () =>
   withServing(async world => {
     const ask = adminOf(world)
     const refusal = 'This ZooKeeper instance is not currently serving requests'
@@ -47,12 +47,12 @@ test('commands are answered by each of their names, others with an error', () =>
     expect((await ask('/')).status).toBe(404)
     const list = Buffer.from((await ask('/commands')).body).toString()
     expect(list).toContain('<a href="/commands/watches_by_path">watches_by_path</a>')
-    // As Java's long, which a double would round.
+    // The session id must be printed exactly, and a double would round it.
     const watches = (await ask('/commands/wchc')).body.toString()
     expect(watches).toContain(`"${client.sessionId}" : [ "/" ]`)
   }))
 
-test('a snapshot is for whom the root names with every right, and not too often', () =>
+test('a snapshot needs all permissions on the root by name, and is rate limited', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const client = await world.session()
@@ -60,21 +60,21 @@ test('a snapshot is for whom the root names with every right, and not too often'
     const path = '/commands/snapshot?streaming=false'
     expect((await ask(path)).json.error).toBe('Auth info is missing for the command')
     expect(await ask(path, 'x509')).toMatchObject({ status: 401 })
-    // It is open to everybody, and what is below it may not be.
+    // The root is open to everybody, but other znodes may be protected.
     expect(await ask(path, 'ip')).toMatchObject({ status: 403 })
     const allow = perms => {
       const named = { perms, id: { scheme: 'ip', id: '10.0.0.9' } }
       const acl = [{ perms: Perms.admin, id: { scheme: 'world', id: 'anyone' } }, named]
       world.elsewhere(OpCode.setACL, { path: '/', acl, version: -1 }, client.sessionId)
     }
-    // One right is not all: ZOOKEEPER-4964.
+    // One permission is not enough (ZOOKEEPER-4964).
     allow(Perms.read)
     expect(await ask(path, 'ip')).toMatchObject({ status: 403 })
     allow(Perms.all)
     const taken = await ask(path, 'ip')
     expect(taken).toMatchObject({ status: 200, headers: { last_zxid: '0xa', snapshot_size: '10' } })
     expect(await ask(path, 'digest super:test')).toMatchObject({ status: 429 })
-    // As in ZooKeeper, which takes the interval of five minutes for microseconds.
+    // As in ZooKeeper, the interval of 300,000 counts as microseconds for snapshots.
     await world.sleep(301)
     expect(await ask(path, 'digest super:test')).toMatchObject({ status: 200 })
   }))
@@ -115,7 +115,7 @@ test('the initial configuration shows no password, however its line is written',
   expect(shown.split('\n')).toEqual(lines.map(([, masked]) => masked))
 })
 
-test('JSON has numbers of 64 bits, and keys as they are', () => {
+test('the JSON writer prints 64-bit numbers exactly and accepts them as map keys', () => {
   const value = { a: [1, { b: 2n ** 63n - 1n }], c: new Map([[5n, 'x"']]), d: {}, e: [] }
   const text = [...jsonPieces(value)].join('')
   expect(text).toContain('9223372036854775807')

@@ -8,7 +8,7 @@ import {
   withServing,
 } from '../../test/support/serving-world.ts'
 
-/** A fresh server's, as ZooKeeper 3.9.5 answers (but for the version). */
+/** Returns ZooKeeper 3.9.5's answer to `srvr` on a new server, without the version line. */
 function summary(mode: string, zxid: string, received: number, more = ''): string {
   return `Latency min/avg/max: 0/0.0/0
 Received: ${received}
@@ -26,7 +26,7 @@ function withoutVersion(text: string): string {
   return text.slice(text.indexOf('\n') + 1)
 }
 
-test('a server without a role says that it does not serve', () =>
+test('a server without a role reports that it is not serving', () =>
   withServing(async world => {
     const text = 'This ZooKeeper instance is not currently serving requests\n'
     for (const word of ['srvr', 'stat', 'mntr', 'conf']) expect(await world.word(word)).toBe(text)
@@ -37,7 +37,7 @@ test('a server without a role says that it does not serve', () =>
     expect(await world.word('srvr')).toBe(text)
   }))
 
-test('a follower names its mode', () =>
+test('a follower reports its mode in srvr, isro and mntr', () =>
   withServing(async world => {
     world.follow()
     expect(withoutVersion(await world.word('srvr'))).toBe(summary('follower', '0x0', 0))
@@ -48,7 +48,7 @@ test('a follower names its mode', () =>
     expect(mntr).not.toContain('zk_learners')
   }))
 
-test('a server that only reads says so before all else', () =>
+test('a read-only server reports its mode in srvr, isro and mntr', () =>
   withServing(async world => {
     world.server.serve(READ_ONLY_ROLE)
     const line = 'READ-ONLY mode; serving only read-only clients\n'
@@ -59,7 +59,7 @@ test('a server that only reads says so before all else', () =>
     expect(mntr).not.toContain('zk_peer_state')
   }))
 
-test('a leader tells of its proposals and of those that follow', () =>
+test('a leader reports its proposal sizes and its learners', () =>
   withServing(async world => {
     const leader = world.lead(2 ** 32, request => {
       world.server.metrics.onProposal(48)
@@ -86,7 +86,7 @@ test('a leader tells of its proposals and of those that follow', () =>
     expect(mntr).toContain('zk_last_proposal_size\t48\nzk_max_proposal_size\t106\n')
   }))
 
-test('a leader that is to serve no clients takes none, and says so', () =>
+test('a leader with leaderServes=no refuses clients and reports that it is not serving', () =>
   withServing(
     async world => {
       world.follow({ auto: true })
@@ -108,7 +108,7 @@ test('a leader that is to serve no clients takes none, and says so', () =>
     { config: 'leaderServes=no' },
   ))
 
-test('conf ends with the ensemble', () =>
+test('conf ends with the settings and the membership of the ensemble', () =>
   withServing(async world => {
     world.follow()
     const conf = await world.word('conf')
@@ -126,7 +126,7 @@ server.3=c:2888:3888:participant;c:2181
 version=0`)
   }))
 
-test('cons, wchs and dump tell of connections, watches and sessions, until crst', () =>
+test('cons, wchs and dump list connections, watches and sessions, and crst resets the counts', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const client = await world.session()
@@ -157,7 +157,7 @@ test('cons, wchs and dump tell of connections, watches and sessions, until crst'
     expect(await world.word('cons')).toContain(`(queued=0,recved=0,sent=0,sid=${id},lop=NA,`)
   }))
 
-test('wchp, wchc, hash, dirs and the trace mask are told as in ZooKeeper', () =>
+test('wchp, wchc, hash, dirs and the trace mask use the format of ZooKeeper', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const client = await world.session()
@@ -175,7 +175,7 @@ test('wchp, wchc, hash, dirs and the trace mask are told as in ZooKeeper', () =>
     expect(await world.word('gtmk')).toBe('5')
   }))
 
-test('srst begins all counts anew', () =>
+test('srst resets the server statistics', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const client = await world.session()
@@ -185,7 +185,7 @@ test('srst begins all counts anew', () =>
     expect(await world.word('srvr')).toMatch(/^Received: 0$/m)
   }))
 
-test('local sessions are counted apart', () =>
+test('mntr counts local and global sessions separately', () =>
   withServing(
     async world => {
       world.follow({ auto: true })

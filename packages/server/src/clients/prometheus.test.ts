@@ -6,7 +6,7 @@ import { nodeProcessFacts } from '../node/node-process-facts.ts'
 import { monitorValues } from './monitor-values.ts'
 import { answerWeb } from './prometheus.ts'
 
-test('metrics have the names and values of mntr; whether it serves is told to load balancers', () =>
+test('/metrics has the names and values of mntr, and /health/ready shows whether it serves', () =>
   withServing(async world => {
     const ask = path => answerWeb(path, () => world.server.status())
     expect(ask('/health/ready').status).toBe(503)
@@ -21,13 +21,13 @@ test('metrics have the names and values of mntr; whether it serves is told to lo
 
 const METRIC = /^(\w+)(\{\w+="[^"]+"(,\w+="[^"]+")*\})? (-?[\d.]+(e[+-]?\d+)?|NaN)$/
 
-test("ZooKeeper's alert rules, Grafana's dashboard and Zabbix' template find all that they ask for", () =>
+test("all metrics exist that ZooKeeper's alerts, Grafana's dashboard and Zabbix use", () =>
   withServing(async world => {
     world.lead(2 ** 32, request => world.commit(request))
     const client = await world.session()
     await client.call(OpCode.create, createBody('/app'))
     for (const path of ['/app', '/']) await client.call(OpCode.getData, readBody(path))
-    // Zab's driver of a leader counts these.
+    // In a real leader, the Zab driver records these values.
     const { ackLatency, learnerPackets } = world.server.metrics
     for (const one of [ackLatency, learnerPackets]) one.of('2').add(1)
     const status = () => ({

@@ -3,7 +3,7 @@ import * as jute from '@baton/jute'
 import { expect, test } from 'vitest'
 import { createRecord, withServing } from '../../test/support/serving-world.ts'
 
-test('quotas, what there is, and writes refused are told by the first name of the path', () =>
+test('mntr reports quota limits, usage and refused writes by namespace', () =>
   withServing(
     async world => {
       world.lead(2 ** 32, request => world.commit(request))

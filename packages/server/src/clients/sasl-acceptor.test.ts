@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { parseZooCfg } from '../config/config.ts'
 import { openSaslAcceptor } from './sasl-acceptor.ts'
 
-test('whoever lets ACLs name logins is told why nobody can log in', async () => {
+test('the server warns if the SASL provider is enabled but no client can log in', async () => {
   const told: string[] = []
   const logger = { ...silentLogger, warn: (_: object, text: string) => void told.push(text) }
   const open = (more: string) => {
@@ -19,7 +19,7 @@ test('whoever lets ACLs name logins is told why nobody can log in', async () => 
   ])
 })
 
-test('where logins open no znode, the line that is missing is named', async () => {
+test('the server names the missing authProvider line if SASL logins cannot match any ACL', async () => {
   const told: string[] = []
   const logger = { ...silentLogger, warn: (_: object, text: string) => void told.push(text) }
   const open = async (more: string) => {

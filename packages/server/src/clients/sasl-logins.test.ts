@@ -1,4 +1,4 @@
-/** Logins by SASL, and what depends on them. */
+/** Tests SASL logins of clients, and the ACLs and settings that depend on them. */
 import { decode, encode, ErrorCode, GetACLResponse, OpCode, SaslToken } from '@baton/jute'
 import { DigestMd5Login } from '@baton/security'
 import { expect, test } from 'vitest'
@@ -11,7 +11,7 @@ const SASL_BOB = [{ perms: 31, id: { scheme: 'sasl', id: 'bob' } }]
 
 const encoded = token => encode(SaslToken, { token })
 
-/** The last answer to it. */
+/** Logs in with DIGEST-MD5 and returns the server's last reply. */
 async function logIn(client, username, password) {
   const login = new DigestMd5Login(
     { username, password },
@@ -27,7 +27,7 @@ async function logIn(client, username, password) {
   return answer
 }
 
-test('an ACL names who logged in, and others are kept out', () =>
+test('an ACL with the scheme auth admits the SASL user and refuses other clients', () =>
   withServer(
     async world => {
       const bob = await world.session()
@@ -42,7 +42,7 @@ test('an ACL names who logged in, and others are kept out', () =>
     { config: PROVIDER, sasl: USERS },
   ))
 
-test('a wrong password ends the connection', () =>
+test('a wrong password closes the connection', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -52,7 +52,7 @@ test('a wrong password ends the connection', () =>
     { sasl: USERS },
   ))
 
-test('allowSaslFailedClients: it stays, as a nobody', () =>
+test('with allowSaslFailedClients, a client with a wrong password stays, unauthenticated', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -64,7 +64,7 @@ test('allowSaslFailedClients: it stays, as a nobody', () =>
     { config: 'allowSaslFailedClients=true\n', sasl: USERS },
   ))
 
-test('what is sent behind a token waits for the verdict', () =>
+test('a request that follows a SASL token waits until the token is evaluated', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -76,7 +76,7 @@ test('what is sent behind a token waits for the verdict', () =>
     { sasl: USERS },
   ))
 
-test('where a login is asked of everybody, nothing is answered before it', () =>
+test('if SASL is required, a request before the login closes the connection', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -102,7 +102,7 @@ test('a super user passes every ACL', () =>
     { config: 'superUser=bob\n', sasl: USERS },
   ))
 
-test('without a JAAS file a client is told that there is nothing to log in to', () =>
+test('without a JAAS file, a SASL request gets an empty token', () =>
   withServer(async world => {
     const client = await world.session()
     const answer = await client.call(OpCode.sasl, encoded(new Uint8Array(0)))

@@ -8,7 +8,7 @@ import { ServerCnxn, type CnxnHost } from './server-cnxn.ts'
 
 const MARK_BYTES = 1000
 
-/** A link in memory: what was sent, in how many writes, and whether it is read. */
+/** An in-memory connection that records its writes and whether it is paused. */
 class FakeConnection implements Connection {
   readonly remote = { host: '10.0.0.9', port: 4000 }
   readonly local = { host: '10.0.0.1', port: 2181 }
@@ -48,7 +48,7 @@ interface World {
   wait: boolean
 }
 
-/** Every request is answered with its own bytes. */
+/** Creates a connection whose server echoes every request. */
 function world(afterTurn = run => run()): World {
   const link = new FakeConnection()
   const frames: Buffer[] = []
@@ -107,28 +107,31 @@ function replies(bytes: Buffer): { xid: number; body: string }[] {
   return found
 }
 
-describe('the first bytes', () => {
-  test.each([['ruok'], ['ruok\r\n'], ['srvr and more']])('%j is a word', text => {
-    const { link, words } = world()
-    link.onData(Buffer.from(text))
-    expect(words).toEqual([text.slice(0, 4)])
-    expect(Buffer.concat(link.writes).toString()).toBe(`answer to ${text.slice(0, 4)}`)
-    expect(link.ended).toContain('closed')
-  })
+describe('the first bytes of a connection', () => {
+  test.each([['ruok'], ['ruok\r\n'], ['srvr and more']])(
+    '%j is recognized as a four-letter word',
+    text => {
+      const { link, words } = world()
+      link.onData(Buffer.from(text))
+      expect(words).toEqual([text.slice(0, 4)])
+      expect(Buffer.concat(link.writes).toString()).toBe(`answer to ${text.slice(0, 4)}`)
+      expect(link.ended).toContain('closed')
+    },
+  )
 
-  test('may come one by one', () => {
+  test('a four-letter word is recognized if it arrives byte by byte', () => {
     const { link, words } = world()
     for (const byte of Buffer.from('mntr')) link.onData(Uint8Array.of(byte))
     expect(words).toEqual(['mntr'])
   })
 
-  test("of telnet's interrupt close without an answer", () => {
+  test("telnet's interrupt closes the connection without an answer", () => {
     const { link, words } = world()
     link.onData(Buffer.from([0xff, 0xf4, 0xff, 0xfd, 0x06]))
     expect([words, link.ended === undefined]).toEqual([[], false])
   })
 
-  test('that are neither word nor length close', () => {
+  test('bytes that are neither a word nor a valid frame length close the connection', () => {
     const made = world()
     made.link.onData(Buffer.from('SSH-2.0-OpenSSH\r\n'))
     expect(made.link.ended).toContain('jute.maxbuffer=10000')
@@ -136,7 +139,7 @@ describe('the first bytes', () => {
   })
 })
 
-test('nothing behind the connect request is taken up before the session is there', () => {
+test('requests pipelined after the connect request wait until the session is established', () => {
   const made = world()
   made.link.onData(Buffer.concat([frame(Buffer.from('connect')), frame(Buffer.from('early'))]))
   expect(made.frames.map(String)).toEqual(['connect'])
@@ -146,7 +149,7 @@ test('nothing behind the connect request is taken up before the session is there
   expect(made.link.paused).toBe(false)
 })
 
-test('all replies of one turn leave in one write', () => {
+test('all replies of one event loop turn are sent in one write', () => {
   const made = established()
   made.link.onData(Buffer.concat(['a', 'b', 'c'].map(text => frame(Buffer.from(text)))))
   expect(made.link.writes).toHaveLength(1)
@@ -158,7 +161,7 @@ test('all replies of one turn leave in one write', () => {
 })
 
 test.each(['stays', 'goes'])(
-  'a client that sends much and %s lets the others go on, and loses nothing',
+  'a client that sends many requests and then %s yields to others and loses no request',
   what => {
     const later = []
     const made = established(world(run => void later.push(run)))
@@ -183,7 +186,7 @@ test('a reply with an error has no body', () => {
   expect(ReplyHeader.read(new Reader(payload ?? Buffer.alloc(0), 4))).toMatchObject({ err: -101 })
 })
 
-test('a peer that does not read is read no further, and goes on when it does', () => {
+test('reading pauses while the client does not read its replies, and resumes afterwards', () => {
   const made = established()
   const [large, next] = [frame(Buffer.alloc(2000, 'x')), frame(Buffer.from('next'))]
   made.link.onData(Buffer.concat([large, next.subarray(0, 5)]))
@@ -195,7 +198,7 @@ test('a peer that does not read is read no further, and goes on when it does', (
   expect(made.frames.at(-1)?.toString()).toBe('next')
 })
 
-test('requests in progress stop the next frame until resume', () => {
+test('the next frame waits for resume while too many requests are in progress', () => {
   const made = established()
   made.wait = true
   made.link.onData(Buffer.concat([frame(Buffer.from('a')), frame(Buffer.from('b'))]))
@@ -208,7 +211,7 @@ test('requests in progress stop the next frame until resume', () => {
 describe('a watch event', () => {
   const event = { type: EventType.nodeCreated, path: '/p', zxid: 5, encoded: undefined }
 
-  test('is a frame with xid -1 and the state "connected"', () => {
+  test('is sent as a frame with xid -1 and the state "connected"', () => {
     const made = established()
     made.cnxn.process({ ...event, acl: undefined })
     made.cnxn.flush()
@@ -217,7 +220,7 @@ describe('a watch event', () => {
     expect(WatcherEvent.read(reader)).toEqual({ type: 1, state: 3, path: '/p' })
   })
 
-  test('of a znode that the connection may not read is dropped', () => {
+  test('is dropped if the client may not read the znode', () => {
     const made = established()
     const acl = [{ perms: 31, id: { scheme: 'ip', id: '10.0.0.8' } }]
     made.cnxn.process({ ...event, acl })
@@ -228,7 +231,7 @@ describe('a watch event', () => {
     expect(made.link.writes).toHaveLength(1)
   })
 
-  test('that would pass the bound of the output resets a peer that never reads', () => {
+  test('that exceeds the output limit resets the connection of a client that never reads', () => {
     const made = established()
     for (let i = 0; i < 500; i++) {
       made.cnxn.process({ ...event, acl: undefined })

@@ -7,53 +7,56 @@ import { SessionTracker } from '../core/tree/session-tracker.ts'
 
 const TICK_MS = 2_000
 
-test.each([500, 2_500, 4_000])('a standstill ends no session of %i ms', timeoutMs => {
-  let nowMs = 0
-  let turnEnds: (() => void)[] = []
-  let timers: { dueMs: number; run: () => void }[] = []
-  const clock: Partial<Clock> = {
-    now: () => nowMs,
-    wallTime: () => 0,
-    after: (ms, run) => {
-      timers.push({ dueMs: nowMs + ms, run })
-      return () => {}
-    },
-    afterTurn: run => void turnEnds.push(run),
-  }
-  const text = `tickTime=${TICK_MS}\nminSessionTimeout=500\ndataDir=/d\nclientPort=1\n`
-  const sessions = new SessionTracker(TICK_MS)
-  const ended: bigint[] = []
-  const gate = new SessionGate({
-    ...({} as ConstructorParameters<typeof SessionGate>[0]),
-    clock: clock as Clock,
-    config: parseZooCfg(text, 'zoo.cfg'),
-    sessions,
-    logger: silentLogger,
-    pipeline: { role: { name: 'standalone' }, closeSession: id => void ended.push(id) },
-    time: () => ({ nowMs, wallTimeMs: 0 }),
-    stalledSessions: () => [],
-    onExpired: () => {},
-  })
-  const session = sessions.track(7n, timeoutMs, gate.now())
-  const turn = (readSockets: () => void): void => {
-    const due = timers.filter(({ dueMs }) => dueMs <= nowMs)
-    timers = timers.filter(({ dueMs }) => dueMs > nowMs)
-    for (const { run } of due) run()
-    readSockets()
-    const ends = turnEnds
-    turnEnds = []
-    for (const run of ends) run()
-  }
-  gate.start()
-  const ping = (): void => void sessions.touch(session, gate.now())
-  for (; nowMs < 4 * TICK_MS + 10; nowMs += 10) turn(nowMs % 100 === 0 ? ping : () => {})
-  // Awake 50 ms behind the next tick: the timer comes first, then the pings in the socket.
-  nowMs = 5 * TICK_MS + 50
-  turn(ping)
-  expect(ended).toEqual([])
-})
+test.each([500, 2_500, 4_000])(
+  'a pause of the server does not expire a session with a timeout of %i ms',
+  timeoutMs => {
+    let nowMs = 0
+    let turnEnds: (() => void)[] = []
+    let timers: { dueMs: number; run: () => void }[] = []
+    const clock: Partial<Clock> = {
+      now: () => nowMs,
+      wallTime: () => 0,
+      after: (ms, run) => {
+        timers.push({ dueMs: nowMs + ms, run })
+        return () => {}
+      },
+      afterTurn: run => void turnEnds.push(run),
+    }
+    const text = `tickTime=${TICK_MS}\nminSessionTimeout=500\ndataDir=/d\nclientPort=1\n`
+    const sessions = new SessionTracker(TICK_MS)
+    const ended: bigint[] = []
+    const gate = new SessionGate({
+      ...({} as ConstructorParameters<typeof SessionGate>[0]),
+      clock: clock as Clock,
+      config: parseZooCfg(text, 'zoo.cfg'),
+      sessions,
+      logger: silentLogger,
+      pipeline: { role: { name: 'standalone' }, closeSession: id => void ended.push(id) },
+      time: () => ({ nowMs, wallTimeMs: 0 }),
+      stalledSessions: () => [],
+      onExpired: () => {},
+    })
+    const session = sessions.track(7n, timeoutMs, gate.now())
+    const turn = (readSockets: () => void): void => {
+      const due = timers.filter(({ dueMs }) => dueMs <= nowMs)
+      timers = timers.filter(({ dueMs }) => dueMs > nowMs)
+      for (const { run } of due) run()
+      readSockets()
+      const ends = turnEnds
+      turnEnds = []
+      for (const run of ends) run()
+    }
+    gate.start()
+    const ping = (): void => void sessions.touch(session, gate.now())
+    for (; nowMs < 4 * TICK_MS + 10; nowMs += 10) turn(nowMs % 100 === 0 ? ping : () => {})
+    // The server wakes 50 ms after a tick, so its timer fires before it reads the pings.
+    nowMs = 5 * TICK_MS + 50
+    turn(ping)
+    expect(ended).toEqual([])
+  },
+)
 
-test('a session that did not come to be leaves nothing behind', () => {
+test('a session whose creation was never committed is removed, and its connection closed', () => {
   const ended: bigint[] = []
   const closed: string[] = []
   const sessions = new SessionTracker(TICK_MS)

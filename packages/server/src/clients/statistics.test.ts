@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Distribution } from './statistics.ts'
 
-test('quantiles are those of the sorted values, within 6 %, and exact for small whole numbers', () => {
+test('quantiles are accurate within 6 %, and exact for small whole numbers', () => {
   const all = new Distribution()
   expect(all.quantile(0.5)).toBeNaN()
   const values = Array.from({ length: 1000 }, (_, at) => (at + 1) / 7)
@@ -17,7 +17,7 @@ test('quantiles are those of the sorted values, within 6 %, and exact for small 
   expect([all.min, all.max, all.count]).toEqual([0, 2 ** 40, 5])
 })
 
-test('Prometheus is told of the last ten minutes', () => {
+test('the quantiles for Prometheus cover the last ten minutes', () => {
   const all = new Distribution()
   const minutes = n => n * 60_000
   for (let n = 0; n < 100; n++) all.add(1)
@@ -28,6 +28,6 @@ test('Prometheus is told of the last ten minutes', () => {
   }
   expect(all.recently(minutes(20))(0.01)).toBe(8)
   expect(all.quantile(0.5)).toBe(1)
-  // Nothing came since.
+  // No value was added in the last ten minutes.
   expect(all.recently(minutes(40))(0.5)).toBeNaN()
 })

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { DataTree } from '../core/tree/data-tree.ts'
 import { listingText, pathsBySession, sessionsByPath } from './watch-listing.ts'
 
-/** Between two pieces others are served. */
+/** The server serves other clients between two pieces of a listing. */
 test.each([
   ['wchp', tree => listingText(sessionsByPath(tree), String, String)],
   ['wchc', tree => listingText(pathsBySession(tree), String, String)],
-])('%s looks at no more than a thousand watches at a time', (_, listing) => {
+])('%s processes at most a thousand watches per piece', (_, listing) => {
   const tree = new DataTree()
   const watchers = [1n, 2n].map(sessionId => ({ sessionId, process: () => {} }))
   for (let n = 0; n < 10_000; n++) tree.addWatch(`/${n}`, 0, watchers[n % 2])

@@ -1,4 +1,4 @@
-/** Connections that end, stall or ask for much at a bad moment. */
+/** Tests connections that close, stall or send a lot at an unfavorable moment. */
 import * as jute from '@baton/jute'
 import { AuthPacket, encode, ErrorCode, OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
@@ -14,7 +14,7 @@ function slowSync(world: ServerWorld, ms: number): void {
   world.sim.host('server').disk.setLatency({ minMs: 1, maxMs: 1, syncMinMs: ms, syncMaxMs: ms })
 }
 
-test('a read that waited for a write leaves no watch for a connection that is gone', () =>
+test('a queued read sets no watch if its connection has closed meanwhile', () =>
   withServer(async world => {
     const stays = await world.session()
     slowSync(world, 500)
@@ -30,7 +30,7 @@ test('a read that waited for a write leaves no watch for a connection that is go
     expect(await counter(world, 'watch_count')).toBe(0)
   }))
 
-test('large writes that wait for a slow disk are bounded by bytes, and all are answered', () =>
+test('the bytes of writes that wait for a slow disk are limited, and all writes are answered', () =>
   withServer(async world => {
     const client = await world.session({ timeoutMs: 20_000 })
     slowSync(world, 10_000)
@@ -43,7 +43,7 @@ test('large writes that wait for a slow disk are bounded by bytes, and all are a
     for (let xid = 1; xid <= 80; xid++) expect(await client.reply()).toMatchObject({ xid, err: 0 })
   }))
 
-test('large reads that waited for a write are answered, however much they come to', () =>
+test('large reads that waited for a write are all answered, even above the output limit', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -56,7 +56,7 @@ test('large reads that waited for a write are answered, however much they come t
     { config: 'baton.server.outputQueueBytesMax=1048576' },
   ))
 
-test('a session is not expired while its server, held up by the disk, does not read it', () =>
+test('a session does not expire while a slow disk keeps the server from reading its pings', () =>
   withServer(
     async world => {
       const [client, gone] = [await world.session(), await world.session()]
@@ -81,7 +81,7 @@ test('a session is not expired while its server, held up by the disk, does not r
     { config: 'globalOutstandingLimit=2' },
   ))
 
-test('a connection cannot gather identities without end', () =>
+test('a connection is closed when it exceeds 256 identities', () =>
   withServer(async world => {
     const client = await world.session()
     for (let i = 0; i < 300; i++) {
@@ -92,13 +92,13 @@ test('a connection cannot gather identities without end', () =>
     for (let reply = await client.replyOrEnd(); reply; reply = await client.replyOrEnd()) {
       codes.push(reply.err)
     }
-    // Its address is the first of 256.
+    // The client's IP address is the first of the 256 identities.
     expect(codes.indexOf(ErrorCode.authFailed)).toBe(255)
     expect(codes.length).toBe(256)
   }))
 
 test.each([OpCode.exists, OpCode.getData, OpCode.getChildren])(
-  'a connection that ends takes its watches along (operation %d)',
+  'closing a connection removes its watches (operation %d)',
   operation =>
     withServer(async world => {
       const client = await world.session()
@@ -110,7 +110,7 @@ test.each([OpCode.exists, OpCode.getData, OpCode.getChildren])(
     }),
 )
 
-test('who is refused is told with the reason, once of each host', () =>
+test('a refused connection is logged with its reason, once per host', () =>
   withServer(async world => {
     const said: string[] = []
     world.sim.onLog = ({ level, message, fields }) =>
@@ -150,7 +150,7 @@ test('who is refused is told with the reason, once of each host', () =>
     expect(said[3]).toContain('frame of 5000000 bytes; at most 1048575 are allowed')
   }))
 
-test('clients that never read are bounded together, and those with the most go first', () =>
+test('the unread output of all clients is limited, and the largest queues are dropped first', () =>
   withServer(
     async world => {
       const writer = await world.session()

@@ -4,15 +4,15 @@ import { expect, test } from 'vitest'
 import { create, read } from '../../test/support/pipeline-world.ts'
 import { withServer, type ServerWorld } from '../../test/support/server-world.ts'
 
-/** Late enough for the connection to stand. */
+/** The earliest crash, which is late enough for the client to have connected. */
 const CRASH_MS_MIN = 5
 const CRASH_MS_MAX = 200
 const GIVE_UP_MS = 400
 
-/** Writes through one session until the server dies; returns the names it acknowledged. */
+/** Creates znodes in one session until the server dies, and returns the acknowledged names. */
 async function writeUntilDeath(world: ServerWorld, round: number): Promise<string[]> {
   const client = await world.open()
-  // After a power loss nobody tells the client that its connection is gone.
+  // After a power loss, the client gets no notice that its connection is gone.
   world.client.clock.after(GIVE_UP_MS, () => client.close())
   if ((await client.connect()) === 0) return []
   const acknowledged: string[] = []

@@ -1,4 +1,4 @@
-/** Disks that fill, fail or lose power at a bad moment, and directories that two servers share. */
+/** Tests disks that fill up, fail or lose power, and directories that two servers share. */
 import { CreateMode, encode, ErrorCode, OpCode } from '@baton/jute'
 import * as jute from '@baton/jute'
 import { DiskError, silentLogger } from '@baton/runtime'
@@ -13,7 +13,7 @@ import { TxnMaker } from '../../test/tree/txn-maker.ts'
 import { read, setData } from '../../test/support/pipeline-world.ts'
 import { withServer } from '../../test/support/server-world.ts'
 
-test('a snapshot that does not fit on the disk leaves no half of it there', async () => {
+test('a snapshot that does not fit on the disk leaves no partial file', async () => {
   const disk = new MemoryDisk()
   const { store, tree, sessions } = await open(disk)
   const maker = new TxnMaker(tree)
@@ -27,7 +27,7 @@ test('a snapshot that does not fit on the disk leaves no half of it there', asyn
   expect([...disk.files.keys()].sort()).toEqual(before)
 })
 
-/** A server's life of one store: killed at its n-th disk operation, then power is lost. */
+/** Kills a starting server at its n-th disk operation, restarts it, and then cuts the power. */
 async function killedThenPowerLost(killAt: number): Promise<boolean> {
   const sim = new Simulation({ seed: killAt })
   const host = sim.host('server')
@@ -70,14 +70,14 @@ test('a kill at any moment of the first start, then a power loss, loses nothing'
   expect(count).toBeGreaterThan(10)
 })
 
-test('a lock that cannot be released does not keep a server from ending', () =>
+test('the server stops even if it cannot release its directory lock', () =>
   withServer(async world => {
     world.sim.host('server').disk.fail({ code: 'EIO', pathPart: '.lock' })
     await world.zk?.stop()
     expect(await world.zk?.whenEnded).toEqual({ error: undefined })
   }))
 
-test('two servers with a dataDir each do not write to one dataLogDir', () =>
+test('two servers with different dataDirs cannot share one dataLogDir', () =>
   withServer(
     async world => {
       const config = parseZooCfg('dataDir=/other\ndataLogDir=/logs\nclientPort=2999', 'zoo.cfg')
@@ -96,7 +96,7 @@ test('two servers with a dataDir each do not write to one dataLogDir', () =>
     { config: 'dataLogDir=/logs' },
   ))
 
-test('a TTL znode that was written to after the look for outlived ones is kept', () =>
+test('a TTL znode is kept if it is modified after the scan for expired znodes', () =>
   withServer(
     async world => {
       const client = await world.session({ timeoutMs: 20_000 })
@@ -106,7 +106,7 @@ test('a TTL znode that was written to after the look for outlived ones is kept',
         const made = { path, data: null, acl, flags: CreateMode.persistentWithTtl, ttl: 1000 }
         await client.call(OpCode.createTTL, encode(jute.CreateTTLRequest, made))
       }
-      // Found at two seconds, proposed one a second.
+      // The scan runs after two seconds, and then one deletion is submitted per second.
       await world.sleep(2500)
       for (const name of names) await client.call(OpCode.setData, setData(name, 'kept'))
       await world.sleep(900)
@@ -123,7 +123,10 @@ test('a TTL znode that was written to after the look for outlived ones is kept',
     },
   ))
 
-/** Killed at its n-th operation while it writes; what the next one showed must stay. */
+/**
+ * Kills a writing server at its n-th disk operation. The data that the restarted server shows must
+ * survive a power loss.
+ */
 async function shownThenPowerLost(killAt: number): Promise<{ killed: boolean; shown: number }> {
   const sim = new Simulation({ seed: killAt })
   const host = sim.host('server')
@@ -161,7 +164,7 @@ async function shownThenPowerLost(killAt: number): Promise<{ killed: boolean; sh
   return { killed, shown }
 }
 
-test('what a recovery showed outlives a power loss, though never synced before', async () => {
+test('data that a restarted server has shown survives a power loss, even if it was unsynced', async () => {
   const shown = new Set<number>()
   for (let killAt = 1; ; killAt++) {
     const outcome = await shownThenPowerLost(killAt)

@@ -12,7 +12,7 @@ import {
 import type { FollowOptions, ServingWorld } from '../../test/support/serving-world.ts'
 
 describe('without a leader', () => {
-  test('nothing is answered, pings included, and all goes on in its order with the next', () =>
+  test('no request or ping is answered, and all are answered in order under the next leader', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -41,7 +41,7 @@ describe('without a leader', () => {
       expect(await taken(world, client)).toEqual(['8:0'])
     }))
 
-  test('of a session that the new leader does not know nothing runs, and its connection ends', () =>
+  test('a session that the new leader does not know runs no request and is disconnected', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -52,7 +52,7 @@ describe('without a leader', () => {
       expect(next.submitted).toEqual([])
     }))
 
-  test('a session that ended in the history ends its connection without a question', () =>
+  test('a session that a txn has closed is disconnected without asking the new leader', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -63,7 +63,7 @@ describe('without a leader', () => {
       expect(world.follow().revalidated).toEqual([])
     }))
 
-  test('a connection with nothing to do is asked for when it has', () =>
+  test('an idle connection is revalidated only when it sends a request', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -76,7 +76,7 @@ describe('without a leader', () => {
       expect(next.revalidated).toEqual([client.sessionId])
     }))
 
-  test('a client that comes waits for the next leader, new or with a session', () =>
+  test('a connecting client waits for the next leader, with a new or an existing session', () =>
     withServing(async world => {
       const { client } = await settled(world)
       const { sessionId, password } = client
@@ -98,7 +98,7 @@ describe('without a leader', () => {
       expect((await asking).sessionId).not.toBe(0n)
     }))
 
-  test('a client whose verdict the old leader owed is asked for again', () =>
+  test('a revalidation that the old leader did not answer is sent to the new leader', () =>
     withServing(async world => {
       const { client } = await settled(world)
       const { sessionId, password } = client
@@ -113,11 +113,11 @@ describe('without a leader', () => {
     }))
 })
 
-describe('a client that may have gone elsewhere', () => {
+describe('a client that may have moved to another server', () => {
   const claim = (world: ServingWorld, client: RawClient): void =>
     world.elsewhere(OpCode.createSession, { timeOut: 10_000 }, client.sessionId, 0)
 
-  test('a claim of its session ends a connection, whenever it comes with the history', () =>
+  test('is disconnected when a claim of its session is applied, with or without a leader', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.follow({ auto: true })
@@ -133,7 +133,7 @@ describe('a client that may have gone elsewhere', () => {
       expect([next.submitted, next.revalidated]).toEqual([[], []])
     }))
 
-  test('the time-out that came with a claim is that of the session', () =>
+  test('gets the session timeout of its latest claim', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.elsewhere(OpCode.createSession, { timeOut: 12_345 }, client.sessionId, 0)
@@ -141,10 +141,10 @@ describe('a client that may have gone elsewhere', () => {
     }))
 
   const doubts: readonly (readonly [string, FollowOptions])[] = [
-    ['where an epoch was missed that a Java server may have led', { missed: 'served' }],
-    ['where the leader keeps no claims', { java: true }],
+    ['if a Java server may have led a missed epoch', { missed: 'served' }],
+    ['if the new leader does not log claims', { java: true }],
   ]
-  test.each(doubts)('is closed %s, whether it has something to do or not', (_name, options) =>
+  test.each(doubts)('is disconnected %s, whether it is idle or not', (_name, options) =>
     withServing(async world => {
       const { client } = await settled(world)
       world.follow({ auto: true })
@@ -159,7 +159,7 @@ describe('a client that may have gone elsewhere', () => {
     }),
   )
 
-  test('is kept where an epoch was missed in which nobody served', () =>
+  test('stays connected if the server missed an epoch in which no leader served', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -169,7 +169,7 @@ describe('a client that may have gone elsewhere', () => {
       expect(await taken(world, client)).toEqual(['8:-101'])
     }))
 
-  test('is closed where the leader before kept no claims', () =>
+  test('is disconnected if the previous leader did not log claims', () =>
     withServing(async world => {
       await settled(world)
       world.follow({ auto: true, java: true })
@@ -179,7 +179,7 @@ describe('a client that may have gone elsewhere', () => {
       expect(await taken(world, client)).toEqual(['closed'])
     }))
 
-  test('is kept where the same leader is followed again', () =>
+  test('stays connected if the server follows the same leader again', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       world.server.suspend('the link broke')
@@ -189,8 +189,8 @@ describe('a client that may have gone elsewhere', () => {
     }))
 })
 
-describe('a write under way', () => {
-  test('is answered, and its connection kept, where the history shows its outcome', () =>
+describe('a request that is in progress when the leader is lost', () => {
+  test('a write is answered on the same connection if the new history contains it', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       client.send(OpCode.create, createBody('/a'), 8)
@@ -205,7 +205,7 @@ describe('a write under way', () => {
       expect(await taken(world, client)).toEqual(['8:0', '9:0', '10:-101'])
     }))
 
-  test('ends its connection where the history does not show it, and is never sent again', () =>
+  test('a write that the new history lacks closes its connection and is never resent', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       client.send(OpCode.create, createBody('/a'), 8)
@@ -216,12 +216,12 @@ describe('a write under way', () => {
       const [request] = role.submitted.slice(-2)
       if (request !== undefined) world.deliver(world.txnOf(request))
       const next = world.follow({ auto: true })
-      // What is known is told.
+      // The client still gets the reply to the write whose outcome is known.
       expect(await taken(world, client)).toEqual(['8:0', 'closed'])
       expect([next.submitted, world.server.status().outstandingCount]).toEqual([[], 0])
     }))
 
-  test('a sync under way ends its connection', () =>
+  test('a pending sync closes its connection', () =>
     withServing(async world => {
       const { client } = await settled(world)
       client.send(OpCode.sync, encode(jute.PathRequest, { path: '/' }), 8)
@@ -231,7 +231,7 @@ describe('a write under way', () => {
       expect(await taken(world, client)).toEqual(['closed'])
     }))
 
-  test('a session that was to be made ends its connection, and is not in the table', () =>
+  test('an uncommitted createSession closes its connection and leaves no session', () =>
     withServing(async world => {
       const role = world.follow()
       const asking = world.session()
@@ -243,7 +243,7 @@ describe('a write under way', () => {
       expect(world.server.sessions.size).toBe(0)
     }))
 
-  test('a session that the history has is granted', () =>
+  test('a createSession that the new history contains establishes the session', () =>
     withServing(async world => {
       const role = world.follow()
       const asking = world.session()
@@ -255,7 +255,7 @@ describe('a write under way', () => {
       expect((await asking).sessionId).not.toBe(0n)
     }))
 
-  test('of the old leader itself is matched with its history like any other', () =>
+  test('a write that the old leader itself accepted is answered from the new history', () =>
     withServing(async world => {
       world.lead(2 ** 32, request => {
         if (request.type === OpCode.createSession) world.commit(request)
@@ -271,15 +271,15 @@ describe('a write under way', () => {
     }))
 })
 
-describe('bounds', () => {
-  test('a connection waits a second, or a third of its time-out where that is less', () =>
+describe('limits for held connections', () => {
+  test('a connection waits one second, or a third of its session timeout if that is less', () =>
     withServing(async world => {
       const { client } = await settled(world, 10_000)
       world.follow({ auto: true })
       const short = await world.session({ timeoutMs: 2400 })
       world.server.suspend('the leader is gone')
       await world.sleep(3000)
-      // Without a request there is nothing to wait for.
+      // The timeout starts only with the first request.
       expect([client.closed, short.closed]).toEqual([false, false])
       for (const each of [client, short]) each.send(OpCode.ping, undefined, Xid.ping)
       await world.sleep(750)
@@ -290,14 +290,14 @@ describe('bounds', () => {
       expect(client.closed).toBe(true)
     }))
 
-  test('a client that comes waits no longer either', () =>
+  test('a newly connecting client is closed after the same timeout', () =>
     withServing(async world => {
       const asking = world.session()
       await world.sleep(900)
       expect((await asking).closed).toBe(true)
     }))
 
-  test('a write under way waits from the moment its leader is gone', () =>
+  test('the timeout of a pending write starts when the leader is lost', () =>
     withServing(async world => {
       const { client } = await settled(world)
       client.send(OpCode.create, createBody('/a'), 8)
@@ -307,14 +307,15 @@ describe('bounds', () => {
       expect(await taken(world, client, 50)).toEqual(['closed'])
     }))
 
-  test('so many requests and no more wait, over all connections', () =>
+  test('holdRequestsMax limits the waiting requests of all connections together', () =>
     withServing(
       async world => {
         const { client } = await settled(world)
         world.follow({ auto: true })
         const other = await world.session()
         world.server.suspend('the leader is gone')
-        // In one piece each: behind the first piece a held connection is not read.
+        // Send the requests in one write, because a held connection is paused after its first
+        // input.
         const six = [1, 2, 3, 4, 5, 6].map(xid => requestFrame(OpCode.exists, readBody('/a'), xid))
         client.raw(Buffer.concat(six))
         await world.sleep(100)
@@ -327,7 +328,7 @@ describe('bounds', () => {
       { config: 'baton.server.holdRequestsMax=10' },
     ))
 
-  test('so many bytes and no more wait', () =>
+  test('holdBytesMax limits the waiting bytes', () =>
     withServing(
       async world => {
         const { client } = await settled(world)
@@ -339,7 +340,7 @@ describe('bounds', () => {
       { config: 'baton.server.holdBytesMax=2048' },
     ))
 
-  test('switched off, connections end with the role, and none is taken without one', () =>
+  test('with holdThroughElection=false, a server without a role closes and refuses connections', () =>
     withServing(
       async world => {
         const { client } = await settled(world)

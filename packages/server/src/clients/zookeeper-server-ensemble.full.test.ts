@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { aFollower, serveAlone, withEnsemble } from '../../test/support/ensemble-world.ts'
 import { createRecord } from '../../test/support/serving-world.ts'
 
-test('a snapshot that takes longer than initLimit makes a quorum in the end', async () => {
+test('a quorum forms even if the snapshot transfer takes longer than initLimit', async () => {
   const config = 'commitLogCount=2\ninitLimit=3'
   const data = Buffer.alloc(500_000, 1)
   const big = (path: string): Buffer => encode(CreateRequest, { ...createRecord(path), data })

@@ -4,7 +4,7 @@ import { FileTxnSnapLog } from '../storage/file-txn-snap-log.ts'
 import { aFollower, serveAlone, withEnsemble } from '../../test/support/ensemble-world.ts'
 import { createBody, readBody } from '../../test/support/serving-world.ts'
 
-test('a client of a survivor keeps its connection when the leader is killed', () =>
+test('a client of a follower keeps its connection when the leader is killed', () =>
   withEnsemble(async world => {
     const { leader, follower } = await aFollower(world)
     const client = await world.session(follower)
@@ -20,15 +20,14 @@ test('a client of a survivor keeps its connection when the leader is killed', ()
     expect(await client.reply()).toMatchObject({ xid: 102, err: 0 })
   }))
 
-/** How often any server has read its whole tree from its files again, as after a TRUNC. */
+/** Counts how often any server reloads its whole tree from disk, as it does after a TRUNC. */
 function countReloads(): () => number {
   const reload = vi.spyOn(FileTxnSnapLog.prototype, 'reload')
   onTestFinished(() => reload.mockRestore())
   return () => reload.mock.calls.length
 }
 
-/** One of them leads, and the rest follows. */
-test('the survivors of a killed leader go on from memory, with writes under way', () =>
+test('after the leader is killed during writes, no survivor reloads its tree from disk', () =>
   withEnsemble(async world => {
     const reloadCount = countReloads()
     const { leader, follower } = await aFollower(world)
@@ -42,7 +41,7 @@ test('the survivors of a killed leader go on from memory, with writes under way'
     expect(reloadCount()).toBe(0)
   }))
 
-test('a killed leader that had logged what nobody else has reads its files again, once', () =>
+test('a killed leader with an uncommitted txn reloads its tree exactly once', () =>
   withEnsemble(async world => {
     const reloadCount = countReloads()
     const { leader } = await aFollower(world)
@@ -58,7 +57,7 @@ test('a killed leader that had logged what nobody else has reads its files again
     expect(reloadCount()).toBe(1)
   }))
 
-test('a session moves between servers, and its old one may write no more', () =>
+test('after a session moves to another server, its old connection can no longer write', () =>
   withEnsemble(async world => {
     const { leader, follower } = await aFollower(world)
     const first = await world.session(follower)
@@ -67,7 +66,7 @@ test('a session moves between servers, and its old one may write no more', () =>
     const moved = await world.session(third, { sessionId, password })
     expect(moved.sessionId).toBe(sessionId)
     first.send(OpCode.create, createBody('/old'))
-    // Without an answer: else its client would go on over the wrong connection (ZOOKEEPER-710).
+    // A reply would let the client keep using the old connection (ZOOKEEPER-710).
     expect(await first.next()).toBeUndefined()
     expect(await moved.call(OpCode.create, createBody('/new'))).toMatchObject({ err: 0 })
     const atLeader = await world.session(leader, { sessionId, password })
@@ -78,7 +77,7 @@ test('a session moves between servers, and its old one may write no more', () =>
     expect(await back.call(OpCode.exists, readBody('/old'))).toMatchObject({ err: -101 })
   }))
 
-test('the leader lets a session of a follower end that nobody hears of, and no other', () =>
+test('the leader expires a silent session on a follower, but not an active one', () =>
   withEnsemble(async world => {
     const { follower } = await aFollower(world)
     const silent = await world.session(follower, { timeoutMs: 4000 })
@@ -92,7 +91,7 @@ test('the leader lets a session of a follower end that nobody hears of, and no o
     expect(await client.call(OpCode.exists, readBody('/silent'))).toMatchObject({ err: -101 })
   }))
 
-test('a minority serves those who only read, and all again with a quorum', () =>
+test('a server without a quorum serves read-only clients, and all clients once it has one', () =>
   withEnsemble(
     async world => {
       const { leader, follower } = await aFollower(world)

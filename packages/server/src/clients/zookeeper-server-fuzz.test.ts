@@ -10,7 +10,7 @@ const types = fc.oneof(
   fc.integer({ min: -2147483648, max: 2147483647 }),
 )
 
-test('no bytes on the port stop the server from serving others', () =>
+test('random bytes on the client port do not keep the server from serving other clients', () =>
   fc.assert(
     fc.asyncProperty(fc.array(bytes, { maxLength: 5 }), fc.nat(), (chunks, seed) =>
       withServer(
@@ -27,7 +27,7 @@ test('no bytes on the port stop the server from serving others', () =>
     ),
   ))
 
-test('no body of any operation stops the server, and order is kept', () =>
+test('random request bodies do not stop the server or reorder its replies', () =>
   fc.assert(
     fc.asyncProperty(
       fc.array(fc.tuple(types, bytes), { maxLength: 30 }),
@@ -43,7 +43,7 @@ test('no body of any operation stops the server, and order is kept', () =>
               const reply = await vandal.replyOrEnd()
               if (reply === undefined || reply.xid === -2) break
               if (reply.xid === -1) continue
-              // auth and sasl are answered at once; every other reply keeps its place.
+              // auth and sasl requests are answered at once. All other replies stay in order.
               const type = requests[reply.xid]?.[0]
               if (type === OpCode.auth || type === OpCode.sasl) continue
               if (reply.zxid === -1) continue

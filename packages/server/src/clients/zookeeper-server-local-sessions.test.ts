@@ -15,7 +15,7 @@ const UPGRADING = `${LOCAL}\nlocalSessionsUpgradingEnabled=true`
 const EPHEMERAL = 1
 
 describe('a local session', () => {
-  test('is made without a txn, writes, and is not in the history', () =>
+  test('is created without a txn, and can write', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -29,7 +29,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('may have no ephemeral, nor by a multi, and is told so in order', () =>
+  test('cannot create an ephemeral znode, not even in a multi, and gets the error in order', () =>
     withServing(
       async world => {
         const role = world.follow()
@@ -51,7 +51,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('joins the history before its first ephemeral where that is allowed', () =>
+  test('is upgraded to a global session before its first ephemeral znode, if that is allowed', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -73,7 +73,7 @@ describe('a local session', () => {
       { config: UPGRADING },
     ))
 
-  test('ends by itself on its own server, by its client or by time', () =>
+  test('is closed or expired by its own server, without a txn', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -91,7 +91,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('is found again on its own server, and lives through an election', () =>
+  test('can be resumed on its own server, and survives an election', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -110,7 +110,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('of another server may write through the leader, and have no ephemeral', () =>
+  test('of another server can write through the leader, but cannot create ephemeral znodes', () =>
     withServing(
       async world => {
         const leader = world.lead(2 ** 32, request => world.commit(request))
@@ -121,7 +121,7 @@ describe('a local session', () => {
         }
         submit(theirs, '/a')
         submit(theirs, '/e', EPHEMERAL)
-        // One that this server made and forgot.
+        // This session id belongs to this server, which does not know it.
         submit(1n << 56n, '/b')
         const { tree } = world.server
         const made = ['/a', '/e', '/b'].map(path => tree.get(path) !== undefined)
@@ -131,8 +131,8 @@ describe('a local session', () => {
     ))
 })
 
-describe('a server that only reads', () => {
-  test('serves reads to who allows it, and refuses what changes or orders', () =>
+describe('a read-only server', () => {
+  test('serves reads to clients that allow read-only mode, and refuses writes and syncs', () =>
     withServing(async world => {
       world.follow()
       world.elsewhere(OpCode.create, createRecord('/a'))
@@ -151,7 +151,7 @@ describe('a server that only reads', () => {
       await client.whenClosed()
     }))
 
-  test('never says that a session is expired', () =>
+  test('never reports a session as expired', () =>
     withServing(async world => {
       world.follow()
       world.elsewhere(OpCode.createSession, { timeOut: 8000 }, 5n)
@@ -166,7 +166,7 @@ describe('a server that only reads', () => {
       expect(world.server.sessions.size).toBe(1)
     }))
 
-  test('drops everybody where it begins and where it ends', () =>
+  test('closes all connections when read-only mode starts and when it ends', () =>
     withServing(async world => {
       world.follow({ auto: true })
       const client = await world.session({ readOnly: true })

@@ -1,12 +1,14 @@
-/** A server that did not run for a while. */
+/** Tests a server whose process is paused for a while. */
 import { OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { read } from '../../test/support/pipeline-world.ts'
 import { withServer } from '../../test/support/server-world.ts'
 
-/** The moment of the pause within the server's tick decides what it finds first on waking. */
+/**
+ * The offset within the tick decides whether a timer or a ping is handled first after the pause.
+ */
 test.each([0, 130, 510, 720, 990])(
-  'a server stopped for 30 s at %d ms of its tick expires nobody who pinged meanwhile',
+  'a server paused for 30 s, %d ms into a tick, expires no client that kept pinging',
   offsetMs =>
     withServer(async world => {
       const client = await world.session()

@@ -31,7 +31,7 @@ test('a new session is forwarded, and granted when its txn is delivered', () =>
     expect(world.server.sessions.timeouts()).toEqual(new Map([[client.sessionId, 5000]]))
   }))
 
-test('sessions of other servers come and go with their txns', () =>
+test('sessions of other servers are created and closed by their txns', () =>
   withServing(async world => {
     world.follow()
     world.elsewhere(OpCode.createSession, TIMEOUT, 5n)
@@ -43,7 +43,7 @@ test('sessions of other servers come and go with their txns', () =>
     expect(world.server.tree.get('/e')).toBeUndefined()
   }))
 
-test('a write is answered by the txn with its session and cxid, in the order of its session', () =>
+test('a write is matched with its txn by session and cxid, and answered in session order', () =>
   withServing(async world => {
     const role = world.follow({ auto: true })
     const client = await world.session()
@@ -51,7 +51,7 @@ test('a write is answered by the txn with its session and cxid, in the order of 
     client.send(OpCode.create, createBody('/a'), 5)
     client.send(OpCode.exists, readBody('/a'), 6)
     await world.sleep(50)
-    // Another session's write of the same cxid, and one of its own sent elsewhere before.
+    // Two txns with the same cxid: one of another session, and one that this session sent earlier.
     world.elsewhere(OpCode.create, createRecord('/b'), 99n, 5)
     world.elsewhere(OpCode.setData, { path: '/b', data: null, version: -1 }, client.sessionId, 5)
     world.elsewhere(OpCode.create, createRecord('/c'), client.sessionId, 4)
@@ -62,7 +62,7 @@ test('a write is answered by the txn with its session and cxid, in the order of 
     expect(await client.reply()).toMatchObject({ xid: 6, err: 0 })
   }))
 
-test('a client that comes back is answered as the leader says, and not before', () =>
+test('a reconnecting client is answered only after the leader has revalidated its session', () =>
   withServing(async world => {
     const role = world.follow()
     world.elsewhere(OpCode.createSession, TIMEOUT, 5n)
@@ -82,7 +82,7 @@ test('a client that comes back is answered as the leader says, and not before', 
     expect(isExpired(late)).toBe(true)
   }))
 
-test('a session that moves to another connection closes the old one', () =>
+test('resuming a session on a new connection closes the old connection', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const first = await world.session()
@@ -93,7 +93,7 @@ test('a session that moves to another connection closes the old one', () =>
     expect(await second.call(OpCode.create, createBody('/a'))).toMatchObject({ err: 0 })
   }))
 
-test('a session may be confirmed before its txn is here', () =>
+test('a session can be resumed before its createSession txn has reached this server', () =>
   withServing(async world => {
     world.follow()
     const client = await world.session({ sessionId: 9n, password: sessionPassword(9n) })
@@ -104,7 +104,7 @@ test('a session may be confirmed before its txn is here', () =>
     expect(await client.call(OpCode.ping, undefined, Xid.ping)).toMatchObject({ err: 0 })
   }))
 
-test('a follower lets no session end, and tells its leader whom it heard of', () =>
+test('a follower expires no session, and reports the active sessions to its leader', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const client = await world.session({ timeoutMs: 4000 })
@@ -120,7 +120,7 @@ test('a follower lets no session end, and tells its leader whom it heard of', ()
     expect(world.server.takeTouched()).toEqual([])
   }))
 
-test('a new leader gives every session its whole time-out, and then lets it end', () =>
+test('a new leader gives every session its full timeout before it expires it', () =>
   withServing(
     async world => {
       await world.sleep(30_000)
@@ -140,7 +140,7 @@ test('a new leader gives every session its whole time-out, and then lets it end'
     { sessions: new Map([[7n, 4000], [8n, 4000]]) }, // prettier-ignore
   ))
 
-test('what a leader proposed and did not bring through never was', () =>
+test('uncommitted session changes are discarded when the leader loses its role', () =>
   withServing(
     async world => {
       const leader = world.lead(2 ** 32, () => {})
@@ -159,7 +159,7 @@ test('what a leader proposed and did not bring through never was', () =>
       for (const id of [50n, 7n]) {
         leader.revalidateRemote(learner, id, asks, valid => void answers.push(valid))
       }
-      // The first is not in the history yet.
+      // The first session is not committed yet.
       expect(answers).toEqual([false])
       expect(world.server.sessions.timeouts()).toEqual(new Map([[7n, 4000]]))
       world.server.suspend('it lost its quorum')
@@ -170,7 +170,7 @@ test('what a leader proposed and did not bring through never was', () =>
     { sessions: new Map([[7n, 4000]]) },
   ))
 
-test("a session whose connection to the leader is gone is nobody else's until it is claimed", () =>
+test('a session that lost its connection to the leader needs a claim before it can write', () =>
   withServing(async world => {
     const prepared: Request[] = []
     const leader = world.lead(2 ** 32, request => {
@@ -190,7 +190,7 @@ test("a session whose connection to the leader is gone is nobody else's until it
     })
     const asks = { timeoutMs: 8000, keeps: true }
     leader.revalidateRemote(learner, sessionId, asks, valid => expect(valid).toBe(false))
-    // The claim is in the history, and the write is its owner's.
+    // The claim is now a txn, so the learner owns the session and may write.
     leader.revalidateRemote(learner, sessionId, { ...asks, keeps: false }, () => {})
     expect(prepared.at(-1)?.txn?.type).toBe(OpCode.createSession)
     leader.submitRemote({ ...write, body: createBody('/new') })

@@ -1,7 +1,7 @@
 /**
- * Clients write and read through one election after the other; of what was forwarded to a leader
- * that dies, any prefix may be in the history of the next. Whatever happens: a write is submitted
- * once, answers come in order and are true, zxids never go back, and no session is lost.
+ * Clients write and read through a series of elections. When a leader dies, any prefix of the
+ * forwarded requests may be in the next leader's history. In every case, each write is submitted
+ * once, replies are correct and in order, zxids never decrease, and no session is lost.
  */
 import { ErrorCode, OpCode, Reader, ReplyHeader, Xid } from '@baton/jute'
 import type { Random } from '@baton/runtime'
@@ -22,7 +22,7 @@ interface Counts {
   keptThrough: number
 }
 
-/** The leader beside the server: commits what was forwarded, dies, is followed by another. */
+/** Simulates a series of leaders, each of which commits forwarded requests and then dies. */
 class Leaders {
   readonly world: ServingWorld
   readonly random: Random
@@ -49,7 +49,7 @@ class Leaders {
     })
   }
 
-  /** One step of a living leader. */
+  /** Lets the current leader take one step. */
   commitSome(): void {
     for (let count = this.random.int(3); count > 0; count--) {
       const request = this.#forwarded.shift()
@@ -57,7 +57,7 @@ class Leaders {
     }
   }
 
-  /** What of it the next leader has is delivered before that one serves. */
+  /** Delivers the txns that survived into the next leader's history, before that leader serves. */
   async fail(): Promise<void> {
     const { world, random, counts } = this
     world.server.suspend('the leader is gone')
@@ -72,7 +72,7 @@ class Leaders {
   }
 }
 
-/** Creates its nodes one after the other, and looks at each. */
+/** A client that creates its znodes one after another, and reads each one back. */
 class Worker {
   readonly #world: ServingWorld
   readonly #name: string
@@ -94,14 +94,14 @@ class Worker {
   async run(): Promise<void> {
     for (let at = 0; at < WRITES;) {
       const path = `/${this.#name}-${at}`
-      // In one go: a write, a read behind it, a ping.
+      // Pipeline a write, a read and a ping.
       const answers = await this.#ask([
         [OpCode.create, createBody(path)],
         [OpCode.exists, readBody(path)],
         [OpCode.ping, Buffer.alloc(0)],
       ])
       const [write, look] = answers
-      // Of unknown outcome it is tried again; that it exists then says that it was done.
+      // A write with an unknown outcome is retried. nodeExists then shows that it had succeeded.
       if (write === undefined) continue
       expect([ErrorCode.ok, ErrorCode.nodeExists]).toContain(write)
       if (look !== undefined) expect(look, `${path} is there after its write`).toBe(ErrorCode.ok)
@@ -110,12 +110,12 @@ class Worker {
     }
   }
 
-  /** Whether its connection lives. */
+  /** Whether the client is still connected. */
   get isConnected(): boolean {
     return this.#client?.closed === false
   }
 
-  /** The error codes of the answers, as far as they came. */
+  /** Returns the result codes of the replies that have arrived. */
   async #ask(requests: readonly (readonly [number, Buffer])[]): Promise<number[]> {
     const client = await this.#connection()
     const xids = requests.map(([type, body]) => {
@@ -197,7 +197,7 @@ async function storm(seed: number, counts: Counts): Promise<void> {
   )
 }
 
-test('no write is done twice or lost, and no session, through elections at any time', async () => {
+test('elections at random times neither duplicate nor lose a write, and lose no session', async () => {
   const counts: Counts = { proven: 0, lost: 0, reconnects: 0, keptThrough: 0 }
   for (const seed of SEEDS) {
     await storm(seed, counts).catch((error: unknown) => {

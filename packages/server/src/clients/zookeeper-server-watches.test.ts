@@ -10,7 +10,7 @@ import {
   type ServingWorld,
 } from '../../test/support/serving-world.ts'
 
-test('a watch that is set again tells what it missed of a znode that may not be read any more', () =>
+test('a restored watch reports a missed change even if the znode is no longer readable', () =>
   withServing(async world => {
     const { client } = await settled(world)
     const since = world.server.tree.lastProcessedZxid
@@ -29,8 +29,8 @@ test('a watch that is set again tells what it missed of a znode that may not be 
     expect(await taken(world, client)).toEqual([...told, '-8:0'])
   }))
 
-describe('watches through an election', () => {
-  test('what the history brings fires before anything that was held is answered', () =>
+describe('watches during an election', () => {
+  test('events from the new history are sent before the replies to held requests', () =>
     withServing(async world => {
       const { client } = await settled(world)
       client.send(OpCode.exists, readBody('/a', true), 1)
@@ -48,7 +48,7 @@ describe('watches through an election', () => {
       expect(await taken(world, client)).toEqual([...events, '3:0'])
     }))
 
-  test('what a snapshot brings fires by the rules of setWatches', () =>
+  test('after a snapshot transfer, watches fire as they would for setWatches', () =>
     withServing(async world => {
       const { client } = await settled(world)
       for (const path of ['/gone', '/same', '/set']) {
@@ -73,12 +73,12 @@ describe('watches through an election', () => {
         `event ${nodeDataChanged} /set`,
         `event ${nodeCreated} /come`,
         `event ${nodeChildrenChanged} /set`,
-        // Whether its client went elsewhere is not to be seen in a snapshot.
+        // A snapshot does not show whether the client has moved to another server.
         'closed',
       ])
     }))
 
-  test('who has a persistent watch is sent to look for himself after a snapshot', () =>
+  test('a client with a persistent watch is disconnected after a snapshot transfer', () =>
     withServing(async world => {
       const { client } = await settled(world)
       const body = encode(jute.AddWatchRequest, { path: '/', mode: AddWatchMode.persistent })
@@ -90,7 +90,7 @@ describe('watches through an election', () => {
       expect(world.server.tree.watchCount).toBe(0)
     }))
 
-  test('nobody who saw more than the new state is kept, nor whose session is not in it', () =>
+  test('a client is disconnected if the new state lacks its session or is older than it saw', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -107,7 +107,7 @@ describe('watches through an election', () => {
     }))
 })
 
-/** `/gone` is gone, `/same` is as it was, `/set` was set and has a child, `/come` came. */
+/** Returns a later tree: `/gone` is deleted, `/same` unchanged, `/set` modified, `/come` new. */
 function laterTree(world: ServingWorld): DataTree {
   const tree = new DataTree()
   const old = world.server.tree.get('/same')

@@ -10,7 +10,7 @@ async function exists(client: RawClient, name: string): Promise<number> {
 }
 
 describe('a client', () => {
-  test('connects, creates and reads; zxids start at 1 with its session', () =>
+  test('connects, creates a znode and reads it, and its session takes zxid 1', () =>
     withServer(async world => {
       const client = await world.session()
       expect(client.sessionId >> 56n).toBe(1n)
@@ -24,14 +24,14 @@ describe('a client', () => {
       expect(await client.call(OpCode.ping, undefined, -2)).toMatchObject({ xid: -2, zxid: 2 })
     }))
 
-  test('of before 3.4 gets a response without the read-only byte', () =>
+  test('older than ZooKeeper 3.4 gets a connect response without the readOnly byte', () =>
     withServer(async world => {
       const client = await world.open()
       expect(await client.connect({ readOnlyByte: false })).toBe(36)
       expect(await (await world.open()).connect()).toBe(37)
     }))
 
-  test('may pipeline requests behind its connect request', () =>
+  test('may pipeline requests after its connect request', () =>
     withServer(async world => {
       const client = await world.open()
       const connected = client.connect()
@@ -64,7 +64,7 @@ describe('a client', () => {
       for (let xid = 1; xid <= 300; xid++) expect((await client.reply()).xid).toBe(xid)
     }))
 
-  test('that closes its session gets a reply, then the end; what follows is dropped', () =>
+  test('that closes its session gets a reply and is disconnected; later requests are dropped', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -85,14 +85,14 @@ describe('a client', () => {
 })
 
 describe('a session', () => {
-  test('time-out is clamped between 2 and 20 ticks', () =>
+  test('gets a timeout between 2 and 20 ticks', () =>
     withServer(async world => {
       expect((await world.session({ timeoutMs: 1 })).timeoutMs).toBe(2000)
       expect((await world.session({ timeoutMs: 9_000_000 })).timeoutMs).toBe(20_000)
       expect((await world.session({ timeoutMs: -5 })).timeoutMs).toBe(2000)
     }))
 
-  test('is found again with its password, and its old connection is closed', () =>
+  test('can be resumed with its password, which closes its old connection', () =>
     withServer(async world => {
       const first = await world.session()
       await first.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -102,7 +102,7 @@ describe('a session', () => {
       expect(await exists(second, '/e')).toBe(ErrorCode.ok)
     }))
 
-  test('with a wrong password is answered as expired, and its owner is not disturbed', () =>
+  test('is reported as expired for a wrong password, and its owner stays connected', () =>
     withServer(async world => {
       const owner = await world.session()
       const thief = await world.open()
@@ -113,14 +113,14 @@ describe('a session', () => {
       expect(await exists(owner, '/')).toBe(ErrorCode.ok)
     }))
 
-  test('that nobody knows is answered as expired', () =>
+  test('that the server does not know is reported as expired', () =>
     withServer(async world => {
       const client = await world.session({ sessionId: 0x1234n, password: Buffer.alloc(16, 1) })
       expect(client.timeoutMs).toBe(0)
       await client.whenClosed()
     }))
 
-  test('expires after its time-out and at most one tick more; its ephemerals go', () =>
+  test('expires at most one tick after its timeout, and its ephemeral znodes are deleted', () =>
     withServer(async world => {
       const watcher = await world.session({ timeoutMs: 20_000 })
       const silent = await world.session({ timeoutMs: 4000 })
@@ -137,7 +137,7 @@ describe('a session', () => {
       expect(again.timeoutMs).toBe(0)
     }))
 
-  test('lives on while it pings', () =>
+  test('stays alive while its client pings', () =>
     withServer(async world => {
       const client = await world.session({ timeoutMs: 4000 })
       for (let i = 0; i < 10; i++) {
@@ -147,7 +147,7 @@ describe('a session', () => {
       expect(await exists(client, '/')).toBe(ErrorCode.ok)
     }))
 
-  test('is not expired because the server itself was stopped for a while', () =>
+  test('does not expire because the server itself was paused', () =>
     withServer(async world => {
       const client = await world.session({ timeoutMs: 4000 })
       world.server?.pause()
@@ -158,7 +158,7 @@ describe('a session', () => {
       expect(await exists(client, '/')).toBe(ErrorCode.ok)
     }))
 
-  test('survives a kill of the server, with its ephemerals, and is found again', () =>
+  test('survives a kill of the server with its ephemeral znodes, and can be resumed', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -174,7 +174,7 @@ describe('a session', () => {
 })
 
 describe('a connection', () => {
-  test('without a connect request is closed after the session-less time-out', () =>
+  test('without a connect request is closed after sessionlessCnxnTimeout', () =>
     withServer(async world => {
       const begun = world.client.clock.now()
       const client = await world.open()
@@ -182,7 +182,7 @@ describe('a connection', () => {
       expect(world.client.clock.now() - begun).toBeGreaterThanOrEqual(9_900)
     }))
 
-  test('beyond maxClientCnxns of one address is closed', () =>
+  test('that exceeds maxClientCnxns for its address is closed', () =>
     withServer(
       async world => {
         const first = await world.session()
@@ -194,7 +194,7 @@ describe('a connection', () => {
       { config: 'maxClientCnxns=2' },
     ))
 
-  test('with a frame above the limit, or below zero, is closed', () =>
+  test('that announces a negative or oversized frame is closed', () =>
     withServer(async world => {
       for (const length of [0x100000, 0x7fffffff, -1, -2147483648]) {
         const client = await world.session()
@@ -206,7 +206,7 @@ describe('a connection', () => {
       expect(await exists(await world.session(), '/')).toBe(ErrorCode.ok)
     }))
 
-  test('is read no further while too much is outstanding, and loses nothing', () =>
+  test('is paused while too many requests are outstanding, and loses none', () =>
     withServer(
       async world => {
         const client = await world.session()
@@ -218,7 +218,7 @@ describe('a connection', () => {
       { config: 'globalOutstandingLimit=10' },
     ))
 
-  test('that does not read its replies is not allowed to fill the memory', () =>
+  test('that does not read its replies is paused, and gets them all later', () =>
     withServer(async world => {
       const client = await world.session()
       const data = 'x'.repeat(500_000)
@@ -230,7 +230,7 @@ describe('a connection', () => {
       for (let xid = 100; xid < 200; xid++) expect((await client.reply()).xid).toBe(xid)
     }))
 
-  test('that authenticates wrongly is told so and closed', () =>
+  test('that fails to authenticate gets authFailed and is closed', () =>
     withServer(async world => {
       const client = await world.session()
       const packet = { type: 0, scheme: 'none-such', auth: Buffer.from('u:p') }
@@ -239,7 +239,7 @@ describe('a connection', () => {
       await client.whenClosed()
     }))
 
-  test('gains the id it authenticated with, and may then do what the ACL keeps from others', () =>
+  test('that has authenticated can access znodes that the ACL denies to others', () =>
     withServer(async world => {
       const [owner, other] = [await world.session(), await world.session()]
       const packet = { type: 0, scheme: 'digest', auth: Buffer.from('u:p') }
@@ -253,8 +253,8 @@ describe('a connection', () => {
     }))
 })
 
-describe('the disk', () => {
-  test('keeps every acknowledged write over a power loss', () =>
+describe('the data directory', () => {
+  test('keeps every acknowledged write after a power loss', () =>
     withServer(async world => {
       const client = await world.session()
       for (let i = 0; i < 20; i++) {
@@ -269,7 +269,7 @@ describe('the disk', () => {
       for (let i = 0; i < 20; i++) expect(await exists(after, `/n${i}`)).toBe(ErrorCode.ok)
     }))
 
-  test('that cannot be written stops the server; nothing is answered', () =>
+  test('that cannot be written stops the server without a reply to the write', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/kept'))
@@ -280,7 +280,7 @@ describe('the disk', () => {
       expect(world.end?.error?.message).toContain('EIO')
     }))
 
-  test('is refused to a second server', () =>
+  test('cannot be opened by a second server', () =>
     withServer(async world => {
       const first = world.server
       await world.start()
@@ -288,7 +288,7 @@ describe('the disk', () => {
       expect(first?.alive).toBe(true)
     }))
 
-  test('is closed by stop, and the sessions live on', () =>
+  test('is released by stop, and the sessions survive the restart', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -300,7 +300,7 @@ describe('the disk', () => {
 })
 
 describe('containers', () => {
-  test('are deleted once they had a child and have none any more', () =>
+  test('are deleted after their last child is deleted', () =>
     withServer(
       async world => {
         const client = await world.session({ timeoutMs: 20_000 })
@@ -319,7 +319,7 @@ describe('containers', () => {
     ))
 })
 
-test('an unused container goes after its time, counted from the last write to it', () =>
+test('a container that never had a child is deleted after maxNeverUsedIntervalMs without a write', () =>
   withServer(
     async world => {
       const client = await world.session({ timeoutMs: 20_000 })
@@ -334,7 +334,7 @@ test('an unused container goes after its time, counted from the last write to it
     { config: 'znode.container.checkIntervalMs=1000\nznode.container.maxNeverUsedIntervalMs=5000' },
   ))
 
-test('a TTL znode stays where a start lacks the switch that made it', () =>
+test('a TTL znode is kept if the server restarts without extendedTypesEnabled', () =>
   withServer(
     async world => {
       const made = { path: '/t', data: null, acl: jute.OPEN_ACL_UNSAFE, flags: 5, ttl: 5000 }
@@ -352,7 +352,7 @@ test('a TTL znode stays where a start lacks the switch that made it', () =>
     { config: 'znode.container.checkIntervalMs=1000\nextendedTypesEnabled=true' },
   ))
 
-test('old snapshots go at the start, not only after the first interval', () =>
+test('old snapshots are purged at startup, not only after the first interval', () =>
   withServer(async world => {
     const removed: unknown[] = []
     world.sim.onLog = ({ message, fields }) => {
@@ -365,7 +365,7 @@ test('old snapshots go at the start, not only after the first interval', () =>
     expect(removed).toHaveLength(1)
   }))
 
-test('a TTL znode goes once it was not written to for its time, not before', () =>
+test('a TTL znode is deleted only after it was unmodified for its TTL', () =>
   withServer(
     async world => {
       const client = await world.session({ timeoutMs: 20_000 })
@@ -387,7 +387,7 @@ describe('four-letter words', () => {
       expect(await world.word('ruok')).toBe('imok')
       expect(await world.word('isro\r\n')).toBe('rw')
       const stat = await world.word('srvr')
-      // What the Go client reads it with.
+      // The Go client parses the answer with this pattern.
       expect(stat).toMatch(
         /^Zookeeper version: [A-Za-z0-9.-]+, built on \d{4}-\d\d-\d\d \d\d:\d\d [A-Za-z0-9:+-]+\n/,
       )
@@ -397,7 +397,7 @@ describe('four-letter words', () => {
       expect(await world.word('conf')).toContain('tickTime=1000\n')
     }))
 
-  test('outside of the whitelist are refused with the text that monitors know', () =>
+  test('that are not in the whitelist are refused with the text of ZooKeeper', () =>
     withServer(
       async world => {
         expect(await world.word('stat')).toBe(
@@ -408,7 +408,7 @@ describe('four-letter words', () => {
       { config: '4lw.commands.whitelist=ruok' },
     ))
 
-  test('that ZooKeeper itself asks by are answered whatever the whitelist says', () =>
+  test('srvr, and isro in read-only mode, are allowed even if the whitelist lacks them', () =>
     withServer(
       async world => {
         expect(await world.word('srvr')).toContain('Mode: standalone')

@@ -18,7 +18,7 @@ function problems(text: string, others?: OtherSettings): readonly string[] {
   throw new Error('no problem was found')
 }
 
-test('takes the defaults of ZooKeeper', () => {
+test('a minimal zoo.cfg gets the defaults of ZooKeeper', () => {
   expect(parse('')).toMatchObject({
     dataDir: '/data',
     dataLogDir: '/data',
@@ -35,7 +35,7 @@ test('takes the defaults of ZooKeeper', () => {
   })
 })
 
-test('reads keys with and without the prefix zookeeper.', () => {
+test('keys are read with and without the prefix zookeeper.', () => {
   const text = `zookeeper.extendedTypesEnabled=true
 skipACL = yes
 snapCount: 0x100
@@ -49,8 +49,8 @@ snapCount: 0x100
   })
 })
 
-describe('a server that stands alone', () => {
-  test('serves loopback where no address is named, and says which line opens it', () => {
+describe('a standalone server', () => {
+  test('binds only loopback without clientPortAddress, and warns how to change that', () => {
     const config = parseZooCfg('dataDir=/data\nclientPort=2181\n', 'zoo.cfg')
     expect(config.clientAddress).toEqual({ host: 'localhost', port: 2181 })
     expect(config.warnings).toEqual([
@@ -64,14 +64,14 @@ describe('a server that stands alone', () => {
     expect([clientAddress, warnings]).toEqual([{ host: '0.0.0.0', port: 2181 }, []])
   })
 
-  test('is one with a single server.N line, too, and its client address', () => {
+  test('may have a single server.N line, and uses the client address in it', () => {
     const one = parseZooCfg('dataDir=/data\nserver.1=a:2888:3888;127.0.0.5:2182', 'zoo.cfg')
     expect(one.clientAddress).toEqual({ host: '127.0.0.5', port: 2182 })
     expect(one.quorum).toBeUndefined()
   })
 })
 
-test('reports every problem at once, each with its line', () => {
+test('all problems are reported at once, each with its line', () => {
   const text = `# a comment
 tickTime=fast
 clientPort=70000
@@ -94,7 +94,7 @@ ssl.clientAuth=none`
   ])
 })
 
-test('a comment behind a value, and quotes around it, are told: ZooKeeper reads them as well', () => {
+test('quotes around a value and a comment after it are reported, because they are not stripped', () => {
   expect(parse('dataLogDir="/logs"\nServer.3=c:1:2').warnings).toEqual([
     'dataLogDir: the quotes are read too: write it without them',
     'Server.3: no such key is known, nothing is done with it; is server.N meant?',
@@ -105,7 +105,7 @@ test('a comment behind a value, and quotes around it, are told: ZooKeeper reads 
   ])
 })
 
-test('skipACL is on by the word yes alone, as in ZooKeeper', () => {
+test('only the exact value yes turns skipACL on, as in ZooKeeper', () => {
   expect([parse('skipACL=yes').skipAcl, parse('skipACL=false').skipAcl]).toEqual([true, false])
   for (const word of ['true', 'YES']) {
     expect(parse(`skipACL=${word}`)).toMatchObject({
@@ -115,13 +115,13 @@ test('skipACL is on by the word yes alone, as in ZooKeeper', () => {
   }
 })
 
-test('a word that asks for no change passes, however it is written', () => {
+test('a yes/no value that equals the default is accepted in any spelling', () => {
   const ensemble = 'initLimit=5\nsyncLimit=2\nserver.1=a:1:2\nserver.2=b:1:2'
   const { skipAcl, quorum } = parse(`skipACL=No\nleaderServes=TRUE\n${ensemble}`)
   expect([skipAcl, quorum?.leaderServes]).toEqual([false, true])
 })
 
-test('forceSync passes whatever it says: every write is synced', () => {
+test('forceSync accepts any value, and only no and false count as off', () => {
   const words = ['no', 'NO', 'false', 'yes', 'Yes', 'perhaps']
   expect(words.map(word => parse(`forceSync=${word}`).fsync)).toEqual([
     false,
@@ -133,10 +133,10 @@ test('forceSync passes whatever it says: every write is synced', () => {
   ])
 })
 
-describe('what is switched on and not there', () => {
+describe('an unsupported setting', () => {
   const PREFIX = 'org.apache.zookeeper'
 
-  test('is told in one warning a subject, with every key', () => {
+  test('causes one warning per topic, which lists every key', () => {
     const lines = [
       'admin.portUnification=true',
       `metricsProvider.className=${PREFIX}.metrics.prometheus.PrometheusMetricsProvider`,
@@ -155,14 +155,14 @@ describe('what is switched on and not there', () => {
     ])
   })
 
-  test('is refused where it protects something', () => {
+  test('is refused if ignoring it would weaken security', () => {
     const text = `${MINIMAL}authProvider.1=org.example.OwnProvider`
     expect(problems(text)).toEqual([expect.stringContaining('plug-ins are not offered; remove')])
     const door = problems(`${MINIMAL}letAnySaslUserDoX=anyone`)
     expect(door).toEqual([expect.stringMatching(/ACLs.*remove the line/)])
   })
 
-  test('passes where the value asks for nothing, or for what is always there', () => {
+  test('causes no warning if its value disables the feature or names the built-in behavior', () => {
     const lines = [
       'admin.enableServer=false',
       'audit.enable=false',
@@ -178,7 +178,7 @@ describe('what is switched on and not there', () => {
 describe('authentication', () => {
   const SASL = 'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
 
-  test('names schemes, super users, and what everybody must prove', () => {
+  test('the schemes, the super users and the required schemes are read from zoo.cfg', () => {
     const supers = ['superUser=nn', 'superUser.1=zk/h@R', 'superUser.2=']
     const lines = [SASL, ...supers, 'sessionRequireClientSASLAuth=true']
     const { auth } = parse(lines.join('\n'))
@@ -187,7 +187,7 @@ describe('authentication', () => {
     expect([...auth.enforcedSchemes]).toEqual(['sasl'])
   })
 
-  test('digests may be of another kind, or not be offered', () => {
+  test('the digest scheme can use another hash algorithm, or be disabled', () => {
     const { auth } = parse('DigestAuthenticationProvider.digestAlg=SHA-512')
     expect(auth.digestAlgorithm).toBe('sha512')
     expect(parse('DigestAuthenticationProvider.enabled=false').auth.schemes).not.toContain('digest')
@@ -206,7 +206,7 @@ describe('authentication', () => {
 describe('TLS for clients', () => {
   const STORE = 'ssl.keyStore.location=/k.jks\nssl.trustStore.location=/t.jks\n'
 
-  test('has a port of its own beside the other one, or alone', () => {
+  test('can have its own port, with or without a plain port', () => {
     const both = parse(`secureClientPort=2281\n${STORE}`)
     expect(secureClientAddress(both)).toEqual({ host: '0.0.0.0', port: 2281 })
     expect([both.clientAddress.port, both.tls.isSecureOnly]).toEqual([2181, false])
@@ -219,7 +219,7 @@ describe('TLS for clients', () => {
     expect(tls.clients?.versions).toEqual(['TLSv1.2', 'TLSv1.3'])
   })
 
-  test('is told of what it cannot do, with the line', () => {
+  test('reports an unsupported or misspelled option with its line', () => {
     const text = `${MINIMAL}client.portUnification=true\n${STORE}ssl.ocsp=true\nssl.keystore.type=JKS`
     expect(problems(text)).toEqual([
       'line 7: ssl.ocsp=true: OCSP is not supported; remove the line',
@@ -229,13 +229,13 @@ describe('TLS for clients', () => {
   })
 })
 
-test('where clients show certificates, somebody has to be trusted', () => {
+test('a trust store is required unless ssl.clientAuth is none', () => {
   const text = `${MINIMAL}secureClientPort=2281\nssl.keyStore.location=/k.jks\n`
   expect(problems(text)).toEqual([expect.stringMatching(/^ssl\.trustStore\.location is missing/)])
   expect(parseZooCfg(`${text}ssl.clientAuth=none`, 'zoo.cfg').tls.clients).toBeDefined()
 })
 
-describe('settings from elsewhere', () => {
+describe('settings from outside zoo.cfg', () => {
   const jvmFlags = [
     ['zookeeper.snapCount', '300'],
     ['zookeeper.maxCnxns', '7'],
@@ -243,7 +243,7 @@ describe('settings from elsewhere', () => {
     ['com.sun.management.jmxremote', ''],
   ] as const
 
-  test('zoo.cfg beats the flags of the JVM, and baton -D beats both', () => {
+  test('zoo.cfg overrides the JVM flags, and baton -D overrides both', () => {
     const config = parse('snapCount=200\nglobalOutstandingLimit=5', {
       jvmFlags,
       overrides: [['zookeeper.globalOutstandingLimit', '6']],
@@ -271,7 +271,7 @@ describe('settings from elsewhere', () => {
     })
   })
 
-  test('a wrong one is told with its place', () => {
+  test('an invalid value is reported with its origin', () => {
     const others = {
       jvmFlags: [['baton.server.holdMs', '4s']],
       overrides: [['tickTime', 'x']],
@@ -282,7 +282,7 @@ describe('settings from elsewhere', () => {
     ])
   })
 
-  test('jute.maxbuffer counts as a flag alone; in zoo.cfg it is warned of', () => {
+  test('jute.maxbuffer takes effect only as a JVM flag, and causes a warning in zoo.cfg', () => {
     const flag = parse('', { jvmFlags: [['jute.maxbuffer', '0x400000']] })
     expect([flag.frameBytesMax, flag.warnings]).toEqual([4_194_304, []])
     const line = parse('zookeeper.jute.maxbuffer=4194304')
@@ -295,7 +295,7 @@ test.each([
   ['4lw.commands.whitelist=ruok mntr', '"ruok mntr" is no four-letter word'],
   ['baton.server.auditLogFile=/audit.log', 'set audit.enable=true'],
   ['DigestAuthenticationProvider.superDigest=hunter2', 'nobody can log in'],
-])('%s does nothing, and that is said', (line, text) => {
+])('%s has no effect and causes a warning', (line, text) => {
   const { warnings } = parse(line)
   expect(warnings).toEqual([expect.stringContaining(text)])
   expect(warnings[0]).not.toContain('hunter2')

@@ -11,7 +11,7 @@ const STATIC =
   'dataDir=/data\nclientPort=2181\ntickTime=2000\ninitLimit=5\nsyncLimit=2\n# ours\ndynamicConfigFile = /c/old\n'
 const FILES = { file: '/c/zoo.cfg', dynamicConfigFile: '/c/old' }
 
-test('the file of the list and the line that names it are changed, nothing else', async () => {
+test('a reconfiguration writes a new dynamic file and changes only that line of zoo.cfg', async () => {
   const disk = new MemoryDisk()
   disk.files.set('/c/zoo.cfg', Buffer.from(STATIC))
   const list = { ...ensemble(4), version: 0x500000007 }
@@ -22,7 +22,7 @@ test('the file of the list and the line that names it are changed, nothing else'
   expect([read.quorum.verifier.version, read.quorum.verifier.voters.size]).toEqual([0x500000007, 4])
 })
 
-test('zoo.cfg keeps its mode and owner, and a symbolic link stays one', async () => {
+test('rewriting zoo.cfg preserves its mode, its owner and a symbolic link', async () => {
   const directory = fs.mkdtempSync(`${tmpdir()}/baton-dynamic-`)
   onTestFinished(() => fs.rmSync(directory, { recursive: true }))
   const [file, target] = [`${directory}/zoo.cfg`, `${directory}/managed.cfg`]
@@ -39,13 +39,13 @@ test('zoo.cfg keeps its mode and owner, and a symbolic link stays one', async ()
   for (const path of [target, named]) expect(fs.statSync(path)).toMatchObject({ mode, uid, gid })
 })
 
-test('a zoo.cfg that has its list itself is left alone', async () => {
+test('a zoo.cfg without dynamicConfigFile is not rewritten', async () => {
   const disk = new MemoryDisk()
   await new DynamicConfig({ disk }, { file: '/c/zoo.cfg' }).rewrite(ensemble(3))
   expect(disk.files.size).toBe(0)
 })
 
-test('of two changes in a row zoo.cfg names the second', async () => {
+test('after two quick reconfigurations, zoo.cfg points to the second dynamic file', async () => {
   const disk = new MemoryDisk()
   disk.files.set('/c/zoo.cfg', Buffer.from(STATIC))
   const config = new DynamicConfig({ disk }, FILES)
@@ -56,7 +56,7 @@ test('of two changes in a row zoo.cfg names the second', async () => {
 test.each([
   { file: '/größe/zoo.cfg', dynamicConfigFile: '/größe/old' },
   { file: 'zoo.cfg', dynamicConfigFile: '/c/old' },
-])('the next start finds the new list, and the same data: %j', async files => {
+])('the next start finds the new dynamic file and the same dataDir: %j', async files => {
   const disk = new MemoryDisk()
   const text = STATIC.replace('/data', '/daten/ä').replace('/c/old', files.dynamicConfigFile)
   disk.files.set(files.file, Buffer.from(text))

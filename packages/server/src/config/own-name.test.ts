@@ -9,7 +9,7 @@ const lines = [1, 2, 3].map(sid => `server.${sid}=zk${sid}:2888:3888\n`).join(''
 const text = `dataDir=/d\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n${lines}`
 const config = withMyId(parseZooCfg(text, 'zoo.cfg'), 1)
 
-/** What is said while the name is asked for again and again, each time with the next answer. */
+/** Returns the log messages while successive lookups of the name give these answers. */
 async function saidWith(answers: (readonly string[])[]): Promise<readonly string[]> {
   let now = 0
   const clock = {
@@ -32,7 +32,7 @@ async function saidWith(answers: (readonly string[])[]): Promise<readonly string
   return logger.lines
 }
 
-test('a member waits for its own name, and says so once a minute', async () => {
+test('a member waits until its own host name resolves, and warns once a minute', async () => {
   const never: readonly string[] = []
   const waiting = 'the own name does not resolve yet: waiting for it'
   expect(await saidWith([['10.0.0.1']])).toEqual([])
@@ -41,7 +41,7 @@ test('a member waits for its own name, and says so once a minute', async () => {
   expect(await saidWith([...minutes, ['10.0.0.1']])).toEqual([waiting, waiting])
 })
 
-test('a name that is one of this host alone is warned of', async () => {
+test('a host name that resolves only to loopback causes a warning', async () => {
   expect(await saidWith([['127.0.1.1']])).toEqual([
     expect.stringMatching(/^no other host reaches this address: look into \/etc\/hosts/),
   ])

@@ -25,8 +25,8 @@ function problems(run: () => unknown): readonly string[] {
   throw new Error('no problem was found')
 }
 
-describe('what zoo.cfg says of an ensemble', () => {
-  test('takes the defaults of ZooKeeper, and quick ones of its own', () => {
+describe('the ensemble settings in zoo.cfg', () => {
+  test('the defaults are those of ZooKeeper, except for shorter retry delays', () => {
     const { quorum } = parse(THREE)
     expect(quorum).toMatchObject({
       myId: -1,
@@ -55,7 +55,7 @@ describe('what zoo.cfg says of an ensemble', () => {
     expect([...(quorum?.verifier.voters ?? [])]).toEqual([1, 2, 3])
   })
 
-  test('reads its keys with and without the prefix zookeeper.', () => {
+  test('keys are read with and without the prefix zookeeper.', () => {
     const keys = [
       'zookeeper.leaderServes=no',
       'readonlymode.enabled=true',
@@ -74,11 +74,11 @@ describe('what zoo.cfg says of an ensemble', () => {
     })
   })
 
-  test('no value of the ensemble stands among those of every server', () => {
+  test('ensemble settings do not appear at the top level of the configuration', () => {
     expect(parse(THREE)).not.toHaveProperty('initLimit')
   })
 
-  test('groups make a hierarchical quorum', () => {
+  test('group.N lines create a hierarchical quorum', () => {
     const six = [...THREE, ...[4, 5, 6].map(sid => `server.${sid}=zk${sid}:2888:3888`)]
     const lines = [...six, 'group.1=1:2:3', 'group.2=4:5:6', 'weight.1=2']
     const { quorum, warnings } = parse(lines)
@@ -87,14 +87,14 @@ describe('what zoo.cfg says of an ensemble', () => {
     expect(warnings).toEqual([])
   })
 
-  test('one voter is standalone, unless standaloneEnabled=false', () => {
+  test('a single voter means a standalone server, unless standaloneEnabled=false', () => {
     const one = THREE.slice(0, 1)
     expect(parse(one).quorum).toBeUndefined()
     const ensemble = parse([...one, 'standaloneEnabled=false']).quorum
     expect([...(ensemble?.verifier.voters ?? [])]).toEqual([1])
   })
 
-  test('even counts, and those that bear no failure, are warned of', () => {
+  test('an even number of voters, or fewer than three, causes a warning', () => {
     const four = [...THREE, 'server.4=zk4:2888:3888']
     expect(parse(four).warnings).toEqual(['4 voting servers tolerate no more failures than 3'])
     expect(parse(THREE.slice(0, 2)).warnings).toEqual([
@@ -172,12 +172,12 @@ test.each(REFUSED)('%s is refused', (lines, ticks, expected) => {
   }
 })
 
-test('what asks for nothing that is not offered is let be', () => {
+test('ensemble keys are accepted if their values need no unsupported feature', () => {
   const keys = ['sslQuorum=false', 'electionAlg=3', 'observerMasterPort=0', 'reconfigEnabled=false']
   expect(() => parse([...THREE, ...keys])).not.toThrow()
 })
 
-describe('which of the servers this one is', () => {
+describe('the server id', () => {
   let dataDir = ''
   const { disk } = createNodeRuntime()
   beforeEach(async () => {
@@ -202,7 +202,7 @@ describe('which of the servers this one is', () => {
     ['1.5', /^"1\.5" is not a number/],
     ['-1', /^"-1" is not a number/],
     ['4', /^\/etc\/zoo\.cfg has no line server\.4; it names the servers 1, 2, 3 \(/],
-  ])('myid %j is refused, naming the file', async (text, reason) => {
+  ])('myid %j is refused with an error that names the file', async (text, reason) => {
     const error = await resolve(text).then(
       () => undefined,
       (thrown: unknown) => thrown,
@@ -212,28 +212,31 @@ describe('which of the servers this one is', () => {
     expect((error as ConfigError).problems).toEqual([expect.stringMatching(reason)])
   })
 
-  test.each(['data', "d'x y"])('a missing myid in %j: the command that makes it', async name => {
-    const directory = join(dataDir, name)
-    const text = `dataDir=${directory}\nclientPort=2181\n${TICKS}${THREE.join('\n')}\n`
-    const config = parseZooCfg(text, '/etc/zoo.cfg')
-    const commandsOf = async (): Promise<readonly string[]> => {
-      const error: unknown = await resolveQuorum(disk, config).catch((thrown: unknown) => thrown)
-      if (!(error instanceof ConfigError)) throw new Error('nothing was wrong', { cause: error })
-      const [reason, ...commands] = error.problems
-      expect(reason).toMatch(
-        /^the file is missing: expected one line with the N .*\. One of these makes it:$/,
-      )
-      return commands
-    }
-    expect(await commandsOf()).toHaveLength(3)
-    const [, first] = await commandsOf()
-    expect(first).toMatch(/^ {2}mkdir -p \S.* && echo 2 > .*myid {4}# on server\.2, /)
-    await mkdir(directory)
-    const [, second = ''] = await commandsOf()
-    expect(second).toMatch(/^ {2}echo 2 > /)
-    await execa('sh', ['-c', second])
-    expect((await resolveQuorum(disk, config)).quorum?.myId).toBe(2)
-  })
+  test.each(['data', "d'x y"])(
+    'if myid is missing in %j, the error shows the command that creates it',
+    async name => {
+      const directory = join(dataDir, name)
+      const text = `dataDir=${directory}\nclientPort=2181\n${TICKS}${THREE.join('\n')}\n`
+      const config = parseZooCfg(text, '/etc/zoo.cfg')
+      const commandsOf = async (): Promise<readonly string[]> => {
+        const error: unknown = await resolveQuorum(disk, config).catch((thrown: unknown) => thrown)
+        if (!(error instanceof ConfigError)) throw new Error('nothing was wrong', { cause: error })
+        const [reason, ...commands] = error.problems
+        expect(reason).toMatch(
+          /^the file is missing: expected one line with the N .*\. One of these makes it:$/,
+        )
+        return commands
+      }
+      expect(await commandsOf()).toHaveLength(3)
+      const [, first] = await commandsOf()
+      expect(first).toMatch(/^ {2}mkdir -p \S.* && echo 2 > .*myid {4}# on server\.2, /)
+      await mkdir(directory)
+      const [, second = ''] = await commandsOf()
+      expect(second).toMatch(/^ {2}echo 2 > /)
+      await execa('sh', ['-c', second])
+      expect((await resolveQuorum(disk, config)).quorum?.myId).toBe(2)
+    },
+  )
 
   test('a standalone server needs no myid', async () => {
     const config = parse([])
@@ -247,7 +250,7 @@ describe('the addresses of this server', () => {
     ...THREE.slice(1),
   ]
 
-  test('its client address is the one of its own line, or clientPort', () => {
+  test("the client address comes from the server's own line or from clientPort", () => {
     const own = withMyId(parse(line(';10.0.0.9:2182'), TICKS), 1)
     expect(own.clientAddress).toEqual({ host: '10.0.0.9', port: 2182 })
     const head = `clientPort=2183\nclientPortAddress=10.0.0.8\n${TICKS}`
@@ -260,7 +263,7 @@ describe('the addresses of this server', () => {
   test.each([
     [line(''), `clientPort=2182\n${TICKS}`],
     [line(';2182'), TICKS],
-  ])('without an address for clients it serves them where its peers reach it', (lines, head) => {
+  ])('without a client address, a member serves clients on its peer address', (lines, head) => {
     const own = withMyId(parse(lines, head), 1)
     expect(own.clientAddress).toEqual({ host: '10.0.0.1', port: 2182 })
     expect([own.clientsOnLoopback, own.warnings]).toEqual([true, []])
@@ -268,11 +271,11 @@ describe('the addresses of this server', () => {
     expect(wide.clientAddress).toEqual({ host: '0.0.0.0', port: 2182 })
   })
 
-  test('a client port without a host is one of every interface in the list of servers', () => {
+  test('a client port without a host appears as 0.0.0.0 in the quorum configuration', () => {
     expect(parse(line(';2182')).quorum?.verifier.text).toContain('participant;0.0.0.0:2182\n')
   })
 
-  test('clientPortAddress on loopback, with peers on other hosts, is warned of', () => {
+  test('clientPortAddress on loopback causes a warning if the peers are on other hosts', () => {
     const own = withMyId(parse(line(';2182'), `clientPortAddress=localhost\n${TICKS}`), 1)
     expect([own.clientAddress.host, own.clientsOnLoopback]).toEqual(['localhost', false])
     expect(own.warnings).toEqual([
@@ -289,7 +292,7 @@ describe('the addresses of this server', () => {
     expect(withMyId(parse(line(';10.0.0.1:2182'), wide), 1).clientAddress.host).toBe('10.0.0.1')
   })
 
-  test('a server without any port for clients is refused', () => {
+  test('a server without a client port is refused', () => {
     const mixed = parse(line(';10.0.0.1:2182'), TICKS)
     expect(problems(() => withMyId(mixed, 2))).toEqual([
       'server.2 has no port for clients: write clientPort=2181,' +
@@ -300,7 +303,7 @@ describe('the addresses of this server', () => {
     ])
   })
 
-  test('peers reach it where its line says; on every interface only where that is asked', () => {
+  test("the peer ports bind the server's own address, unless quorumListenOnAllIPs is set", () => {
     const own = withMyId(parse(line('')), 1).quorum
     const wide = withMyId(parse([...line(''), 'quorumListenOnAllIPs=true']), 1).quorum
     if (own === undefined || wide === undefined) throw new Error('it is an ensemble')
@@ -312,7 +315,7 @@ describe('the addresses of this server', () => {
     expect(quorumBindAddresses(wide).election).toEqual({ host: '0.0.0.0', port: 3888 })
   })
 
-  test('the server line says whether it observes; peerType that disagrees is warned of', () => {
+  test('the server line decides who is an observer, and a conflicting peerType causes a warning', () => {
     const lines = [...THREE, 'server.4=127.0.0.1:1:2:observer']
     const own = withMyId(parse(lines), 4)
     expect(own.quorum?.observer).toBe(true)
@@ -322,12 +325,12 @@ describe('the addresses of this server', () => {
     ])
   })
 
-  test('an id above 255 is one as any other', () => {
+  test('a server id above 255 is accepted', () => {
     const lines = [...THREE, 'server.10101=z:2888:3888']
     expect(withMyId(parse(lines), 10_101).quorum?.myId).toBe(10_101)
   })
 
-  test('an id of 255 is none where extended types need that byte', () => {
+  test('the server id 255 is refused if extendedTypesEnabled is set', () => {
     const lines = [...THREE, 'server.255=z:2888:3888', 'extendedTypesEnabled=true']
     expect(problems(() => withMyId(parse(lines), 255))).toEqual([
       'server.255: extendedTypesEnabled needs an id below 255',

@@ -15,7 +15,7 @@ afterEach(() => rm(directory, { recursive: true }))
 const write = (name: string, content: string | Uint8Array): Promise<void> =>
   writeFile(join(directory, name), content)
 
-test('the list of servers is read from the file that ZooKeeper wrote it into', async () => {
+test('the quorum configuration is read from a dynamic file that ZooKeeper wrote', async () => {
   const list = join(directory, 'zoo.cfg.dynamic.10000000a')
   const server = (sid: number): string =>
     `server.${sid}=zk${sid}:2888:3888:participant;0.0.0.0:2181\n`
@@ -46,7 +46,7 @@ test('an empty dynamic configuration file is named as the cause', async () => {
   expect((await read()).warnings[0]).toContain('no server.N line, so the server is standalone')
 })
 
-test('flags of ZooKeeper are read from the environment and from java.env', async () => {
+test('JVM flags are read from the environment and from java.env', async () => {
   await write('zoo.cfg', 'dataDir=/data\nclientPort=2181\n')
   await write('java.env', 'export SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dzookeeper.skipACL=yes"\n')
   const environment = { SERVER_JVMFLAGS: '-Xmx1g -Djute.maxbuffer=0x400000' }
@@ -54,7 +54,7 @@ test('flags of ZooKeeper are read from the environment and from java.env', async
   expect([config.skipAcl, config.frameBytesMax]).toEqual([true, 0x40_0000])
 })
 
-test('the JAAS file that a flag names says how clients log in', async () => {
+test('the SASL credentials are read from the JAAS file that a JVM flag names', async () => {
   const jaas = join(directory, 'jaas.conf')
   const read = (...lines: readonly string[]) =>
     write('zoo.cfg', ['dataDir=/data', 'clientPort=2181', ...lines].join('\n')).then(() =>
@@ -82,7 +82,7 @@ test.each([
   ['UTF-16, big end first', Buffer.from(`\ufeff${TEXT}`, 'utf16le').swap16()],
   ['Latin-1', Buffer.from(TEXT, 'latin1')],
   ['lines as Windows ends them', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
-])('a file in %s is the same file', async (_, bytes) => {
+])('a zoo.cfg in %s is read correctly', async (_, bytes) => {
   await write('zoo.cfg', bytes)
   const { dataDir, clientAddress } = await readZooCfg(disk, join(directory, 'zoo.cfg'))
   expect([dataDir, clientAddress.port]).toEqual(['/d\u00e4ta', 2181])

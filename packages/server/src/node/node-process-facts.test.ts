@@ -4,7 +4,7 @@ import { join, relative } from 'node:path'
 import { expect, test } from 'vitest'
 import { nodeProcessFacts } from './node-process-facts.ts'
 
-test('a directory has an absolute path and the size of all files below it', () => {
+test('directory returns the absolute path and the total size of all files below it', () => {
   const directory = mkdtempSync(join(tmpdir(), 'facts-'))
   try {
     mkdirSync(join(directory, 'below'))
@@ -19,7 +19,7 @@ test('a directory has an absolute path and the size of all files below it', () =
   }
 })
 
-test.runIf(process.platform === 'linux')('files that are opened are counted', () => {
+test.runIf(process.platform === 'linux')('openFiles counts newly opened files', () => {
   const before = nodeProcessFacts.openFiles()
   const opened = Array.from({ length: 50 }, () => openSync('/dev/null', 'r'))
   const after = nodeProcessFacts.openFiles()
@@ -28,7 +28,7 @@ test.runIf(process.platform === 'linux')('files that are opened are counted', ()
   expect(after?.maxCount).toBeGreaterThan(after?.openCount ?? Infinity)
 })
 
-test('the environment has the keys that ZooKeeper tells', () => {
+test('the environment has the keys that ZooKeeper reports', () => {
   const keys = nodeProcessFacts.environment().map(([key]) => key)
   for (const key of ['host.name', 'java.version', 'os.name', 'user.dir', 'os.memory.max']) {
     expect(keys).toContain(key)

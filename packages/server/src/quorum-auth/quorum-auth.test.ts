@@ -1,4 +1,4 @@
-/** Servers that log in to each other, in the simulation. */
+/** Tests SASL between servers in the simulation. */
 import { OpCode } from '@baton/jute'
 import { LibGssapi } from '@baton/security'
 import { expect, test, vi } from 'vitest'
@@ -13,7 +13,7 @@ QuorumLearner {
   org.apache.zookeeper.server.auth.DigestLoginModule required username="zk" password="${password}";
 };
 `
-/** How far a switch-over has come: nobody logs in, all may, all must. */
+/** The stages of enabling SASL: off, optional, and required. */
 const STAGES = [
   'quorum.auth.enableSasl=true\n',
   'quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\n',
@@ -34,14 +34,14 @@ const allServe = async world => {
 }
 
 test.each([
-  ['all must log in', [2, 2, 2]],
-  ['a switch-over has begun', [0, 1, 1]],
-  ['the first asks for a login', [1, 2, 1]],
-])('an ensemble serves where %s', async (_, stages) => {
+  ['all servers require SASL', [2, 2, 2]],
+  ['only some servers have enabled SASL', [0, 1, 1]],
+  ['only one server requires SASL', [1, 2, 1]],
+])('an ensemble serves if %s', async (_, stages) => {
   await withEnsemble(allServe, { own: sid => at(stages[sid - 1]) })
 })
 
-test('who has another password does not get in, and the others serve', async () => {
+test('a server with a wrong password cannot join, and the others serve', async () => {
   await withEnsemble(
     async world => {
       const leader = await world.leader()
@@ -55,7 +55,7 @@ test('who has another password does not get in, and the others serve', async () 
   )
 })
 
-test('where a login is a duty, who knows nothing of it stays outside', async () => {
+test('a server without SASL cannot join if the others require it', async () => {
   await withEnsemble(
     async world => {
       expect(await world.leader()).not.toBe(3)
@@ -66,7 +66,7 @@ test('where a login is a duty, who knows nothing of it stays outside', async () 
   )
 })
 
-test('rubbish and silence on either port end, and disturb nobody', async () => {
+test('garbage or silence on a peer port closes that connection and disturbs no server', async () => {
   await withEnsemble(
     async world => {
       await world.leader()
@@ -94,7 +94,7 @@ test.each([
   ['joe/s1/admin@EXAMPLE.TEST', false],
   [String.raw`joe\/s1@EXAMPLE.TEST`, false],
   ['s1@EXAMPLE.TEST', false],
-])('with Kerberos %s may join: %s', async (principal, isServer) => {
+])('with Kerberos, whether the principal %s may join is %s', async (principal, isServer) => {
   vi.spyOn(LibGssapi, 'load').mockResolvedValue(new PlayedGssapi())
   const peers = {
     accepts: { kind: 'kerberos', keytab: '/k', principal: 'zkquorum/s2@EXAMPLE.TEST' },

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ReadAhead } from './read-ahead.ts'
 
-test('while a login is judged no more is read than a part, and nothing of it is lost', async () => {
+test('input is paused at a limit during a login, and is delivered completely afterwards', async () => {
   const piece = new Uint8Array(64 * 1024).fill(7)
   let isPaused = false
   const link = { pause: () => (isPaused = true), resume: () => (isPaused = false) }

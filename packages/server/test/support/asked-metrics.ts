@@ -1,8 +1,10 @@
-/** Names that monitors ask for, which were made for ZooKeeper 3.9. */
+/** The metric names that monitoring tools for ZooKeeper 3.9 use. */
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/)
 
-/** ZooKeeper's own alert rules (zookeeperMonitor.md), and Grafana's dashboard 10465. */
+/**
+ * The names in ZooKeeper's own alert rules (zookeeperMonitor.md) and in Grafana dashboard 10465.
+ */
 export const ASKED_OF_PROMETHEUS = words(`
   znode_count num_alive_connections approximate_data_size watch_count election_time_count
   open_file_descriptor_count fsynctime_sum snapshottime_sum avg_latency jvm_memory_bytes_used
@@ -52,7 +54,9 @@ export const ASKED_OF_PROMETHEUS = words(`
   write_per_namespace_sum znode_count
 `)
 
-/** Zabbix' template "Zookeeper by HTTP", which asks the AdminServer's `monitor`. */
+/**
+ * The names in the Zabbix template "Zookeeper by HTTP", which reads the AdminServer's `monitor`.
+ */
 export const ASKED_OF_MNTR = words(`
   version server_state avg_latency max_latency min_latency approximate_data_size
   bytes_received_count commit_count connection_drop_count connection_rejected

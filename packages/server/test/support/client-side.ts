@@ -1,11 +1,11 @@
-/** The client's half of every simulated world: connections, and the test as a program. */
+/** The client side of every simulated test: it opens connections and runs the test's body. */
 import type { Address, Runtime } from '@baton/runtime'
 import type { Simulation } from '@baton/simulation'
 import { RawClient, type Asked } from './raw-client.ts'
 
 const LIMIT_MS = 3_600_000
 
-/** What a test does as a client of the server at `address`. */
+/** The actions of a test as a client of the server at `address`. */
 export class ClientSide {
   readonly sim: Simulation
   readonly client: Runtime
@@ -25,7 +25,7 @@ export class ClientSide {
     return RawClient.session(this.client, this.#address, asked)
   }
 
-  /** The answer to a four-letter word. */
+  /** Sends a four-letter word and returns the answer. */
   async word(word: string): Promise<string> {
     const client = await this.open(false)
     client.raw(Buffer.from(word))
@@ -38,7 +38,7 @@ export class ClientSide {
   }
 }
 
-/** Runs `body` as a program on a host of its own, until it ends. */
+/** Runs `body` as a program on its own simulated host, until it ends. */
 export async function asClient(
   sim: Simulation,
   body: (runtime: Runtime) => Promise<void>,

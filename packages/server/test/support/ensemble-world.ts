@@ -1,4 +1,6 @@
-/** An ensemble in the simulation: one host a server, one for clients, the real drivers. */
+/**
+ * A simulated ensemble that runs the real drivers, with one host per server and one for clients.
+ */
 import type { Runtime } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import { parseZooCfg, type OtherSettings } from '../../src/config/config.ts'
@@ -15,12 +17,12 @@ export interface EnsembleOptions {
   readonly seed?: number
   readonly voters?: number
   readonly observers?: number
-  /** Default: they count from 1, voters first. */
+  /** The server ids. By default they count from 1, voters first. */
   readonly sids?: readonly number[]
-  /** More lines of zoo.cfg. */
+  /** Additional lines for the zoo.cfg of every server. */
   readonly config?: string
   readonly jvmFlags?: OtherSettings['jvmFlags']
-  /** Of this server alone: lines of zoo.cfg, and its JAAS file. */
+  /** Returns additional lines of zoo.cfg and the JAAS file for one server. */
   readonly own?: (sid: number) => { readonly config: string; readonly jaas: string }
 }
 
@@ -110,7 +112,7 @@ tickTime=1000\ninitLimit=10\nsyncLimit=5\npreAllocSize=64`
     return this.#at(sid).word(word)
   }
 
-  /** `leader`, `follower`, … or `` while it does not serve. */
+  /** Returns a server's mode, such as `leader` or `follower`, or '' while it is not serving. */
   async mode(sid: number): Promise<string> {
     if (!this.running.has(sid)) return ''
     return /^Mode: (.*)$/m.exec(await this.word(sid, 'srvr'))?.[1] ?? ''
@@ -139,7 +141,7 @@ tickTime=1000\ninitLimit=10\nsyncLimit=5\npreAllocSize=64`
   }
 }
 
-/** Runs `body` as a program on the client's host, with an ensemble that was started. */
+/** Starts an ensemble, and runs `body` as a program on the client's host. */
 export async function withEnsemble(
   body: (world: EnsembleWorld) => Promise<void>,
   options: EnsembleOptions = {},

@@ -1,9 +1,9 @@
-/** A client of the serving world, and what it was sent as short words. */
+/** Helpers for tests of held connections in `ServingWorld`. */
 import { Reader, ReplyHeader, WatcherEvent, Xid } from '@baton/jute'
 import type { RawClient } from './raw-client.ts'
 import type { FakeRole, ServingWorld } from './serving-world.ts'
 
-/** A client whose session the leader knows; what it submits from now on waits. */
+/** Opens a client with a committed session. Its later writes wait until the test commits them. */
 export async function settled(
   world: ServingWorld,
   timeoutMs = 10_000,
@@ -14,7 +14,7 @@ export async function settled(
   return { client, role }
 }
 
-/** What came within `ms`: `xid:err` a reply, `event type path` a notification, `closed`. */
+/** Lists what the client receives within `ms`, as `xid:err`, `event type path` or `closed`. */
 export async function taken(world: ServingWorld, client: RawClient, ms = 200): Promise<string[]> {
   await world.sleep(ms)
   const words: string[] = []

@@ -1,4 +1,4 @@
-/** The stages without sockets and disk: a log in memory that is "synced" when the test says so. */
+/** The request pipeline without sockets or a disk. The test decides when its log is synced. */
 import { encode, OpCode, OPEN_ACL_UNSAFE, Writer } from '@baton/jute'
 import type { ACL, AnyType, Id, TxnHeader } from '@baton/jute'
 import * as jute from '@baton/jute'
@@ -16,7 +16,7 @@ import { SessionTracker, type Session } from '../../src/core/tree/session-tracke
 import type { Txn } from '../../src/core/tree/txn.ts'
 import type { WatchEvent } from '../../src/core/tree/watch-manager.ts'
 
-/** What a connection was sent, in order. */
+/** One item that was sent to a connection. */
 export type Sent =
   | { kind: 'reply'; xid: number; zxid: number; err: number; body: Buffer }
   | { kind: 'event'; type: number; path: string; zxid: number }
@@ -62,11 +62,13 @@ export class FakeCnxn implements SessionCnxn {
   reject(reason: string): void {
     this.close(reason)
   }
-  /** What came since the last call. */
+  /** Returns the items that were sent since the last call. */
   take(): Sent[] {
     return this.sent.splice(0)
   }
-  /** The same as short words: `3:0` is xid and err, `event 1 /a` a notification. */
+  /**
+   * Like `take`, but as short texts: `3:0` is a reply's xid and err, `event 1 /a` a watch event.
+   */
   words(): string[] {
     return this.take().map(sent => {
       if (sent.kind === 'reply') return `${sent.xid}:${sent.err}`
@@ -83,7 +85,7 @@ export interface WorldOptions {
   readonly requestThrottle?: Partial<RequestThrottleValues>
 }
 
-/** Of a server whose configuration says nothing of ACLs. */
+/** The ACL rules of a server with the default configuration. */
 export const OWN_RULES: AclRules = { skipAcl: false, aclSchemes: OWN_SCHEMES }
 
 export const FRAME_BYTES_MAX = 4096
@@ -103,7 +105,7 @@ export class PipelineWorld {
   readonly exceeded: QuotaExcess[] = []
   readonly pipeline: RequestPipeline
   readonly proposer: Proposer
-  /** Ordered and not synced. */
+  /** The txns that are ordered but not yet synced. */
   readonly #waiting = []
   nowMs = 0
   wallTimeMs = 1_700_000_000_000
@@ -162,13 +164,13 @@ export class PipelineWorld {
     }
   }
 
-  /** A connection with a session that nobody was asked to make. */
+  /** Returns a connection with a session that is tracked, but has no createSession txn. */
   session(): FakeCnxn {
     const session = this.sessions.track(this.#nextSession++, 10_000, this.nowMs)
     return new FakeCnxn(session, this.pipeline.commit.queueOf(session.id))
   }
 
-  /** A connection with a session that is established. */
+  /** Returns a connection with an established session. */
   cnxn(): FakeCnxn {
     const cnxn = this.session()
     this.pipeline.createSession(cnxn, 10_000, this.time())
@@ -186,18 +188,18 @@ export class PipelineWorld {
     this.pipeline.onRequest(cnxn, Buffer.concat([header, body]), this.time())
   }
 
-  /** The disk caught up with everything. */
+  /** Syncs and applies all logged txns. */
   sync(): void {
     this.syncFirst(this.#waiting.length)
   }
 
-  /** … with so many of what it was given. */
+  /** Syncs and applies only the given number of the oldest unsynced txns. */
   syncFirst(count: number): void {
     for (const entry of this.#waiting.splice(0, count)) this.proposer.deliver(entry)
     this.pipeline.resumeThrottled(this.nowMs)
   }
 
-  /** Sends, syncs, and returns the reply. */
+  /** Sends a request, syncs the log, and returns the reply. */
   call(cnxn: FakeCnxn, type: number, body?: Buffer): Extract<Sent, { kind: 'reply' }> {
     this.request(cnxn, 77, type, body)
     this.sync()
@@ -206,7 +208,7 @@ export class PipelineWorld {
     return reply
   }
 
-  /** Creates and returns the path made, or the error code. */
+  /** Creates a znode, and returns its path or the error code. */
   create(cnxn: FakeCnxn, path: string, flags = 0, acl: readonly ACL[] | null = OPEN_ACL_UNSAFE) {
     const reply = this.call(cnxn, OpCode.create, create(path, flags, acl))
     return reply.err === 0 ? jute.decode(jute.CreateResponse, reply.body).path : reply.err

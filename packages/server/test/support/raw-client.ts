@@ -1,4 +1,4 @@
-/** A client that speaks frames and decides nothing: tests say every byte it sends. */
+/** A minimal client that sends and receives frames. The test controls every byte that it sends. */
 import * as jute from '@baton/jute'
 import { encode, frame, FrameDecoder, Reader } from '@baton/jute'
 import type { Address, Connection, Runtime } from '@baton/runtime'
@@ -16,12 +16,12 @@ export interface Asked {
   readonly timeoutMs?: number
   readonly lastZxidSeen?: number
   readonly readOnlyByte?: boolean
-  /** Whether a server that only reads will do. */
+  /** Whether the client accepts a read-only server. */
   readonly readOnly?: boolean
 }
 
 const TIMEOUT_MS = 60_000
-/** Of a connect response without the byte of 3.4. */
+/** The size of a connect response without the `readOnly` byte of ZooKeeper 3.4. */
 const RESPONSE_BYTES = 36
 
 export class RawClient {
@@ -30,11 +30,11 @@ export class RawClient {
   sessionId = 0n
   password: Uint8Array = new Uint8Array(16)
   timeoutMs = 0
-  /** Its connect request was answered, if only by a refusal. */
+  /** Whether the connect request got a response, even a refusal. */
   wasAnswered = false
-  /** The server only reads. */
+  /** Whether the server reported that it is read-only. */
   readOnly = false
-  /** Bytes that were no frames: the answer to a four-letter word. */
+  /** The text received on an unframed connection, such as the answer to a four-letter word. */
   text = ''
   #frames: Buffer[] = []
   #waiting: ((frame: Buffer | undefined) => void) | undefined
@@ -60,7 +60,7 @@ export class RawClient {
     return new RawClient(connection, framed)
   }
 
-  /** Opens and asks for a session; undefined is the answer of a server that just closed. */
+  /** Connects and requests a session. If the server just closes, `wasAnswered` stays false. */
   static async session(
     runtime: Pick<Runtime, 'network'>,
     address: Address,
@@ -71,7 +71,7 @@ export class RawClient {
     return client
   }
 
-  /** The length of the response, 0 where there was none. */
+  /** Sends the connect request, and returns the length of the response, or 0 without one. */
   async connect(asked: Asked = {}): Promise<number> {
     const request = encode(jute.ConnectRequest, {
       protocolVersion: 0,
@@ -121,12 +121,12 @@ export class RawClient {
     return { ...header, body: payload.subarray(reader.offset) }
   }
 
-  /** Frames that came and were not read. */
+  /** The number of received frames that the test has not read yet. */
   get pendingCount(): number {
     return this.#frames.length
   }
 
-  /** The next frame; undefined once the connection is closed. */
+  /** Returns the next frame, or undefined after the connection has closed. */
   next(): Promise<Buffer | undefined> {
     const first = this.#frames.shift()
     if (first !== undefined || this.closed) return Promise.resolve(first)

@@ -1,4 +1,4 @@
-/** Peers of an ensemble that decide nothing: tests say every packet they send. */
+/** Scripted peers of an ensemble. The test controls every packet that they send. */
 import { PacketType, QuorumPacketDecoder, writeQuorumPacket, Writer } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
 import type { Connection, Runtime } from '@baton/runtime'
@@ -9,7 +9,7 @@ import { ack, ackEpoch, hello } from '../zab/packets.ts'
 const TIMEOUT_MS = 5_000
 const DATA_BYTES_MAX = 8 * 1024 * 1024
 
-/** One end of a link on the quorum port. */
+/** One end of a connection on the quorum port. */
 export class RawPeer {
   readonly connection: Connection
   closed = false
@@ -39,14 +39,14 @@ export class RawPeer {
     this.connection.send(writer.finish())
   }
 
-  /** The next packet; undefined once the link is closed. */
+  /** Returns the next packet, or undefined after the connection has closed. */
   next(): Promise<QuorumPacket | undefined> {
     const first = this.#packets.shift()
     if (first !== undefined || this.closed) return Promise.resolve(first)
     return new Promise(resolve => (this.#waiting = resolve))
   }
 
-  /** The next of this type; what comes before it is passed over. */
+  /** Returns the next packet of this type, and skips all packets before it. */
   async until(type: number): Promise<QuorumPacket> {
     for (;;) {
       const packet = await this.next()
@@ -55,7 +55,7 @@ export class RawPeer {
     }
   }
 
-  /** A packet made for the cores. */
+  /** Sends a packet in the form that the Zab cores use. */
   say({ type, zxid, data }: QuorumPacket): void {
     this.send(type, zxid, data)
   }
@@ -66,7 +66,7 @@ export async function dialQuorumPort(runtime: Runtime, sid: number): Promise<Raw
   return new RawPeer(await runtime.network.connect(address, { timeoutMs: TIMEOUT_MS }))
 }
 
-/** Comes as server `sid` with an empty history and is in sync when this resolves. */
+/** Joins a leader as server `sid` with an empty history. Resolves when it is in sync. */
 export async function joinAs(runtime: Runtime, leader: number, sid: number): Promise<RawPeer> {
   const peer = await dialQuorumPort(runtime, leader)
   peer.say(hello(sid, 0))
@@ -79,7 +79,7 @@ export async function joinAs(runtime: Runtime, leader: number, sid: number): Pro
   return peer
 }
 
-/** A server that has the others elect it, and then does on its quorum port what the test says. */
+/** Makes the other servers elect this one, and passes each learner's connection to the test. */
 export async function leadAs(
   runtime: Runtime,
   sid: number,

@@ -1,4 +1,4 @@
-/** The whole standalone server in the simulation: its host, one for clients, virtual time. */
+/** A complete standalone server in the simulation, with a second host for clients. */
 import type { Runtime } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import type { ServerIdentity } from '@baton/security'
@@ -16,9 +16,9 @@ preAllocSize=64
 `
 
 export class ServerWorld extends ClientSide {
-  /** Of the next start. */
+  /** The text of zoo.cfg for the next start. */
   config: string
-  /** What its JAAS file would say. */
+  /** The SASL credentials that a JAAS file would provide. */
   sasl: ServerIdentity | undefined
   server: SimProcess | undefined
   end: ServerEnd | undefined
@@ -30,7 +30,7 @@ export class ServerWorld extends ClientSide {
     this.config = CONFIG + config
   }
 
-  /** Starts the server's process; resolves when it serves, or could not. */
+  /** Starts the server's process. Resolves when the server serves or has failed to start. */
   start(): Promise<void> {
     return new Promise(resolve => {
       this.end = undefined
@@ -55,7 +55,7 @@ export class ServerWorld extends ClientSide {
   }
 }
 
-/** Runs `body` as a program on the client's host, with a server that already serves. */
+/** Starts a server, and runs `body` as a program on the client's host. */
 export async function withServer(
   body: (world: ServerWorld) => Promise<void>,
   options: { seed?: number; config?: string; sasl?: ServerIdentity } = {},

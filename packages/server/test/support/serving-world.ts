@@ -1,7 +1,7 @@
 /**
- * The client side of a server of an ensemble in the simulation, with a role that a test plays: what
- * clients submit waits in `role.submitted` until the test commits it as a leader would. There is no
- * log and no peer: `server-world.ts` and `ensemble-world.ts` have the whole drivers.
+ * The client side of an ensemble member in the simulation, with a role that the test plays.
+ * Submitted requests wait in `role.submitted` until the test commits them as a leader would. There
+ * is no txn log and no peer. `server-world.ts` and `ensemble-world.ts` run the complete drivers.
  */
 import { encode, OpCode } from '@baton/jute'
 import * as jute from '@baton/jute'
@@ -30,7 +30,7 @@ server.2=b:2888:3888;b:2181
 server.3=c:2888:3888;c:2181
 `
 
-/** Of a simulated process. */
+/** Fake process information for a simulated server. */
 const NO_FACTS: ProcessFacts = {
   environment: () => [],
   openFiles: () => undefined,
@@ -42,24 +42,24 @@ const NO_FACTS: ProcessFacts = {
 type Verdict = (sessionId: bigint) => boolean | undefined
 
 export interface FollowOptions {
-  /** Every request is answered at once. */
+  /** Whether every request is committed and answered at once. */
   readonly auto?: boolean
   readonly verdict?: Verdict
   readonly onSubmit?: (request: Request) => void
-  /** Epochs that somebody else led meanwhile, or was about to. */
+  /** Whether the server has missed an epoch, and whether that epoch's leader served clients. */
   readonly missed?: 'served' | 'not served'
-  /** A Java leader, which keeps no claim of a session in the history. */
+  /** Whether the leader is a Java server, which does not log session claims. */
   readonly java?: boolean
 }
 
-/** Plays a learner's role: forwards to the test. */
+/** A fake follower role that records the submitted requests for the test. */
 export class FakeRole implements ServingRole {
   readonly name = 'follower'
   readonly claims: KeptClaims | undefined
   readonly submitted: Request[] = []
   readonly revalidated: bigint[] = []
   onSubmit: (request: Request) => void = () => {}
-  /** On a session that is asked for; undefined: the leader does not answer. */
+  /** Decides whether a session is valid. If it returns undefined, the leader does not answer. */
   verdict: Verdict = () => true
   readonly #server: ZooKeeperServer
 
@@ -89,7 +89,7 @@ export class ServingWorld extends ClientSide {
     this.lastZxid = server.tree.lastProcessedZxid
   }
 
-  /** A new leader is followed; what is submitted waits, unless `auto` answers it. */
+  /** Starts following a new leader. Submitted requests wait, unless `auto` is set. */
   follow(options: FollowOptions = {}): FakeRole {
     const last = Math.floor(this.lastZxid / EPOCH_UNIT)
     const epoch = last + (options.missed === undefined ? 1 : 2)
@@ -104,7 +104,9 @@ export class ServingWorld extends ClientSide {
     return role
   }
 
-  /** Serves as a leader whose Zab is the test: `commit` brings through what it prepared. */
+  /**
+   * Starts serving as a leader. The test plays Zab, and commits prepared requests with `commit`.
+   */
   lead(lastZxid, onPrepared) {
     this.leader = this.server.makeProposer(lastZxid, {
       name: 'leader',
@@ -120,14 +122,14 @@ export class ServingWorld extends ClientSide {
     this.leader.deliver({ header: request.header, txn: request.txn, request })
   }
 
-  /** The leader commits what was forwarded, or answers the sync. */
+  /** Commits a forwarded write, or answers a sync, as the leader would. */
   answer(request: Request): void {
     if (request.type === OpCode.sync) this.server.deliverSync(request)
     else this.deliver(this.txnOf(request))
     this.server.endTurn()
   }
 
-  /** What a leader makes of a request. */
+  /** Returns the txn that a leader would prepare for a request. */
   txnOf(request: Request): { header: jute.TxnHeader; txn: Txn } {
     const { sessionId, xid, type } = request
     const prep = this.server.prepareFor(this.lastZxid++)
@@ -150,7 +152,7 @@ export class ServingWorld extends ClientSide {
     this.server.deliver(header, txn)
   }
 
-  /** A txn of a client of another server. */
+  /** Applies a txn from a client of another server. */
   elsewhere(type: number, record: unknown, sessionId = 77n, xid = 1): void {
     const request = new Request({
       cnxn: undefined,
@@ -168,7 +170,7 @@ export class ServingWorld extends ClientSide {
 
 const START_LIMIT_MS = 10_000
 
-/** Runs `body` as a program on the client's host, beside a server that does not serve yet. */
+/** Runs `body` as a program on the client's host, beside a server that has no role yet. */
 export async function withServing(
   body: (world: ServingWorld) => Promise<void>,
   options: { seed?: number; config?: string; sessions?: ReadonlyMap<bigint, number> } = {},

@@ -1,4 +1,4 @@
-/** Makes txns as prep would, applies them to its own tree, and keeps them for replays. */
+/** Creates txns as the prepare stage would, applies them to a tree, and keeps them for replays. */
 import { OpCode, OPEN_ACL_UNSAFE, Writer } from '@baton/jute'
 import type { ACL, Stat, StatPersisted, TxnHeader } from '@baton/jute'
 import { DataTree } from '../../src/core/tree/data-tree.ts'
@@ -12,11 +12,11 @@ import type { Znode } from '../../src/core/tree/znode.ts'
 export interface MadeTxn {
   readonly header: TxnHeader
   readonly txn: Txn
-  /** Of the tree after it. */
+  /** The digest of the tree after this txn. */
   readonly digest: bigint
 }
 
-/** As ZooKeeper logs it, where there is a digest. */
+/** Encodes a txn as ZooKeeper logs it, with its digest if there is one. */
 export function encodeTxn({ header, txn, digest }): Buffer {
   const writer = new Writer()
   writeTxn(writer, header, txn)
@@ -88,12 +88,12 @@ export class TxnMaker {
 
 export interface CreateOptions {
   readonly acl?: readonly ACL[] | null
-  /** Makes it ephemeral. */
+  /** The owner's session, which makes the znode ephemeral. */
   readonly session?: bigint
   readonly parentCVersion?: number
 }
 
-/** One line a node, in order: everything that clients can see and what snapshots keep. */
+/** Returns one line per znode, sorted, with everything that clients see and snapshots store. */
 export function dump(tree: DataTree): string {
   const lines: string[] = []
   const visit = (path: string): void => {
@@ -119,7 +119,7 @@ export function persistedStatOf(node: Znode): StatPersisted {
   return { czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, pzxid }
 }
 
-/** As clients see it: the plain twin of `Znode.writeStat`. */
+/** Returns the stat that clients see. This is a simple reference version of `Znode.writeStat`. */
 export function statOf(node: Znode): Stat {
   return {
     ...persistedStatOf(node),

@@ -11,12 +11,12 @@ function throttle(lines: string, chance = 0) {
 const countOf = (admits: () => boolean) =>
   Array.from({ length: 100 }, admits).filter(Boolean).length
 
-test('without tokens all are let in', () => {
+test('all connections are admitted if the throttle is off', () => {
   const none = throttle('')
   expect(countOf(() => none.admits('global', 0))).toBe(100)
 })
 
-test('as many are let in as there are tokens, which come back with time', () => {
+test('one connection is admitted per token, and tokens are refilled over time', () => {
   const limited = throttle(
     'connection_throttle_tokens=10\nconnection_throttle_fill_time=100\nconnection_throttle_fill_count=2',
   )
@@ -25,7 +25,7 @@ test('as many are let in as there are tokens, which come back with time', () => 
   expect(countOf(() => limited.admits('global', 100_000))).toBe(10)
 })
 
-test('with weights a new session of the ensemble costs more than a local one', () => {
+test('with weights, a new global session costs more tokens than a local one', () => {
   const weighed = () =>
     throttle('connection_throttle_tokens=10\nconnection_throttle_weight_enabled=true')
   const [global, renewed, local] = [weighed(), weighed(), weighed()]
@@ -34,13 +34,13 @@ test('with weights a new session of the ensemble costs more than a local one', (
   expect(countOf(() => local.admits('local', 0))).toBe(30)
 })
 
-test('while no token is left, chance refuses ever more of those that come', () => {
+test('while the bucket is empty, the probability of dropping a connection grows', () => {
   const lines =
     'connection_throttle_tokens=1\nconnection_throttle_fill_time=1000000\n' +
     'connection_throttle_freeze_time=10\nconnection_throttle_drop_increase=0.25'
   const unlucky = throttle(lines, 0.6)
   expect(unlucky.admits('global', 0)).toBe(true)
   for (const nowMs of [20, 40, 60]) expect(unlucky.admits('global', nowMs)).toBe(false)
-  // A token is there again, and three quarters are refused all the same.
+  // A token is available again, but three quarters of the connections are still dropped.
   expect(unlucky.admits('global', 1_000_061)).toBe(false)
 })

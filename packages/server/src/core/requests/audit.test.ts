@@ -14,7 +14,7 @@ function audited() {
 
 const WHO = 'session=0x100 user=127.0.0.1 ip=127.0.0.1'
 
-test('a change is one line, with who made it and what came of it', () => {
+test('each change is logged as one line with its user and its result', () => {
   const { world, cnxn, take } = audited()
   world.create(cnxn, '/a')
   world.create(cnxn, '/a')
@@ -31,7 +31,7 @@ test('a change is one line, with who made it and what came of it', () => {
   ])
 })
 
-test('a znode with a TTL is there when it is made, and when the server deletes it', () => {
+test('the creation of a TTL znode and its deletion by the server are logged', () => {
   const { world, cnxn, take } = audited()
   const request = { path: '/t', data: null, acl: OPEN_ACL_UNSAFE, flags: 5, ttl: 10 }
   world.call(cnxn, OpCode.createTTL, encode(jute.CreateTTLRequest, request))
@@ -43,7 +43,7 @@ test('a znode with a TTL is there when it is made, and when the server deletes i
   ])
 })
 
-test('a multi is a line for each part that changed something, or one for all that failed', () => {
+test('a multi logs one line per change, or a single line if it fails', () => {
   const { world, cnxn, take } = audited()
   const part = (path: string) => ({
     type: OpCode.create,
@@ -58,7 +58,7 @@ test('a multi is a line for each part that changed something, or one for all tha
   ])
 })
 
-test('what goes with its session is told by the server', () => {
+test("the deletion of a closed session's ephemeral znodes is logged as the server's user", () => {
   const { world, cnxn, take } = audited()
   world.create(cnxn, '/e', 1)
   take()
@@ -70,7 +70,7 @@ test('what goes with its session is told by the server', () => {
   ])
 })
 
-test('no line has a password, not even its hash, and no name makes two lines of one', () => {
+test('no line contains a password hash, and no user name can split a line', () => {
   const { world, cnxn, take } = audited()
   cnxn.ids.push({ scheme: 'digest', id: 'ann:secrethash' })
   world.create(cnxn, '/a')

@@ -1,4 +1,4 @@
-/** What a session leaves behind is given back. */
+/** Tests that the queue of a closed session is released. */
 import { ErrorCode, OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
 import type { Request } from './request.ts'
@@ -24,7 +24,7 @@ function deliver({ pipeline }: PipelineWorld, clientId: bigint, txn: Txn, cxid: 
   pipeline.commit.deliver({ clientId, cxid, zxid, time: 0, type: txn.type }, txn, undefined)
 }
 
-test('the queue of a session that ended with a write under way goes with that write', () => {
+test('the queue of a closed session is released after its last pending write', () => {
   const made = world()
   const a = made.session()
   made.request(a, 1, OpCode.create, create('/a'))
@@ -33,7 +33,7 @@ test('the queue of a session that ended with a write under way goes with that wr
   expect(made.pipeline.commit.queueOf(a.sessionId)).not.toBe(a.queue)
 })
 
-test('the queue of a session that ended goes with the role that its write was submitted to', () => {
+test('the queue of a closed session is released when the role ends', () => {
   const made = world()
   const a = made.session()
   made.request(a, 1, OpCode.create, create('/a'))
@@ -42,7 +42,7 @@ test('the queue of a session that ended goes with the role that its write was su
   expect(made.pipeline.commit.queueOf(a.sessionId)).not.toBe(a.queue)
 })
 
-test('a session that is known again after its end keeps its queue', () => {
+test('a session that is used again after it was forgotten keeps its queue', () => {
   const made = world()
   const a = made.session()
   made.request(a, 1, OpCode.create, create('/a'))

@@ -1,4 +1,4 @@
-/** A session's end takes what it owns, and nothing of anybody else. */
+/** Tests that closeSession deletes the session's own ephemeral znodes and no others. */
 import { CreateMode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import { expect, test } from 'vitest'
 import {
@@ -12,20 +12,23 @@ import {
 test.each([
   ['ephemeral', CreateMode.ephemeral],
   ['persistent', CreateMode.persistent],
-])('a name given up and taken by another as %s, all unsynced, stays the other’s', (_, mode) => {
-  const world = new PipelineWorld()
-  const [a, b] = [world.cnxn(), world.cnxn()]
-  world.create(a, '/lock', CreateMode.ephemeral)
-  world.request(a, 1, OpCode.delete, remove('/lock'))
-  world.request(b, 1, OpCode.create, create('/lock', mode))
-  world.request(a, 2, OpCode.closeSession)
-  world.sync()
-  expect(b.words()).toEqual(['1:0'])
-  const owner = mode === CreateMode.ephemeral ? b.sessionId : 0n
-  expect(world.tree.get('/lock')?.ephemeralOwner).toBe(owner)
-})
+])(
+  'closeSession keeps a path that another session has recreated as %s before the sync',
+  (_, mode) => {
+    const world = new PipelineWorld()
+    const [a, b] = [world.cnxn(), world.cnxn()]
+    world.create(a, '/lock', CreateMode.ephemeral)
+    world.request(a, 1, OpCode.delete, remove('/lock'))
+    world.request(b, 1, OpCode.create, create('/lock', mode))
+    world.request(a, 2, OpCode.closeSession)
+    world.sync()
+    expect(b.words()).toEqual(['1:0'])
+    const owner = mode === CreateMode.ephemeral ? b.sessionId : 0n
+    expect(world.tree.get('/lock')?.ephemeralOwner).toBe(owner)
+  },
+)
 
-test('what a session made, gave up or made again, all unsynced, is known at its end', () => {
+test('closeSession takes unsynced creates and deletes of the session into account', () => {
   const world = new PipelineWorld()
   const a = world.cnxn()
   world.create(a, '/old', CreateMode.ephemeral)
@@ -47,7 +50,7 @@ test('what a session made, gave up or made again, all unsynced, is known at its 
   expect([...world.tree.ephemeralSessions()]).toEqual([])
 })
 
-test('a name that was given in part of a failed multi belongs to nobody', () => {
+test('closeSession keeps a path that the session created only in a failed multi', () => {
   const world = new PipelineWorld()
   const [a, b] = [world.cnxn(), world.cnxn()]
   const body = { path: '/x', data: null, acl: OPEN_ACL_UNSAFE, flags: CreateMode.ephemeral }

@@ -30,12 +30,12 @@ describe('create', () => {
     ['/..', 0, ErrorCode.badArguments, 'two dots'],
     ['/ok', 9, ErrorCode.badArguments, 'a flag that does not exist'],
     ['/ok', CreateMode.persistentWithTtl, ErrorCode.unimplemented, 'TTL without extended types'],
-  ])('of %j with flags %d is answered %d: %s', (name, flags, code) => {
+  ])('of %j with flags %d returns the code %d: %s', (name, flags, code) => {
     const world = new PipelineWorld()
     expect(world.create(world.cnxn(), name, flags)).toBe(code)
   })
 
-  test('takes its number from the count of creates under the parent, of any kind', () => {
+  test('numbers a sequential znode by the count of all creates under its parent', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/p')
@@ -46,7 +46,7 @@ describe('create', () => {
     expect(world.create(a, '/p/', sequential)).toBe('/p/0000000002')
   })
 
-  test('goes on below zero when the counter has wrapped', () => {
+  test('uses negative sequence numbers after the counter overflows', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/p')
@@ -64,14 +64,14 @@ describe('create', () => {
     expect(world.create(a, '/p/s', sequential)).toBe('/p/s-2147483648')
   })
 
-  test('under an ephemeral is refused', () => {
+  test('under an ephemeral znode is refused', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/e', CreateMode.ephemeral)
     expect(world.create(a, '/e/x')).toBe(ErrorCode.noChildrenForEphemerals)
   })
 
-  test("checks the ACL list before the parent, and the parent's permission before the name", () => {
+  test("checks the ACL before the parent, and the parent's permission before the name", () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     expect(world.create(a, '/none/x', 0, [])).toBe(ErrorCode.invalidACL)
@@ -80,7 +80,7 @@ describe('create', () => {
     expect(world.create(a, '/r/..')).toBe(ErrorCode.noAuth)
   })
 
-  test('with a time to live needs extended types, its own operation and a sane number', () => {
+  test('with a TTL needs extended types, the operation createTTL and a valid TTL', () => {
     const world = new PipelineWorld({ extendedTypes: true })
     const a = world.cnxn()
     const flags = CreateMode.persistentWithTtl
@@ -121,7 +121,7 @@ describe('delete', () => {
     },
   )
 
-  test('sees children that are created by a write not yet applied', () => {
+  test('sees children whose creation is not applied yet', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/p')
@@ -133,7 +133,7 @@ describe('delete', () => {
     expect(a.words()).toEqual(['1:0', '2:-111', '3:0', '4:0'])
   })
 
-  test('of a container by a client needs the permission that delete needs', () => {
+  test('of a container by a client needs the same permission as a normal delete', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/r')
@@ -144,7 +144,7 @@ describe('delete', () => {
   })
 })
 
-describe('a multi, as ZooKeeper reads its list,', () => {
+describe('a multi is parsed as in ZooKeeper', () => {
   const createPart = (flags: number, acl: readonly jute.ACL[] | null = open) =>
     ({ type: OpCode.create, body: { path: '/m', data: null, acl, flags } }) as const
 
@@ -153,22 +153,25 @@ describe('a multi, as ZooKeeper reads its list,', () => {
     ['a TTL flag without a TTL', createPart(CreateMode.persistentWithTtl)],
     ['no ACL list', createPart(0, null)],
     ['a read', { type: OpCode.getData, body: { path: '/m', watch: false } }],
-  ] as const)('is spoiled as a whole by %s, even behind a part that fails', (_, spoiler) => {
-    const world = new PipelineWorld()
-    const a = world.cnxn()
-    const failing = { type: OpCode.delete, body: { path: '/none', version: -1 } } as const
-    const reply = world.call(a, OpCode.multi, multi(failing, spoiler))
-    expect(reply.err).toBe(ErrorCode.marshallingError)
-  })
+  ] as const)(
+    '%s fails the whole multi with marshallingError, even after a failing part',
+    (_, spoiler) => {
+      const world = new PipelineWorld()
+      const a = world.cnxn()
+      const failing = { type: OpCode.delete, body: { path: '/none', version: -1 } } as const
+      const reply = world.call(a, OpCode.multi, multi(failing, spoiler))
+      expect(reply.err).toBe(ErrorCode.marshallingError)
+    },
+  )
 
-  test('makes a container of what has the container flag', () => {
+  test('a create with the container flag creates a container', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.call(a, OpCode.multi, multi(createPart(CreateMode.container)))
     expect(world.tree.get('/m')?.kind).toBe('container')
   })
 
-  test('takes a createTTL without a TTL mode for a plain create, which alone is refused', () => {
+  test('a createTTL without a TTL mode is a plain create in a multi, but is refused alone', () => {
     const world = new PipelineWorld({ extendedTypes: true })
     const a = world.cnxn()
     const body = { path: '/m', data: null, acl: open, flags: 0, ttl: 5 }
@@ -187,7 +190,7 @@ test('skipACL=yes lets everyone do everything', () => {
   expect(world.call(a, OpCode.getData, read('/r')).err).toBe(ErrorCode.ok)
 })
 
-/** A write as a random script names it: which session, what, where. */
+/** One write of a random script: its session, its operation and its path. */
 interface Step {
   readonly session: number
   readonly type: number
@@ -239,12 +242,12 @@ function play(steps: readonly Step[], syncAlways: boolean): { sent: Sent[][]; tr
   return { sent: cnxns.map(cnxn => cnxn.take().map(timeless)), tree }
 }
 
-/** The zxid of a reply is that of what was applied last, which the batches decide. */
+/** Removes the zxid from a reply, because it depends on how the writes were batched. */
 function timeless(sent: Sent): Sent {
   return sent.kind === 'reply' ? { ...sent, zxid: 0 } : sent
 }
 
-test('a verdict against outstanding changes is the one against the applied tree', () => {
+test('writes have the same results whether earlier writes are outstanding or applied', () => {
   fc.assert(
     fc.property(script, steps => {
       expect(play(steps, false)).toEqual(play(steps, true))

@@ -20,7 +20,7 @@ const EPOCH = 3
 const EPOCH_UNIT = 2 ** 32
 const NO_BYTES = Buffer.alloc(0)
 
-/** A leader whose Zab is the test. */
+/** A leader for which the test plays the part of Zab. */
 class Leadership {
   readonly world = new PipelineWorld()
   readonly prepared: Request[] = []
@@ -68,7 +68,7 @@ class Leadership {
     this.proposer.submitRemote({ ...request, ...more })
   }
 
-  /** Commits all that was prepared, and returns the types of its txns. */
+  /** Commits all prepared txns, and returns their types. */
   commit(): number[] {
     return this.prepared.splice(0).map(request => {
       const { header, txn } = request
@@ -77,7 +77,7 @@ class Leadership {
     })
   }
 
-  /** What was answered so far; more may follow with the next commit. */
+  /** Returns the answers so far. The next commit may add more to the same array. */
   revalidate(learner: object, sessionId: bigint, keeps = false): boolean[] {
     const answers: boolean[] = []
     const asks = { timeoutMs: 8000, keeps }
@@ -96,7 +96,7 @@ function errorOf(request: Request | undefined): number | undefined {
   return request?.txn?.type === OpCode.error ? request.txn.body.err : undefined
 }
 
-test('requests of clients and of learners become txns of one order, from the epoch on', () => {
+test("requests of clients and learners get consecutive zxids in the leader's epoch", () => {
   const leading = new Leadership()
   const client = leading.world.session()
   leading.session(9n)
@@ -105,12 +105,12 @@ test('requests of clients and of learners become txns of one order, from the epo
   leading.remote(OpCode.delete, remove('/a'))
   const zxids = leading.prepared.map(({ header }) => header?.zxid)
   expect(zxids).toEqual([2, 3, 4].map(counter => EPOCH * EPOCH_UNIT + counter))
-  // Each was judged by what those before it will have done.
+  // Each request was checked against the changes of the earlier ones.
   expect(leading.commit()).toEqual([OpCode.create, OpCode.error, OpCode.delete])
   expect(client.words()).toEqual(['1:-110'])
 })
 
-test('a session is the learner that brought it, until another asks for it', () => {
+test('a learner owns the session that it created until another learner claims it', () => {
   const leading = new Leadership()
   const other = { name: 'another learner' }
   leading.session(9n)
@@ -123,24 +123,24 @@ test('a session is the learner that brought it, until another asks for it', () =
   expect(leading.revalidate(other, 10n)).toEqual([false])
 })
 
-test('a claim is confirmed once it is committed, behind all that was asked before it', () => {
+test('a claim is confirmed when it is committed, after all earlier requests', () => {
   const leading = new Leadership()
   const [a, b] = [leading.learner, { name: 'b' }]
   leading.session(9n)
   leading.remote(OpCode.create, create('/by-a'))
   const claimed = leading.revalidate(b, 9n)
-  // Its client came back once more: the claim is under way still.
+  // The client reconnects again while its claim is still uncommitted.
   const again = leading.revalidate(b, 9n)
   expect([claimed, again]).toEqual([[], []])
   expect(leading.commit()).toEqual([OpCode.create, OpCode.createSession])
   expect([claimed, again]).toEqual([[true], [true]])
   expect(leading.revalidate(a, 9n, true)).toEqual([false])
-  // Who has it already says nothing new to the history.
+  // A claim by the current owner needs no txn.
   leading.revalidate(b, 9n)
   expect(leading.commit()).toEqual([])
 })
 
-test('the first claim under a leader goes into the history, whoever had the session before', () => {
+test('the first claim under a new leader is logged, whoever owned the session before', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.world.sessions.forgetProposed()
@@ -150,7 +150,7 @@ test('the first claim under a leader goes into the history, whoever had the sess
   expect(claim?.header).toMatchObject({ clientId: 9n, cxid: 0 })
 })
 
-test('a session does not end while its claim is under way', () => {
+test('a session does not expire while its claim is uncommitted', () => {
   const leading = new Leadership()
   const { sessions } = leading.world
   leading.session(9n)
@@ -161,7 +161,7 @@ test('a session does not end while its claim is under way', () => {
   expect(sessions.expire(endsMs)).toEqual([])
 })
 
-test('who goes on with a session that nobody claimed needs no claim', () => {
+test('a held connection keeps an unclaimed session without a txn', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.world.sessions.forgetProposed()
@@ -170,7 +170,7 @@ test('who goes on with a session that nobody claimed needs no claim', () => {
   expect(leading.commit()).toEqual([])
 })
 
-test('a session that goes to a learner leaves its connection to the leader', () => {
+test('a session that moves to a learner loses its connection to the leader', () => {
   const leading = new Leadership()
   const client = leading.world.session()
   client.session.cnxn = client
@@ -181,7 +181,7 @@ test('a session that goes to a learner leaves its connection to the leader', () 
   expect(client.words()).toEqual(['closed'])
 })
 
-test('a session that ends takes no request and no touch any more', () => {
+test('a closing session accepts no further request, revalidation or touch', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.remote(OpCode.closeSession, NO_BYTES)
@@ -194,7 +194,7 @@ test('a session that ends takes no request and no touch any more', () => {
   expect(leading.world.sessions.get(9n)).toBeUndefined()
 })
 
-test('whatever a learner passes on is answered', () => {
+test('every forwarded request produces a txn, even a malformed or unexpected one', () => {
   const leading = new Leadership()
   leading.session(9n)
   const answers = (types: readonly number[], body: Buffer): (number | undefined)[] => {
@@ -210,7 +210,7 @@ test('whatever a learner passes on is answered', () => {
   expect(leading.commit()).toHaveLength(unreadable.length + unordered.length)
 })
 
-test('a request has the rights of who asked its learner', () => {
+test('a forwarded request is checked with the identities of its client', () => {
   const leading = new Leadership()
   leading.session(9n)
   const alice = { scheme: 'digest', id: 'alice:x' }
@@ -235,7 +235,7 @@ test('a sync is answered once what was proposed before it is applied', () => {
   expect(proposer.waitingCount).toBe(0)
 })
 
-test('who waits for one txn goes on in the order in which they came', () => {
+test('actions that wait for the same txn run in the order in which they were added', () => {
   const leading = new Leadership()
   const { proposer } = leading
   const told = []
@@ -260,7 +260,7 @@ test('after the last zxid of its epoch a leader prepares nothing', () => {
   expect(leading.commit()).toEqual([OpCode.create])
 })
 
-test('a learner forwards in order, and gives answers to those who asked first', () => {
+test('a learner forwards requests in order, and answers the oldest sync first', () => {
   const world = new PipelineWorld()
   const sent: ForwardedRequest[] = []
   const asked: bigint[] = []
@@ -288,7 +288,7 @@ test('a learner forwards in order, and gives answers to those who asked first', 
   expect(asked).toEqual([5n])
 })
 
-test('a learner forwards a new session with its time-out', () => {
+test('a learner forwards createSession with the session timeout', () => {
   const world = new PipelineWorld()
   const sent: ForwardedRequest[] = []
   world.pipeline.role = new LearnerProposer({

@@ -33,7 +33,7 @@ function put(world: PipelineWorld, cnxn: FakeCnxn, path: string, data: string): 
   expect(world.call(cnxn, OpCode.create, encode(jute.CreateRequest, request)).err).toBe(0)
 }
 
-test('zookeeper_stats shows what there is, below every quota above it', () => {
+test('zookeeper_stats counts a znode toward every quota above it', () => {
   const { world, cnxn, stats } = withQuotas({
     '/a': 'count=9,bytes=-1',
     '/a/b': 'count=9,bytes=-1',
@@ -54,7 +54,7 @@ test('zookeeper_stats shows what there is, below every quota above it', () => {
   ])
 })
 
-test('writes that are sent one behind the other do not pass a hard limit', () => {
+test('pipelined writes cannot exceed a hard limit', () => {
   const hard = 'count=-1,bytes=-1=;byteHardLimit=6;countHardLimit=3'
   const { world, cnxn, stats } = withQuotas({ '/a': hard })
   for (const [xid, name] of ['b', 'c', 'd'].entries()) {
@@ -69,7 +69,7 @@ test('writes that are sent one behind the other do not pass a hard limit', () =>
   expect(stats('/a')).toBe('count=3,bytes=6')
 })
 
-test('a multi without room for all of it takes none', () => {
+test('a multi that exceeds a quota changes nothing and uses none of the quota', () => {
   const { world, cnxn, stats } = withQuotas({ '/a': 'count=-1,bytes=-1=;countHardLimit=2' })
   const parts = ['/a/b', '/a/c'].map(path => ({
     type: OpCode.create,
@@ -84,7 +84,7 @@ test('a multi without room for all of it takes none', () => {
   expect(stats('/a')).toBe('count=2,bytes=2')
 })
 
-test('a soft limit is told of, and so is a hard one that is not enforced', () => {
+test('a soft limit, or a hard limit that is not enforced, only reports the excess', () => {
   const soft = withQuotas({ '/a': 'count=1,bytes=-1' })
   expect(soft.world.create(soft.cnxn, '/a/b')).toBe('/a/b')
   const told = { path: '/a', unit: 'znodes', wanted: 2, max: 1, isRefused: false }
@@ -94,7 +94,7 @@ test('a soft limit is told of, and so is a hard one that is not enforced', () =>
   expect(hard.world.exceeded).toEqual([told])
 })
 
-test('what shrinks is let through above the limit, and a changed limit holds at once', () => {
+test('a write that shrinks data is allowed above the limit, and a new limit applies at once', () => {
   const { world, cnxn } = withQuotas({ '/a': 'count=-1,bytes=-1' })
   const set = (path: string, data: string) =>
     world.call(cnxn, OpCode.setData, setData(path, data)).err

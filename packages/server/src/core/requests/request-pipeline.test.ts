@@ -31,7 +31,7 @@ describe('order', () => {
     expect(a.words()).toEqual(['1:0', '2:0'])
   })
 
-  test('nothing of a write is seen before it is synced', () => {
+  test('a write is not visible before it is synced', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.request(a, 1, OpCode.create, create('/a'))
@@ -52,19 +52,19 @@ describe('order', () => {
     expect(b.words()).toEqual(['1:0', '2:0'])
   })
 
-  test('a malformed write is answered in its place and takes no zxid', () => {
+  test('a malformed write is answered in order and gets no zxid', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.request(a, 1, OpCode.create, create('/a'))
     world.request(a, 2, OpCode.create, Buffer.from([0, 0, 0, 9]))
     world.request(a, 3, OpCode.ping)
     world.sync()
-    // A ping's answer has the xid of pings, whatever it was sent with.
+    // The reply to a ping always has the special ping xid.
     expect(a.words()).toEqual(['1:0', '2:-5', '-2:0'])
     expect(world.tree.lastProcessedZxid).toBe(2)
   })
 
-  test('every write takes a zxid, a failed one too, and is logged as an error', () => {
+  test('a failed write gets a zxid too, and is logged as an error txn', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     expect(world.call(a, OpCode.delete, remove('/none'))).toMatchObject({ err: -101, zxid: 2 })
@@ -74,7 +74,7 @@ describe('order', () => {
     })
   })
 
-  test('an operation that does not exist is refused with zxid -1 and closes', () => {
+  test('an unknown operation is refused with zxid -1 and closes the connection', () => {
     const world = new PipelineWorld()
     for (const type of [
       OpCode.notification,
@@ -94,7 +94,7 @@ describe('order', () => {
 })
 
 describe('watches', () => {
-  test('the event of an own write comes before its reply', () => {
+  test("the event of a client's own write arrives before its reply", () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.call(a, OpCode.exists, read('/w', true))
@@ -116,7 +116,7 @@ describe('watches', () => {
     expect(b.words()).toEqual(['2:0', 'event 3 /w', '3:0'])
   })
 
-  test('what setWatches catches up with comes before its reply', () => {
+  test('the events that setWatches catches up on arrive before its reply', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/d')
@@ -130,7 +130,7 @@ describe('watches', () => {
     expect(a.words()).toEqual(['event 3 /d', 'event 2 /gone', '-8:0'])
   })
 
-  test('exists leaves its watch on a missing znode, getData does not', () => {
+  test('exists sets a watch on a missing znode, but getData does not', () => {
     const world = new PipelineWorld()
     const [a, b] = [world.cnxn(), world.cnxn()]
     expect(world.call(a, OpCode.exists, read('/x', true)).err).toBe(ErrorCode.noNode)
@@ -142,7 +142,7 @@ describe('watches', () => {
 })
 
 describe('multi', () => {
-  test('a failed multi changes nothing, answers 0 outside and says which part failed', () => {
+  test('a failed multi changes nothing, has code 0 in its header, and marks the failed part', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const body = multi(
@@ -161,7 +161,7 @@ describe('multi', () => {
     expect(world.tree.lastProcessedZxid).toBe(2)
   })
 
-  test('a part sees what the parts before it did', () => {
+  test('each part sees the changes of the earlier parts', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const body = multi(
@@ -175,7 +175,7 @@ describe('multi', () => {
     expect(world.tree.get('/a/b')?.version).toBe(1)
   })
 
-  test('a failed multi gives the sequence counter back, also among outstanding writes', () => {
+  test('a failed multi restores the sequence counter, even between outstanding writes', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const seq = CreateMode.persistentSequential
@@ -183,7 +183,7 @@ describe('multi', () => {
     world.request(a, 2, OpCode.multi, multi(createPart('/s-', seq), createPart('/none/x')))
     world.request(a, 3, OpCode.create, create('/s-', seq))
     world.sync()
-    // The root's counter starts at 0 here: the system znodes were not created by a txn.
+    // The root's counter starts at 0, because no txn created the built-in znodes.
     const [first, , third] = a.take()
     const made = [first, third].map(sent =>
       sent?.kind === 'reply' ? decode(jute.CreateResponse, sent.body).path : undefined,
@@ -191,7 +191,7 @@ describe('multi', () => {
     expect(made).toEqual(['/s-0000000000', '/s-0000000001'])
   })
 
-  test('an empty multi is fine and takes a zxid; one with a read in it is refused whole', () => {
+  test('an empty multi succeeds and gets a zxid, and a multi with a read is refused', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     expect(world.call(a, OpCode.multi, multi())).toMatchObject({ err: 0, zxid: 2 })
@@ -203,7 +203,7 @@ describe('multi', () => {
     expect(world.create(a, '/a')).toBe('/a')
   })
 
-  test('multiRead answers each part by itself', () => {
+  test('multiRead returns a separate result for each part', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const body = multi(
@@ -219,7 +219,7 @@ describe('multi', () => {
 })
 
 describe('sessions', () => {
-  test('closeSession deletes its ephemerals in one txn, outstanding ones too', () => {
+  test('closeSession deletes all its ephemeral znodes in one txn, including outstanding ones', () => {
     const world = new PipelineWorld()
     const [a, b] = [world.cnxn(), world.cnxn()]
     world.create(a, '/e1', CreateMode.ephemeral)
@@ -237,7 +237,7 @@ describe('sessions', () => {
     expect(world.sessions.get(a.sessionId)).toBeUndefined()
   })
 
-  test('closeSession names as many ephemerals as fit, and deletes all', () => {
+  test('closeSession lists only as many ephemeral znodes as fit, but deletes all', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const paths = Array.from({ length: 10 }, (_, at) => `/${at}${'e'.repeat(994)}`)
@@ -247,7 +247,7 @@ describe('sessions', () => {
     expect(paths.filter(name => world.tree.get(name) !== undefined)).toEqual([])
   })
 
-  test('a write of a connection that lost its session to another is refused and closed', () => {
+  test('a write on a connection whose session has moved closes that connection', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const other = new FakeCnxn(a.session, a.queue)

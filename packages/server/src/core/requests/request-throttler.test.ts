@@ -2,7 +2,7 @@ import { ErrorCode, OpCode } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { create, PipelineWorld, setData } from '../../../test/support/pipeline-world.ts'
 
-/** Each client creates a znode named after it. */
+/** Lets each of several clients create a znode that is named after its index. */
 function storm(world: PipelineWorld, count: number) {
   const cnxns = Array.from({ length: count }, () => world.cnxn())
   for (const [at, cnxn] of cnxns.entries()) {
@@ -11,7 +11,7 @@ function storm(world: PipelineWorld, count: number) {
   return cnxns
 }
 
-test('no more writes are begun than may be in progress, and the rest follow in their order', () => {
+test('writes above the limit wait, and start in their order of arrival', () => {
   const world = new PipelineWorld({ requestThrottle: { requestsMax: 2 } })
   const cnxns = storm(world, 5)
   expect(world.pipeline.commit.outstandingCount).toBe(2)
@@ -28,7 +28,7 @@ test('no more writes are begun than may be in progress, and the rest follow in t
   expect(cnxns.map(cnxn => cnxn.words())).toEqual([['0:0'], ['1:0'], ['2:0'], ['3:0'], ['4:0']])
 })
 
-test('what waited for too long is answered with throttledOp, not done, and nothing ends of it', () => {
+test('a write that waits too long gets throttledOp and is not applied; its session survives', () => {
   const world = new PipelineWorld({ requestThrottle: { requestsMax: 1, waitMsMax: 100 } })
   const [first, second] = storm(world, 2)
   world.nowMs += 101
@@ -56,7 +56,7 @@ test('large requests wait until there is room for their bytes, small ones do not
   expect([a, b, c].map(cnxn => cnxn.words())).toEqual([['1:0'], ['1:0'], ['1:0']])
 })
 
-test('a client that left is passed over, and one that is left without a leader is closed', () => {
+test("a closed connection's write is skipped, and waiting clients are closed when the role ends", () => {
   const world = new PipelineWorld({ requestThrottle: { requestsMax: 1 } })
   const [, gone, left] = storm(world, 3)
   if (gone !== undefined) gone.isClosed = true

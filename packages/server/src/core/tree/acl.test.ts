@@ -26,23 +26,23 @@ const may = (
   offered = OWN_SCHEMES,
 ): boolean => permits(list, perm, ids, offered)
 
-test('the digest id is what ZooKeeper makes of user and password', () => {
+test('the digest id of a user and password equals that of ZooKeeper', () => {
   expect(bob.id).toBe('bob:fyVmFCwVbTJYrznoSu1koqYEYF0=')
 })
 
 describe('permits', () => {
-  test('an empty list is open, and super may do everything', () => {
+  test('an empty ACL allows everything, and so does the id super', () => {
     expect(may([], WRITE, [])).toBe(true)
     expect(may([acl(READ, 'digest', 'x:y')], WRITE, [SUPER_ID])).toBe(true)
   })
 
-  test('world:anyone holds for everyone, but only with the bits it names', () => {
+  test('world:anyone matches every client, but grants only its own permissions', () => {
     expect(may([acl(READ, 'world', 'anyone')], READ, [])).toBe(true)
     expect(may([acl(READ, 'world', 'anyone')], WRITE, [])).toBe(false)
     expect(may([acl(READ, 'world', 'else')], READ, [local])).toBe(false)
   })
 
-  test('a digest id must be the same, an unknown scheme never holds', () => {
+  test('a digest id must match exactly, and an unknown scheme never matches', () => {
     expect(may([acl(READ, 'digest', bob.id)], READ, [local, bob])).toBe(true)
     expect(may([acl(READ, 'digest', 'bob:x')], READ, [bob])).toBe(false)
     expect(may([acl(READ, 'constructor', 'x')], READ, [{ scheme: 'constructor', id: 'x' }])).toBe(
@@ -50,14 +50,14 @@ describe('permits', () => {
     )
   })
 
-  test('a login by SASL must be the same, but for that of super', () => {
+  test('a SASL id must match exactly, except that the user super matches every id', () => {
     const list = [acl(READ, 'sasl', 'nn')]
     const sees = (id: string): boolean =>
       may(list, READ, [{ scheme: 'sasl', id }], new Set(['sasl']))
     expect(['nn', 'super', 'nn/host', 'alice'].map(sees)).toEqual([true, true, false, false])
   })
 
-  test('an entry grants nothing where the configuration lacks its scheme', () => {
+  test('an entry grants nothing if its scheme is not enabled', () => {
     for (const [scheme, id] of [
       ['sasl', 'nn'],
       ['x509', 'CN=nn'],
@@ -86,7 +86,7 @@ describe('permits', () => {
 })
 
 describe('fixupAcl', () => {
-  test('takes sasl where the configuration has it', () => {
+  test('accepts the scheme sasl only if it is enabled', () => {
     const offered = new Set(['world', 'sasl'])
     const isTaken = (id: string, schemes?: Set<string>): boolean =>
       fixupAcl([acl(READ, 'sasl', id)], [], ROOM, schemes) !== undefined
@@ -96,19 +96,19 @@ describe('fixupAcl', () => {
 
   const ROOM = { bytes: 1_000 }
 
-  test('auth becomes every identity of the connection, but not its address', () => {
+  test('expands auth to every identity of the connection except its IP address', () => {
     expect(fixupAcl(CREATOR_ALL_ACL, [local, bob], ROOM)).toEqual([{ perms: 31, id: bob }])
     expect(fixupAcl(CREATOR_ALL_ACL, [local], ROOM)).toBeUndefined()
     expect(fixupAcl(CREATOR_ALL_ACL, [SUPER_ID], ROOM)).toBeUndefined()
   })
 
-  test('auth becomes no more than the txn has room for, over all lists', () => {
+  test('refuses to expand auth beyond the room that is left in the txn', () => {
     const room = { bytes: 2 * (18 + bob.id.length) }
     const lists = [1, 2, 3].map(() => fixupAcl(CREATOR_ALL_ACL, [bob], room))
     expect(lists.map(list => list?.length)).toEqual([1, 1, undefined])
   })
 
-  test('duplicates go', () => {
+  test('removes duplicate entries', () => {
     expect(fixupAcl([...OPEN_ACL_UNSAFE, ...OPEN_ACL_UNSAFE], [], ROOM)).toEqual(OPEN_ACL_UNSAFE)
   })
 
@@ -137,7 +137,7 @@ test('masking hides the hash of digest ids and nothing else', () => {
   ])
 })
 
-test('authenticating gives the digest id, and super where its digest is configured', () => {
+test('authentication returns the digest id, plus super if it equals superDigest', () => {
   expect(authenticate('digest', Buffer.from('bob:secret'))).toEqual([bob])
   expect(authenticate('digest', Buffer.from('bob:secret'), { superDigest: bob.id })).toEqual([
     SUPER_ID,
@@ -150,13 +150,13 @@ test('authenticating gives the digest id, and super where its digest is configur
   ])
 })
 
-test('a v4 address in v6 clothes is the v4 address', () => {
+test('an IPv4-mapped IPv6 address counts as the IPv4 address', () => {
   expect(ipId('::ffff:10.0.0.7')).toEqual({ scheme: 'ip', id: '10.0.0.7' })
   expect(ipId('::1').id).toBe('::1')
 })
 
-describe('the cache of lists', () => {
-  test('equal lists share an entry, which goes with its last use', () => {
+describe('the ACL cache', () => {
+  test('equal ACLs share one entry, which is removed after its last use', () => {
     const cache = new AclCache()
     const one = cache.acquire([acl(1, 'world', 'anyone')])
     const two = cache.acquire([acl(1, 'world', 'anyone')])
@@ -169,7 +169,7 @@ describe('the cache of lists', () => {
     expect(cache.acquire(null).id).toBe(-1)
   })
 
-  test('a number that no table told yet lets nobody in', () => {
+  test('an ACL number that is missing from the snapshot denies all access', () => {
     const cache = new AclCache()
     const unknown = cache.acquireById(7)
     expect(may(unknown.list, 31, [bob])).toBe(false)

@@ -11,14 +11,14 @@ import { baseName, parentPath } from './path.ts'
 import { CONTAINER_OWNER, type Znode } from './znode.ts'
 import { bytes, dump, persistedStatOf, statOf, TxnMaker } from '../../../test/tree/txn-maker.ts'
 
-/** The digest from the definition: every node anew. */
+/** Computes the digest from its definition, by hashing every znode again. */
 function digestFromScratch(tree: DataTree): bigint {
   const sum = new DigestSum()
   const visit = (path: string): void => {
     const node = tree.get(path)
     if (node === undefined) throw new Error(`${path} is missing`)
     const stat = encode(StatPersisted, persistedStatOf(node))
-    // czxid and mzxid, pzxid, the rest.
+    // The order is czxid and mzxid, then pzxid, then the other fields.
     const fields = [stat.subarray(0, 16), stat.subarray(52), stat.subarray(16, 52)]
     const text = Buffer.concat([Buffer.from(node.path), node.data ?? Buffer.alloc(0), ...fields])
     if (!path.startsWith('/zookeeper/')) sum.add(CRC32.buf(text))
@@ -47,7 +47,7 @@ describe('a fresh tree', () => {
   })
 })
 
-test('cversion counts creates and deletes for clients, only creates for sequential names', () => {
+test('the cversion for clients counts creates and deletes, the internal one only creates', () => {
   const maker = new TxnMaker()
   maker.create('/p')
   maker.create('/p/a')
@@ -59,7 +59,7 @@ test('cversion counts creates and deletes for clients, only creates for sequenti
   expect(node?.cversion).toBe(2)
 })
 
-test('the counter of a parent goes on around the ring of ints', () => {
+test("a parent's cversion wraps around like a 32-bit integer", () => {
   const maker = new TxnMaker()
   maker.create('/p')
   maker.create('/p/a', null, { parentCVersion: 2_147_483_647 })
@@ -68,7 +68,7 @@ test('the counter of a parent goes on around the ring of ints', () => {
   expect(maker.tree.get('/p')?.cversion).toBe(-2_147_483_648)
 })
 
-test("Java's fuzzy snapshot may have a node below what its parent was before", () => {
+test('replay repairs a fuzzy Java snapshot with a new child under an old, deleted parent', () => {
   const maker = new TxnMaker()
   const tree = new DataTree()
   const caught = (path: string): void => {
@@ -89,7 +89,7 @@ test("Java's fuzzy snapshot may have a node below what its parent was before", (
   for (const { header, txn } of maker.made.slice(2)) tree.processTxn(header, txn)
   expect(dump(tree)).toBe(dump(maker.tree))
   expect(tree.nodeCount).toBe(maker.tree.nodeCount)
-  // The next snapshot is written in this order.
+  // The next snapshot lists the znodes in this order.
   expect([...tree.nodes()].map(({ path }) => path).slice(-3)).toEqual(['/a', '/a/b', '/a/b/c'])
 })
 
@@ -108,7 +108,7 @@ test('null data stays null and is not empty data', () => {
   expect(maker.tree.get('/empty')?.data).toBeNull()
 })
 
-test('what the tree keeps does not change with the buffer it was given', () => {
+test('the tree copies data, so later changes of the input buffer do not affect it', () => {
   const maker = new TxnMaker()
   const data = bytes('before')
   maker.create('/a', data)
@@ -116,7 +116,7 @@ test('what the tree keeps does not change with the buffer it was given', () => {
   expect(Buffer.from(maker.tree.get('/a')?.data ?? []).toString()).toBe('before')
 })
 
-test('container and TTL nodes belong to nobody as clients see it', () => {
+test('clients see an ephemeralOwner of 0 for container and TTL znodes', () => {
   const maker = new TxnMaker(undefined, { extendedTypes: true })
   const body = { data: null, acl: null, parentCVersion: -1 }
   const created = maker.apply({ type: OpCode.createContainer, body: { ...body, path: '/box' } })
@@ -136,14 +136,14 @@ test('container and TTL nodes belong to nobody as clients see it', () => {
   expect(plain.tree.get('/ttl')?.kind).toBe('ephemeral')
 })
 
-test('an ephemeral of server 255 is no TTL node for a tool that reads with extended types', () => {
+test('an ephemeral znode of server 255 is not mistaken for a TTL znode', () => {
   const maker = new TxnMaker(undefined, { extendedTypes: true })
   const session = BigInt.asIntN(64, 0xff00_a3f5_c2b0_0001n)
   maker.create('/lock', null, { session })
   expect([maker.tree.ephemerals(session), [...maker.tree.ttls()]]).toEqual([['/lock'], []])
 })
 
-test('a closed session takes its ephemerals with it, those the txn forgot as well', () => {
+test('closeSession deletes all ephemeral znodes of the session, even those that it omits', () => {
   const maker = new TxnMaker()
   maker.create('/mine', null, { session: 7n })
   maker.create('/mine2', null, { session: 7n })
@@ -157,13 +157,13 @@ test('a closed session takes its ephemerals with it, those the txn forgot as wel
   expect(maker.tree.nodeCount).toBe(5)
 })
 
-test('a create that meets its znode sets the ACL again: a snapshot may lack the list', () => {
+test('a replayed create sets the ACL of an existing znode again', () => {
   const maker = new TxnMaker()
   const { tree } = maker
   const record = new Writer()
   record.string('/a')
   record.int(-1)
-  record.long(77) // made after the snapshot's table of ACLs was written
+  record.long(77) // This ACL was created after the snapshot's ACL table was written.
   record.raw(new Uint8Array(60))
   tree.restore(new Reader(record.finish()))
   const everybody: Id[] = [{ scheme: 'world', id: 'anyone' }]
@@ -174,7 +174,7 @@ test('a create that meets its znode sets the ACL again: a snapshot may lack the 
   expect(tree.get('/a')?.acl.list).toEqual(READ_ACL_UNSAFE)
 })
 
-test('in a multi each result holds the stat as it was at that step', () => {
+test('each result of a multi has the stat from right after its own operation', () => {
   const maker = new TxnMaker()
   const result = maker.apply({
     type: OpCode.multi,
@@ -189,11 +189,11 @@ test('in a multi each result holds the stat as it was at that step', () => {
   expect(stats?.map(stat => stat?.dataLength)).toEqual([1, 2, undefined])
 })
 
-test('moving all nodes together changes nothing that can be seen', () => {
+test('compacting the memory changes neither the data nor the digest', () => {
   const maker = new TxnMaker()
   for (let i = 0; i < 50; i++) maker.create(`/n${i}`, Buffer.alloc(100, i))
   const { tree } = maker
-  // Each write of another size leaves its old room idle, several megabytes in all.
+  // Each write with a new size leaves a gap, several megabytes in total.
   for (let i = 0; i < 4000; i++) maker.setData(`/n${i % 50}`, Buffer.alloc(2000 + (i % 7), i % 50))
   expect(tree.digest.toBigInt()).toBe(digestFromScratch(tree))
   for (let i = 0; i < 50; i++) {
@@ -223,7 +223,7 @@ const anyCommand = fc.record({
   session: fc.bigInt(1n, 3n),
 })
 
-/** A plain map from path to what a node is: no tree, no cleverness. */
+/** A reference model of the tree: a plain map from path to znode. */
 class Model {
   readonly nodes = new Map<string, ModelNode>()
   readonly #root: ModelNode = {
@@ -273,7 +273,7 @@ class Model {
 
 type Command = typeof anyCommand extends fc.Arbitrary<infer T> ? T : never
 
-/** Runs one command where it is legal; returns what it was, for the histogram. */
+/** Runs one command if it is valid, and returns its kind for the histogram. */
 function run(maker: TxnMaker, model: Model, command: Command): string {
   const { kind, path, data, session } = command
   const there = model.nodes.get(path)
@@ -326,7 +326,7 @@ function compare(tree: DataTree, model: Model): void {
   }
 }
 
-test('the tree is a plain map with counters, whatever happens to it', () => {
+test('the tree behaves like a plain map with counters under random operations', () => {
   const histogram: Record<string, number> = {}
   fc.assert(
     fc.property(fc.array(anyCommand, { minLength: 20, maxLength: 80 }), commands => {
@@ -335,7 +335,7 @@ test('the tree is a plain map with counters, whatever happens to it', () => {
       for (const [i, command] of commands.entries()) {
         const done = run(maker, model, command)
         histogram[done] = (histogram[done] ?? 0) + 1
-        // The digest is true whoever follows it, and whatever a walk has put back.
+        // The digest must be right whether or not it is followed or partly settled.
         if (i % 5 === 0) maker.tree.followDigest(i % 2 === 0)
         const node = maker.tree.get(command.path)
         if (i % 3 === 0 && node !== undefined) maker.tree.settleDigest(node)
@@ -349,7 +349,7 @@ test('the tree is a plain map with counters, whatever happens to it', () => {
   }
 })
 
-test('applying again from anywhere in the past ends in the same tree', () => {
+test('replaying the txns from any earlier point yields the same tree', () => {
   let replayed = 0
   fc.assert(
     fc.property(
@@ -379,7 +379,7 @@ test('applying again from anywhere in the past ends in the same tree', () => {
   expect(replayed).toBeGreaterThan(100)
 })
 
-test('a txn for what is not there says so and changes nothing', () => {
+test('a txn for a missing znode returns an error and changes nothing', () => {
   const maker = new TxnMaker()
   const before = dump(maker.tree)
   expect(maker.create('/x/y').error).toBe(ErrorCode.noNode)
@@ -390,7 +390,7 @@ test('a txn for what is not there says so and changes nothing', () => {
   expect(dump(maker.tree)).toBe(before)
 })
 
-test('/zookeeper/config is made where a snapshot of ZooKeeper 3.4 left it out', () => {
+test('/zookeeper/config is created if a snapshot of ZooKeeper 3.4 lacks it', () => {
   const maker = new TxnMaker()
   const { tree } = maker
   maker.delete('/zookeeper/config')

@@ -36,7 +36,7 @@ test('a sequential name has ten digits, eleven characters once the counter overf
   expect(sequentialPath('/a/x-', -5)).toBe('/a/x--000000005')
 })
 
-test('parents and names are cut at the last slash', () => {
+test('parentPath and baseName split a path at its last slash', () => {
   expect([parentPath('/a/b'), parentPath('/a'), baseName('/a/b')]).toEqual(['/a', '/', 'b'])
   expect(() => parentPath('/')).toThrow('has a parent')
   expect(isSystemPath('/zookeeper/config')).toBe(true)

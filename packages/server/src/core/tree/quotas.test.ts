@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { TxnMaker } from '../../../test/tree/txn-maker.ts'
 import { DataTree } from './data-tree.ts'
 
-test('a tree that comes from a file is counted anew, whatever the file says', () => {
+test('quota usage is recounted after a snapshot is loaded, whatever zookeeper_stats says', () => {
   const maker = new TxnMaker()
   const quota = '/zookeeper/quota/a'
   maker.create('/a', Buffer.from('xyz'))
@@ -11,7 +11,7 @@ test('a tree that comes from a file is counted anew, whatever the file says', ()
   maker.create(quota)
   const tree = new DataTree()
   for (const path of ['/a', '/a/b', quota]) copy(maker.tree, tree, path)
-  // As it stands there while nobody counts.
+  // The snapshot contains stale statistics.
   maker.create(`${quota}/zookeeper_stats`, Buffer.from('count=99,bytes=99'))
   copy(maker.tree, tree, `${quota}/zookeeper_stats`)
   maker.create(`${quota}/zookeeper_limits`, Buffer.from('count=5,bytes=5'))

@@ -9,7 +9,7 @@ import {
   sessionPassword,
 } from './session-tracker.ts'
 
-test('a session never ends early and at most one tick late, whatever touches it', () => {
+test('a session expires never early and at most one tick late, under random touches', () => {
   const counts = { touched: 0, expired: 0, lateTick: 0, removed: 0 }
   const command = fc.record({
     session: fc.bigInt(1n, 6n),
@@ -39,7 +39,7 @@ test('a session never ends early and at most one tick late, whatever touches it'
           }
         }
         for (const { session: id, kind, passedMs, timeoutMs } of commands) {
-          // The driver ticks at every bucket's time, and now and then in between.
+          // The driver checks at every tick, and sometimes in between.
           const until = now + passedMs
           for (let at = Math.ceil(now / tickMs) * tickMs; at <= until; at += tickMs) {
             now = Math.max(now, at)
@@ -48,7 +48,7 @@ test('a session never ends early and at most one tick late, whatever touches it'
           now = until
           const known = tracker.get(id)
           if (kind === 'track' || (kind === 'touch' && known === undefined)) {
-            // A time-out that shrinks would leave the older, later deadline: sessions never do so.
+            // A shorter timeout would keep the old, later deadline, so the test never shortens one.
             const longer = Math.max(timeoutMs, heard.get(id)?.timeoutMs ?? 0)
             tracker.track(id, longer, now)
             heard.set(id, { at: now, timeoutMs: longer })
@@ -69,7 +69,7 @@ test('a session never ends early and at most one tick late, whatever touches it'
   expect(counts.removed).toBeGreaterThan(10)
 })
 
-test('an expired session is returned once, is closing, and takes no touch', () => {
+test('an expired session is returned once, is marked as closing, and cannot be touched', () => {
   const tracker = new SessionTracker(1000)
   const session = tracker.track(5n, 2000, 0)
   expect(session.deadline).toBe(3000)
@@ -94,15 +94,15 @@ test('a session belongs to the connection that claimed it', () => {
   expect(tracker.timeouts()).toEqual(new Map([[9n, 2000]]))
 })
 
-test('passwords are those java.util.Random deals for the id', () => {
-  // Random(0xB3415C00 ^ id).nextBytes(16), asked of a JVM.
+test('session passwords equal the output of java.util.Random for the session id', () => {
+  // The expected values are the output of Random(0xB3415C00 ^ id).nextBytes(16) in a JVM.
   expect(sessionPassword(0x1000_0000_0000_0001n).toString('hex')).toBe(
     '054cc74a37327db215e702e20c73f005',
   )
   expect(sessionPassword(-2n).toString('hex')).toBe('0dd532b5c441e3927c04b55e50fd9421')
 })
 
-test('ids begin with the id of the server, and time-outs are clamped', () => {
+test('session ids start with the server id, and timeouts are clamped', () => {
   const id = initialSessionId(1, 1_700_000_000_000)
   expect(id >> 56n).toBe(1n)
   expect(BigInt.asIntN(64, initialSessionId(255, 1_700_000_000_000)) >> 56n).toBe(-1n)

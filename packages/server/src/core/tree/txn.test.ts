@@ -37,7 +37,7 @@ function encoded(txn: Txn, digest?: DigestSum): Buffer {
   return encodeTxn({ header: { ...header, type: txn.type }, txn, digest: digest?.toBigInt() })
 }
 
-test.each(everyKind)('a txn of type $type reads as it was written, with its digest', txn => {
+test.each(everyKind)('a txn of type $type and its digest are decoded as they were encoded', txn => {
   const digest = new DigestSum().add(-1).add(-1)
   const read = decodeTxn(encoded(txn, digest))
   expect(read.txn).toEqual(txn)
@@ -46,7 +46,7 @@ test.each(everyKind)('a txn of type $type reads as it was written, with its dige
   expect(decodeTxn(encoded(txn)).digest).toBeUndefined()
 })
 
-test('older shapes are read: a create without the parent version, a bare closeSession', () => {
+test('old formats are decoded: a create without parentCVersion, and an empty closeSession', () => {
   const txn: Txn = { type: OpCode.create, body: create }
   const old = encoded(txn).subarray(0, -4)
   expect(decodeTxn(old).txn.body).toMatchObject({ path, parentCVersion: -1 })
@@ -54,7 +54,7 @@ test('older shapes are read: a create without the parent version, a bare closeSe
   expect(decodeTxn(encoded(bare)).txn).toEqual(bare)
 })
 
-test('any bytes are a txn or a JuteError', () => {
+test('decoding random bytes returns a txn or throws JuteError', () => {
   const whole = everyKind.map(txn => encoded(txn, new DigestSum()))
   const outcome = { read: 0, refused: 0 }
   const check = (input: Uint8Array): void => {
@@ -84,7 +84,7 @@ test('any bytes are a txn or a JuteError', () => {
   expect(outcome.refused).toBeGreaterThan(40)
 })
 
-test('a digest sum wraps at 64 bits, both ways', () => {
+test('a digest sum wraps around at 64 bits when adding and subtracting', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), fc.integer()), { maxLength: 50 }), steps => {
       const sum = new DigestSum()

@@ -29,7 +29,7 @@ function tree(): TxnMaker {
   return maker
 }
 
-test('many watches of one connection on one path are one event, and then none', () => {
+test('a watch that one connection sets several times fires only once', () => {
   const maker = tree()
   const listener = new Listener()
   for (let i = 0; i < 3; i++) maker.tree.dataWatches.add('/a', listener)
@@ -49,7 +49,7 @@ test('a create fires the data watch first, then the child watch of the parent', 
   expect(log).toEqual(['data nodeCreated /a/c', 'child nodeChildrenChanged /a'])
 })
 
-test('a delete tells a connection once, though it watched data and children', () => {
+test('a delete notifies a connection once, even if it watches both data and children', () => {
   const maker = tree()
   const log: string[] = []
   const both = new Listener('both', log)
@@ -74,7 +74,7 @@ test('setACL fires nothing', () => {
   expect(listener.take()).toEqual([])
 })
 
-test('a persistent watch stays in both tables', () => {
+test('a persistent watch keeps firing for changes of data and of children', () => {
   const maker = tree()
   const listener = new Listener()
   expect(maker.tree.addWatch('/a', AddWatchMode.persistent, listener)).toBe(true)
@@ -89,7 +89,7 @@ test('a persistent watch stays in both tables', () => {
   ])
 })
 
-test('a recursive watch hears of every descendant by its own path, never of children lists', () => {
+test('a recursive watch reports each descendant by its path, and never a change of children', () => {
   const maker = tree()
   const [above, root] = [new Listener(), new Listener()]
   maker.tree.addWatch('/a', AddWatchMode.persistentRecursive, above)
@@ -103,7 +103,7 @@ test('a recursive watch hears of every descendant by its own path, never of chil
   expect(root.take()).toEqual([...heard, 'nodeCreated /other 6'])
 })
 
-test('several modes stand on one path beside each other', () => {
+test('watches of several modes on one path are independent of each other', () => {
   const { tree: it } = tree()
   const listener = new Listener()
   it.dataWatches.add('/a', listener)
@@ -121,7 +121,7 @@ test('several modes stand on one path beside each other', () => {
   expect(it.addWatch('/a', 2, listener)).toBe(false)
 })
 
-test('a closed connection leaves nothing behind', () => {
+test('removing a watcher removes all its watches', () => {
   const maker = tree()
   const listener = new Listener()
   maker.tree.dataWatches.add('/a', listener)
@@ -133,7 +133,7 @@ test('a closed connection leaves nothing behind', () => {
   expect([maker.tree.watchCount, maker.tree.dataWatches.watcherCount]).toEqual([0, 0])
 })
 
-test('ephemerals of a closed session are told path by path, under one zxid', () => {
+test('closeSession fires one event per ephemeral znode, all with the same zxid', () => {
   const maker = tree()
   maker.create('/a/e1', null, { session: 5n })
   maker.create('/a/e2', null, { session: 5n })
@@ -143,7 +143,7 @@ test('ephemerals of a closed session are told path by path, under one zxid', () 
   expect(listener.take()).toEqual(['nodeDeleted /a/e1 5', 'nodeDeleted /a/e2 5'])
 })
 
-test('setWatches catches up with what was missed and arms the rest', () => {
+test('setWatches fires the watches that missed a change and restores the others', () => {
   const maker = tree()
   maker.create('/old')
   const since = maker.zxid
@@ -184,7 +184,7 @@ test('setWatches catches up with what was missed and arms the rest', () => {
   ])
 })
 
-test('an event carries the list of the node it is about', () => {
+test('an event carries the ACL of its znode', () => {
   const maker = tree()
   const acl = [{ perms: 31, id: { scheme: 'digest', id: 'bob:x' } }]
   const listener = new Listener()

@@ -7,7 +7,7 @@ import { ZnodeStore } from './znode-store.ts'
 
 const SLAB_BYTES = 64 * 1024
 
-test('what is let go in pieces is given back: no more than half of the memory lies idle', () => {
+test('compaction keeps the memory below twice the size of the live records', () => {
   let most = 0
   fc.assert(
     fc.property(fc.infiniteStream(fc.nat()), choices => {

@@ -5,7 +5,7 @@ import { baseName, parentPath } from './path.ts'
 import { ZnodeTable } from './znode-table.ts'
 import type { Znode } from './znode.ts'
 
-/** A table, and beside it a plain map from path to data. */
+/** A table and its reference model, a plain map from path to data. */
 class World {
   readonly acls = new AclCache()
   readonly table = new ZnodeTable(this.acls, false)
@@ -27,7 +27,7 @@ class World {
     this.twin.set(path, data)
   }
 
-  /** Adds it or replaces its data, or removes it where there is none. */
+  /** Adds a znode or replaces its data. Without data, removes the znode. */
   put(path: string, data: Buffer | undefined): void {
     const isThere = this.twin.has(path)
     if (!this.twin.has(this.#above(path))) return
@@ -70,7 +70,7 @@ const anyData = fc
   .map(([length, byte]) => Buffer.alloc(length, byte))
 const anyChange = fc.tuple(anyPath, fc.option(anyData, { nil: undefined, freq: 3 }))
 
-test('the table is a plain map, whatever comes and goes', () => {
+test('the table behaves like a plain map under random changes', () => {
   fc.assert(
     fc.property(fc.array(anyChange, { minLength: 50, maxLength: 300 }), changes => {
       const world = new World()
@@ -80,7 +80,7 @@ test('the table is a plain map, whatever comes and goes', () => {
   )
 })
 
-test('a walk tells every znode that stays once, behind its parent, whatever changes meanwhile', () => {
+test('iteration yields each surviving znode once, after its parent, despite concurrent changes', () => {
   let early = 0
   fc.assert(
     fc.property(
