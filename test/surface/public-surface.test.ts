@@ -5,7 +5,7 @@ import { test } from 'vitest'
 import { SITE_SETTINGS } from '../../packages/cli/src/known-keys.ts'
 import { ADMIN_COMMANDS } from '../../packages/server/src/admin/admin-commands.ts'
 import { FOUR_LETTER_WORDS } from '../../packages/server/src/clients/first-bytes.ts'
-import { NOT_OFFERED_KEYS } from '../../packages/server/src/config/zookeeper-keys.ts'
+import { UNSUPPORTED_KEYS } from '../../packages/server/src/config/zookeeper-keys.ts'
 import { commandsAndFlags } from './commands.ts'
 import { stringsInSources } from './source-strings.ts'
 import { expectSurface } from './surface-list.ts'
@@ -30,7 +30,7 @@ test('every listed configuration key is still known', () => {
   const zooCfg = [
     ...keysOf(SERVER_SETTINGS),
     ...ZOOKEEPER_TLS_KEYS,
-    ...NOT_OFFERED_KEYS,
+    ...UNSUPPORTED_KEYS,
     ...numbered,
   ]
   expectSurface(

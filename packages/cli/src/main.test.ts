@@ -203,9 +203,9 @@ describe('server', () => {
     const lines = `dataDir=/proc/none\n${CLIENTS}${keys.join('\n')}`
     const found = await starts('typing.cfg', lines)
     expect(found.stderr).toBe(
-      `WARN: ${found.file}: tickTme: no such key is known, nothing is done with it;` +
-        ` is tickTime meant?\n` +
-        `WARN: ${found.file}: xyz: no such key is known, nothing is done with it\n` +
+      `WARN: ${found.file}: tickTme: unknown key, which is ignored;` +
+        ` did you mean tickTime?\n` +
+        `WARN: ${found.file}: xyz: unknown key, which is ignored\n` +
         `The server could not start: ${found.file}: dataDir=/proc/none cannot be used:` +
         ' it cannot be created there; name another one\n',
     )

@@ -9,7 +9,7 @@ const HEAD_START_MS = 250
 
 export function connectToAny(
   { network, clock }: { readonly network: Network; readonly clock: Pick<Clock, 'after'> },
-  ways: readonly Address[],
+  addresses: readonly Address[],
   { timeoutMs, signal }: ConnectOptions,
 ): Promise<Connection> {
   return new Promise((resolve, reject) => {
@@ -23,20 +23,20 @@ export function connectToAny(
       others.abort()
     }
     const take = (connection: Connection): void => {
-      if (isOver) return connection.destroy('another way was quicker')
+      if (isOver) return connection.destroy('another address of the server answered first')
       end()
       resolve(connection)
     }
     const tryFrom = (at: number): void => {
-      const way = ways[at]
-      if (way === undefined || isOver) return
+      const address = addresses[at]
+      if (address === undefined || isOver) return
       let isNextTried = false
-      const goOn = (): void => {
+      const tryNext = (): void => {
         if (!isNextTried) tryFrom(at + 1)
         isNextTried = true
       }
-      const cancel = clock.after(HEAD_START_MS, goOn)
-      network.connect(way, { timeoutMs, signal: others.signal }).then(
+      const cancel = clock.after(HEAD_START_MS, tryNext)
+      network.connect(address, { timeoutMs, signal: others.signal }).then(
         connection => {
           cancel()
           take(connection)
@@ -45,9 +45,9 @@ export function connectToAny(
           cancel()
           if (isOver) return
           faults.push(error)
-          if (faults.length < ways.length) return goOn()
+          if (faults.length < addresses.length) return tryNext()
           end()
-          reject(worstOf(faults))
+          reject(pickError(faults))
         },
       )
     }
@@ -61,7 +61,7 @@ export function connectToAny(
  * Picks the error to report. "Connection refused" proves that a server is down, so it is reported
  * only if every address refused.
  */
-function worstOf(faults: readonly unknown[]): unknown {
+function pickError(faults: readonly unknown[]): unknown {
   const isSilence = (fault: unknown): boolean =>
     !(fault instanceof NetworkError && fault.code === 'ECONNREFUSED')
   return faults.find(isSilence) ?? faults[0]

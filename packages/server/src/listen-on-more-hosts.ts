@@ -2,7 +2,7 @@
 import { formatAddress, messageOf, preferredIp } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { isWildcard } from './config/default-hosts.ts'
-import { isElsewhere } from './movable-listener.ts'
+import { isAddressUnusable } from './movable-listener.ts'
 
 interface MoreHosts<Listener> {
   /** The address that is open already, with the port that was really bound. */
@@ -38,7 +38,7 @@ export async function listenOnMoreHosts<Listener>(
       for (const ip of missing) open.add(ip)
     } catch (error) {
       // A machine without IPv6 has no ::1.
-      if (host === '::1' && isElsewhere(error)) continue
+      if (host === '::1' && isAddressUnusable(error)) continue
       const fields = { address: formatAddress({ host, port: bound.port }), error: messageOf(error) }
       logger.warn(fields, `cannot listen on this address too; use ${formatAddress(bound)} instead`)
     }

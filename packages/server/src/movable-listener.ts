@@ -6,7 +6,7 @@ import { NetworkError, oneByOne } from '@baton/runtime'
 import type { Listener } from '@baton/runtime'
 
 /** Whether a listen error means that this machine cannot use the address, not that it is in use. */
-export function isElsewhere(error: unknown): error is NetworkError {
+export function isAddressUnusable(error: unknown): error is NetworkError {
   return error instanceof NetworkError && error.code !== 'EADDRINUSE'
 }
 

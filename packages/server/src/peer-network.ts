@@ -24,7 +24,7 @@ import { connectToAny } from './connect-to-any.ts'
 import { addressesOf } from './core/membership/quorum-verifier.ts'
 import type { QuorumServer, QuorumVerifier } from './core/membership/quorum-verifier.ts'
 import { isSamePlace } from './core/membership/list-difference.ts'
-import { isElsewhere, MovableListener } from './movable-listener.ts'
+import { isAddressUnusable, MovableListener } from './movable-listener.ts'
 
 interface Options {
   readonly network: Network
@@ -62,8 +62,8 @@ export class PeerNetwork implements Network {
       this.#listenAtAll(places, onConnection),
     )
     await listener.move(this.#placesOf(port)).catch((error: unknown) => {
-      if (!isElsewhere(error) || this.#ownLine === undefined) throw error
-      this.#warnOfPlace(port, error)
+      if (!isAddressUnusable(error) || this.#ownLine === undefined) throw error
+      this.#warnAboutAddress(port, error)
       return listener.move([address])
     })
     this.#ports.set(port, listener)
@@ -76,21 +76,21 @@ export class PeerNetwork implements Network {
     if (places === this.#places) return
     this.#places = places
     const { logger } = this.#options
-    logger.info({ places }, 'the other servers find this one at other addresses from now on')
+    logger.info({ places }, 'a reconfiguration has changed the peer addresses of this server')
     for (const [port, listener] of this.#ports) {
       try {
         await listener.move(this.#placesOf(port))
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error
-        this.#warnOfPlace(port, error)
+        this.#warnAboutAddress(port, error)
       }
     }
   }
 
-  #warnOfPlace(port: Port, { message }: NetworkError): void {
+  #warnAboutAddress(port: Port, { message }: NetworkError): void {
     const text =
-      'this server cannot listen where the changed list of servers has it, and stays where it was. If the ' +
-      'others do not reach it: free that address and restart this server, or change the list again'
+      'cannot listen on the peer address in the new quorum configuration, so the old address stays open. ' +
+      'If the peers cannot connect, free the new address and restart this server, or reconfigure again'
     this.#options.logger.warn({ port, error: message }, text)
   }
 
@@ -103,8 +103,8 @@ export class PeerNetwork implements Network {
     const { quorum } = this.#options
     const configured = quorum.verifier.servers.get(quorum.myId)
     const own = this.#ownLine ?? configured
-    const ways = own === undefined ? [] : addressesOf(own)
-    const places = ways.map(way => quorumBindAddresses(quorum, way)[port])
+    const endpoints = own === undefined ? [] : addressesOf(own)
+    const places = endpoints.map(endpoint => quorumBindAddresses(quorum, endpoint)[port])
     return [...new Map(places.map(place => [formatAddress(place), place])).values()]
   }
 
@@ -118,14 +118,14 @@ export class PeerNetwork implements Network {
       list.servers.get(quorum.myId),
     )
     if (own === undefined || configured === undefined) return own
-    const [ways, known] = [addressesOf(own), addressesOf(configured)]
+    const [endpoints, known] = [addressesOf(own), addressesOf(configured)]
     const isSame =
-      ways.length === known.length &&
-      ways.every((way, at) => {
-        const other = known[at] ?? way
+      endpoints.length === known.length &&
+      endpoints.every((endpoint, at) => {
+        const other = known[at] ?? endpoint
         return (
-          isSamePlace(way.quorumAddress, other.quorumAddress) &&
-          isSamePlace(way.electionAddress, other.electionAddress)
+          isSamePlace(endpoint.quorumAddress, other.quorumAddress) &&
+          isSamePlace(endpoint.electionAddress, other.electionAddress)
         )
       })
     return isSame ? undefined : own
@@ -154,25 +154,25 @@ export class PeerNetwork implements Network {
       throw fault
     }
     const text =
-      'the other servers reach this one only by its other addresses, until it is restarted'
+      'cannot listen on one of the peer addresses; the peers must use the others until this server restarts'
     logger.warn({ error: fault.message }, text)
     return listeners
   }
 
   connect(address: Address, options: ConnectOptions): Promise<Connection> {
     const { network, clock } = this.#options
-    const ways = this.#waysTo(address)
-    return ways.length < 2
+    const endpoints = this.#addressesToTry(address)
+    return endpoints.length < 2
       ? network.connect(address, options)
-      : connectToAny({ network, clock }, ways, options)
+      : connectToAny({ network, clock }, endpoints, options)
   }
 
-  #waysTo(address: Address): readonly Address[] {
+  #addressesToTry(address: Address): readonly Address[] {
     for (const server of this.#options.lists.all.servers.values()) {
       if (server.otherAddresses === undefined) continue
       for (const port of ['quorumAddress', 'electionAddress'] as const) {
         if (!sameAddress(server[port], address)) continue
-        return addressesOf(server).map(way => way[port])
+        return addressesOf(server).map(endpoint => endpoint[port])
       }
     }
     return [address]

@@ -27,7 +27,7 @@ import { CommittedLog } from './core/zab/committed-log.ts'
 import type { ZooKeeperServer } from './clients/zookeeper-server.ts'
 import { AuthenticatedNetwork } from './quorum-auth/authenticated-network.ts'
 import type { QuorumAuth } from './quorum-auth/quorum-auth.ts'
-import { isElsewhere } from './movable-listener.ts'
+import { isAddressUnusable } from './movable-listener.ts'
 import { PeerNetwork } from './peer-network.ts'
 import { peerView, type PeerStanding, type PeerView } from './admin/peer-view.ts'
 import { Leading } from './zab/leading.ts'
@@ -144,7 +144,7 @@ export class QuorumServer {
         this.#peer.onLogSynced(zxid)
         this.#serving.endTurn()
       },
-      tellFailure: error => {
+      logFailure: error => {
         const fields = { error: error.message, dataDir: config.dataDir }
         runtime.logger.error(fields, 'the disk cannot be written: this server stops')
       },
@@ -255,7 +255,7 @@ export class QuorumServer {
     this.#driver.keeper.start()
     const { config, quorum, runtime } = this.#parts
     const fields = { server: quorum.myId, ...this.#driver.startFields(config.dataDir, recovered) }
-    runtime.logger.info(fields, 'started; looks for the other servers of the ensemble')
+    runtime.logger.info(fields, 'started; looking for the other servers of the ensemble')
     this.#watch = new QuorumWatch({
       clock: runtime.clock,
       logger: runtime.logger,
@@ -272,17 +272,17 @@ export class QuorumServer {
     try {
       await this.#serving.listen(this.#clientPlace)
     } catch (error) {
-      if (!isElsewhere(error) || samePlace(this.#clientPlace, config)) throw error
-      this.#warnOfClientPlace(error)
+      if (!isAddressUnusable(error) || samePlace(this.#clientPlace, config)) throw error
+      this.#warnAboutClientAddress(error)
       this.#clientPlace = config
       await this.#serving.listen(config)
     }
   }
 
-  #warnOfClientPlace({ address, message }: NetworkError): void {
+  #warnAboutClientAddress({ address, message }: NetworkError): void {
     const text =
-      'clients cannot be served where the changed list of servers has them, and stay where they were. Free ' +
-      'that address and restart this server, or change the list again'
+      'cannot listen on the client address in the new quorum configuration, so the old address stays open. ' +
+      'Free the new address and restart this server, or reconfigure again'
     const fields = { address: formatAddress(address), error: message }
     this.#parts.runtime.logger.error(fields, text)
   }
@@ -298,10 +298,10 @@ export class QuorumServer {
     const address = formatAddress(place.clientAddress)
     try {
       await this.#serving.moveClients(place)
-      runtime.logger.info({ address, before }, 'clients are served at another address from now on')
+      runtime.logger.info({ address, before }, 'a reconfiguration has moved the client port')
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      this.#warnOfClientPlace(error)
+      this.#warnAboutClientAddress(error)
     }
   }
 

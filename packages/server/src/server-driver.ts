@@ -23,7 +23,7 @@ interface ServerKind extends Pick<ZooKeeperServerOptions, 'quorum' | 'learners' 
   /** Is called when all txns up to `zxid` are durable on this server. */
   readonly onSynced: (zxid: number) => void
   /** Logs that the disk cannot be written. */
-  readonly tellFailure: (error: Error) => void
+  readonly logFailure: (error: Error) => void
   /** Closes everything. It is called once, with `error` undefined for a normal stop. */
   readonly shutDown: (error: Error | undefined) => Promise<void>
 }
@@ -92,7 +92,7 @@ export class ServerDriver implements RunningServer {
 
   /** Shuts the server down after a disk failure. No further write is acknowledged. */
   fail(error: Error): void {
-    this.#kind.tellFailure(error)
+    this.#kind.logFailure(error)
     this.serving.metrics.unrecoverableErrorCount++
     void this.#end(error)
   }

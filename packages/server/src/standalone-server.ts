@@ -13,7 +13,8 @@ import { ServerDriver } from './server-driver.ts'
 import type { OpenedOptions, RunningServer } from './server.ts'
 import { openServerStore, type ServerStore } from './storage/server-store.ts'
 
-const LOG_FAILED = 'the txn log cannot be written: this server stops, nothing unsynced was answered'
+const LOG_FAILED =
+  'the txn log cannot be written: this server stops; no unsynced write was acknowledged'
 
 /** Recovers the data directory and opens the ports. After a failure, nothing is left open. */
 export async function startStandalone(options: OpenedOptions): Promise<RunningServer> {
@@ -46,7 +47,7 @@ async function serve(
       serving.endTurn()
       keeper.onTurnEnd()
     },
-    tellFailure: error => logger.error({ error: error.message, dataLogDir }, LOG_FAILED),
+    logFailure: error => logger.error({ error: error.message, dataLogDir }, LOG_FAILED),
     shutDown: async error => {
       serving.stopServing()
       opened.fullDisk.giveUp()

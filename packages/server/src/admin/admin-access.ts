@@ -19,18 +19,18 @@ export interface Refusal {
 }
 
 const NOT_AUTHORIZED =
-  'Not authorized: log in as the super user (DigestAuthenticationProvider.superDigest), or have the' +
-  ' ACL of / name you with all rights'
+  'Not authorized: log in as the super user (DigestAuthenticationProvider.superDigest), or as a user' +
+  ' to whom the ACL of / gives all permissions'
 const EACH_RIGHT = [Perms.read, Perms.write, Perms.create, Perms.delete, Perms.admin]
 
 /** Returns a 401 or 403 refusal, or undefined if the client is authorized. */
-export function refusalOf(
+export function checkAccess(
   { header, host }: { readonly header: string | undefined; readonly host: string },
   config: Pick<ServerConfig, 'auth' | 'superDigest' | 'skipAcl'>,
   tree: DataTree,
 ): Refusal | undefined {
   if (header === undefined) return { status: 401, error: 'Auth info is missing for the command' }
-  const ids = idsOf(header, host, config)
+  const ids = authenticateHeader(header, host, config)
   if (ids === undefined) return { status: 401, error: 'Not authenticated' }
   if (config.skipAcl || ids.some(({ scheme }) => scheme === 'super')) return undefined
   const named = (tree.get('/')?.acl.list ?? []).filter(({ id }) => id.scheme !== 'world')
@@ -40,7 +40,7 @@ export function refusalOf(
   return named.length > 0 && hasAll ? undefined : { status: 403, error: NOT_AUTHORIZED }
 }
 
-function idsOf(
+function authenticateHeader(
   header: string,
   host: string,
   { auth, superDigest }: Pick<ServerConfig, 'auth' | 'superDigest'>,

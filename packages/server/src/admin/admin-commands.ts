@@ -4,8 +4,8 @@
  */
 import { formatAddress, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
-import { interestOf } from '../clients/connection-texts.ts'
-import { digestOf } from '../clients/digest-listing.ts'
+import { interestOps } from '../clients/connection-texts.ts'
+import { computeTreeDigest } from '../clients/digest-listing.ts'
 import type { WordSource } from '../clients/four-letter-words.ts'
 import { monitorValues } from '../clients/monitor-values.ts'
 import type { ServerCnxn } from '../clients/server-cnxn.ts'
@@ -138,27 +138,27 @@ function isReadOnly({ serverState }: ServerStatus): boolean {
 }
 
 function configuration(config: ServerConfig, status: ServerStatus): Fields {
-  const told = Object.fromEntries(status.configuration)
+  const rows = Object.fromEntries(status.configuration)
   return {
-    client_port: told['clientPort'] ?? -1,
-    data_dir: told['dataDir'] ?? '',
-    data_log_dir: told['dataLogDir'] ?? '',
+    client_port: rows['clientPort'] ?? -1,
+    data_dir: rows['dataDir'] ?? '',
+    data_log_dir: rows['dataLogDir'] ?? '',
     tick_time: config.tickTimeMs,
     max_client_cnxns: config.maxClientCnxns,
     min_session_timeout: config.minSessionTimeoutMs,
     max_session_timeout: config.maxSessionTimeoutMs,
-    server_id: told['serverId'] ?? 0,
+    server_id: rows['serverId'] ?? 0,
     client_port_listen_backlog: config.clientPortListenBacklog,
   }
 }
 
 function connections(
   cnxns: readonly ServerCnxn[],
-  tell: (cnxn: ServerCnxn) => Fields,
+  describe: (cnxn: ServerCnxn) => Fields,
 ): Record<'connections' | 'secure_connections', Fields[]> {
   return {
-    connections: cnxns.filter(({ isSecure }) => !isSecure).map(tell),
-    secure_connections: cnxns.filter(({ isSecure }) => isSecure).map(tell),
+    connections: cnxns.filter(({ isSecure }) => !isSecure).map(describe),
+    secure_connections: cnxns.filter(({ isSecure }) => isSecure).map(describe),
   }
 }
 
@@ -166,7 +166,7 @@ function briefly(cnxn: ServerCnxn): Fields {
   const { remote, queue, statistics } = cnxn
   return {
     remote_socket_address: formatAddress(remote),
-    interest_ops: interestOf(cnxn),
+    interest_ops: interestOps(cnxn),
     outstanding_requests: queue?.length ?? 0,
     packets_received: statistics.receivedCount,
     packets_sent: statistics.sentCount,
@@ -208,7 +208,7 @@ function dump({ sessions, tree }: AdminSource): Fields {
 }
 
 function* hash({ tree }: AdminSource): Gathering<Fields> {
-  const found = yield* digestOf(tree)
+  const found = yield* computeTreeDigest(tree)
   const digests = found === undefined ? [] : [{ ...found, digest_version: 2 }]
   return { digests }
 }

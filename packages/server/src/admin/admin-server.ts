@@ -10,7 +10,7 @@ import type { ServerConfig } from '../config/config.ts'
 import type { SnapshotInfo } from '../storage/file-snap.ts'
 import { openWholeSnapshot, type WholeSnapshot } from '../storage/whole-snapshot.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
-import { RateLimit, refusalOf } from './admin-access.ts'
+import { RateLimit, checkAccess } from './admin-access.ts'
 import { ADMIN_COMMANDS } from './admin-commands.ts'
 import type { AdminAnswer, AdminCommand, Fields, ServerView } from './admin-commands.ts'
 import { jsonPieces } from './json-text.ts'
@@ -34,7 +34,7 @@ export interface AdminTarget {
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests'
 const IN_ENSEMBLE =
-  'this server is one of an ensemble, which is restored as a whole: stop all its servers, and see' +
+  'this server is a member of an ensemble, which must be restored as a whole: stop all servers and see' +
   ' baton server restore --help'
 const RESTORE_RUNNING = 'another restore is in progress; try again when it has ended'
 /** The commands that expose or replace all data, and therefore require authorization. */
@@ -80,7 +80,8 @@ export class AdminServer {
     const name = pathname.slice(base.length + 1)
     if (SNAPSHOT.includes(name)) return this.#snapshot(searchParams, request)
     if (RESTORE.includes(name)) return this.#restore(request)
-    if (request.method === 'POST') return this.#json(name, { error: 'ask by GET' }, 405)
+    if (request.method === 'POST')
+      return this.#json(name, { error: 'this command needs the method GET' }, 405)
     const command = commands.get(name)
     if (command === undefined) return this.#json(name, { error: `Unknown command: ${name}` })
     const { config, initialConfiguration, runtime, server } = this.#options
@@ -137,7 +138,7 @@ export class AdminServer {
       this.#json(command, { error }, code)
     if (!status.isServing) return refuse(200, NOT_SERVING)
     const host = request.remote ?? ''
-    const refusal = refusalOf({ header: request.header('authorization'), host }, config, tree)
+    const refusal = checkAccess({ header: request.header('authorization'), host }, config, tree)
     if (refusal !== undefined) return refuse(refusal.status, refusal.error)
     const isEnabled =
       command === 'snapshot' ? config.adminSnapshotEnabled : config.adminRestoreEnabled
@@ -146,7 +147,7 @@ export class AdminServer {
     if (command === 'snapshot') status.metrics.snapshotRateLimitedCount++
     else status.metrics.restoreRateLimitedCount++
     const interval = `admin.rateLimiterIntervalInMS=${config.adminRateLimitMs}`
-    return refuse(429, `the last ${command} was not long ago: ${interval}`)
+    return refuse(429, `the previous ${command} was too recent; try again later (${interval})`)
   }
 
   async #snapshot(query: URLSearchParams, request: HttpRequest): Promise<HttpAnswer> {
@@ -189,7 +190,11 @@ export class AdminServer {
   async #restore(request: HttpRequest): Promise<HttpAnswer> {
     const { runtime, config, server, restore } = this.#options
     if (request.method !== 'POST' || request.body === undefined) {
-      return this.#json('restore', { error: 'send the snapshot by POST' }, 405)
+      return this.#json(
+        'restore',
+        { error: 'send the snapshot as the body of a POST request' },
+        405,
+      )
     }
     // The other members have a newer history, and would not accept a restored server.
     if (config.quorum !== undefined) return this.#json('restore', { error: IN_ENSEMBLE }, 409)
@@ -215,7 +220,10 @@ export class AdminServer {
 
   #failed(command: Guarded, error: unknown): Promise<HttpAnswer> {
     const text = messageOf(error)
-    this.#options.runtime.logger.error({ error: text }, `a ${command} was asked for, and failed`)
+    this.#options.runtime.logger.error(
+      { error: text },
+      `the AdminServer's command ${command} failed`,
+    )
     return this.#json(command, { error: text }, 500)
   }
 }

@@ -18,7 +18,7 @@ const PIECE_CHARACTERS = 64 * 1024
 /** Yields the JSON text of a value in pieces of about 65,536 characters. */
 export function* jsonPieces(value: Json): Generator<string> {
   let piece = ''
-  for (const text of textOf(value, '')) {
+  for (const text of formatValue(value, '')) {
     piece += text
     if (piece.length < PIECE_CHARACTERS) continue
     yield piece
@@ -27,27 +27,27 @@ export function* jsonPieces(value: Json): Generator<string> {
   yield piece
 }
 
-function* textOf(value: Json, indent: string): Generator<string> {
+function* formatValue(value: Json, indent: string): Generator<string> {
   if (typeof value === 'bigint') yield String(value)
   else if (value === null || typeof value !== 'object') yield JSON.stringify(value)
-  else if (isList(value)) yield* listOf(value, indent)
-  else yield* membersOf(value instanceof Map ? value : Object.entries(value), indent)
+  else if (isList(value)) yield* formatList(value, indent)
+  else yield* formatMembers(value instanceof Map ? value : Object.entries(value), indent)
 }
 
 function isList(value: object): value is readonly Json[] {
   return Array.isArray(value)
 }
 
-function* listOf(values: readonly Json[], indent: string): Generator<string> {
+function* formatList(values: readonly Json[], indent: string): Generator<string> {
   yield '['
   for (const [at, value] of values.entries()) {
     yield at === 0 ? ' ' : ', '
-    yield* textOf(value, indent)
+    yield* formatValue(value, indent)
   }
   yield ' ]'
 }
 
-function* membersOf(
+function* formatMembers(
   members: Iterable<readonly [string | number | bigint, Json]>,
   indent: string,
 ): Generator<string> {
@@ -55,7 +55,7 @@ function* membersOf(
   let before = '{\n'
   for (const [name, value] of members) {
     yield `${before}${inner}${JSON.stringify(String(name))} : `
-    yield* textOf(value, inner)
+    yield* formatValue(value, inner)
     before = ',\n'
   }
   yield before === ',\n' ? `\n${indent}}` : '{ }'

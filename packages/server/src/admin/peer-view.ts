@@ -37,8 +37,10 @@ export function peerView({ myId, verifier }: QuorumConfig, standing: PeerStandin
     leader: leading && { sid: leading.sid, host: leading.quorumAddress.host },
     phase,
     isVoting: verifier.voters.has(myId),
-    quorumAddress: addressFields(own && addressesOf(own).map(way => way.quorumAddress)),
-    electionAddress: addressFields(own && addressesOf(own).map(way => way.electionAddress)),
+    quorumAddress: addressFields(own && addressesOf(own).map(endpoint => endpoint.quorumAddress)),
+    electionAddress: addressFields(
+      own && addressesOf(own).map(endpoint => endpoint.electionAddress),
+    ),
     clientAddress: formatAddress(clientAddress),
     voters: new Map(voters.map(server => [server.sid, serverFields(server)])),
     observers: standing.observers.map(({ sid, remote }) => ({
@@ -50,10 +52,10 @@ export function peerView({ myId, verifier }: QuorumConfig, standing: PeerStandin
 
 function serverFields(server: QuorumServer): Json {
   const { clientAddress, observer } = server
-  const ways = addressesOf(server)
+  const endpoints = addressesOf(server)
   return {
-    server_addresses: ways.map(way => formatAddress(way.quorumAddress)),
-    election_addresses: ways.map(way => formatAddress(way.electionAddress)),
+    server_addresses: endpoints.map(endpoint => formatAddress(endpoint.quorumAddress)),
+    election_addresses: endpoints.map(endpoint => formatAddress(endpoint.electionAddress)),
     client_address: clientAddress === undefined ? '' : formatAddress(clientAddress),
     learner_type: observer ? 'observer' : 'participant',
   }

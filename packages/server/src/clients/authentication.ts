@@ -25,19 +25,19 @@ export function answerAuth(cnxn: ServerCnxn, payload: Buffer, config: ServerConf
     packet = AuthPacket.read(bodyReader(payload))
   } catch (error) {
     if (!(error instanceof JuteError)) throw error
-    cnxn.reject('it sent no auth packet that can be read', { error: error.message })
+    cnxn.reject('the client sent a malformed auth packet', { error: error.message })
     return false
   }
   const found = idsFor(cnxn, packet, config)
   cnxn.beginReply(xid, 0)
   if (found === undefined) {
     cnxn.endReply(ErrorCode.authFailed)
-    cnxn.reject('its authentication failed', { scheme: packet.scheme })
+    cnxn.reject('the client failed to authenticate', { scheme: packet.scheme })
     return false
   }
   if (cnxn.ids.length >= IDS_MAX) {
     cnxn.endReply(ErrorCode.authFailed)
-    cnxn.reject(`it has more than ${IDS_MAX} identities`)
+    cnxn.reject(`the client has more than ${IDS_MAX} identities`)
     return false
   }
   addIds(cnxn, found)
@@ -64,7 +64,9 @@ export function mayRequest(
   if (cnxn.ids.some(({ scheme }) => enforcedSchemes.has(scheme))) return true
   cnxn.beginReply(payload.readInt32BE(0), 0)
   cnxn.endReply(ErrorCode.sessionClosedRequireSaslAuth)
-  cnxn.reject(`it did not log in by ${[...enforcedSchemes].join(' or ')}`)
+  cnxn.reject(
+    `the client sent a request before it authenticated with ${[...enforcedSchemes].join(' or ')}`,
+  )
   return false
 }
 

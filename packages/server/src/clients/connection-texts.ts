@@ -26,14 +26,14 @@ export interface SessionTimes {
 const READS = 1
 const WRITES = 4
 
-export function interestOf({ phase, isWaiting, queuedBytes }: ServerCnxn): number {
+export function interestOps({ phase, isWaiting, queuedBytes }: ServerCnxn): number {
   const reads = phase === 'new' || isWaiting ? 0 : READS
   return reads | (queuedBytes > 0 ? WRITES : 0)
 }
 
 export function cnxnText(cnxn: ServerCnxn, { isBrief = false } = {}): string {
   const { remote, queue, statistics } = cnxn
-  const interest = interestOf(cnxn).toString(16)
+  const interest = interestOps(cnxn).toString(16)
   const { receivedCount, sentCount } = statistics
   const counts = `queued=${queue?.length ?? 0},recved=${receivedCount},sent=${sentCount}`
   const more = isBrief || cnxn.sessionId === 0n ? '' : sessionText(cnxn)
@@ -74,14 +74,17 @@ export function dumpText(
 }
 
 function sessionLines({ all, local, isExpiring, wallTimeOf }: SessionTimes): string[] {
-  const endsOf = (tracker: SessionTracker): End[] =>
+  const listExpiries = (tracker: SessionTracker): End[] =>
     [...tracker.sessions()].map(({ id, deadline }) => ({
       text: toHexString(id),
       wallTimeMs: wallTimeOf(deadline),
     }))
-  const own = local === undefined ? [] : expiryLines('Local Session', endsOf(local))
+  const own = local === undefined ? [] : expiryLines('Local Session', listExpiries(local))
   if (isExpiring) {
-    return [...own, ...expiryLines(local === undefined ? 'Session' : 'Global Session', endsOf(all))]
+    return [
+      ...own,
+      ...expiryLines(local === undefined ? 'Session' : 'Global Session', listExpiries(all)),
+    ]
   }
   const ids = [...all.sessions()].toSorted((a: Session, b: Session) => (a.id < b.id ? -1 : 1))
   const lines = ids.map(({ id, timeoutMs }) => `${toHexString(id)}\t${timeoutMs}ms`)

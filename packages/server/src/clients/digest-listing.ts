@@ -15,7 +15,7 @@ export interface DigestAt {
 }
 
 /** Returns the current digest, or undefined if digests are disabled. */
-export function* digestOf(tree: DataTree): Gathering<DigestAt | undefined> {
+export function* computeTreeDigest(tree: DataTree): Gathering<DigestAt | undefined> {
   if (!tree.digestEnabled) return undefined
   tree.followDigest(true)
   let count = 0

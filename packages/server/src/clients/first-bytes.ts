@@ -15,7 +15,7 @@ export type WordAnswer = string | Iterator<string>
 const TELNET_CLOSE = 0xfff4fffd
 
 /** Returns the four-letter word, '' for telnet's interrupt, or undefined for any other bytes. */
-export function fourLetterWordOf(bytes: Uint8Array): FourLetterWord | '' | undefined {
+export function detectFourLetterWord(bytes: Uint8Array): FourLetterWord | '' | undefined {
   const [a = 0, b = 0, c = 0, d = 0] = bytes
   if (((a << 24) | (b << 16) | (c << 8) | d) >>> 0 === TELNET_CLOSE) return ''
   const word = String.fromCharCode(a, b, c, d)
@@ -30,7 +30,7 @@ const TLS_HELLO = /^\x16\x03/
  * Recognizes protocols that reach the client port by mistake: HTTP from load balancers, monitors
  * and browsers, and TLS from misconfigured clients. These bytes cannot be a valid frame length.
  */
-export function foreignProtocolOf(bytes: Uint8Array): 'HTTP' | 'TLS' | undefined {
+export function detectForeignProtocol(bytes: Uint8Array): 'HTTP' | 'TLS' | undefined {
   const first = String.fromCharCode(...bytes.subarray(0, 4))
   if (HTTP_METHODS.test(first)) return 'HTTP'
   return TLS_HELLO.test(first) ? 'TLS' : undefined

@@ -7,7 +7,7 @@ import { escapedLine, visibleText } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import { toHexString } from '../core/requests/request.ts'
 import { cnxnText, dumpText, type SessionTimes } from './connection-texts.ts'
-import { digestOf } from './digest-listing.ts'
+import { computeTreeDigest } from './digest-listing.ts'
 import type { FourLetterWord, WordAnswer } from './first-bytes.ts'
 import { javaDouble, type ServerMetrics } from './metrics.ts'
 import { monitorValues } from './monitor-values.ts'
@@ -65,7 +65,7 @@ function conf({ configuration, quorum }: ServerStatus): string {
 }
 
 function* hashText(tree: DataTree): Generator<string> {
-  const found = yield* digestOf(tree)
+  const found = yield* computeTreeDigest(tree)
   if (found !== undefined) yield `${found.zxid.toString(16)}: ${found.digest}\n`
 }
 

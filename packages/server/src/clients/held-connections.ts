@@ -89,9 +89,9 @@ export class HeldConnections {
     const { limits, pipeline } = this.#options
     const { holdRequestsMax, holdBytesMax } = limits
     if (this.#bytes > holdBytesMax) {
-      cnxn.reject(`more than ${holdBytesMax} bytes wait for a leader`)
+      cnxn.reject(`more than ${holdBytesMax} bytes of requests are waiting for a leader`)
     } else if (this.#requestCount + pipeline.commit.outstandingCount > holdRequestsMax) {
-      cnxn.reject(`more than ${holdRequestsMax} requests wait for a leader`)
+      cnxn.reject(`more than ${holdRequestsMax} requests are waiting for a leader`)
     }
   }
 
@@ -161,7 +161,8 @@ export class HeldConnections {
     this.#revalidating.delete(sessionId)
     const { session } = cnxn
     // The client finds out what happened to its session when it reconnects.
-    if (!valid || session === undefined) return cnxn.close('its session ended or went elsewhere')
+    if (!valid || session === undefined)
+      return cnxn.close('its session has ended or has moved to another connection')
     session.owner = cnxn
     this.#release(cnxn)
   }
@@ -194,7 +195,7 @@ export class HeldConnections {
     const { holdMs, minSessionTimeoutMs } = limits
     const timeoutMs = cnxn.session?.timeoutMs ?? minSessionTimeoutMs
     const cancel = clock.after(Math.min(holdMs, timeoutMs / 3), () => {
-      cnxn.reject('no leader was found in time')
+      cnxn.reject('no leader was elected in time')
     })
     const entry: Entry = { cancel, requestCount: 0, bytes: 0 }
     this.#entries.set(cnxn, entry)
@@ -202,5 +203,5 @@ export class HeldConnections {
   }
 }
 
-const IN_DOUBT = 'nobody can tell what became of a write or sync of it'
-const UNKNOWN_CLAIMS = 'nobody can tell whether its session went elsewhere meanwhile'
+const IN_DOUBT = 'the outcome of its last write or sync is unknown after the election'
+const UNKNOWN_CLAIMS = 'its session may have moved to another server during the election'

@@ -32,19 +32,19 @@ export interface RowOf<K extends Kind> {
 }
 export type MetricRow = { [K in Kind]: RowOf<K> }[Kind]
 
-function rowsOf<K extends Kind>(kind: K) {
+function rowFactory<K extends Kind>(kind: K) {
   return (name: string, help: string, of: RowOf<K>['of']): MetricRow =>
     ({ kind, name, help, of }) as MetricRow
 }
-const text = rowsOf('text')
-const counter = rowsOf('counter')
-const gauge = rowsOf('gauge')
-const decimal = rowsOf('decimal')
-const summary = rowsOf('summary')
-const quantiles = rowsOf('quantiles')
-const summaries = rowsOf('summaries')
-const counters = rowsOf('counters')
-const gauges = rowsOf('gauges')
+const text = rowFactory('text')
+const counter = rowFactory('counter')
+const gauge = rowFactory('gauge')
+const decimal = rowFactory('decimal')
+const summary = rowFactory('summary')
+const quantiles = rowFactory('quantiles')
+const summaries = rowFactory('summaries')
+const counters = rowFactory('counters')
+const gauges = rowFactory('gauges')
 
 const PEER_STATES: Readonly<Record<string, string>> = {
   leader: 'leading - broadcast',
@@ -53,9 +53,9 @@ const PEER_STATES: Readonly<Record<string, string>> = {
 }
 
 const STATE: readonly MetricRow[] = [
-  text('version', 'The release', s => s.version),
-  text('server_state', 'The role', s => s.serverState),
-  text('peer_state', 'The role, and where it stands', s =>
+  text('version', 'Version of the server', s => s.version),
+  text('server_state', 'Role of the server', s => s.serverState),
+  text('peer_state', 'Role of the server and its Zab phase', s =>
     s.quorum === undefined ? undefined : PEER_STATES[s.serverState],
   ),
   gauge('quorum_size', 'Servers that vote', s => s.quorum?.votersCount),
@@ -67,7 +67,7 @@ const STATE: readonly MetricRow[] = [
   ),
   gauge(
     'synced_non_voting_followers',
-    'Followers in sync that are in no list of servers',
+    'Followers in sync that are not in the quorum configuration',
     s => s.quorum?.leader?.syncedNonVotersCount,
   ),
   gauge(
@@ -77,15 +77,23 @@ const STATE: readonly MetricRow[] = [
   ),
   gauge(
     'pending_syncs',
-    'Syncs of clients that wait for a commit',
+    'Client sync requests that wait for a commit',
     s => s.quorum?.leader?.pendingSyncsCount,
   ),
-  gauge('leader_uptime', 'Since this leader began to serve, ms', s =>
+  gauge('leader_uptime', 'Time since this leader started serving, ms', s =>
     wholeOr(s.quorum?.leader?.uptimeMs),
   ),
-  gauge('last_proposal_size', 'Bytes of the last proposal', s => proposalsOf(s)?.lastBytes),
-  gauge('max_proposal_size', 'Bytes of the largest proposal', s => proposalsOf(s)?.maxBytes),
-  gauge('min_proposal_size', 'Bytes of the smallest proposal', s => proposalsOf(s)?.minBytes),
+  gauge('last_proposal_size', 'Bytes of the last proposal', s => leaderProposalSizes(s)?.lastBytes),
+  gauge(
+    'max_proposal_size',
+    'Bytes of the largest proposal',
+    s => leaderProposalSizes(s)?.maxBytes,
+  ),
+  gauge(
+    'min_proposal_size',
+    'Bytes of the smallest proposal',
+    s => leaderProposalSizes(s)?.minBytes,
+  ),
 
   gauge('ephemerals_count', 'Ephemeral znodes', s => s.tree.ephemeralsCount),
   gauge('num_alive_connections', 'Connections of clients', s => s.connectionCount),
@@ -93,7 +101,7 @@ const STATE: readonly MetricRow[] = [
   gauge('outstanding_requests', 'Requests in progress', s => s.outstandingCount),
   gauge('znode_count', 'Znodes', s => s.tree.nodeCount),
   gauge('global_sessions', 'Sessions of the ensemble', s => s.sessionCount),
-  gauge('local_sessions', 'Sessions known to this server alone', s => s.localSessionCount),
+  gauge('local_sessions', 'Local sessions, which only this server knows', s => s.localSessionCount),
   gauge('last_client_response_size', 'Bytes of the last reply', s => s.metrics.responses.lastBytes),
   gauge(
     'min_client_response_size',
@@ -116,9 +124,11 @@ const STATE: readonly MetricRow[] = [
     'Bytes of all paths and data',
     s => s.tree.approximateDataSizeBytes,
   ),
-  gauge('uptime', 'Since the present role began to serve, ms', s => Math.floor(s.servingMs)),
+  gauge('uptime', 'Time since the server started serving in its current role, ms', s =>
+    Math.floor(s.servingMs),
+  ),
   gauge('open_file_descriptor_count', 'Open files', s => s.openFiles?.openCount),
-  gauge('max_file_descriptor_count', 'Files that may be open', s => s.openFiles?.maxCount),
+  gauge('max_file_descriptor_count', 'Limit of open files', s => s.openFiles?.maxCount),
 ]
 
 const COUNTED: readonly MetricRow[] = [
@@ -138,47 +148,47 @@ const COUNTED: readonly MetricRow[] = [
   ),
   counter(
     'connection_revalidate_count',
-    'Clients that came back with a session',
+    'Attempts to resume an existing session',
     s => s.metrics.connectionRevalidateCount,
   ),
   decimal(
     'connection_drop_probability',
-    'Of a new connection to be refused by chance',
+    'Probability that the throttle drops a new connection',
     s => s.connectionDropChance,
   ),
   summary(
     'connection_token_deficit',
-    'Tokens that were taken when a client connected',
+    'Tokens missing from the throttle bucket when a client connected',
     s => s.metrics.connectionTokenDeficit,
   ),
   counter(
     'throttled_ops',
-    'Requests that waited for too long and were not begun',
+    'Requests refused because they were throttled for too long',
     s => s.metrics.throttledCount,
   ),
   counter(
     'request_throttle_wait_count',
-    'Requests that had to wait until they were begun',
+    'Requests that the throttler delayed',
     s => s.metrics.throttleWaitsCount,
   ),
   counters(
     'quota_exceeded_error_per_namespace',
-    'Writes that a quota had no room for',
+    'Writes refused by a hard quota',
     s => s.metrics.quotaExceeded,
   ),
-  gauges('quota_count_limit_per_namespace', 'Znodes allowed', s => s.quotas.countLimits),
-  gauges('quota_count_usage_per_namespace', 'Znodes that a quota counts', s => s.quotas.counts),
-  gauges('quota_bytes_limit_per_namespace', 'Bytes allowed', s => s.quotas.bytesLimits),
-  gauges('quota_bytes_usage_per_namespace', 'Bytes that a quota counts', s => s.quotas.bytes),
+  gauges('quota_count_limit_per_namespace', 'Quota for znodes', s => s.quotas.countLimits),
+  gauges('quota_count_usage_per_namespace', 'Znodes counted toward quotas', s => s.quotas.counts),
+  gauges('quota_bytes_limit_per_namespace', 'Quota for bytes', s => s.quotas.bytesLimits),
+  gauges('quota_bytes_usage_per_namespace', 'Bytes counted toward quotas', s => s.quotas.bytes),
   counter(
     'sessionless_connections_expired',
-    'Connections closed since no connect request came',
+    'Connections closed because no connect request arrived',
     s => s.metrics.sessionlessExpiredCount,
   ),
   counter('stale_sessions_expired', 'Sessions expired', s => s.metrics.staleSessionsExpiredCount),
   counter(
     'unrecoverable_error_count',
-    'Errors after which the server could not go on',
+    'Errors that stopped the server',
     s => s.metrics.unrecoverableErrorCount,
   ),
   counter('proposal_count', 'Txns proposed by this leader', s => s.metrics.proposalCount),
@@ -193,42 +203,42 @@ const COUNTED: readonly MetricRow[] = [
     'Commits received from the leader',
     s => s.metrics.commitsReceivedCount,
   ),
-  counter('diff_count', 'Learners sent the txns that they lacked', s => s.metrics.diffCount),
-  counter('snap_count', 'Learners sent the whole tree', s => s.metrics.snapCount),
+  counter('diff_count', 'Learners synchronized with a DIFF', s => s.metrics.diffCount),
+  counter('snap_count', 'Learners synchronized with a SNAP', s => s.metrics.snapCount),
   counter(
     'digest_mismatches_count',
-    "Times at which the tree of this server was not the leader's",
+    "Comparisons in which this server's digest differed from the leader's",
     s => s.metrics.digestMismatchCount,
   ),
-  counter('looking_count', 'Elections begun', s => s.metrics.lookingCount),
+  counter('looking_count', 'Elections started', s => s.metrics.lookingCount),
   counter(
     'snapshot_error_count',
-    'Snapshots that were asked for, and could not be written',
+    'Failed snapshot commands of the AdminServer',
     s => s.metrics.snapshotErrorCount,
   ),
   counter(
     'snapshot_rate_limited_count',
-    'Snapshots that were asked for too soon after one another',
+    'Snapshot commands refused by the rate limit',
     s => s.metrics.snapshotRateLimitedCount,
   ),
   counter(
     'restore_error_count',
-    'Snapshots that were sent to be restored, and were not',
+    'Failed restore commands of the AdminServer',
     s => s.metrics.restoreErrorCount,
   ),
   counter(
     'restore_rate_limited_count',
-    'Snapshots that were sent to be restored too soon after one another',
+    'Restore commands refused by the rate limit',
     s => s.metrics.restoreRateLimitedCount,
   ),
   counter(
     'revalidate_count',
-    'Sessions that learners asked this leader for',
+    'Session revalidations that learners sent to this leader',
     s => s.metrics.revalidateCount,
   ),
   counter(
     'quit_leading_due_to_disloyal_voter',
-    'Leaderships ended before they began, as voters changed their mind',
+    'Times this server gave up leading because its voters changed their votes',
     s => s.metrics.disloyalVoterCount,
   ),
 ]
@@ -238,65 +248,57 @@ const MEASURED: readonly MetricRow[] = [
   quantiles('updatelatency', 'Time of a write, ms', s => s.metrics.updateLatency),
   quantiles(
     'propagation_latency',
-    'From when the leader made a txn to when it was applied here, ms',
+    'Time from the creation of a txn until this server applied it, ms',
     s => s.metrics.propagationLatency,
   ),
   quantiles(
     'quorum_ack_latency',
-    'From when a txn was made to when a quorum had logged it, ms',
+    'Time from the creation of a txn until a quorum had logged it, ms',
     s => s.metrics.quorumAckLatency,
   ),
   summaries(
     'ack_latency',
-    'From when a txn was made to the acknowledgement of each server, ms',
+    'Time from the creation of a txn until each server acknowledged it, ms',
     s => s.metrics.ackLatency,
   ),
   summaries(
     'learner_handler_qp_size',
-    'Packets that left together for each server',
+    'Packets sent in one batch, by learner',
     s => s.metrics.learnerPackets,
   ),
   quantiles(
     'proposal_latency',
-    'From when the leader made a txn to when it came here, ms',
+    'Time from the creation of a txn until its proposal arrived, ms',
     s => s.metrics.proposalLatency,
   ),
   quantiles(
     'commit_propagation_latency',
-    'From when the leader made a txn to when its commit came here, ms',
+    'Time from the creation of a txn until its commit arrived, ms',
     s => s.metrics.commitPropagationLatency,
   ),
   summary('election_time', 'Time of an election, ms', s => s.metrics.electionTime),
   summary(
     'follower_sync_time',
-    'Time in which this follower came in sync, ms',
+    'Time that this follower took to synchronize, ms',
     s => s.metrics.followerSyncTime,
   ),
   summary(
     'observer_sync_time',
-    'Time in which this observer came in sync, ms',
+    'Time that this observer took to synchronize, ms',
     s => s.metrics.observerSyncTime,
   ),
   summary(
     'unavailable_time',
-    'From the begin of an election until this server served, ms',
+    'Time from the start of an election until this server served, ms',
     s => s.metrics.unavailableTime,
   ),
   summary(
     'leader_unavailable_time',
-    'The same, where this server was elected, ms',
+    'Time from the start of an election until this server served as leader, ms',
     s => s.metrics.leaderUnavailableTime,
   ),
-  summary(
-    'inflight_diff_count',
-    'Learners that were sent txns at a time',
-    s => s.metrics.diffsInFlight,
-  ),
-  summary(
-    'inflight_snap_count',
-    'Learners that were sent the tree at a time',
-    s => s.metrics.snapsInFlight,
-  ),
+  summary('inflight_diff_count', 'Concurrent DIFF synchronizations', s => s.metrics.diffsInFlight),
+  summary('inflight_snap_count', 'Concurrent SNAP synchronizations', s => s.metrics.snapsInFlight),
   summary('fsynctime', 'Time of a sync of the txn log, ms', s => s.metrics.fsyncTime),
   quantiles(
     'sync_processor_queue_flush_time_ms',
@@ -313,48 +315,44 @@ const MEASURED: readonly MetricRow[] = [
     'Txns logged by this server',
     s => s.metrics.syncedTogether.sum,
   ),
-  summary('snapshottime', 'Time in which a snapshot was written, ms', s => s.metrics.snapshotTime),
-  summary('restore_time', 'Time in which a snapshot was restored, ms', s => s.metrics.restoreTime),
-  summary(
-    'dbinittime',
-    'Time in which the data was read at the start, ms',
-    s => s.metrics.startTime,
-  ),
+  summary('snapshottime', 'Time to write a snapshot, ms', s => s.metrics.snapshotTime),
+  summary('restore_time', 'Time to restore a snapshot, ms', s => s.metrics.restoreTime),
+  summary('dbinittime', 'Time to load the data at startup, ms', s => s.metrics.startTime),
   summary(
     'startup_snap_load_time',
-    'The same: snapshot and log are read in one go',
+    'Time to load the snapshot and the txn log at startup, ms',
     s => s.metrics.startTime,
   ),
   summary('startup_txns_loaded', 'Txns read from the log at the start', s => s.metrics.startTxns),
   summary(
     'node_created_watch_count',
-    'Watchers told of each znode created',
-    s => s.metrics.watchersTold.created,
+    'Watchers notified per created znode',
+    s => s.metrics.watchersNotified.created,
   ),
   summary(
     'node_deleted_watch_count',
-    'Watchers told of each znode deleted',
-    s => s.metrics.watchersTold.deleted,
+    'Watchers notified per deleted znode',
+    s => s.metrics.watchersNotified.deleted,
   ),
   summary(
     'node_changed_watch_count',
-    'Watchers told of each change of data',
-    s => s.metrics.watchersTold.changed,
+    'Watchers notified per change of data',
+    s => s.metrics.watchersNotified.changed,
   ),
   summary(
     'node_children_watch_count',
-    'Watchers told of each change of children',
-    s => s.metrics.watchersTold.children,
+    'Watchers notified per change of children',
+    s => s.metrics.watchersNotified.children,
   ),
   quantiles('jvm_pause_time_ms', 'Pauses of this process, ms', s => s.metrics.pauseTime),
   summaries(
     'read_per_namespace',
-    'Bytes of paths and data read, by the first name of the path',
+    'Bytes of paths and data read, by top-level znode',
     s => s.metrics.readsByNamespace,
   ),
   summaries(
     'write_per_namespace',
-    'Bytes of paths and data written, by the first name of the path',
+    'Bytes of paths and data written, by top-level znode',
     s => s.metrics.writesByNamespace,
   ),
 ]
@@ -367,36 +365,36 @@ function without(
   names: Partial<Record<'counter' | 'gauge' | 'summary' | 'quantiles', string>>,
 ): MetricRow[] {
   return Object.entries(names).flatMap(([kind, list]) => {
-    const row = rowsOf(kind as keyof typeof names)
+    const row = rowFactory(kind as keyof typeof names)
     const value = kind === 'summary' || kind === 'quantiles' ? NOTHING : 0
-    return list.split(/\s+/).map(name => row(name, `Nothing: ${why}`, () => value))
+    return list.split(/\s+/).map(name => row(name, `Always 0: ${why}`, () => value))
   })
 }
 
 const ABSENT: readonly MetricRow[] = [
-  ...without('startup_snap_load_time has it', {
+  ...without('startup_snap_load_time includes this time', {
     summary: 'startup_txns_load_time',
   }),
   ...without('replies are not cached', {
     counter: `response_packet_cache_hits response_packet_cache_misses
       response_packet_get_children_cache_hits response_packet_get_children_cache_misses`,
   }),
-  ...without('watches go with their connection at once', {
+  ...without('watches are removed as soon as their connection closes', {
     counter: 'dead_watchers_queued dead_watchers_cleared add_dead_watcher_stall_time',
     quantiles: 'dead_watchers_cleaner_latency',
   }),
-  ...without('clients name no ensemble', {
+  ...without('the scheme ensemble is not supported', {
     counter: 'ensemble_auth_success ensemble_auth_fail ensemble_auth_skip',
   }),
   ...without('handshakes have no limit of their own', {
     gauge: 'outstanding_tls_handshake non_mtls_remote_conn_count non_mtls_local_conn_count',
     counter: 'tls_handshake_exceeded insecure_admin_count',
   }),
-  ...without('observers learn from the leader alone', {
+  ...without('observers connect only to the leader', {
     quantiles: 'om_proposal_process_time_ms om_commit_process_time_ms',
   }),
   ...without(
-    'a request has no queues between its stages; readlatency and updatelatency have its whole time',
+    'a request has no queues between its stages; readlatency and updatelatency measure its total time',
     {
       quantiles: `prep_processor_queue_time_ms close_session_prep_time read_commitproc_time_ms
       write_commitproc_time_ms local_write_committed_time_ms server_write_committed_time_ms
@@ -413,7 +411,7 @@ const ABSENT: readonly MetricRow[] = [
       netty_queued_buffer_capacity`,
     },
   ),
-  ...without('a request waits with its connection, and goes with it', {
+  ...without('throttled requests wait, and are dropped with their connection', {
     counter: `large_requests_rejected stale_requests stale_requests_dropped
       stale_replies`,
   }),
@@ -430,6 +428,6 @@ function wholeOr(value: number | undefined): number | undefined {
   return value === undefined ? undefined : Math.floor(value)
 }
 
-function proposalsOf({ quorum, metrics }: ServerStatus): Sizes | undefined {
+function leaderProposalSizes({ quorum, metrics }: ServerStatus): Sizes | undefined {
   return quorum?.leader === undefined ? undefined : metrics.proposals
 }

@@ -42,7 +42,7 @@ export class ServerMetrics {
   readonly readsByNamespace = new DistributionSet(NAMESPACES_MAX)
   readonly writesByNamespace = new DistributionSet(NAMESPACES_MAX)
   /** The number of watchers that each event notified, by event type. */
-  readonly watchersTold = {
+  readonly watchersNotified = {
     created: new Distribution(),
     deleted: new Distribution(),
     changed: new Distribution(),
@@ -108,7 +108,7 @@ export class ServerMetrics {
 
   /** Turns off the distributions for `NullMetricsProvider`. The counters keep counting. */
   mute(): void {
-    for (const value of [...Object.values(this), ...Object.values(this.watchersTold)]) {
+    for (const value of [...Object.values(this), ...Object.values(this.watchersNotified)]) {
       if (value instanceof Distribution || value instanceof DistributionSet) value.mute()
     }
   }
@@ -121,7 +121,7 @@ export class ServerMetrics {
       if (isPlain) Object.assign(this, { [name]: fresh[name] })
       else if (value instanceof Summary || value instanceof DistributionSet) value.reset()
     }
-    for (const told of Object.values(this.watchersTold)) told.reset()
+    for (const distribution of Object.values(this.watchersNotified)) distribution.reset()
     this.quotaExceeded.clear()
   }
 
@@ -170,7 +170,7 @@ export class ServerMetrics {
   }
 
   #watchersOf(type: EventType): Summary | undefined {
-    const { created, deleted, changed, children } = this.watchersTold
+    const { created, deleted, changed, children } = this.watchersNotified
     if (type === EventType.nodeCreated) return created
     if (type === EventType.nodeDeleted) return deleted
     if (type === EventType.nodeDataChanged) return changed

@@ -16,10 +16,10 @@ const decimal = (name: string, value: number): MonitorValue => ({ name, value, i
 
 export function monitorValues(status: ServerStatus): readonly MonitorValue[] {
   status.metrics.endEvent()
-  return METRICS.flatMap(row => valuesOf(row, status))
+  return METRICS.flatMap(row => flattenRow(row, status))
 }
 
-function valuesOf(row: MetricRow, status: ServerStatus): MonitorValue[] {
+function flattenRow(row: MetricRow, status: ServerStatus): MonitorValue[] {
   const { name } = row
   switch (row.kind) {
     case 'summary':

@@ -6,7 +6,7 @@
 import { OpCode } from '@baton/jute'
 import type { Txn } from '../core/tree/txn.ts'
 import type { ServerMetrics } from './metrics.ts'
-import { topNameOf } from './quota-figures.ts'
+import { namespaceOfPath } from './quota-figures.ts'
 import type { Distribution } from './statistics.ts'
 
 const SLASH = 0x2f
@@ -77,6 +77,6 @@ export class NamespaceTraffic {
     const { path } = txn.body
     if (path === '/') return
     const dataBytes = 'data' in txn.body ? (txn.body.data?.length ?? 0) : 0
-    this.#metrics.writesByNamespace.of(topNameOf(path))?.add(path.length + dataBytes)
+    this.#metrics.writesByNamespace.of(namespaceOfPath(path))?.add(path.length + dataBytes)
   }
 }

@@ -22,31 +22,34 @@ export function answerWeb(path: string, status: () => ServerStatus): WebAnswer {
       return { status: isServing ? 200 : 503, text: `${serverState}\n` }
     }
     default:
-      return { status: 404, text: 'there are /metrics, /health/live and /health/ready\n' }
+      return {
+        status: 404,
+        text: 'not found; the valid paths are /metrics, /health/live and /health/ready\n',
+      }
   }
 }
 
 /** Formats all metrics under ZooKeeper's names. Text values are omitted, as in ZooKeeper. */
 function metricsText(status: ServerStatus): string {
   status.metrics.endEvent()
-  const metrics = METRICS.flatMap(row => metricOf(row, status) ?? [])
-  return prometheusText([...metrics, stateOf(status), ...status.processMetrics])
+  const metrics = METRICS.flatMap(row => toPrometheusMetric(row, status) ?? [])
+  return prometheusText([...metrics, stateMetric(status), ...status.processMetrics])
 }
 
 const STATES = ['leader', 'follower', 'observer', 'standalone', 'read-only', 'none']
 
-function stateOf({ isServing, serverState }: ServerStatus): Metric {
+function stateMetric({ isServing, serverState }: ServerStatus): Metric {
   const state = isServing ? serverState : 'none'
   const samples = STATES.map(one => ({ labels: { state: one }, value: Number(one === state) }))
   return {
     name: 'baton_server_state',
-    help: 'The role: 1 is the present one',
+    help: 'Role of the server: 1 for the current role, 0 for the others',
     type: 'gauge',
     samples,
   }
 }
 
-function metricOf(row: MetricRow, status: ServerStatus): Metric | undefined {
+function toPrometheusMetric(row: MetricRow, status: ServerStatus): Metric | undefined {
   const { name, help, kind } = row
   switch (kind) {
     case 'text':

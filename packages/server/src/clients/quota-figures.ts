@@ -28,7 +28,7 @@ export function quotaFigures({ quotas }: Pick<DataTree, 'quotas'>): QuotaFigures
     const path = STATS.exec(statsPath)?.[1] ?? ''
     const own = quotas.above(path).find(quota => quota.path === path)
     if (own === undefined) continue
-    const name = topNameOf(path)
+    const name = namespaceOfPath(path)
     addLimit(found.countLimits, name, own.countLimit)
     addLimit(found.bytesLimits, name, own.bytesLimit)
     found.counts.set(name, (found.counts.get(name) ?? 0) + own.count)
@@ -38,7 +38,7 @@ export function quotaFigures({ quotas }: Pick<DataTree, 'quotas'>): QuotaFigures
 }
 
 /** Returns the first component of a path, which ZooKeeper's metrics call its namespace. */
-export function topNameOf(path: string): string {
+export function namespaceOfPath(path: string): string {
   const end = path.indexOf('/', 1)
   return end < 0 ? path.slice(1) : path.slice(1, end)
 }

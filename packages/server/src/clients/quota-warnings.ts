@@ -3,7 +3,7 @@ import type { QuotaExcess } from '../core/requests/quota-check.ts'
 
 const PERIOD_MS = 60_000
 
-interface Told {
+interface LastWarning {
   atMs: number
   /** The number of writes over the quota since the last warning. */
   count: number
@@ -13,7 +13,7 @@ interface Told {
 export class QuotaWarnings {
   readonly #clock: Pick<Clock, 'now'>
   readonly #logger: Pick<Logger, 'warn'>
-  readonly #told = new Map<string, Told>()
+  readonly #lastWarnings = new Map<string, LastWarning>()
 
   constructor(clock: Pick<Clock, 'now'>, logger: Pick<Logger, 'warn'>) {
     this.#clock = clock
@@ -23,16 +23,16 @@ export class QuotaWarnings {
   onExceeded({ path, unit, wanted, max, isRefused }: QuotaExcess): void {
     const now = this.#clock.now()
     const name = `${unit} ${path}`
-    const told = this.#told.get(name)
-    if (told !== undefined && now - told.atMs < PERIOD_MS) {
-      told.count++
+    const last = this.#lastWarnings.get(name)
+    if (last !== undefined && now - last.atMs < PERIOD_MS) {
+      last.count++
       return
     }
-    const writesCount = 1 + (told?.count ?? 0)
-    this.#told.set(name, { atMs: now, count: 0 })
+    const writesCount = 1 + (last?.count ?? 0)
+    this.#lastWarnings.set(name, { atMs: now, count: 0 })
     const message = isRefused
-      ? `writes are refused: the quota has no room for so many ${unit}`
-      : `there are more ${unit} than the quota allows; nothing is refused`
+      ? `writes are refused because they would exceed the hard quota for ${unit}`
+      : `the quota for ${unit} is exceeded; writes are still accepted`
     this.#logger.warn({ path, wanted, max, writesCount }, message)
   }
 }

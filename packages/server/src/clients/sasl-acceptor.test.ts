@@ -14,7 +14,9 @@ test('the server warns if the SASL provider is enabled but no client can log in'
   expect(await open('')).toBeUndefined()
   expect(await open('java.security.auth.login.config=/jaas.conf')).toBeUndefined()
   expect(told).toEqual([
-    expect.stringMatching(/^no client can log in by SASL: no JAAS file is named.*SERVER_JVMFLAGS/),
+    expect.stringMatching(
+      /^no client can log in by SASL: no JAAS file is configured.*SERVER_JVMFLAGS/,
+    ),
     'no client can log in by SASL: /jaas.conf has no section "Server"',
   ])
 })

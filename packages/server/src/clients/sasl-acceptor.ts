@@ -57,13 +57,13 @@ export async function openSaslAcceptor(options: Options): Promise<SaslAcceptor |
 }
 
 const NO_PROVIDER =
-  'clients can log in by SASL, and no entry of an ACL lets them in for it: that takes the line' +
+  'clients can log in with SASL, but ACLs with the scheme sasl have no effect until you add' +
   ' authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
 
 function whyNone({ jaasFile = '', saslSection = 'Server' }: AuthConfig): string {
   if (jaasFile !== '') return `${jaasFile} has no section "${saslSection}"`
   const flag = '-Djava.security.auth.login.config=FILE'
-  return `no JAAS file is named. ${flag} belongs into SERVER_JVMFLAGS, in java.env beside zoo.cfg`
+  return `no JAAS file is configured. Add ${flag} to SERVER_JVMFLAGS in java.env beside zoo.cfg`
 }
 
 /**
@@ -81,7 +81,10 @@ function idMaker(auth: AuthConfig, defaultRealm: string, logger: Logger): (user:
       return `${names.shortName(user)}${more}`
     } catch (error) {
       if (!(error instanceof RangeError)) throw error
-      logger.warn({ user, error: error.message }, 'a principal has no short name and keeps its own')
+      logger.warn(
+        { user, error: error.message },
+        'no auth_to_local rule maps this principal, so ACLs use its full name',
+      )
       return user
     }
   }

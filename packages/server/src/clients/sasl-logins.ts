@@ -46,7 +46,7 @@ export class SaslLogins {
       token = Uint8Array.from(SaslToken.read(bodyReader(payload)).token ?? NO_TOKEN)
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
-      return cnxn.reject('it sent no SASL token that can be read', { error: error.message })
+      return cnxn.reject('the client sent a malformed SASL token', { error: error.message })
     }
     const { acceptor } = this.#options
     // Without SASL, reply with an empty token, as ZooKeeper does.
@@ -95,7 +95,7 @@ export class SaslLogins {
     const { auth, warnings, onFailed } = this.#options
     const isRequired = auth.enforcedSchemes.has('sasl')
     const isKept = auth.allowSaslFailedClients && !isRequired
-    const then = isKept ? 'it may stay without' : 'its connection is closed'
+    const then = isKept ? 'the client stays connected, unauthenticated' : 'its connection is closed'
     warnings.warn(cnxn.remote, `a login by SASL was refused: ${error.message}; ${then}`)
     onFailed()
     if (isKept) {

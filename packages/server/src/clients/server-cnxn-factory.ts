@@ -146,10 +146,10 @@ export class ServerCnxnFactory {
   #refusal(host: string): string | undefined {
     const { maxCnxns, maxClientCnxns } = this.#options.config
     if (maxCnxns > 0 && this.#cnxns.size >= maxCnxns) {
-      return `too many of all clients: maxCnxns is ${maxCnxns}`
+      return `too many connections in total: maxCnxns is ${maxCnxns}`
     }
     if (maxClientCnxns > 0 && (this.#countByHost.get(host) ?? 0) >= maxClientCnxns) {
-      return `too many of one address: maxClientCnxns is ${maxClientCnxns}`
+      return `too many connections from this address: maxClientCnxns is ${maxClientCnxns}`
     }
     return undefined
   }
@@ -157,7 +157,7 @@ export class ServerCnxnFactory {
   #onSessionless(cnxn: ServerCnxn): void {
     if (cnxn.session !== undefined) return
     this.#host.metrics.sessionlessExpiredCount++
-    cnxn.reject('no connect request came in time')
+    cnxn.reject('the client sent no connect request in time')
   }
 
   #onClosed(cnxn: ServerCnxn): void {

@@ -27,7 +27,7 @@ import { ipId, permits, type AclRules } from '../core/tree/acl.ts'
 import type { Session } from '../core/tree/session-tracker.ts'
 import type { WatchEvent } from '../core/tree/watch-manager.ts'
 import type { ClientCnxn, SessionQueue } from '../core/requests/request.ts'
-import { foreignProtocolOf, fourLetterWordOf } from './first-bytes.ts'
+import { detectForeignProtocol, detectFourLetterWord } from './first-bytes.ts'
 import type { FourLetterWord, WordAnswer } from './first-bytes.ts'
 import type { ServerMetrics } from './metrics.ts'
 import { CnxnStatistics } from './statistics.ts'
@@ -119,7 +119,7 @@ export class ServerCnxn implements ClientCnxn {
   #decoding = false
   #framesInARow = 0
   /** Whether the connection has yielded to other connections until the next turn. */
-  #givesWay = false
+  #isYielding = false
   #held = false
 
   constructor(connection: Connection, host: CnxnHost, openedWallMs: number) {
@@ -172,13 +172,13 @@ export class ServerCnxn implements ClientCnxn {
       return
     }
     this.#firstBytes = EMPTY
-    const word = fourLetterWordOf(all)
+    const word = detectFourLetterWord(all)
     if (word === 'stmk' && all.length < WORD_BYTES + TRACE_MASK_BYTES) {
       this.#firstBytes = Buffer.from(all)
       return
     }
     if (word === undefined) {
-      const protocol = foreignProtocolOf(all)
+      const protocol = detectForeignProtocol(all)
       if (protocol !== undefined) {
         return this.reject(
           `${protocol} was sent to the client port: it serves ZooKeeper clients only`,
@@ -214,7 +214,7 @@ export class ServerCnxn implements ClientCnxn {
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
       const { frameBytesMax } = this.#host
-      const reason = `it sent no frame, or one above jute.maxbuffer=${frameBytesMax}`
+      const reason = `the client sent an invalid frame, or one larger than jute.maxbuffer=${frameBytesMax}`
       this.reject(reason, { error: error.message })
     }
     this.#decoding = false
@@ -268,22 +268,22 @@ export class ServerCnxn implements ClientCnxn {
     } else {
       this.#host.onRequest(this, payload)
     }
-    if (++this.#framesInARow === FRAMES_IN_A_ROW_MAX) this.#giveWay()
-    return this.#mayGoOn()
+    if (++this.#framesInARow === FRAMES_IN_A_ROW_MAX) this.#yieldToOthers()
+    return this.#mayContinue()
   }
 
-  #giveWay(): void {
-    this.#givesWay = true
+  #yieldToOthers(): void {
+    this.#isYielding = true
     this.#host.clock.afterTurn(() => {
-      this.#givesWay = false
+      this.#isYielding = false
       this.resume()
       this.#host.onTurnEnd()
     })
   }
 
-  #mayGoOn(): boolean {
+  #mayContinue(): boolean {
     if (this.#phase === 'closed') return false
-    const isFree = this.#phase === 'established' && !this.#held && !this.#full && !this.#givesWay
+    const isFree = this.#phase === 'established' && !this.#held && !this.#full && !this.#isYielding
     if (isFree && !this.#host.mustWait(this)) return true
     this.#wait()
     return false
@@ -298,7 +298,8 @@ export class ServerCnxn implements ClientCnxn {
 
   /** Continues with the waiting frames, unless they still have to wait. */
   resume(): void {
-    if (this.#phase !== 'established' || this.#held || this.#decoding || !this.#mayGoOn()) return
+    if (this.#phase !== 'established' || this.#held || this.#decoding || !this.#mayContinue())
+      return
     this.#readOn()
   }
 
@@ -434,7 +435,7 @@ export class ServerCnxn implements ClientCnxn {
     const { outputQueueBytesMax } = this.#host
     if (this.#eventBytes <= outputQueueBytesMax) return
     this.drop(
-      `it does not read: more than ${outputQueueBytesMax} bytes of watch events wait for it`,
+      `the client is not reading, and more than ${outputQueueBytesMax} bytes of watch events are queued`,
     )
   }
 
@@ -447,7 +448,8 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   #holdOutput(bytes: number): void {
-    if (bytes > this.#host.outputQueueBytesMax) this.reject('more output than can be held waits')
+    if (bytes > this.#host.outputQueueBytesMax)
+      this.reject('too much output was queued for the client during an election')
     else this.#host.onHeld(this)
   }
 
@@ -475,8 +477,8 @@ export class ServerCnxn implements ClientCnxn {
   #onClose(): void {
     // A client may send its last requests and disconnect at once. Process the frames that were
     // waiting only because this connection had yielded to others.
-    while (this.#givesWay && !this.#decoding) {
-      this.#givesWay = false
+    while (this.#isYielding && !this.#decoding) {
+      this.#isYielding = false
       this.resume()
     }
     if (this.#phase !== 'closed') this.#host.metrics.connectionDropCount++

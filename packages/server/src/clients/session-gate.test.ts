@@ -70,6 +70,6 @@ test('a session whose creation was never committed is removed, and its connectio
   sessions.track(7n, 4_000, 0).cnxn = { close: (reason: string) => void closed.push(reason) }
   sessions.commit(8n, 4_000, 0)
   for (const session of sessions.forgetProposed()) gate.drop(session)
-  expect([ended, closed]).toEqual([[7n], ['its session did not come to be']])
+  expect([ended, closed]).toEqual([[7n], ['the creation of its session was not committed']])
   expect([...sessions.sessions()].map(({ id }) => id)).toEqual([8n])
 })

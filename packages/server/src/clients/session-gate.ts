@@ -46,8 +46,8 @@ export interface GateOptions {
 
 const PASSWORD_BYTES = 16
 const CLIENT_IS_AHEAD =
-  'it saw a later state than this server has. Where this server is behind the others, it finds one' +
-  ' of them; where the service lost its data, it must begin a new session'
+  'the client has seen a newer zxid than this server has. If this server lags behind, the client' +
+  ' will try another one. If the service has lost its data, the client must start a new session'
 /** If a timer fires at least this late, the process counts as having been paused. */
 const PAUSE_MS_MIN = 100
 
@@ -143,7 +143,10 @@ export class SessionGate {
     this.#pausedMs += lateMs
     const fields = { pausedMs: Math.round(lateMs) }
     this.#options.onPaused(lateMs)
-    this.#options.logger.warn(fields, 'this process did not run for a while; sessions get the time')
+    this.#options.logger.warn(
+      fields,
+      'this process was paused; the pause does not count toward session timeouts',
+    )
   }
 
   /** Handles the first frame of a connection. */
@@ -154,12 +157,12 @@ export class SessionGate {
       request = ConnectRequest.read(reader)
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
-      return cnxn.reject('it sent no connect request', { error: error.message })
+      return cnxn.reject('the client sent a malformed connect request', { error: error.message })
     }
     cnxn.readOnlyByte = reader.remaining > 0
     const readOnlyAllowed = cnxn.readOnlyByte && reader.boolean()
     if (this.#readsOnly && !readOnlyAllowed) {
-      return cnxn.reject('this server only reads at present, and the client wants more')
+      return cnxn.reject('this server is in read-only mode, which the client does not allow')
     }
     const { lastProcessedZxid } = this.#options.pipeline.tree
     if (request.lastZxidSeen > lastProcessedZxid) {
@@ -208,13 +211,15 @@ export class SessionGate {
     this.#options.onReattach()
     const isRight = passwd !== null && sameBytes(passwd, sessionPassword(sessionId))
     if (!isRight) return this.#refuse(cnxn)
-    this.#revalidating.get(sessionId)?.cnxn.close('the client came back on another connection')
+    this.#revalidating
+      .get(sessionId)
+      ?.cnxn.close('the client has reconnected on another connection')
     if (this.#local.get(sessionId) !== undefined) {
       return this.#confirm(cnxn, this.#local.track(sessionId, timeoutMs, this.now()))
     }
     if (this.#readsOnly) {
       // Without a leader, this server cannot check whether the session is alive.
-      return cnxn.reject('this server only reads at present, and does not know all sessions')
+      return cnxn.reject('this server is in read-only mode and cannot resume a global session')
     }
     this.#revalidating.set(sessionId, { cnxn, timeoutMs })
     cnxn.revalidatingId = sessionId
@@ -242,7 +247,7 @@ export class SessionGate {
   #confirm(cnxn: ServerCnxn, session: Session): void {
     const old = session.cnxn as ServerCnxn | undefined
     this.#attach(cnxn, session)
-    old?.close('the client came back on another connection')
+    old?.close('the client has reconnected on another connection')
     cnxn.establish(this.#response(session, cnxn))
   }
 
@@ -272,13 +277,13 @@ export class SessionGate {
   onCreateSession(id: bigint, timeoutMs: number): void {
     const known = this.#options.sessions.get(id)
     const cnxn = known?.committed === true ? (known.cnxn as ServerCnxn | undefined) : undefined
-    cnxn?.close('the client came back on another connection')
+    cnxn?.close('the client has reconnected on another connection')
     this.commit(id, timeoutMs)
   }
 
   /** Closes the connection of a session whose createSession txn was never committed. */
   drop({ id, cnxn }: Session): void {
-    ;(cnxn as ServerCnxn | undefined)?.close('its session did not come to be')
+    ;(cnxn as ServerCnxn | undefined)?.close('the creation of its session was not committed')
     this.#options.pipeline.commit.forget(id)
   }
 

@@ -114,7 +114,7 @@ export class Distribution extends Summary {
     let seen = 0
     for (const [at, all] of this.#buckets.entries()) {
       seen += all - (from.buckets[at] ?? 0)
-      if (seen >= wanted) return Math.min(this.max, Math.max(this.min, floorOf(at) / UNIT))
+      if (seen >= wanted) return Math.min(this.max, Math.max(this.min, bucketLowerBound(at) / UNIT))
     }
     return this.max
   }
@@ -138,7 +138,7 @@ function bucketOf(scaled: number): number {
 }
 
 /** Returns the smallest value that falls into a bucket. */
-function floorOf(bucket: number): number {
+function bucketLowerBound(bucket: number): number {
   if (bucket < STEPS) return bucket
   const shift = Math.floor(bucket / STEPS) - 1
   return (STEPS + (bucket % STEPS)) * 2 ** shift

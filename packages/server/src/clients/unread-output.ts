@@ -39,7 +39,7 @@ export class UnreadOutput {
     const cnxns = [...this.#cnxns()]
     for (const cnxn of cnxns) this.#measure(cnxn)
     if (this.#bytes <= this.#bytesMax) return
-    const reason = `it does not read: more than ${this.#bytesMax} bytes wait for all clients together`
+    const reason = `the client is not reading, and all clients together have over ${this.#bytesMax} bytes queued`
     for (const cnxn of cnxns.toSorted((a, b) => b.unreadBytes - a.unreadBytes)) {
       if (this.#bytes <= this.#bytesMax) return
       cnxn.drop(reason)

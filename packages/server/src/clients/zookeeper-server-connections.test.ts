@@ -141,9 +141,9 @@ test('a refused connection is logged with its reason, once per host', () =>
       [
         `HTTP was sent to the client port: it serves ZooKeeper clients only ${remote}`,
         `TLS was sent to the client port: it serves ZooKeeper clients only ${remote}`,
-        'it saw a later state than this server has. ',
-        `it sent no frame, or one above jute.maxbuffer=1048575 ${remote}`,
-        `it sent no connect request ${remote}`,
+        'the client has seen a newer zxid than this server has. ',
+        `the client sent an invalid frame, or one larger than jute.maxbuffer=1048575 ${remote}`,
+        `the client sent a malformed connect request ${remote}`,
       ].map(text => expect.stringContaining(`a connection was refused: ${text}`)),
     )
     expect(said[2]).toContain('"seenZxid":"0x10000000000","lastZxid":"0x0"')

@@ -347,7 +347,7 @@ test('a TTL znode is kept if the server restarts without extendedTypesEnabled', 
       await world.start()
       await world.sleep(20_000)
       expect(await exists(await world.session(), '/t')).toBe(ErrorCode.ok)
-      expect(said).toContainEqual(expect.stringContaining('extendedTypesEnabled=true ends them'))
+      expect(said).toContainEqual(expect.stringContaining('set extendedTypesEnabled=true'))
     },
     { config: 'znode.container.checkIntervalMs=1000\nextendedTypesEnabled=true' },
   ))

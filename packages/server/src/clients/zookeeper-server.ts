@@ -45,7 +45,7 @@ import { RequestPipeline, type TurnTime } from '../core/requests/request-pipelin
 import type { Request } from '../core/requests/request.ts'
 import { isOrdering, type Deliveries, type ServingRole } from '../core/requests/serving-role.ts'
 import { SaslLogins } from './sasl-logins.ts'
-import { topNameOf } from './quota-figures.ts'
+import { namespaceOfPath } from './quota-figures.ts'
 import { QuotaWarnings } from './quota-warnings.ts'
 import { ConnectionThrottle, type SessionKind } from '../core/clients/connection-throttle.ts'
 import { serverStatus, type LeaderStatus, type ServerStatus } from './server-status.ts'
@@ -193,7 +193,7 @@ export class ZooKeeperServer implements Deliveries {
 
   /** Starts serving with `role`. All txns from before that role must already be applied. */
   serve(role: ServingRole): void {
-    if (this.role !== undefined) this.suspend('another role begins')
+    if (this.role !== undefined) this.suspend('the server has changed its role')
     const inDoubt = this.#held?.inDoubt() ?? []
     for (const session of this.sessions.forgetProposed()) this.#gate.drop(session)
     this.#pipeline.commit.forgetSubmitted()
@@ -205,8 +205,10 @@ export class ZooKeeperServer implements Deliveries {
       this.#closeUnknownSessions()
     }
     this.#factory.stopHolding()
-    if (role.name === 'read-only') this.#factory.closeSessions('this server only reads now')
-    if (!this.#takesClients) this.#factory.closeAll('this server leads and serves no clients')
+    if (role.name === 'read-only')
+      this.#factory.closeSessions('this server has entered read-only mode')
+    if (!this.#takesClients)
+      this.#factory.closeAll('this server is the leader and has leaderServes=no')
     this.#held?.end(inDoubt, role.claims)
     this.#gate.revalidateAgain()
     this.endTurn()
@@ -253,7 +255,7 @@ export class ZooKeeperServer implements Deliveries {
     this.#held?.onReplaced()
     this.#pipeline.replaceTree(tree)
     if (tree.lastProcessedZxid < old.lastProcessedZxid) {
-      this.#factory.closeAll('what this server showed last is no part of the history')
+      this.#factory.closeAll('this server has rolled back changes that the client may have seen')
     }
     for (const watcher of tree.adoptWatches(old)) {
       ;(watcher as ServerCnxn).close('its persistent watches missed changes')
@@ -299,7 +301,7 @@ export class ZooKeeperServer implements Deliveries {
         enforceQuota,
         onQuotaExceeded: excess => {
           this.#quotaWarnings.onExceeded(excess)
-          if (excess.isRefused) this.metrics.onQuotaExceeded(topNameOf(excess.path))
+          if (excess.isRefused) this.metrics.onQuotaExceeded(namespaceOfPath(excess.path))
         },
       },
     })
@@ -469,7 +471,7 @@ export class ZooKeeperServer implements Deliveries {
       else this.#pipeline.closeSession(id, this.#time())
     }
     if (keptCount === 0) return
-    const message = 'znodes with a time to live stay for ever: extendedTypesEnabled=true ends them'
+    const message = 'TTL znodes exist but will never expire; set extendedTypesEnabled=true'
     this.#options.runtime.logger.warn({ keptCount }, message)
   }
 
@@ -482,11 +484,11 @@ export class ZooKeeperServer implements Deliveries {
 
   #onConnectRequest(cnxn: ServerCnxn, payload: Buffer): void {
     if (this.#stopped) return
-    if (!this.#takesClients) return cnxn.reject('this server does not serve clients at present')
+    if (!this.#takesClients) return cnxn.reject('this server is not currently serving clients')
     this.metrics.connectionTokenDeficit.add(this.#connectionThrottle.deficit)
     if (!this.#connectionThrottle.admits(this.#kindOf(payload), this.#time().nowMs)) {
       this.metrics.connectionRejectedCount++
-      return cnxn.reject('too many clients connect at once: connection_throttle_tokens is used up')
+      return cnxn.reject('too many clients are connecting at once (connection_throttle_tokens)')
     }
     this.metrics.connectionRequestCount++
     this.#gate.onConnectRequest(cnxn, payload)
@@ -502,7 +504,8 @@ export class ZooKeeperServer implements Deliveries {
 
   #onRequest(cnxn: ServerCnxn, payload: Buffer): void {
     if (this.#stopped || this.role === undefined) return
-    if (payload.length < 8) return cnxn.reject('a frame too short for a request')
+    if (payload.length < 8)
+      return cnxn.reject('the client sent a frame that is too short for a request')
     this.metrics.packetsReceivedCount++
     this.metrics.bytesReceivedCount += payload.length
     const type = payload.readInt32BE(4)

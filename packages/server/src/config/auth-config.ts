@@ -46,7 +46,12 @@ interface AuthDraft {
   readonly report: Report
 }
 
-export function authOf({ values, listed, hasCertificates, report }: AuthDraft): AuthConfig {
+export function buildAuthConfig({
+  values,
+  listed,
+  hasCertificates,
+  report,
+}: AuthDraft): AuthConfig {
   const schemes = new Set(OWN_SCHEMES)
   if (hasCertificates) schemes.add('x509')
   if (!values.digestEnabled) schemes.delete('digest')
@@ -54,7 +59,7 @@ export function authOf({ values, listed, hasCertificates, report }: AuthDraft): 
     if (!key.startsWith('authProvider.') || value === '') continue
     const scheme = PROVIDERS.get(value.toLowerCase())
     if (scheme !== undefined) schemes.add(scheme)
-    else report(line, `${key}=${value}: authentication plug-ins are not offered; remove the line`)
+    else report(line, `${key}=${value}: authentication plug-ins are not supported; remove the line`)
   }
   try {
     new AuthToLocal({ rules: values.authToLocal, defaultRealm: '', isStrict: true })
@@ -71,7 +76,10 @@ export function authOf({ values, listed, hasCertificates, report }: AuthDraft): 
     )
   }
   if (values.enforceAuth && enforcedSchemes.size === 0) {
-    report(0, 'enforce.auth.enabled=true: enforce.auth.schemes must name the schemes, as sasl')
+    report(
+      0,
+      'enforce.auth.enabled=true: enforce.auth.schemes must name at least one scheme, such as sasl',
+    )
   }
   if (values.learnerRequireSasl && !values.quorumSasl) {
     report(0, 'quorum.auth.learnerRequireSasl=true needs quorum.auth.enableSasl=true')

@@ -54,8 +54,8 @@ describe('a standalone server', () => {
     const config = parseZooCfg('dataDir=/data\nclientPort=2181\n', 'zoo.cfg')
     expect(config.clientAddress).toEqual({ host: 'localhost', port: 2181 })
     expect(config.warnings).toEqual([
-      'clients are served on localhost only; clientPortAddress=0.0.0.0 opens it to all,' +
-        ' as ZooKeeper does without that line',
+      'clients are served on localhost only; set clientPortAddress=0.0.0.0 to serve every interface,' +
+        ' as ZooKeeper does by default',
     ])
   })
 
@@ -83,25 +83,25 @@ DigestAuthenticationProvider.digestAlg=CRC32
 datDir=/data
 ssl.clientAuth=none`
   expect(problems(text)).toEqual([
-    'dataDir is missing: name the directory for data',
+    'dataDir is missing: set it to the directory for the data',
     'ssl.keyStore.location is missing: secureClientPort needs it',
     'line 2: tickTime=fast: expected a whole number from 1 to 2147483647',
     'line 3: clientPort=70000: expected a whole number from 0 to 65535',
     'line 4: minSessionTimeout 50000 is above maxSessionTimeout 100',
     'line 7: enforce.auth.enabled=perhaps: expected true or false',
-    'line 8: DigestAuthenticationProvider.digestAlg=CRC32: expected SHA1, SHA-256, SHA-512 or another of this kind',
-    'line 9: datDir: no such key is known, nothing is done with it; is dataDir meant?',
+    'line 8: DigestAuthenticationProvider.digestAlg=CRC32: expected SHA1, SHA-256, SHA-512 or another SHA variant',
+    'line 9: datDir: unknown key, which is ignored; did you mean dataDir?',
   ])
 })
 
 test('quotes around a value and a comment after it are reported, because they are not stripped', () => {
   expect(parse('dataLogDir="/logs"\nServer.3=c:1:2').warnings).toEqual([
-    'dataLogDir: the quotes are read too: write it without them',
-    'Server.3: no such key is known, nothing is done with it; is server.N meant?',
+    'dataLogDir: the quotes are part of the value, so remove them',
+    'Server.3: unknown key, which is ignored; did you mean server.N?',
   ])
   expect(problems(`${MINIMAL}tickTime=2000 # ms`)).toEqual([
     'line 4: tickTime=2000 # ms: expected a whole number from 1 to 2147483647;' +
-      ' what follows # is read too: a comment has a line of its own',
+      ' the text after # is part of the value, so put the comment on its own line',
   ])
 })
 
@@ -147,17 +147,18 @@ describe('an unsupported setting', () => {
       'baton.server.holdM=5',
     ]
     expect(parse(lines.join('\n')).warnings).toEqual([
-      'baton.server.holdM: no such key is known, nothing is done with it;' +
-        ' is baton.server.holdMs meant?',
-      expect.stringMatching(/^admin\.portUnification: the AdminServer speaks HTTP/),
-      expect.stringMatching(/^metricsProvider\.maxQueueSize, metricsProvider\.num\w+: a summary/),
-      expect.stringMatching(/^tcpKeepAlive: settings of ZooKeeper's own threads/),
+      'baton.server.holdM: unknown key, which is ignored;' + ' did you mean baton.server.holdMs?',
+      expect.stringMatching(/^admin\.portUnification: ignored; the AdminServer/),
+      expect.stringMatching(
+        /^metricsProvider\.maxQueueSize, metricsProvider\.num\w+: ignored; the metrics/,
+      ),
+      expect.stringMatching(/^tcpKeepAlive: ignored; these settings tune/),
     ])
   })
 
   test('is refused if ignoring it would weaken security', () => {
     const text = `${MINIMAL}authProvider.1=org.example.OwnProvider`
-    expect(problems(text)).toEqual([expect.stringContaining('plug-ins are not offered; remove')])
+    expect(problems(text)).toEqual([expect.stringContaining('plug-ins are not supported; remove')])
     const door = problems(`${MINIMAL}letAnySaslUserDoX=anyone`)
     expect(door).toEqual([expect.stringMatching(/ACLs.*remove the line/)])
   })
@@ -223,8 +224,8 @@ describe('TLS for clients', () => {
     const text = `${MINIMAL}client.portUnification=true\n${STORE}ssl.ocsp=true\nssl.keystore.type=JKS`
     expect(problems(text)).toEqual([
       'line 7: ssl.ocsp=true: OCSP is not supported; remove the line',
-      'line 8: ssl.keystore.type: no such key is known, nothing is done with it;' +
-        ' is ssl.keyStore.type meant?',
+      'line 8: ssl.keystore.type: unknown key, which is ignored;' +
+        ' did you mean ssl.keyStore.type?',
     ])
   })
 })
@@ -251,7 +252,7 @@ describe('settings from outside zoo.cfg', () => {
     expect(config).toMatchObject({ snapCount: 200, maxCnxns: 7, globalOutstandingMax: 6 })
     expect([config.tickTimeMs, config.warnings]).toEqual([
       3000,
-      [expect.stringContaining('-Dzookeeper.tickTime: ZooKeeper reads tickTime in zoo.cfg alone')],
+      [expect.stringContaining('-Dzookeeper.tickTime: this flag is ignored')],
     ])
   })
 
@@ -292,7 +293,7 @@ describe('settings from outside zoo.cfg', () => {
 })
 
 test.each([
-  ['4lw.commands.whitelist=ruok mntr', '"ruok mntr" is no four-letter word'],
+  ['4lw.commands.whitelist=ruok mntr', '"ruok mntr" is not a four-letter word'],
   ['baton.server.auditLogFile=/audit.log', 'set audit.enable=true'],
   ['DigestAuthenticationProvider.superDigest=hunter2', 'nobody can log in'],
 ])('%s has no effect and causes a warning', (line, text) => {

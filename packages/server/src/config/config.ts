@@ -18,11 +18,11 @@ import {
 } from '@baton/runtime/settings'
 import { ZOOKEEPER_TLS_KEYS } from '@baton/security'
 import { FOUR_LETTER_WORDS } from '../clients/first-bytes.ts'
-import { authOf, isAuthListKey, type AuthConfig } from './auth-config.ts'
+import { buildAuthConfig, isAuthListKey, type AuthConfig } from './auth-config.ts'
 import { ConfigError } from './config-error.ts'
 import { standaloneHosts, type Hosts } from './default-hosts.ts'
 import { isTolerant } from './java-values.ts'
-import { quorumOf, type QuorumConfig } from './quorum-config.ts'
+import { buildQuorumConfig, type QuorumConfig } from './quorum-config.ts'
 import { isServerKey, readServerLines, type ServerLines } from '../core/membership/server-lines.ts'
 import {
   AUTH_KEYS,
@@ -34,8 +34,13 @@ import {
   TLS_KEYS,
 } from './server-settings.ts'
 import type { ConnectionThrottleValues, RequestThrottleValues } from './server-settings.ts'
-import { isTlsSetting, tlsOf, type TlsConfig } from './tls-config.ts'
-import { isOfFileOnly, NOT_OFFERED_KEYS, notOffered, type NotOffered } from './zookeeper-keys.ts'
+import { isTlsSetting, buildTlsConfig, type TlsConfig } from './tls-config.ts'
+import {
+  isFileOnlyKey,
+  UNSUPPORTED_KEYS,
+  findUnsupported,
+  type UnsupportedGroup,
+} from './zookeeper-keys.ts'
 
 export { ConfigError } from './config-error.ts'
 
@@ -90,7 +95,7 @@ const rows = new Map(SERVER_SETTINGS.map(one => [one.key, one]))
 /** The keys that can be suggested for a misspelled key. Key prefixes are not included. */
 const KNOWN_KEYS: ReadonlySet<string> = new Set([
   ...rows.keys(),
-  ...NOT_OFFERED_KEYS,
+  ...UNSUPPORTED_KEYS,
   ...ZOOKEEPER_TLS_KEYS,
   'server.N',
   'group.N',
@@ -102,7 +107,7 @@ const KNOWN_KEYS: ReadonlySet<string> = new Set([
 /** Whether ZooKeeper or Baton knows this key, even if Baton does not support it. */
 export function isKnownKey(key: string): boolean {
   const isNamed = rows.has(key) || isServerKey(key) || isAuthListKey(key) || isTlsSetting(key)
-  return isNamed || notOffered(key) !== undefined
+  return isNamed || findUnsupported(key) !== undefined
 }
 
 /** A key with its value and its origin. */
@@ -133,7 +138,7 @@ interface Draft {
   readonly tlsSettings: Property[]
   readonly warnings: string[]
   /** The unsupported ZooKeeper keys that are set, grouped by their warning. */
-  readonly notOffered: Map<NotOffered, string[]>
+  readonly unsupported: Map<UnsupportedGroup, string[]>
   readonly unknown: Given[]
   readonly problems: Problem[]
 }
@@ -148,7 +153,7 @@ export function parseZooCfg(text: string, file: string, others: OtherSettings = 
     authLists: [],
     tlsSettings: [],
     warnings: [],
-    notOffered: new Map(),
+    unsupported: new Map(),
     unknown: [],
     problems: [],
   }
@@ -176,8 +181,8 @@ function takeFlag(draft: Draft, name: string, value: string): void {
   const key = plainKey(name)
   const from = `JVM flag -D${key === name ? '' : 'zookeeper.'}`
   if (key === name && (isServerKey(key) || !isKnownKey(key))) return
-  if (isOfFileOnly(key)) {
-    const text = `ZooKeeper reads ${key} in zoo.cfg alone, and so it is here`
+  if (isFileOnlyKey(key)) {
+    const text = `this flag is ignored, as in ZooKeeper; set ${key} in zoo.cfg`
     return void draft.warnings.push(`JVM flag -D${name}: ${text}`)
   }
   if (key === name && rows.has(key) && !FLAGS_WITHOUT_PREFIX.test(key)) {
@@ -221,7 +226,7 @@ function read<Rows extends Settings>(
   const source = {
     getTrimmed: (key: string) => texts.get(key),
     problem: (key: string, text: string) =>
-      wrong(given.get(key) ?? { key, value: '', line: 0 }, text),
+      invalidValue(given.get(key) ?? { key, value: '', line: 0 }, text),
   }
   return readSettings(settings, source, error => {
     if (!(error instanceof Problem)) throw error
@@ -246,16 +251,16 @@ function usableText(
     if (fallback === 'refuse') return given.value
     const text = fallback === 'default' ? usual : fallback.text
     const effect = text === undefined ? 'the line is ignored' : `the server uses ${text}`
-    warnings.push(wrong(given, `${error.message}, so ${effect}`).message)
+    warnings.push(invalidValue(given, `${error.message}, so ${effect}`).message)
     return text
   }
-  const hint = surplusIn(given.value)
+  const hint = quotingHint(given.value)
   if (hint !== undefined) warnings.push(`${key}: ${hint}`)
   return given.value
 }
 
-function wrong({ key, value, line, from = '' }: Given, text: string): Problem {
-  const hint = surplusIn(value)
+function invalidValue({ key, value, line, from = '' }: Given, text: string): Problem {
+  const hint = quotingHint(value)
   return new Problem(
     line,
     `${from}${key}=${value}: ${text}${hint === undefined ? '' : `; ${hint}`}`,
@@ -265,29 +270,31 @@ function wrong({ key, value, line, from = '' }: Given, text: string): Problem {
 /**
  * Returns a hint if the value includes quotes or a comment, which properties files do not strip.
  */
-function surplusIn(value = ''): string | undefined {
-  if (/\s#/.test(value)) return 'what follows # is read too: a comment has a line of its own'
-  if (/^(["']).*\1$/.test(value)) return 'the quotes are read too: write it without them'
+function quotingHint(value = ''): string | undefined {
+  if (/\s#/.test(value))
+    return 'the text after # is part of the value, so put the comment on its own line'
+  if (/^(["']).*\1$/.test(value)) return 'the quotes are part of the value, so remove them'
   return undefined
 }
 
 function takeOther(draft: Draft, given: Given): void {
   const { key, value } = given
-  const found = notOffered(key)
+  const found = findUnsupported(key)
   if (found === undefined) draft.unknown.push(given)
-  else if (value === '' || found.idle.includes(value.toLowerCase())) return
-  else if (found.group.effect === 'refuse') draft.problems.push(wrong(given, found.group.text))
-  else draft.notOffered.set(found.group, [...(draft.notOffered.get(found.group) ?? []), key])
+  else if (value === '' || found.silentValues.includes(value.toLowerCase())) return
+  else if (found.group.effect === 'refuse')
+    draft.problems.push(invalidValue(given, found.group.text))
+  else draft.unsupported.set(found.group, [...(draft.unsupported.get(found.group) ?? []), key])
 }
 
 function unknownText({ key, from = '' }: Given): string {
   const near = nearest(key, KNOWN_KEYS)
-  const question = near === undefined ? '' : `; is ${near} meant?`
-  return `${from}${key}: no such key is known, nothing is done with it${question}`
+  const question = near === undefined ? '' : `; did you mean ${near}?`
+  return `${from}${key}: unknown key, which is ignored${question}`
 }
 
 /** Reads all tables of settings. An invalid value is reported and replaced by its default. */
-function valuesOf(draft: Draft) {
+function readAllTables(draft: Draft) {
   const { given, peerFrames } = draft
   return {
     server: read(draft, SERVER_KEYS, given),
@@ -301,21 +308,22 @@ function valuesOf(draft: Draft) {
 }
 
 interface Checked extends Draft {
-  readonly values: ReturnType<typeof valuesOf>
+  readonly values: ReturnType<typeof readAllTables>
 }
 
 function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): ServerConfig {
-  const values = valuesOf(unchecked)
+  const values = readAllTables(unchecked)
   const draft = { ...unchecked, values }
   const { warnings } = draft
   const { dataDir = '', dataLogDir = dataDir, frameBytesMax } = values.server
-  if (dataDir === '') problem(draft, 'dataDir', 'dataDir is missing: name the directory for data')
+  if (dataDir === '')
+    problem(draft, 'dataDir', 'dataDir is missing: set it to the directory for the data')
   const { lines, version } = serverLines(draft, serverList)
   const isSecureOnly = takeSecurePort(draft, lines)
   const report = mayLackFlags
     ? (_: number, text: string) => void warnings.push(text)
     : reporter(draft)
-  const tls = tlsOf({
+  const tls = buildTlsConfig({
     values: values.tls,
     listed: draft.tlsSettings,
     report,
@@ -323,11 +331,11 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
   })
   const quorum = readQuorum(draft, lines, version)
   const clients = clientAddress(draft, lines, quorum)
-  warnOfFrames(draft)
-  warnOfIdleKeys(draft)
+  warnAboutMaxBuffer(draft)
+  warnAboutIneffectiveKeys(draft)
   warnings.push(...draft.unknown.map(unknownText))
-  for (const [{ text }, keys] of draft.notOffered) warnings.push(`${keys.join(', ')}: ${text}`)
-  const adminNeedsTls = [...draft.notOffered.keys()].some(
+  for (const [{ text }, keys] of draft.unsupported) warnings.push(`${keys.join(', ')}: ${text}`)
+  const adminNeedsTls = [...draft.unsupported.keys()].some(
     ({ effect }) => effect === 'disableAdminServer',
   )
   return {
@@ -345,7 +353,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
     fourLetterWords: fourLetterWords(draft),
     adminEnabled: values.server.adminEnabled && !adminNeedsTls,
     adminUrl: values.server.adminUrl.replace(/^(?=[^/])/, '/'),
-    auth: authOf({
+    auth: buildAuthConfig({
       values: values.auth,
       listed: draft.authLists,
       hasCertificates: tls.clients !== undefined,
@@ -365,7 +373,7 @@ function fourLetterWords({ values: { server, quorum }, warnings }: Checked): Rea
   const listed = server.fourLetterWords.split(',').map(word => word.trim())
   for (const word of listed.filter(one => !['', '*', ...FOUR_LETTER_WORDS].includes(one))) {
     warnings.push(
-      `4lw.commands.whitelist: "${word}" is no four-letter word; write them as ruok,mntr`,
+      `4lw.commands.whitelist: "${word}" is not a four-letter word; separate the words with commas`,
     )
   }
   return new Set([...listed, 'srvr', ...(quorum.readOnlyModeEnabled ? ['isro'] : [])])
@@ -376,31 +384,33 @@ function metricsAddress({ values, warnings }: Checked, defaultHost: string): Add
   const name = metricsProvider.split('.').at(-1)
   if (name === 'PrometheusMetricsProvider') return { host: metricsHost, port: metricsPort }
   if (!['', 'DefaultMetricsProvider', 'NullMetricsProvider'].includes(name ?? '')) {
-    warnings.push(`metricsProvider.className: only PrometheusMetricsProvider is offered`)
+    warnings.push(`metricsProvider.className: only PrometheusMetricsProvider is supported`)
   }
   return undefined
 }
 
 /** Warns about settings that cannot have the intended effect. */
-function warnOfIdleKeys({ values: { server }, warnings }: Checked): void {
+function warnAboutIneffectiveKeys({ values: { server }, warnings }: Checked): void {
   if (server.auditLogFile !== '' && !server.auditEnabled) {
-    warnings.push('baton.server.auditLogFile: nothing is written there; set audit.enable=true')
+    warnings.push(
+      'baton.server.auditLogFile: this file is not written unless you set audit.enable=true',
+    )
   }
   if (server.superDigest && !server.superDigest.includes(':')) {
     warnings.push(
-      'DigestAuthenticationProvider.superDigest: nobody can log in with it; expected user:hash,' +
+      'DigestAuthenticationProvider.superDigest: nobody can log in with this value; expected user:hash,' +
         ' with the hash of user:password in Base64',
     )
   }
 }
 
-function warnOfFrames({ values: { server, peers }, warnings }: Checked): void {
-  const ofPeers = peers.frameBytesMax ?? server.frameBytesMax
-  if (ofPeers === server.frameBytesMax) return
+function warnAboutMaxBuffer({ values: { server, peers }, warnings }: Checked): void {
+  const inZooCfg = peers.frameBytesMax ?? server.frameBytesMax
+  if (inZooCfg === server.frameBytesMax) return
   warnings.push(
-    `${FRAMES.key}=${ofPeers}: ZooKeeper does not read it in this file, so requests` +
+    `${FRAMES.key}=${inZooCfg}: ZooKeeper does not read it in this file, so requests` +
       ` of more than ${server.frameBytesMax} bytes are refused. Give every server the flag` +
-      ` -D${FRAMES.key}=${ofPeers}, in SERVER_JVMFLAGS or java.env`,
+      ` -D${FRAMES.key}=${inZooCfg}, in SERVER_JVMFLAGS or java.env`,
   )
 }
 
@@ -420,16 +430,20 @@ function serverLines(
   const { dynamicConfigFile } = draft.values.server
   const own = readServerLines(draft.servers, reporter(draft))
   if (dynamicConfigFile === undefined) return { lines: own, version: 0 }
-  const told = (text: string): void => problem(draft, 'dynamicConfigFile', text)
+  const reportProblem = (text: string): void => problem(draft, 'dynamicConfigFile', text)
   const name = `dynamicConfigFile=${dynamicConfigFile}`
-  if (list === undefined) told(`${name}: the file was not read`)
+  if (list === undefined) reportProblem(`${name}: the file was not read`)
   if (draft.servers.length > 0) {
-    told(`${name}: server.N, group.N and weight.N stand in that file or in this one, not in both`)
+    reportProblem(
+      `${name}: server.N, group.N and weight.N must be in that file or in zoo.cfg, not in both`,
+    )
   }
   const properties = parseProperties(list?.text ?? '')
   for (const { key, line } of properties) {
     if (!isServerKey(key) && key !== 'version') {
-      told(`${list?.file} line ${line}: ${key}: only server.N, group.N and weight.N stand there`)
+      reportProblem(
+        `${list?.file} line ${line}: ${key}: this file may contain only server.N, group.N and weight.N`,
+      )
     }
   }
   const servers = properties.filter(({ key }) => isServerKey(key))
@@ -439,16 +453,16 @@ function serverLines(
     draft.warnings.push(`${name}: this file contains no server.N line, so the server is standalone`)
   } else if (isEmpty) {
     const remedy = 'restore it from another server of the ensemble, or write the lines again'
-    told(`${name}: this file contains no server.N line; ${remedy}`)
+    reportProblem(`${name}: this file contains no server.N line; ${remedy}`)
   }
   const lines = readServerLines(servers, (line, text) =>
-    told(`${list?.file} line ${line}: ${text}`),
+    reportProblem(`${list?.file} line ${line}: ${text}`),
   )
-  return { lines, version: versionOf(dynamicConfigFile) }
+  return { lines, version: versionFromFileName(dynamicConfigFile) }
 }
 
 /** Returns the version in the name of a dynamic file, `zoo.cfg.dynamic.<version in hex>`, or 0. */
-function versionOf(path: string): number {
+function versionFromFileName(path: string): number {
   const hex = /\.([0-9a-f]{1,13})$/i.exec(path)?.[1]
   return hex === undefined ? 0 : Number.parseInt(hex, 16)
 }
@@ -458,7 +472,7 @@ const DEFAULT_HOST = 'localhost'
 
 function readQuorum(draft: Checked, lines: ServerLines, version: number): QuorumConfig | undefined {
   const { values, warnings, given } = draft
-  const quorum = quorumOf({
+  const quorum = buildQuorumConfig({
     lines,
     version,
     values: values.quorum,
@@ -471,7 +485,11 @@ function readQuorum(draft: Checked, lines: ServerLines, version: number): Quorum
   if (quorum === undefined) return undefined
   const { key } = SERVER_KEYS.serverId
   if (given.has(key)) {
-    problem(draft, key, `${key}: an ensemble knows a server by its file myid; remove the line`)
+    problem(
+      draft,
+      key,
+      `${key}: a member of an ensemble reads its id from the file myid; remove the line`,
+    )
   }
   return quorum
 }
@@ -496,14 +514,19 @@ function clientAddress(
   const inLine = only?.clientAddress
   const isMissing = (clientPort ?? inLine) === undefined && !draft.given.has('clientPort')
   if (isMissing && (quorum === undefined || quorum.clientAddresses.size === 0)) {
-    problem(draft, 'clientPort', 'clientPort is missing: name the port for clients, 2181 is usual')
+    problem(
+      draft,
+      'clientPort',
+      'clientPort is missing: set it to the port for clients, usually 2181',
+    )
   }
   const port = clientPort ?? inLine?.port ?? 0
   const isAnyHost = inLine === undefined || lines.anyClientHost.has(only?.sid ?? 0)
   const host =
     clientPortAddress ?? (isAnyHost || clientPort !== undefined ? undefined : inLine.host)
   if (host === undefined && quorum === undefined) {
-    const remedy = 'clientPortAddress=0.0.0.0 opens it to all, as ZooKeeper does without that line'
+    const remedy =
+      'set clientPortAddress=0.0.0.0 to serve every interface, as ZooKeeper does by default'
     draft.warnings.push(`clients are served on ${DEFAULT_HOST} only; ${remedy}`)
   }
   return {

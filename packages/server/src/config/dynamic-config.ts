@@ -32,7 +32,7 @@ export class DynamicConfig {
     const { disk, logger } = this.#runtime
     const { file, dynamicConfigFile } = this.#files
     if (dynamicConfigFile === undefined) return
-    const path = `${stemOf(file, dynamicConfigFile)}.dynamic.${version.toString(16)}`
+    const path = `${dynamicFileStem(file, dynamicConfigFile)}.dynamic.${version.toString(16)}`
     try {
       // Every user who may read zoo.cfg must be able to read the dynamic file too.
       const access = { accessOf: file }
@@ -46,10 +46,10 @@ export class DynamicConfig {
       await replaceFile(disk, await disk.realPath(file), Buffer.from(after, 'latin1'), access)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      const remedy = 'this server knows it from its data directory; a server of ZooKeeper would not'
+      const remedy = 'Baton has it in the data directory, but Apache ZooKeeper would not find it'
       logger.warn(
         { file, path, error: error.message },
-        `the new list of servers cannot be written beside zoo.cfg: ${remedy}`,
+        `the new quorum configuration cannot be written beside zoo.cfg: ${remedy}`,
       )
     }
   }
@@ -59,7 +59,7 @@ export class DynamicConfig {
  * Returns the dynamic file's path without its suffix. The path must not come from a relative path
  * of zoo.cfg, because the next start may use another working directory.
  */
-function stemOf(file: string, dynamicConfigFile: string): string {
+function dynamicFileStem(file: string, dynamicConfigFile: string): string {
   if (file.startsWith('/')) return file
   return `${parentDirectory(dynamicConfigFile)}/${file.replace(/^.*\//, '')}`
 }

@@ -14,7 +14,7 @@ export async function resolveJaas(disk: Disk, config: ServerConfig): Promise<Ser
   const logsInToPeers = auth.quorumSasl && config.quorum !== undefined
   if (jaasFile === '' && !logsInToPeers) return config
   if (jaasFile === '') {
-    const remedy = 'name a JAAS file by -Djava.security.auth.login.config in SERVER_JVMFLAGS'
+    const remedy = 'a JAAS file is needed; set -Djava.security.auth.login.config in SERVER_JVMFLAGS'
     throw new ConfigError(config.file, [`quorum.auth.enableSasl=true: ${remedy}`])
   }
   const bytes = await readFile(disk, jaasFile, FILE_BYTES_MAX)

@@ -23,12 +23,12 @@ export async function resolveQuorum(disk: Disk, config: ServerConfig): Promise<S
   if (quorum === undefined) return config
   const path = `${config.dataDir}/myid`
   const bytes = await readFile(disk, path, MYID_BYTES_MAX)
-  const known = `expected one line with the N of this server's own line server.N of ${config.file}`
+  const known = `it must contain the number N of this server's server.N line in ${config.file}`
   if (bytes === undefined) {
     const isMade = (await disk.stat(config.dataDir)) !== undefined
-    const commands = commandsOf(quorum.verifier, config.dataDir, isMade)
+    const commands = myIdCommands(quorum.verifier, config.dataDir, isMade)
     throw new ConfigError(path, [
-      `the file is missing: ${known}. One of these makes it:`,
+      `the file is missing: ${known}. Create it with one of these commands:`,
       ...commands,
     ])
   }
@@ -51,7 +51,11 @@ function decoded(path: string, bytes: Uint8Array): string {
 /**
  * Returns one shell command per server that creates its `myid`, for the operator to choose from.
  */
-function commandsOf(verifier: QuorumVerifier, dataDir: string, isMade: boolean): readonly string[] {
+function myIdCommands(
+  verifier: QuorumVerifier,
+  dataDir: string,
+  isMade: boolean,
+): readonly string[] {
   const directory = /^[\w./-]+$/.test(dataDir) ? dataDir : `'${dataDir.replaceAll("'", "'\\''")}'`
   const servers = [...verifier.servers.values()].sort((one, other) => one.sid - other.sid)
   return servers.map(({ sid, quorumAddress }) => {
@@ -75,12 +79,14 @@ export function withMyId(config: ServerConfig, myId: number): ServerConfig {
   }
   const kind = own.observer ? 'observer' : 'participant'
   if (quorum.peerType !== undefined && quorum.peerType !== kind) {
-    warnings.push(`peerType=${quorum.peerType}, but server.${myId} is named as ${kind}: it is one`)
+    warnings.push(
+      `peerType=${quorum.peerType}, but server.${myId} is listed as ${kind}; the server line takes precedence`,
+    )
   }
   const clients = ownClientAddress(quorum, own, problems)
   const { host } = clients.clientAddress
   if (!isLoopback(own.quorumAddress.host) && isLoopback(host)) {
-    const remedy = 'without clientPortAddress, its own host is served as well'
+    const remedy = 'remove that address to serve clients on the address of this server too'
     warnings.push(`clients are served on ${host} only; ${remedy}`)
   }
   if (problems.length > 0) throw new ConfigError(config.file, problems)
@@ -103,7 +109,7 @@ export function withMyId(config: ServerConfig, myId: number): ServerConfig {
 
 function unknownServerText({ file, quorum }: ServerConfig, myId: number): string {
   const known = [...(quorum?.verifier.servers.keys() ?? [])].sort((a, b) => a - b).join(', ')
-  const remedy = 'a server that was taken out of the list is not started any more'
+  const remedy = 'do not start a server that was removed from the ensemble'
   return `${file} has no line server.${myId}; it names the servers ${known} (${remedy})`
 }
 
@@ -123,7 +129,8 @@ function ownClientAddress(
     const remedy = `write clientPort=2181, or ";2181" at the end of the line server.${sid}`
     problems.push(`server.${sid} has no port for clients: ${remedy}`)
   }
-  const isOtherHost = isNarrow(clientHost) && isNarrow(inLine?.host) && clientHost !== inLine.host
+  const isOtherHost =
+    isSpecificHost(clientHost) && isSpecificHost(inLine?.host) && clientHost !== inLine.host
   if (inLine !== undefined && ((clientPort ?? port) !== port || isOtherHost)) {
     const own = formatAddress({ host: clientHost ?? '*', port: clientPort ?? inLine.port })
     const line = formatAddress({ host: inLine.host ?? '*', port: inLine.port })
@@ -135,6 +142,6 @@ function ownClientAddress(
 }
 
 /** Whether the host is a specific address, and not the wildcard for every interface. */
-function isNarrow(host: string | undefined): host is string {
+function isSpecificHost(host: string | undefined): host is string {
   return host !== undefined && !isWildcard(host)
 }

@@ -34,7 +34,7 @@ async function saidWith(answers: (readonly string[])[]): Promise<readonly string
 
 test('a member waits until its own host name resolves, and warns once a minute', async () => {
   const never: readonly string[] = []
-  const waiting = 'the own name does not resolve yet: waiting for it'
+  const waiting = 'the host name of this server does not resolve yet; waiting'
   expect(await saidWith([['10.0.0.1']])).toEqual([])
   expect(await saidWith([never, never, ['10.0.0.1']])).toEqual([waiting])
   const minutes = Array.from({ length: 61 }, () => never)
@@ -43,6 +43,8 @@ test('a member waits until its own host name resolves, and warns once a minute',
 
 test('a host name that resolves only to loopback causes a warning', async () => {
   expect(await saidWith([['127.0.1.1']])).toEqual([
-    expect.stringMatching(/^no other host reaches this address: look into \/etc\/hosts/),
+    expect.stringMatching(
+      /^the host name of this server resolves only to loopback, which its peers cannot reach: check \/etc\/hosts/,
+    ),
   ])
 })

@@ -19,19 +19,22 @@ export async function waitForOwnName(
   if (quorum === undefined) return
   const { host } = quorumBindAddresses(quorum).quorum
   const server = `server.${quorum.myId}`
-  let toldMs = -Infinity
+  let warnedAtMs = -Infinity
   for (;;) {
     const found = await network.resolve(host).catch((error: unknown) => {
       if (!(error instanceof NetworkError) || error.code !== 'ENOTFOUND') throw error
     })
     if (found !== undefined) {
       if (isLoopback(host) || !found.every(isLoopback)) return
-      const remedy = 'look into /etc/hosts, or set quorumListenOnAllIPs=true'
-      return logger.warn({ server, host, found }, `no other host reaches this address: ${remedy}`)
+      const remedy = 'check /etc/hosts, or set quorumListenOnAllIPs=true'
+      return logger.warn(
+        { server, host, found },
+        `the host name of this server resolves only to loopback, which its peers cannot reach: ${remedy}`,
+      )
     }
-    if (clock.now() - toldMs >= REMIND_MS) {
-      toldMs = clock.now()
-      logger.warn({ server, host }, 'the own name does not resolve yet: waiting for it')
+    if (clock.now() - warnedAtMs >= REMIND_MS) {
+      warnedAtMs = clock.now()
+      logger.warn({ server, host }, 'the host name of this server does not resolve yet; waiting')
     }
     await sleep(clock, RETRY_MS)
   }

@@ -108,18 +108,18 @@ const OBSERVERS = THREE.map(line => `${line}:observer`)
 
 const REFUSED = [
   [THREE, '', ['initLimit is missing: an ensemble needs it, in ticks', /^syncLimit is missing/]],
-  [OBSERVERS, TICKS, ['every server.N is an observer: name one that votes']],
+  [OBSERVERS, TICKS, ['every server.N is an observer: at least one server must vote']],
   [
     [THREE[0] ?? '', ...OBSERVERS.slice(1)],
     TICKS,
-    [/^one server\.N votes and the others observe: a standalone server has none; /],
+    [/^a single voter runs standalone and cannot have observers; /],
   ],
   [
     ['standaloneEnabled=false'],
     TICKS,
-    ['standaloneEnabled=false asks for an ensemble: name its servers as server.N'],
+    ['standaloneEnabled=false needs an ensemble: add server.N lines'],
   ],
-  [['group.1=1:2'], TICKS, ['group.N and weight.N say nothing without server.N lines']],
+  [['group.1=1:2'], TICKS, ['group.N and weight.N need server.N lines']],
   [
     [...THREE, 'group.1=1:2', 'group.2=2:4'],
     TICKS,
@@ -144,14 +144,18 @@ const REFUSED = [
     'initLimit=long\nsyncLimit=5\n',
     ['line 3: initLimit=long: expected a whole number from 1 to 2147483647'],
   ],
-  [[...THREE, 'baton.server.serverId=3'], TICKS, [/serverId: an ensemble knows a server by/]],
+  [
+    [...THREE, 'baton.server.serverId=3'],
+    TICKS,
+    [/serverId: a member of an ensemble reads its id/],
+  ],
   [[...THREE, 'peerType=boss'], TICKS, [/peerType=boss: expected participant or observer$/]],
   [
     [...THREE, 'sslQuorum=true'],
     TICKS,
     [
       /ssl\.quorum\.keyStore\.location is missing: sslQuorum needs it/,
-      /ssl\.quorum\.trustStore\.location is missing: whoever has a certificate of a public/,
+      /ssl\.quorum\.trustStore\.location is missing: any certificate from a public/,
     ],
   ],
   [
@@ -159,9 +163,9 @@ const REFUSED = [
     TICKS,
     [/^line 8: server\.4: several addresses need multiAddress\.enabled=true/],
   ],
-  [[...THREE, 'observerMasterPort=2191'], TICKS, [/observers learn from the leader alone/]],
-  [[...THREE, 'oraclePath=/o'], TICKS, [/an oracle of two servers is not offered/]],
-  [[...THREE, 'electionAlg=1'], TICKS, [/there is one election, number 3/]],
+  [[...THREE, 'observerMasterPort=2191'], TICKS, [/observers can only connect to the leader/]],
+  [[...THREE, 'oraclePath=/o'], TICKS, [/an oracle for two servers is not supported/]],
+  [[...THREE, 'electionAlg=1'], TICKS, [/only election algorithm 3/]],
 ] as const
 
 test.each(REFUSED)('%s is refused', (lines, ticks, expected) => {
@@ -223,7 +227,7 @@ describe('the server id', () => {
         if (!(error instanceof ConfigError)) throw new Error('nothing was wrong', { cause: error })
         const [reason, ...commands] = error.problems
         expect(reason).toMatch(
-          /^the file is missing: expected one line with the N .*\. One of these makes it:$/,
+          /^the file is missing: it must contain the number N .*\. Create it with one of these commands:$/,
         )
         return commands
       }
@@ -279,7 +283,7 @@ describe('the addresses of this server', () => {
     const own = withMyId(parse(line(';2182'), `clientPortAddress=localhost\n${TICKS}`), 1)
     expect([own.clientAddress.host, own.clientsOnLoopback]).toEqual(['localhost', false])
     expect(own.warnings).toEqual([
-      'clients are served on localhost only; without clientPortAddress, its own host is served as well',
+      'clients are served on localhost only; remove that address to serve clients on the address of this server too',
     ])
   })
 
@@ -299,7 +303,7 @@ describe('the addresses of this server', () => {
         ' or ";2181" at the end of the line server.2',
     ])
     expect(problems(() => parse(THREE, TICKS))).toEqual([
-      'clientPort is missing: name the port for clients, 2181 is usual',
+      'clientPort is missing: set it to the port for clients, usually 2181',
     ])
   })
 
@@ -321,7 +325,7 @@ describe('the addresses of this server', () => {
     expect(own.quorum?.observer).toBe(true)
     expect(own.warnings).toEqual([])
     expect(withMyId(parse([...lines, 'peerType=participant']), 4).warnings).toEqual([
-      'peerType=participant, but server.4 is named as observer: it is one',
+      'peerType=participant, but server.4 is listed as observer; the server line takes precedence',
     ])
   })
 

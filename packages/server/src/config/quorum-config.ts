@@ -44,7 +44,8 @@ export function quorumBindAddresses(
   readonly quorum: Address
   readonly election: Address
 } {
-  if (own === undefined) throw new RangeError(`server.${quorum.myId} is none of the ensemble`)
+  if (own === undefined)
+    throw new RangeError(`server.${quorum.myId} is not a member of the ensemble`)
   const { quorumAddress, electionAddress } = own
   const bind = ({ host, port }: Address): Address => ({ host: bindHost(quorum, host), port })
   return { quorum: bind(quorumAddress), election: bind(electionAddress) }
@@ -56,7 +57,7 @@ export function bindHost({ quorumListenOnAllIPs }: QuorumValues, host: string): 
 }
 
 const SEVERAL_ADDRESSES =
-  'several addresses need multiAddress.enabled=true, on all servers; those of ZooKeeper before 3.6 know only one'
+  'several addresses need multiAddress.enabled=true on all servers; ZooKeeper before 3.6 supports only one'
 
 interface QuorumDraft {
   readonly lines: ServerLines
@@ -72,7 +73,7 @@ interface QuorumDraft {
 }
 
 /** Returns the ensemble's settings, or undefined for a standalone server or after an error. */
-export function quorumOf(draft: QuorumDraft): QuorumConfig | undefined {
+export function buildQuorumConfig(draft: QuorumDraft): QuorumConfig | undefined {
   const { lines, values, given, report, version } = draft
   const all = [...lines.servers.values()]
   const voters = all.filter(server => !server.observer)
@@ -89,9 +90,9 @@ export function quorumOf(draft: QuorumDraft): QuorumConfig | undefined {
     const { line = 0 } = given.get(least) ?? given.get(most) ?? {}
     report(line, `${least} ${min} is above ${most} ${max}`)
   }
-  warnOfCount(draft, voters.length)
+  warnAboutVoterCount(draft, voters.length)
   if (!values.syncEnabled) {
-    draft.warnings.push('syncEnabled=false is ignored: an observer logs as every server does')
+    draft.warnings.push('syncEnabled=false is ignored: observers always write a txn log')
   }
   for (const { sid, otherAddresses } of all) {
     if (otherAddresses === undefined || values.multiAddressEnabled) continue
@@ -114,19 +115,20 @@ export function quorumOf(draft: QuorumDraft): QuorumConfig | undefined {
 }
 
 function isEnsemble({ lines, values, report }: QuorumDraft, voters: number, all: number): boolean {
-  if (voters === 0 && all > 0) report(0, 'every server.N is an observer: name one that votes')
+  if (voters === 0 && all > 0)
+    report(0, 'every server.N is an observer: at least one server must vote')
   else if (voters === 0 && !values.standaloneEnabled) {
-    report(0, 'standaloneEnabled=false asks for an ensemble: name its servers as server.N')
+    report(0, 'standaloneEnabled=false needs an ensemble: add server.N lines')
   } else if (voters === 0 && lines.groups !== undefined) {
-    report(0, 'group.N and weight.N say nothing without server.N lines')
+    report(0, 'group.N and weight.N need server.N lines')
   } else if (voters === 1 && all > 1 && values.standaloneEnabled) {
-    const remedy = 'name two more that vote, or set standaloneEnabled=false'
-    report(0, `one server.N votes and the others observe: a standalone server has none; ${remedy}`)
+    const remedy = 'add two more voters, or set standaloneEnabled=false'
+    report(0, `a single voter runs standalone and cannot have observers; ${remedy}`)
   } else return voters > 1 || (voters === 1 && !values.standaloneEnabled)
   return false
 }
 
-function warnOfCount({ lines, warnings }: QuorumDraft, voters: number): void {
+function warnAboutVoterCount({ lines, warnings }: QuorumDraft, voters: number): void {
   if (lines.groups !== undefined) return
   if (voters <= 2) {
     warnings.push(`${voters} voting servers tolerate no failure; use three or more`)

@@ -36,7 +36,7 @@ const digestAlgorithm: ValueType<string> = {
     if (/^(md5|sha-?(1|224|256|384|512)|sha3-(224|256|384|512))$/.test(name)) {
       return name.replace(/^sha-/, 'sha')
     }
-    throw new RangeError('expected SHA1, SHA-256, SHA-512 or another of this kind')
+    throw new RangeError('expected SHA1, SHA-256, SHA-512 or another SHA variant')
   },
 }
 

@@ -29,7 +29,7 @@ export function isTlsSetting(key: string): boolean {
 }
 
 /** Without a trust store, Node trusts all public certificate authorities, as Java does. */
-const ANYBODY = 'whoever has a certificate of a public authority would be let in; name the store'
+const ANYBODY = 'any certificate from a public authority would be accepted; set a trust store'
 const TRUST_MISSING: Readonly<Record<TlsPeers, string>> = {
   clients: `ssl.trustStore.location is missing: ${ANYBODY}, or set ssl.clientAuth=none`,
   servers: `ssl.quorum.trustStore.location is missing: ${ANYBODY}`,
@@ -43,10 +43,15 @@ interface TlsDraft {
   readonly warn: (text: string) => void
 }
 
-export function tlsOf({ values, listed, report, warn }: TlsDraft): Omit<TlsConfig, 'isSecureOnly'> {
+export function buildTlsConfig({
+  values,
+  listed,
+  report,
+  warn,
+}: TlsDraft): Omit<TlsConfig, 'isSecureOnly'> {
   const { secureClientPort, unifiesClientPort, sslQuorum, unifiesPeerPorts } = values
   const given = new Map(listed.map(({ key, value }) => [key, value]))
-  const settingsOf = (peers: TlsPeers, cause: string): TlsSettings => {
+  const readOptions = (peers: TlsPeers, cause: string): TlsSettings => {
     const { settings, problems, warnings } = readZooKeeperTls(peers, given)
     for (const [key, text] of warnings) warn(`${key}=${given.get(key)}: ${text}`)
     for (const [key, problem] of problems) {
@@ -55,8 +60,8 @@ export function tlsOf({ values, listed, report, warn }: TlsDraft): Omit<TlsConfi
     }
     const location = peers === 'clients' ? 'ssl.keyStore.location' : 'ssl.quorum.keyStore.location'
     if (settings.keyStore === undefined) report(0, `${location} is missing: ${cause} needs it`)
-    const believesAnybody = peers === 'servers' || settings.clientAuth !== 'none'
-    if (settings.trustStore === undefined && believesAnybody) report(0, TRUST_MISSING[peers])
+    const needsTrustStore = peers === 'servers' || settings.clientAuth !== 'none'
+    if (settings.trustStore === undefined && needsTrustStore) report(0, TRUST_MISSING[peers])
     return settings
   }
   const hasClients = secureClientPort >= 0 || unifiesClientPort
@@ -64,8 +69,8 @@ export function tlsOf({ values, listed, report, warn }: TlsDraft): Omit<TlsConfi
   const peerCause = sslQuorum ? 'sslQuorum' : 'portUnification'
   return {
     ...values,
-    clients: hasClients ? settingsOf('clients', clientCause) : undefined,
-    peers: sslQuorum || unifiesPeerPorts ? settingsOf('servers', peerCause) : undefined,
+    clients: hasClients ? readOptions('clients', clientCause) : undefined,
+    peers: sslQuorum || unifiesPeerPorts ? readOptions('servers', peerCause) : undefined,
   }
 }
 

@@ -8,7 +8,7 @@
  */
 import { SERVER_SETTINGS } from './server-settings.ts'
 
-export interface NotOffered {
+export interface UnsupportedGroup {
   /** The message, which says what is not supported and what to do. */
   readonly text: string
   /** What the server does besides showing the text. */
@@ -23,31 +23,31 @@ export interface NotOffered {
 const OFF = ['false', '-1']
 const ANY: readonly string[] = []
 
-function refused(text: string, keys: NotOffered['keys']): NotOffered {
+function refused(text: string, keys: UnsupportedGroup['keys']): UnsupportedGroup {
   return { text, effect: 'refuse', keys }
 }
 
-function warned(text: string, keys: NotOffered['keys']): NotOffered {
+function warned(text: string, keys: UnsupportedGroup['keys']): UnsupportedGroup {
   return { text, effect: 'warn', keys }
 }
 
-function all(words: string): NotOffered['keys'] {
+function all(words: string): UnsupportedGroup['keys'] {
   return Object.fromEntries(words.split(/\s+/).map(key => [key, ANY]))
 }
 
-const NOT_OFFERED: readonly NotOffered[] = [
+const UNSUPPORTED: readonly UnsupportedGroup[] = [
   refused(
-    'whoever logs in by SASL has the rights of its own name alone; give them to names in ACLs, or' +
-      ' to a superUser, and remove the line',
+    'this setting is not supported. Grant the permissions to users in ACLs, or configure a' +
+      ' superUser, and remove the line',
     { letAnySaslUserDoX: ANY },
   ),
-  refused('observers learn from the leader alone; remove the line', {
+  refused('observers can only connect to the leader; remove the line', {
     observerMasterPort: [...OFF, '0'],
   }),
-  refused('an oracle of two servers is not offered; name three servers', { oraclePath: ANY }),
-  refused('there is one election, number 3; remove the line', { electionAlg: ['3'] }),
+  refused('an oracle for two servers is not supported; use three servers', { oraclePath: ANY }),
+  refused('only election algorithm 3 is supported; remove the line', { electionAlg: ['3'] }),
 
-  warned('the audit log goes to the log, or to baton.server.auditLogFile', {
+  warned('ignored; audit events go to the server log, or to baton.server.auditLogFile', {
     'audit.impl.class': ANY,
   }),
   {
@@ -57,43 +57,43 @@ const NOT_OFFERED: readonly NotOffered[] = [
     effect: 'disableAdminServer',
     keys: { 'admin.forceHttps': OFF, 'admin.needClientAuth': OFF },
   },
-  warned('the AdminServer speaks HTTP/1.1 without TLS', {
+  warned('ignored; the AdminServer supports only HTTP/1.1 without TLS', {
     'admin.portUnification': OFF,
     'admin.httpVersion': ['11'],
   }),
-  warned('a summary needs no queue and no threads, nothing is done with it', {
+  warned('ignored; the metrics of Baton need no queue and no threads', {
     'metricsProvider.': ANY,
   }),
-  warned('key stores are always read again when they change', {
+  warned('ignored; key stores are always reloaded when they change', {
     'client.certReload': [...OFF, 'true'],
     sslQuorumReloadCertFiles: [...OFF, 'true'],
   }),
-  warned('handshakes are not counted: maxCnxns is the limit', {
+  warned('ignored; TLS handshakes have no limit of their own, so use maxCnxns', {
     'netty.server.earlyDropSecureConnectionHandshakes': OFF,
     'netty.server.outstandingHandshake.limit': OFF,
   }),
-  warned("tickets are the matter of the system's Kerberos library, nothing is done with it", {
+  warned("ignored; the system's Kerberos library manages the tickets", {
     requireKerberosConfig: OFF,
     ...all('jaasLoginRenew kerberos. kinit server.principal server.realm'),
   }),
-  warned('not offered, nothing is done with it', {
+  warned('ignored, because Baton does not support this feature', {
     ensembleAuthName: ANY,
     'IPAuthenticationProvider.usexforwardedfor': OFF,
   }),
-  warned('znodes with a TTL of release 3.5.3 stay until they are deleted', {
+  warned('ignored; TTL znodes in the format of ZooKeeper 3.5.3 never expire', {
     emulate353TTLNodes: OFF,
   }),
-  warned('requests of connections that are closed are never begun; nothing is done with it', {
+  warned('ignored; throttled requests of closed connections are always dropped', {
     request_throttle_drop_stale: ['true'],
     request_stale_connection_check: ['true'],
     request_stale_latency_check: OFF,
   }),
   warned(
-    'settings of clients, nothing is done with them here',
+    'ignored; these settings apply only to clients',
     all('client.secure clientCnxnSocket disableAutoWatchReset request.timeout sasl.'),
   ),
   warned(
-    "settings of ZooKeeper's own threads, caches and waits, nothing is done with them here",
+    "ignored; these settings tune the threads, caches and timeouts of ZooKeeper's Java code",
     all(`advancedFlowControlEnabled bitHashCacheSize clientTcpKeepAlive closeSessionTxn.enabled
       commitProcessor. connectionMaxTokens connectionTokenFillCount connectionTokenFillTime connectToLearnerMasterLimit electionPortBindRetry
       enableEagerACLCheck flushDelay follower.nodelay follower.skipLearnerRequestToNextProcessor
@@ -111,31 +111,33 @@ const NOT_OFFERED: readonly NotOffered[] = [
 
 /** The entry of one key in the table. */
 export interface Found {
-  readonly group: NotOffered
+  readonly group: UnsupportedGroup
   /** The values, in lower case, that cause no message. */
-  readonly idle: readonly string[]
+  readonly silentValues: readonly string[]
 }
 
 const found = new Map<string, Found>(
-  NOT_OFFERED.flatMap(group =>
-    Object.entries(group.keys).map(([key, idle]) => [key, { group, idle }] as const),
+  UNSUPPORTED.flatMap(group =>
+    Object.entries(group.keys).map(
+      ([key, silentValues]) => [key, { group, silentValues }] as const,
+    ),
   ),
 )
 
 /** The keys of the table, without the prefixes. */
-export const NOT_OFFERED_KEYS: readonly string[] = [...found.keys()].filter(
+export const UNSUPPORTED_KEYS: readonly string[] = [...found.keys()].filter(
   key => !/[._]$/.test(key),
 )
 
 /** Returns the entry of an unsupported key, or undefined if the key is not in the table. */
-export function notOffered(key: string): Found | undefined {
-  return found.get(nameIn(found, key) ?? '')
+export function findUnsupported(key: string): Found | undefined {
+  return found.get(matchKeyOrPrefix(found, key) ?? '')
 }
 
 /** Returns the key if `names` has it, or else the longest prefix of the key that `names` has. */
-function nameIn(names: { has(name: string): boolean }, key: string): string | undefined {
-  const beginnings = [...key.matchAll(/[._]/g)].map(({ index }) => key.slice(0, index + 1))
-  return [key, ...beginnings.reverse()].find(name => names.has(name))
+function matchKeyOrPrefix(names: { has(name: string): boolean }, key: string): string | undefined {
+  const prefixes = [...key.matchAll(/[._]/g)].map(({ index }) => key.slice(0, index + 1))
+  return [key, ...prefixes.reverse()].find(name => names.has(name))
 }
 
 const FILE_ONLY = new Set([
@@ -146,6 +148,6 @@ const FILE_ONLY = new Set([
 ])
 
 /** Whether ZooKeeper reads the key only from zoo.cfg, and ignores `-Dzookeeper.<key>`. */
-export function isOfFileOnly(key: string): boolean {
-  return nameIn(FILE_ONLY, key) !== undefined
+export function isFileOnlyKey(key: string): boolean {
+  return matchKeyOrPrefix(FILE_ONLY, key) !== undefined
 }

@@ -9,8 +9,8 @@ export function ipv4Bytes(text: string): readonly number[] | undefined {
 /** Returns the eight 16-bit groups of an IPv6 address, which may embed an IPv4 address. */
 export function ipv6Groups(text: string): readonly number[] | undefined {
   const [left = '', right, more] = text.split('::')
-  const head = groupsOf(left)
-  const tail = groupsOf(right ?? '')
+  const head = parseGroups(left)
+  const tail = parseGroups(right ?? '')
   const missing = 8 - head.length - tail.length
   if (more !== undefined || (right === undefined ? missing !== 0 : missing < 1)) return undefined
   const all = [...head, ...Array<number>(missing).fill(0), ...tail]
@@ -19,7 +19,7 @@ export function ipv6Groups(text: string): readonly number[] | undefined {
 
 const NO_GROUP = -1
 
-function groupsOf(part: string): readonly number[] {
+function parseGroups(part: string): readonly number[] {
   if (part === '') return []
   return part.split(':').flatMap(group => {
     if (/^[0-9a-f]{1,4}$/i.test(group)) return Number.parseInt(group, 16)

@@ -32,7 +32,7 @@ function openCount(): number {
 
 function bytesIn(directory: string): number {
   let bytes = 0
-  for (const entry of entriesOf(directory)) {
+  for (const entry of listDirectory(directory)) {
     const path = join(directory, entry.name)
     // A purge may delete a file after it was listed.
     bytes += entry.isDirectory()
@@ -42,7 +42,7 @@ function bytesIn(directory: string): number {
   return bytes
 }
 
-function entriesOf(directory: string): Dirent[] {
+function listDirectory(directory: string): Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true })
   } catch {

@@ -35,7 +35,7 @@ export function makeProcessMetrics(): () => readonly Metric[] {
         samples: gc,
       },
       ...threads(),
-      ...ofProcess(),
+      ...processFigures(),
     ]
   }
 }
@@ -74,10 +74,14 @@ function memory(): Metric[] {
   }))
   return [
     gauge('jvm_memory_bytes_used', 'Memory in use', area(heap.used_heap_size, external)),
-    gauge('jvm_memory_bytes_committed', 'Memory taken', area(heap.total_heap_size, external)),
+    gauge(
+      'jvm_memory_bytes_committed',
+      'Memory allocated from the system',
+      area(heap.total_heap_size, external),
+    ),
     // As in Java, -1 means that there is no limit.
     gauge('jvm_memory_bytes_max', 'Memory that may be used', area(heap.heap_size_limit, -1)),
-    gauge('jvm_memory_pool_bytes_used', 'Heap in use, by its spaces', spaces),
+    gauge('jvm_memory_pool_bytes_used', 'Heap in use, by V8 space', spaces),
   ]
 }
 
@@ -99,16 +103,20 @@ function threads(): Metric[] {
   const samples = [...counts].map(([state, value]) => ({ labels: { state }, value }))
   return [
     gauge('jvm_threads_current', 'Threads', [{ value: letters.length }]),
-    gauge('jvm_threads_state', 'Threads, by what they do', samples),
-    gauge('jvm_threads_deadlocked', 'Nothing: no thread waits for a lock', [{ value: 0 }]),
-    gauge('jvm_classes_loaded', 'Nothing: there are no classes of Java', [{ value: 0 }]),
+    gauge('jvm_threads_state', 'Threads, by state', samples),
+    gauge('jvm_threads_deadlocked', 'Always 0: Baton has no threads that can deadlock', [
+      { value: 0 },
+    ]),
+    gauge('jvm_classes_loaded', 'Always 0: Baton loads no Java classes', [{ value: 0 }]),
   ]
 }
 
 /** Returns the state letter of each thread, or an empty list on systems other than Linux. */
 function threadLetters(): string[] {
   try {
-    return readdirSync('/proc/self/task').map(id => statOf(`/proc/self/task/${id}/stat`)[0] ?? '')
+    return readdirSync('/proc/self/task').map(
+      id => readStatFields(`/proc/self/task/${id}/stat`)[0] ?? '',
+    )
   } catch {
     // A thread may exit while it is being read, and only Linux has these files.
     return []
@@ -116,12 +124,12 @@ function threadLetters(): string[] {
 }
 
 /** Returns the fields of a /proc stat file after the program name, which may contain spaces. */
-function statOf(path: string): string[] {
+function readStatFields(path: string): string[] {
   const text = readFileSync(path, 'utf8')
   return text.slice(text.lastIndexOf(')') + 2).split(' ')
 }
 
-function ofProcess(): Metric[] {
+function processFigures(): Metric[] {
   const { user, system } = process.cpuUsage()
   const startedSeconds = Date.now() / 1000 - process.uptime()
   return [
@@ -131,7 +139,9 @@ function ofProcess(): Metric[] {
       type: 'counter',
       samples: [{ value: (user + system) / 1e6 }],
     },
-    gauge('process_start_time_seconds', 'When it started', [{ value: startedSeconds }]),
+    gauge('process_start_time_seconds', 'Start time of the process, in seconds since 1970', [
+      { value: startedSeconds },
+    ]),
     gauge('process_resident_memory_bytes', 'Resident memory', [
       { value: process.memoryUsage.rss() },
     ]),

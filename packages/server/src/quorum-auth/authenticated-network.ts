@@ -71,9 +71,9 @@ export class AuthenticatedNetwork implements Network {
       await logIn(link, login)
       return link.handOn()
     } catch (error) {
-      connection.destroy('no login')
+      connection.destroy('the login failed')
       if (signal?.aborted === true) throw new NetworkError('ABORTED', address, 'no longer wanted')
-      const text = `we could not log in there: ${messageOf(error)}`
+      const text = `could not log in to this peer: ${messageOf(error)}`
       warnings.warn(address, 'login', text)
       await sleep(clock, RETRY_MS)
       throw new NetworkError('EACCES', address, text)
@@ -88,7 +88,9 @@ export class AuthenticatedNetwork implements Network {
     return this.#options.network.listen(address, connection => {
       const [oldest] = this.#unknown
       if (oldest !== undefined && this.#unknown.size >= UNKNOWN_MAX) {
-        oldest.destroy(`did not log in; ${UNKNOWN_MAX} others wait`)
+        oldest.destroy(
+          `the peer has not logged in, and ${UNKNOWN_MAX} connections are waiting to do so`,
+        )
       }
       this.#unknown.add(connection)
       const end = this.#endAfterTime(connection)
@@ -122,11 +124,12 @@ export class AuthenticatedNetwork implements Network {
     const login = auth.accept()
     try {
       if (await this.#wantsLogin(link)) await admit(link, login, user => auth.mayJoin(user))
-      else if (auth.serverRequireSasl) throw new Error('it did not log in, which is a duty here')
+      else if (auth.serverRequireSasl)
+        throw new Error('the peer did not log in, but quorum.auth.serverRequireSasl is set')
       return link.handOn(greeting)
     } catch (error) {
-      warnings.warn(connection.remote, 'login', `is turned away: ${messageOf(error)}`)
-      connection.close('no login')
+      warnings.warn(connection.remote, 'login', `is refused: ${messageOf(error)}`)
+      connection.close('the login failed')
       return undefined
     } finally {
       login.release()

@@ -38,7 +38,7 @@ export async function logIn(link: ReadAhead, login: SaslLogin): Promise<void> {
     token = await login.evaluate(answer.token)
     if (answer.status === STATUS.success && token === undefined) return
   }
-  throw fault('the login did not end on both sides')
+  throw fault('the login did not complete on both sides')
 }
 
 /**
@@ -59,7 +59,7 @@ export async function admit(
         continue
       }
       if (!mayJoin(login.user)) {
-        throw fault(`${login.user} is none of the servers in our server.N lines`)
+        throw fault(`${login.user} does not belong to any host in the server.N lines`)
       }
       send(link, STATUS.success, challenge)
       return login.user
@@ -87,7 +87,8 @@ async function receive(
   const magic = reader.long64()
   const status = reader.int()
   const length = Math.max(reader.int(), 0)
-  if (magic !== MAGIC || length > TOKEN_BYTES_MAX) throw fault('it sent no packet of a login')
+  if (magic !== MAGIC || length > TOKEN_BYTES_MAX)
+    throw fault('the peer sent an invalid login packet')
   if (!(await link.has(length))) throw fault('the connection ended during the login')
   return { status, token: Uint8Array.from(link.take(length)) }
 }

@@ -68,7 +68,7 @@ export class CommitProcessor {
   }
 
   /** Applies the next committed txn, and answers its request and the reads that waited for it. */
-  deliver(header: TxnHeader, txn: Txn, request = this.#requestOf(header, txn)): void {
+  deliver(header: TxnHeader, txn: Txn, request = this.#findRequest(header, txn)): void {
     const queue = request?.queue
     if (queue === undefined) this.#final.apply(header, txn, undefined)
     else {
@@ -81,9 +81,9 @@ export class CommitProcessor {
   }
 
   /** Finds the waiting request that produced a txn, if the txn arrives without its request. */
-  #requestOf(header: TxnHeader, txn: Txn): Request | undefined {
+  #findRequest(header: TxnHeader, txn: Txn): Request | undefined {
     const head = this.#queues.get(header.clientId)?.peek()
-    if (head === undefined || !isOf(head, header)) return undefined
+    if (head === undefined || !matchesTxn(head, header)) return undefined
     head.header = header
     head.txn = txn
     return head
@@ -154,7 +154,7 @@ export class CommitProcessor {
  * Such writes were ordered before the session was confirmed here, so their zxid is at most
  * `afterZxid`. A request that this server ordered itself, as the leader, already has its zxid.
  */
-function isOf(head: Request, header: TxnHeader): boolean {
+function matchesTxn(head: Request, header: TxnHeader): boolean {
   if (head.header !== undefined) return head.header.zxid === header.zxid
   if (head.xid !== header.cxid || header.zxid <= head.afterZxid) return false
   return header.type === OpCode.error || header.type === head.type

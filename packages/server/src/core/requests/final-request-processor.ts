@@ -58,15 +58,16 @@ export class FinalRequestProcessor {
     const reader = bodyReader(payload)
     const { type, rights, catchUp } = operation
     // Missed watch events must be in the output before the reply is begun.
-    const told = catchUp === undefined ? ErrorCode.ok : guarded(() => catchUp(this, cnxn, reader))
+    const catchUpCode =
+      catchUp === undefined ? ErrorCode.ok : guarded(() => catchUp(this, cnxn, reader))
     // The reply to a ping always has the special ping xid, whatever the request had.
     const replyXid = type === OpCode.ping ? Xid.ping : xid
     const writer = cnxn.beginReply(replyXid, this.tree.lastProcessedZxid)
     const bodyAt = writer.offset
     const code =
-      told === ErrorCode.ok
+      catchUpCode === ErrorCode.ok
         ? guarded(() => operation.answer(this, cnxn, reader, writer, rights))
-        : told
+        : catchUpCode
     if (code === ErrorCode.ok) this.#onRead?.(type, payload, writer.offset - bodyAt)
     cnxn.endReply(code)
   }

@@ -109,7 +109,7 @@ const ROWS: readonly Operation[] = [
   read(OpCode.removeWatches, 'REMW', 0, answer.removeWatches),
   read(OpCode.setWatches, 'SETW', 0, answer.nothing, answer.setWatches),
   read(OpCode.setWatches2, 'STW2', 0, answer.nothing, answer.setWatches2),
-  read(OpCode.whoAmI, 'HOMI', 0, answer.whoIsIt),
+  read(OpCode.whoAmI, 'HOMI', 0, answer.listIdentities),
 ]
 
 const operations: Readonly<Record<number, Operation>> = Object.fromEntries(

@@ -62,7 +62,7 @@ export class OutstandingChanges {
     const pending = this.#byPath.get(path)
     if (pending !== undefined) return pending.exists ? pending : undefined
     const node = this.#tree.get(path)
-    return node === undefined ? undefined : recordOf(path, node)
+    return node === undefined ? undefined : toChangeRecord(path, node)
   }
 
   add(zxid: number, record: ChangeRecord): void {
@@ -80,7 +80,10 @@ export class OutstandingChanges {
       const last = this.#queue.popIf(entry => entry.zxid === zxid)
       if (last === undefined) return
       const { record, replaced } = last
-      assert(this.#byPath.get(record.path) === record, 'a rollback meets its own newest record')
+      assert(
+        this.#byPath.get(record.path) === record,
+        'a rollback removes the newest record of a path',
+      )
       if (replaced === undefined) this.#byPath.delete(record.path)
       else this.#byPath.set(record.path, replaced)
       this.#forgetEphemeral(record)
@@ -153,7 +156,7 @@ function isEphemeral(record: ChangeRecord): boolean {
   return record.exists && record.kind === 'ephemeral'
 }
 
-function recordOf(path: string, node: Znode): ChangeRecord {
+function toChangeRecord(path: string, node: Znode): ChangeRecord {
   const { kind } = node
   return {
     path,

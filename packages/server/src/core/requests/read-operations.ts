@@ -151,7 +151,7 @@ function rearm(type: typeof SetWatches | typeof SetWatches2): CatchUp {
 export const setWatches = rearm(SetWatches)
 export const setWatches2 = rearm(SetWatches2)
 
-export const whoIsIt: Answer = (_context, cnxn, _reader, writer) => {
+export const listIdentities: Answer = (_context, cnxn, _reader, writer) => {
   WhoAmIResponse.write(writer, { clientInfo: whoAmI(cnxn.ids) })
   return ErrorCode.ok
 }

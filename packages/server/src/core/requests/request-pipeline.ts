@@ -153,18 +153,20 @@ export class RequestPipeline {
 
   /** Closes the connections with throttled requests when the role ends. Their clients reconnect. */
   closeThrottled(): void {
-    for (const cnxn of this.#throttler?.clear() ?? []) cnxn.close('its request was not begun')
+    for (const cnxn of this.#throttler?.clear() ?? [])
+      cnxn.close('the server lost its role while the request was throttled')
   }
 
   #enqueue(cnxn: ClientCnxn, frame: Frame, verdict?: number): void {
-    this.commit.enqueue(frame.queue, requestOf(cnxn, frame, undefined, verdict))
+    this.commit.enqueue(frame.queue, createRequest(cnxn, frame, undefined, verdict))
   }
 
   #submit(cnxn: SessionCnxn, operation: Operation, frame: Frame): void {
     const { body } = operation
     const record = body === undefined ? undefined : readBody(body, frame.payload)
     const verdict = this.#verdictOn(cnxn, operation, record)
-    if (verdict === undefined) this.#order(frame.queue, requestOf(cnxn, frame, record, undefined))
+    if (verdict === undefined)
+      this.#order(frame.queue, createRequest(cnxn, frame, record, undefined))
     else this.#answerWithCode(cnxn, frame, verdict)
   }
 
@@ -184,7 +186,7 @@ export class RequestPipeline {
   }
 
   #order(queue: SessionQueue, request: Request): void {
-    assert(this.role !== undefined, 'requests come only while somebody orders them')
+    assert(this.role !== undefined, 'requests are submitted only while the server has a role')
     this.commit.submit(this.role, queue, request)
   }
 
@@ -198,7 +200,7 @@ export class RequestPipeline {
   createSession(cnxn: ClientCnxn, timeoutMs: number, time: TurnTime): void {
     const queue = this.commit.queueOf(cnxn.sessionId)
     const frame = { xid: 0, type: OpCode.createSession, payload: NO_PAYLOAD, queue, time }
-    this.#order(queue, requestOf(cnxn, frame, { timeOut: timeoutMs }, undefined))
+    this.#order(queue, createRequest(cnxn, frame, { timeOut: timeoutMs }, undefined))
   }
 
   /** Submits createSession for a local session. Only that session's later requests wait for it. */
@@ -243,7 +245,7 @@ export class RequestPipeline {
 }
 
 /** Creates a `Request`. It lists each field, because a spread would be too slow for every write. */
-function requestOf(
+function createRequest(
   cnxn: ClientCnxn,
   { xid, type, payload, time }: Frame,
   record: unknown,
@@ -278,5 +280,5 @@ function readBody(body: AnyType, payload: Uint8Array): unknown {
 function refuse(cnxn: ClientCnxn, xid: number): void {
   cnxn.beginReply(xid, -1)
   cnxn.endReply(ErrorCode.unimplemented)
-  cnxn.reject('it sent an operation that does not exist')
+  cnxn.reject('the client sent an unknown operation')
 }

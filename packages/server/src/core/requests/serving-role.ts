@@ -49,7 +49,8 @@ export function isOrdering({ name }: ServingRole): boolean {
 export const READ_ONLY_ROLE: ServingRole = {
   name: 'read-only',
   submit: request => assert(false, `operation ${request.type} is refused before it is submitted`),
-  revalidate: () => assert(false, 'a session of the ensemble is refused without a question'),
+  revalidate: () =>
+    assert(false, 'a read-only server refuses global sessions without revalidation'),
 }
 
 /** The callbacks through which a role returns its results. */

@@ -49,7 +49,7 @@ export class AclCache {
   /** Returns the entry with the given number, which must exist. */
   get(id: number): AclEntry {
     const found = id === OPEN_ACL_ID ? this.open : this.#byId.get(id)
-    assert(found !== undefined, 'the ACL of a node is kept')
+    assert(found !== undefined, 'the ACL of every znode is in the cache')
     return found
   }
 

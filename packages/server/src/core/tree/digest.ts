@@ -52,7 +52,7 @@ export class DigestSum {
 }
 
 /** Returns the signed CRC-32 of the znode record at `at`, or 0 for a znode that does not count. */
-export function digestOf(record: Bytes, at: number): number {
+export function computeRecordCrc(record: Bytes, at: number): number {
   const path = at + LENGTH_BYTES
   const data = dataAt(record.view, at)
   if (!isCounted(record.buffer, path, data)) return 0

@@ -39,7 +39,7 @@ export function pathProblem(path: string): string | undefined {
     // Printable ASCII is always allowed, so skip the table.
     if (unit >= 0x20 && unit < 0x7f) continue
     if (REFUSED_UNITS.some(([first, last]) => unit >= first && unit <= last)) {
-      return `holds the refused character U+${unit.toString(16).padStart(4, '0')} at ${i}`
+      return `contains the invalid character U+${unit.toString(16).padStart(4, '0')} at ${i}`
     }
   }
   if (!path.includes('//') && !path.includes('/.')) return undefined

@@ -82,7 +82,7 @@ export class Quotas {
     if (node === undefined) this.#byPath.delete(path)
     else {
       const quota = this.#byPath.get(path) ?? { path, ...this.#count(path) }
-      this.#byPath.set(path, Object.assign(quota, limitsOf(node)))
+      this.#byPath.set(path, Object.assign(quota, parseLimits(node)))
     }
     const lengths = new Set([...this.#byPath.keys()].map(key => key.length))
     this.#lengths = [...lengths].sort((a, b) => a - b)
@@ -128,7 +128,7 @@ function limitedBy(quotaPath: string, end: string): string | undefined {
  * Parses limits such as `count=5,bytes=-1=;byteHardLimit=9;countHardLimit=-1`. A negative or
  * malformed value means no limit.
  */
-function limitsOf(node: Znode): Pick<Quota, 'countLimit' | 'bytesLimit'> {
+function parseLimits(node: Znode): Pick<Quota, 'countLimit' | 'bytesLimit'> {
   const text = Buffer.from(node.data ?? []).toString('utf8')
   const values = new Map(
     text.split(/[,;]+/).map(pair => {

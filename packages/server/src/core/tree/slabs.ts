@@ -42,7 +42,7 @@ export class Slabs {
     if (!isLarge && this.get(this.#open).usedBytes + length > SLAB_BYTES) {
       const full = this.#open
       this.#open = this.#add(SLAB_BYTES)
-      this.#look(full)
+      this.#markIfSparse(full)
     }
     const number = isLarge ? this.#add(length) : this.#open
     const slab = this.get(number)
@@ -51,9 +51,9 @@ export class Slabs {
     return number
   }
 
-  letGo(number: number, length: number): void {
+  free(number: number, length: number): void {
     this.get(number).liveBytes -= length
-    if (number !== this.#open) this.#look(number)
+    if (number !== this.#open) this.#markIfSparse(number)
   }
 
   /**
@@ -74,7 +74,7 @@ export class Slabs {
     return number
   }
 
-  #look(number: number): void {
+  #markIfSparse(number: number): void {
     const slab = this.get(number)
     if (slab.isSparse || 2 * slab.liveBytes >= slab.usedBytes) return
     slab.isSparse = true

@@ -48,14 +48,14 @@ export class TreeWatches {
     parent: Znode,
   ): void {
     if (this.size === 0) return
-    const event = eventOf(type, path, zxid, acl)
-    const told = this.data.trigger(event)
-    if (type === EventType.nodeDeleted) this.child.trigger(event, told)
-    this.child.trigger(eventOf(EventType.nodeChildrenChanged, parentPath, zxid, parent.acl))
+    const event = createEvent(type, path, zxid, acl)
+    const notified = this.data.trigger(event)
+    if (type === EventType.nodeDeleted) this.child.trigger(event, notified)
+    this.child.trigger(createEvent(EventType.nodeChildrenChanged, parentPath, zxid, parent.acl))
   }
 
   fireData(type: EventType, path: string, zxid: number, node: Znode): void {
-    if (this.data.size > 0) this.data.trigger(eventOf(type, path, zxid, node.acl))
+    if (this.data.size > 0) this.data.trigger(createEvent(type, path, zxid, node.acl))
   }
 
   /** Adds a persistent or recursive watch. Returns false for an unknown mode. */
@@ -150,7 +150,7 @@ export class TreeWatches {
   ): void {
     const type = missed(this.#get(path))
     if (type === undefined) manager.add(path, watcher)
-    else watcher.process(eventOf(type, path, NO_ZXID, undefined))
+    else watcher.process(createEvent(type, path, NO_ZXID, undefined))
   }
 }
 
@@ -172,7 +172,7 @@ function dataMissed(
   return node.mzxid > since ? EventType.nodeDataChanged : undefined
 }
 
-function eventOf(
+function createEvent(
   type: EventType,
   path: string,
   zxid: number,

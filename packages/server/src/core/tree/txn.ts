@@ -84,7 +84,7 @@ function writeBody(writer: Writer, txn: Txn): void {
 
 function bodyType(type: number): AnyType {
   const body = wireOperations[type]?.txn
-  if (body === undefined) throw new JuteError(`txn: type ${type} is not a txn's`)
+  if (body === undefined) throw new JuteError(`txn: ${type} is not a valid txn type`)
   return body
 }
 
@@ -110,7 +110,7 @@ function readBody(reader: Reader, type: number): Txn {
       if (!isPart(part.type)) {
         throw new JuteError(`multi txn: ${opCodeName(part.type)} is not allowed in it`)
       }
-      if (part.data === null) throw new JuteError('multi txn: a part without bytes')
+      if (part.data === null) throw new JuteError('multi txn: an operation has no data')
       return readBody(new Reader(part.data), part.type)
     })
     return { type, body: parts }

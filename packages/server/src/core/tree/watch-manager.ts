@@ -103,12 +103,12 @@ export class WatchManager {
    */
   trigger(event: WatchEvent, except?: ReadonlySet<Watcher>): ReadonlySet<Watcher> | undefined {
     if (this.#table.size === 0) return undefined
-    const told = this.#collect(event.path)
-    if (told === undefined) return undefined
-    for (const watcher of told) {
+    const notified = this.#collect(event.path)
+    if (notified === undefined) return undefined
+    for (const watcher of notified) {
       if (except === undefined || !except.has(watcher)) watcher.process(event)
     }
-    return told
+    return notified
   }
 
   /** Yields the path, the watcher and the modes of every watch. */
@@ -119,21 +119,21 @@ export class WatchManager {
   }
 
   #collect(path: string): Set<Watcher> | undefined {
-    const told = new Set<Watcher>()
+    const notified = new Set<Watcher>()
     const watchers = this.#table.get(path)
     for (const [watcher, modes] of watchers ?? NO_WATCHERS) {
-      told.add(watcher)
+      notified.add(watcher)
       // It is safe to delete the current entry of a Map while iterating over it.
       if ((modes & WatchMode.standard) !== 0 && watchers !== undefined) {
         this.#keep(path, watchers, watcher, modes & ~WatchMode.standard)
       }
     }
     if (watchers?.size === 0) this.#table.delete(path)
-    if (this.#recursiveCount > 0) this.#collectRecursive(path, told)
-    return told.size === 0 ? undefined : told
+    if (this.#recursiveCount > 0) this.#collectRecursive(path, notified)
+    return notified.size === 0 ? undefined : notified
   }
 
-  #collectRecursive(path: string, told: Set<Watcher>): void {
+  #collectRecursive(path: string, notified: Set<Watcher>): void {
     for (
       let at = path.lastIndexOf('/');
       at >= 0 && path.length > 1;
@@ -141,7 +141,7 @@ export class WatchManager {
     ) {
       const above = at === 0 ? '/' : path.slice(0, at)
       for (const [watcher, modes] of this.#table.get(above) ?? NO_WATCHERS) {
-        if ((modes & WatchMode.recursive) !== 0) told.add(watcher)
+        if ((modes & WatchMode.recursive) !== 0) notified.add(watcher)
       }
       if (at === 0) return
     }

@@ -48,7 +48,7 @@ export class ZnodeStore {
   }
 
   remove(id: number): void {
-    this.#letGo(this.rows.get(id, Column.slab), this.rows.get(id, Column.offset))
+    this.#free(this.rows.get(id, Column.slab), this.rows.get(id, Column.offset))
     this.rows.giveBack(id)
   }
 
@@ -75,7 +75,7 @@ export class ZnodeStore {
     copy(from, at, data, to, at + moved)
     to.view.setInt32(data + moved, length)
     copy(from, acl, end, to, newAcl + moved)
-    this.#letGo(slab, at)
+    this.#free(slab, at)
   }
 
   /**
@@ -103,8 +103,8 @@ export class ZnodeStore {
     this.rows.set(id, Column.offset, this.#slabs.get(slab).usedBytes - length)
   }
 
-  #letGo(slab: number, at: number): void {
+  #free(slab: number, at: number): void {
     const { view } = this.#slabs.get(slab)
-    this.#slabs.letGo(slab, endOf(view, at) - at)
+    this.#slabs.free(slab, endOf(view, at) - at)
   }
 }

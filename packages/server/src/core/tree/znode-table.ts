@@ -55,13 +55,13 @@ export class ZnodeTable {
   *[Symbol.iterator](): Generator<Znode, void> {
     const { rows } = this.#store
     // Rows are reused, so a parent can have a higher id than its child. It is then yielded early.
-    const told = new Set<number>()
+    const yielded = new Set<number>()
     // Rows added later contain only new znodes, and under load there can be very many of them.
     const { end } = rows
     for (let id = NONE + 1; id < end; id++) {
-      if (told.delete(id)) continue
-      for (let top = this.#top(id, told); top !== id; top = this.#top(id, told)) {
-        told.add(top)
+      if (yielded.delete(id)) continue
+      for (let top = this.#top(id, yielded); top !== id; top = this.#top(id, yielded)) {
+        yielded.add(top)
         yield new Znode(this.#store, top)
       }
       const node = this.at(id)
@@ -70,11 +70,11 @@ export class ZnodeTable {
   }
 
   /** Returns the highest ancestor of `id` that the iteration has not yielded yet, or else `id`. */
-  #top(id: number, told: ReadonlySet<number>): number {
+  #top(id: number, yielded: ReadonlySet<number>): number {
     const { rows } = this.#store
     let top = id
     let above = rows.get(id, Column.parent)
-    for (; above > id && !told.has(above); above = rows.get(above, Column.parent)) top = above
+    for (; above > id && !yielded.has(above); above = rows.get(above, Column.parent)) top = above
     return top
   }
 

@@ -7,7 +7,7 @@
  */
 import type { Writer } from '@baton/jute'
 import type { AclEntry } from './acl-cache.ts'
-import { digestOf } from './digest.ts'
+import { computeRecordCrc } from './digest.ts'
 import { baseName } from './path.ts'
 import { ACL_BYTES, dataAt, getLong, LENGTH_BYTES, LOOPED_BYTES_MAX } from './znode-record.ts'
 import { setLong, STAT_PERSISTED_BYTES, statAt, StatOffset, writeData } from './znode-record.ts'
@@ -201,7 +201,7 @@ export class Znode {
   }
 
   computeDigest(): number {
-    return digestOf(this.#slab, this.#at)
+    return computeRecordCrc(this.#slab, this.#at)
   }
 
   /** Writes the znode's `Stat` for a reply, which takes 68 bytes. */
