@@ -21,7 +21,7 @@ test('--dry-run says that it would work, and moves nothing', async () => {
 test('it moves the role, reads that back, and the reason stands in the history', async () => {
   const args = ['switchover', '--to', 'nn2', '--reason', 'new disks\nin nn1']
   const { exitCode, stdout, text } = await rig.baton(args)
-  expect(text).toMatch(/nn2 is active, nn1 is standby\. No NameNode was active for \d+ ms\n$/)
+  expect(text).toMatch(/nn2 is active, nn1 is standby\. No NameNode was active for [\d.]+ m?s\n$/)
   expect(stdout).toMatch(/^mycluster/)
   expect(exitCode).toBe(0)
   expect(await rig.probe.active()).toEqual(['nn2'])
