@@ -4,7 +4,7 @@ import { openQuorumAuth } from './quorum-auth/quorum-auth.ts'
 import { openNetworks } from './networks.ts'
 import { openAuditLog } from './node/audit-log.ts'
 import { nodeProcessFacts } from './node/node-process-facts.ts'
-import { QuorumServer } from './quorum-server.ts'
+import { EnsembleMember } from './quorum-server.ts'
 import type { RunningServer, ServerOptions } from './server.ts'
 import { startStandalone } from './standalone-server.ts'
 
@@ -71,7 +71,7 @@ async function start(given: ServerOptions, audit: Auditor | undefined): Promise<
   if (config.quorum === undefined) return startStandalone(options)
   const quorumAuth = await openQuorumAuth({ ...runtime, config })
   try {
-    return await QuorumServer.start({ ...options, quorumAuth, quorum: config.quorum })
+    return await EnsembleMember.start({ ...options, quorumAuth, quorum: config.quorum })
   } catch (error) {
     quorumAuth?.close()
     throw error

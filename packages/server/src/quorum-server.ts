@@ -56,7 +56,7 @@ interface Parts extends QuorumOptions {
   readonly founding: FoundingFile
 }
 
-export class QuorumServer {
+export class EnsembleMember {
   readonly #parts: Parts
   /**
    * The recovered state, as long as the last txns of the log are not applied to its tree. This is
@@ -115,7 +115,7 @@ export class QuorumServer {
         changed,
         founding,
       }
-      const server = new QuorumServer({ ...options, ...files }, recovered)
+      const server = new EnsembleMember({ ...options, ...files }, recovered)
       const { metrics } = server.#serving
       metrics.onStarted(runtime.clock.now() - begunMs, recovered.replayedCount)
       await server.#listen(recovered)
