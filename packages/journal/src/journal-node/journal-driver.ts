@@ -47,6 +47,8 @@ interface Waiting {
 const SLOW_SYNC_MS = 1_000
 const REOPEN_INTERVAL_MS = 1_000
 const LOOK_INTERVAL_MS = 1_000
+/** Listing a directory with thousands of segments is too slow for every look. */
+const LOOKS_PER_LISTING = 60
 
 export class JournalDriver {
   readonly #parts: JournalParts
@@ -60,6 +62,7 @@ export class JournalDriver {
   #isReopening = false
   #isClosed = false
   #cancelLook: (() => void) | undefined
+  #lookCount = 0
   /** Written by the restorer; others read `restorationView`. */
   readonly restoration: RestorationProgress
 
@@ -140,7 +143,26 @@ export class JournalDriver {
 
   async #look(): Promise<void> {
     if (this.state.info !== undefined) await this.storage.look()
+    if (++this.#lookCount % LOOKS_PER_LISTING === 0) await this.forgetDeletedSegments()
     if (!this.#isClosed) this.#planLook()
+  }
+
+  /**
+   * Stops offering finalized segments that another program has deleted. Otherwise a JournalNode
+   * that synchronizes from this one would fail on the same missing segment in every round.
+   */
+  async forgetDeletedSegments(): Promise<void> {
+    const { logger } = this.#parts
+    try {
+      const deleted = await this.storage.findDeleted([...this.state.segments])
+      if (deleted.length === 0 || this.#isClosed) return
+      this.#run.step({ kind: 'deleted', segments: new Set(deleted) })
+      const fields = { journal: this.id, count: deleted.length, firstTxid: deleted[0]?.firstTxid }
+      logger.info(fields, 'finalized segments were deleted from the disk and are no longer offered')
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      logger.warn({ error: error.message }, 'the segment files could not be listed')
+    }
   }
 
   #onFailure(): void {

@@ -168,6 +168,11 @@ export type JournalInput =
   | { readonly kind: 'outcome'; readonly outcome: StorageOutcome }
   /** What is missing before the journal can be restored; undefined: it is not being restored. */
   | { readonly kind: 'waits'; readonly why: string | undefined }
+  /**
+   * Another program deleted the files of these segments. They are compared by identity, so that a
+   * segment that was fetched again in the meantime stays.
+   */
+  | { readonly kind: 'deleted'; readonly segments: ReadonlySet<Segment> }
 
 export type JournalEffect =
   | { readonly kind: 'storage'; readonly operation: StorageOperation }

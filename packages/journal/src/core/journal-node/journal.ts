@@ -17,6 +17,7 @@ import type {
   JournalCall,
   JournalEffect,
   JournalInput,
+  Segment,
   StorageOperation,
   StorageOutcome,
   StoredJournal,
@@ -68,9 +69,15 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     const effects = this.#context.effects.begin()
     if (input.kind === 'waits') this.#context.state.waitsFor = input.why
     else if (input.kind === 'call') this.#onCall(input)
+    else if (input.kind === 'deleted') this.#onDeleted(input.segments)
     else this.#onOutcome(input.outcome)
     this.#startNext()
     return effects
+  }
+
+  #onDeleted(deleted: ReadonlySet<Segment>): void {
+    const { state } = this.#context
+    state.segments = state.segments.filter(segment => !deleted.has(segment))
   }
 
   #onCall(input: Waiting): void {

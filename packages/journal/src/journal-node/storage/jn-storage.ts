@@ -10,6 +10,7 @@ import type { Clock, Disk, DiskFile, DiskLock, Logger } from '@baton/runtime'
 import { CommittedTxidFile } from './committed-txid-file.ts'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import type {
+  Segment,
   StorageOperation,
   StorageOutcome,
   StoredJournal,
@@ -22,8 +23,10 @@ import type { SegmentFetch } from '../../edit-log/http-get.ts'
 import {
   COMMITTED_FILE,
   encodeEpoch,
+  finalizedName,
   inProgressName,
   PROMISED_FILE,
+  VERSION_FILE,
   WRITER_FILE,
 } from './jn-files.ts'
 import { formatDirectory, openStaged, restoreDirectory, type StagedSegment } from './jn-format.ts'
@@ -137,6 +140,17 @@ export class JNStorage {
     if (this.#isBusy || this.#failure !== undefined || !(await this.#isMissing())) return
     // What changes the directory as a whole moves it for a moment.
     if (!this.#isBusy && this.#operationCount === before) this.#lose()
+  }
+
+  /** Returns the finalized segments among `segments` whose files no longer exist. */
+  async findDeleted(segments: readonly Segment[]): Promise<readonly Segment[]> {
+    const names = new Set(await this.#directory.names(this.#directory.current))
+    // An upgrade or a format is replacing the whole directory.
+    if (!names.has(VERSION_FILE)) return []
+    return segments.filter(
+      ({ firstTxid, lastTxid = firstTxid, isInProgress }) =>
+        !isInProgress && !names.has(finalizedName(firstTxid, lastTxid)),
+    )
   }
 
   /** Once, after `open`. Where it rejects, the storage is closed. */

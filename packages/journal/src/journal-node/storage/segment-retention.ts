@@ -1,6 +1,6 @@
 /** Purges and discards segments, and takes over those that the syncer fetched. */
 import { INVALID_TXID } from '@baton/hadoop'
-import { DiskError } from '@baton/runtime'
+import { DiskError, unlessMissing } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
 import { describeDiskError, DiskDoubt } from './disk-doubt.ts'
 import {
@@ -70,7 +70,8 @@ async function purgeDecisions(
 /** False: it could not be removed. That costs room and does no other harm. */
 async function removeOld(directory: JournalDirectory, path: string): Promise<boolean> {
   try {
-    await directory.remove(path)
+    // Another program may have deleted the file since it was listed.
+    await directory.remove(path).catch(unlessMissing)
     return true
   } catch (error) {
     if (!(error instanceof DiskError) || error instanceof DiskDoubt) throw error

@@ -5,7 +5,7 @@ import { Configuration, IpcClient, QJournalProtocol } from '@baton/hadoop'
 import { silentLogger } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { createNodeRuntime, nodeHttp } from '@baton/runtime/node'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '../../index.ts'
 import { JournalNodeSyncer } from './journal-node-syncer.ts'
 import { NAMESPACE, startOp } from '../../../test/journal-world.ts'
@@ -128,4 +128,40 @@ test('what was missed is fetched as it is, up to what is known here to be commit
     const [one, two] = ['whole', 'behind'].map(node => contentOf(node, name))
     expect(two?.equals(one ?? Buffer.alloc(0)), name).toBe(true)
   }
+})
+
+test('a segment that was deleted on the other JournalNode does not block later segments', async () => {
+  const [source, target] = [await start('source'), await start('target')]
+  onTestFinished(async () => void (await Promise.all([source.stop(), target.stop()])))
+  for (const [node, txids] of [
+    [source, [1, 2, 3]],
+    [target, [4]],
+  ]) {
+    const writer = await writerTo(node.rpcAddress)
+    for (const txid of txids) await write(writer, txid)
+    writer.close()
+  }
+  const reqInfo = {
+    journalId: { identifier: JOURNAL },
+    epoch: 1,
+    ipcSerialNumber: 100,
+    committedTxId: 4,
+  }
+  const { heartbeat } = QJournalProtocol
+  await client.call(target.rpcAddress, heartbeat, { reqInfo }, { rpcTimeoutMs: 60_000 })
+  rmSync(join(root, 'source', JOURNAL, 'current', fileOf(1)))
+  const syncer = new JournalNodeSyncer({
+    clock: runtime.clock,
+    logger: silentLogger,
+    journal: await target.journal(JOURNAL, undefined),
+    client,
+    intervalMs: 10,
+    config: { isRestored: true, majorityWaitMsMax: 0 },
+    peers: { journalId: JOURNAL, nameServiceId: undefined, all: [] },
+    others: [source.rpcAddress],
+    fetch: httpFetch(runtime),
+  })
+  syncer.start()
+  onTestFinished(() => syncer.stop())
+  await expect.poll(() => segmentsOf('target'), { timeout: 20_000 }).toEqual([2, 3, 4].map(fileOf))
 })

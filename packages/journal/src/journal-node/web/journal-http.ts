@@ -9,6 +9,7 @@ import { HEADER_BYTES } from '../../core/edit-log/edit-log-ops.ts'
 import { parseEditsName } from '../storage/jn-files.ts'
 import { jmxText } from './jmx-text.ts'
 import { journalBeans } from './journal-beans.ts'
+import { segmentAt } from '../../core/journal-node/journal-state.ts'
 import type { JournalDriver } from '../journal-driver.ts'
 import type { JournalNodeView } from './journal-node-view.ts'
 import { escaped, journalPage } from './journal-page.ts'
@@ -126,6 +127,8 @@ async function segmentAnswer(
   isFinalized: boolean,
 ): Promise<HttpAnswer> {
   const found = await journal.storage.openSegment(txid)
+  const isOffered = (): boolean => segmentAt(journal.state, txid)?.isInProgress === false
+  if (found === undefined && isOffered()) await journal.forgetDeletedSegments()
   const isWanted = !isFinalized || parseEditsName(found?.name ?? '')?.kind === 'finalized'
   if (!isWanted) await found?.file.close()
   if (found === undefined || !isWanted) {
