@@ -6,6 +6,7 @@
  *   crash 1 2 3                 power fails on these; slow 1 300ms: each sync of the disk
  *   list 1 2 3 [observers 4 5]  the servers in the zoo.cfg of those that start from now on
  *   initialize 1                puts the file in which an operator vouches for an empty disk
+ *   cleanup 1 keeping 2         deletes all but the newest 2 txn logs and snapshots of server 1
  *   resume 1 reading first      what has come before its timers
  *   start 3 as 2                with another server's id
  *   start 1 alone               as a standalone server
@@ -67,6 +68,7 @@ export function openEnsemble() {
       here().process(sid).resume()
     },
     wipe: ([sid]) => here().wipe(Number(sid)),
+    cleanup: ([sid, , count]) => here().cleanUp(Number(sid), Number(count)),
     tear: ([sid]) => here().tear(sid),
     epoch: ([sid, name, text]) =>
       here().putEpoch(Number(sid), name, text === 'missing' ? undefined : text),

@@ -202,6 +202,17 @@ export class EnsembleScenarioWorld {
     this.#checker.forget(sid)
   }
 
+  /** Deletes old txn logs and snapshots as a cron job does, while the server runs. */
+  cleanUp(sid, keptCount) {
+    const host = this.host(sid)
+    const zxid = path => Number.parseInt(path.split('.').at(-1), 16)
+    for (const kind of ['log', 'snapshot']) {
+      const paths = host.disk.paths().filter(path => path.startsWith(`${DIRECTORY}/${kind}.`))
+      const old = paths.sort((a, b) => zxid(b) - zxid(a)).slice(keptCount)
+      for (const path of old) host.disk.remove(path, path, host)
+    }
+  }
+
   /** The last record of the log as an interrupted write may leave it: its end is zeros. */
   tear(sid) {
     const { disk } = this.host(sid)

@@ -1,4 +1,5 @@
 /** The txns of logs one by one, and what is wrong in between. */
+import { unlessMissing } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { decodeTxn, formatZxid, logRecords, mayFollow } from '@baton/server'
 
@@ -22,7 +23,7 @@ export async function* txnsOf(
   let lastZxid: number | undefined
   for (const path of paths) {
     let before = lastZxid
-    for await (const record of logRecords(disk, path)) {
+    for await (const record of recordsUnlessDeleted(disk, path, onBad)) {
       const { offset } = record
       if (record.kind === 'txn') {
         const { bytes } = record
@@ -38,6 +39,20 @@ export async function* txnsOf(
         : `no record can be read up to offset ${record.end}: the file is damaged`
       onBad({ text: `${path}, offset ${offset}: ${what}`, isDamage: !record.isLast })
     }
+  }
+}
+
+/** A cleanup job may delete an old log after it was listed. */
+async function* recordsUnlessDeleted(
+  disk: Disk,
+  path: string,
+  onBad: (bad: BadPart) => void,
+): ReturnType<typeof logRecords> {
+  try {
+    yield* logRecords(disk, path)
+  } catch (error) {
+    unlessMissing(error)
+    onBad({ text: `${path} was deleted before it could be read`, isDamage: false })
   }
 }
 

@@ -54,6 +54,15 @@ export function dataDirectories(options: {
   }
 }
 
+/**
+ * Returns the path of the missing file if that caused `error`. Other programs, such as
+ * `zkCleanup.sh`, may delete a log or a snapshot at any moment after it was listed.
+ */
+export function missingPath(error: unknown): string | undefined {
+  if (error instanceof DiskError && error.code === 'ENOENT') return error.path
+  return error instanceof Error ? missingPath(error.cause) : undefined
+}
+
 /** Whether no txn can lie between the two. Of different epochs nothing can be said, so: yes. */
 export function mayFollow(zxid: number, next: number): boolean {
   return next <= zxid + 1 || epochOf(next) !== epochOf(zxid)

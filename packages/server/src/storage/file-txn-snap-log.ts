@@ -9,6 +9,10 @@
  * What recovery refuses, since going on would forget acknowledged writes: a log without any
  * snapshot (unless told to trust it), no loadable snapshot among several, damage in the middle of
  * the log, and a log that does not begin where the snapshot ends.
+ *
+ * Other programs may delete logs and snapshots at any moment (`zkCleanup.sh`, `find -mtime`). A
+ * reader that misses a log removes it from the index, so the learner gets a snapshot instead. If
+ * the remaining files are not enough for a restart, `checkFiles` makes a new snapshot due.
  */
 import type { TxnHeader } from '@baton/jute'
 import { assert } from '@baton/runtime'
@@ -17,7 +21,7 @@ import type { Txn } from '../core/tree/txn.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import type { LogPlace } from '../core/zab/learner-sync.ts'
 import { isRestoredOver } from './backup.ts'
-import { dataDirectories, findDataFiles, listDataFiles, sizeOf } from './data-files.ts'
+import { dataDirectories, findDataFiles, listDataFiles, missingPath, sizeOf } from './data-files.ts'
 import type { DataDirectories } from './data-files.ts'
 import { receiveAside, writeSnapshot } from './file-snap.ts'
 import type { ReceiveSnapshot, SnapshotInfo } from './file-snap.ts'
@@ -65,6 +69,8 @@ export class FileTxnSnapLog {
   #snapshotCount = 0
   #purging: Promise<readonly string[]> | undefined
   #rewriting = false
+  /** The files on disk are not enough to recover the tree. The next snapshot ends this. */
+  #lacksFiles = false
 
   /** Use `open`. */
   private constructor(
@@ -184,20 +190,57 @@ export class FileTxnSnapLog {
   /** Where `zxid` stands in the logged history; undefined where the log begins later. */
   async locate(zxid: number): Promise<LogPlace | undefined> {
     if (zxid > this.syncedZxid) await this.sync()
-    return locateInLog(this.#runtime.disk, this.#index, zxid)
+    try {
+      return await locateInLog(this.#runtime.disk, this.#index, zxid)
+    } catch (error) {
+      if (!this.#forgetMissingLog(error)) throw error
+      return undefined
+    }
+  }
+
+  /** If a deleted log caused `error`, removes that log from the index and returns true. */
+  #forgetMissingLog(error: unknown): boolean {
+    const path = missingPath(error)
+    if (path !== undefined) this.#index.forget([path])
+    return path !== undefined
+  }
+
+  /**
+   * Looks for files that another program has deleted. Resolves to false, and makes a snapshot due,
+   * if a restart would lose txns. This happens on a quiet server, where a cleanup by age also
+   * deletes the newest snapshot and the open log.
+   */
+  async checkFiles(): Promise<boolean> {
+    if (this.#blank || this.#rewriting || this.isSnapshotting) return true
+    const index = this.#index
+    const { paths } = index
+    const snapshotCount = this.#snapshotCount
+    const { snapshots, logs } = await findDataFiles(this.#runtime.disk, this.#directories)
+    const isOutdated = index !== this.#index || snapshotCount !== this.#snapshotCount
+    if (this.#rewriting || isOutdated) return true
+    const present = new Set(logs.map(({ path }) => path))
+    index.forget(paths.filter(path => !present.has(path)))
+    this.#lacksFiles = (snapshots.at(-1)?.zxid ?? -1) < index.baseZxid
+    return !this.#lacksFiles
   }
 
   /**
    * Gives the txns of a range in order, as PROPOSAL carries them, each after the promise for the
    * one before; the views stay as they are. Others are served every 256 KiB. Appends go on
-   * meanwhile. Rejects with `PersistenceError` where the log does not have them all.
+   * meanwhile. Rejects with `PersistenceError` where the log does not have them all, and with
+   * `DiskError` if a file was deleted. After that, `locate` no longer offers the range.
    */
   async readTxns(
     range: TxnRange,
     onTxn: (zxid: number, bytes: Buffer) => void | Promise<void>,
   ): Promise<void> {
     if (range.toInclusive > this.syncedZxid) await this.sync()
-    await readTxnRange(this.#runtime.disk, this.#index, range, onTxn)
+    try {
+      await readTxnRange(this.#runtime.disk, this.#index, range, onTxn)
+    } catch (error) {
+      this.#forgetMissingLog(error)
+      throw error
+    }
   }
 
   /** Whoever writes one has the digest of the tree for itself. */
@@ -212,7 +255,7 @@ export class FileTxnSnapLog {
   /** False while one is being written. */
   get snapshotDue(): boolean {
     if (this.#snapshotting !== undefined || this.#rewriting) return false
-    if (this.#txnCount > this.#dueAtCount) return true
+    if (this.#lacksFiles || this.#txnCount > this.#dueAtCount) return true
     return this.#dueAtBytes > 0 && this.#logBytes > this.#dueAtBytes
   }
 
@@ -242,6 +285,7 @@ export class FileTxnSnapLog {
     sessions: ReadonlyMap<bigint, number>,
   ): Promise<SnapshotInfo> {
     this.#log.roll()
+    this.#lacksFiles = false
     this.#txnCount = 0
     this.#logBytes = 0
     this.#sampleThresholds()
@@ -370,7 +414,7 @@ export class FileTxnSnapLog {
     assert(retainCount >= 1, 'at least one snapshot is kept')
     if (this.#rewriting || this.#purging !== undefined) return []
     this.#purging = removeSurplus(this.#runtime.disk, this.#directories, retainCount, logs =>
-      this.#index.forget(logs),
+      this.#index.forget(logs.map(({ path }) => path)),
     )
     try {
       return await this.#purging

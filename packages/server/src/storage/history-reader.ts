@@ -11,7 +11,7 @@ import { messageOf, silentLogger } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
-import { findDataFiles, logsAfter, mayFollow } from './data-files.ts'
+import { findDataFiles, logsAfter, mayFollow, missingPath } from './data-files.ts'
 import type { DataDirectories, DataFile } from './data-files.ts'
 import { PersistenceError } from './persistence-error.ts'
 import { Replay } from './replay.ts'
@@ -46,11 +46,30 @@ export interface HistoryState {
  */
 export const TREE = { extendedTypes: true }
 
-/** Rejects with `PersistenceError` where the state at that point is not in the files. */
+const ATTEMPTS_MAX = 5
+
+/**
+ * Reads the state at `until`, or the newest state. Rejects with `PersistenceError` if that state is
+ * not in the files. If a file is deleted meanwhile, it starts again with the remaining files.
+ */
 export async function readHistory(
   disk: Disk,
   directories: DataDirectories,
   until?: HistoryPoint,
+): Promise<HistoryState> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await readListedFiles(disk, directories, until)
+    } catch (error) {
+      if (missingPath(error) === undefined || attempt === ATTEMPTS_MAX) throw error
+    }
+  }
+}
+
+async function readListedFiles(
+  disk: Disk,
+  directories: DataDirectories,
+  until: HistoryPoint | undefined,
 ): Promise<HistoryState> {
   const { snapshots, logs } = await findDataFiles(disk, directories)
   if (snapshots.length === 0) {
@@ -120,6 +139,7 @@ async function newestBefore(
       const { endZxid, tree } = snapshot
       if ((endZxid ?? newestZxidIn(tree)) <= zxid) return { snapshot, file }
     } catch (error) {
+      if (missingPath(error) !== undefined) throw error
       problems.push(messageOf(error))
     }
   }

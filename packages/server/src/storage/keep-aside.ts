@@ -7,7 +7,7 @@
  * Whoever moves these `version-2` back has the server as it was. They are the same files under more
  * names, so that this takes neither time nor room.
  */
-import { DiskError, withFile } from '@baton/runtime'
+import { DiskError, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { ASIDE_PREFIX, makeDurableDirectory, VERSION_DIRECTORY } from './data-files.ts'
 
@@ -36,7 +36,8 @@ export async function keepAside(
       if (file.startsWith(ASIDE_PREFIX) || UNFINISHED.test(file)) continue
       const path = `${from}/${file}`
       if (!(await isLinked(disk, path, `${to}/${file}`))) {
-        await copy(disk, path, `${to}/${file}`)
+        // Another program may have deleted the file since it was listed.
+        await copy(disk, path, `${to}/${file}`).catch(unlessMissing)
       }
     }
     await disk.syncDirectory(to)

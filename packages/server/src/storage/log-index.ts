@@ -8,7 +8,6 @@
  * when they take over the leader's snapshot.
  */
 import { assert } from '@baton/runtime'
-import type { DataFile } from './data-files.ts'
 import type { WrittenGroup } from './file-txn-log.ts'
 
 /** A record that begins at `offset` of its file. */
@@ -113,13 +112,23 @@ export class LogIndex {
     last.marks.splice(last.marks.findLastIndex(({ offset }) => offset < cut.offset) + 1)
   }
 
-  /** These files are gone; what is left begins later. */
-  forget(logs: readonly DataFile[]): void {
-    const paths = new Set(logs.map(({ path }) => path))
-    const gone = this.#extents.filter(({ path }) => paths.has(path))
-    this.#extents = this.#extents.filter(({ path }) => !paths.has(path))
-    const reach = this.#extents[0]?.firstZxid ?? gone.at(-1)?.lastZxid
-    if (gone.length > 0 && reach !== undefined) this.#baseZxid = Math.max(this.#baseZxid, reach)
+  /** The indexed files, oldest first. */
+  get paths(): readonly string[] {
+    return this.#extents.map(({ path }) => path)
+  }
+
+  /**
+   * Records that these files were deleted. The usable log then begins after the newest of them,
+   * because older files are followed by a gap. The last file keeps its entry in any case, since
+   * the server may still be appending to it.
+   */
+  forget(paths: readonly string[]): void {
+    const deleted = new Set(paths)
+    const at = this.#extents.findLastIndex(({ path }) => deleted.has(path))
+    const newest = this.#extents[at]
+    if (newest === undefined) return
+    this.#baseZxid = Math.max(this.#baseZxid, newest.lastZxid)
+    this.#extents = this.#extents.slice(Math.min(at + 1, this.#extents.length - 1))
   }
 }
 

@@ -13,10 +13,10 @@
  * With the leader's snapshot all older files go, logs and snapshots: what they hold is another
  * history, and a later start that fell back to it would replay new txns over it.
  */
-import { readFile, removeIfThere, replaceFile, withFile } from '@baton/runtime'
+import { readFile, removeIfThere, replaceFile, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { isEpochStart } from '../core/tree/zxid.ts'
-import { findDataFiles, snapshotName } from './data-files.ts'
+import { findDataFiles, logsAfter, mayFollow, snapshotName } from './data-files.ts'
 import type { DataDirectories, DataFile } from './data-files.ts'
 import { asidePath } from './file-snap.ts'
 import { RECORD_HEAD_BYTES, LOG_HEADER_BYTES } from './file-txn-log.ts'
@@ -81,12 +81,15 @@ export async function obstacleToTruncation(
   const { snapshots, logs } = await findDataFiles(disk, directories)
   let base: number | undefined
   for (const snapshot of snapshots) {
-    if (snapshot.zxid <= zxid && (await looksComplete(disk, snapshot))) base = snapshot.zxid
+    if (snapshot.zxid > zxid) break
+    if (await looksComplete(disk, snapshot).catch(unlessMissing)) base = snapshot.zxid
   }
   if (base === undefined) return 'no snapshot is as old'
   if (base === zxid || isEpochStart(zxid)) return undefined
+  const [first] = logsAfter(logs, base)
+  if (first !== undefined && !mayFollow(base, first.zxid)) return 'an older log was deleted'
   const log = logs.findLast(candidate => candidate.zxid <= zxid)
-  const cut = log === undefined ? undefined : await findCut(disk, log, zxid)
+  const cut = log && (await findCut(disk, log, zxid).catch(unlessMissing))
   return cut?.lastZxid === zxid ? undefined : 'the log does not have it'
 }
 
@@ -117,7 +120,7 @@ async function cutBack(
   await removeLatestFirst(disk, directories.snapshots, snapshots.filter(isLater))
   await removeLatestFirst(disk, directories.logs, logs.filter(isLater))
   const log = logs.findLast(file => file.zxid <= zxid)
-  return log === undefined ? undefined : cutFile(disk, log, zxid)
+  return log && cutFile(disk, log, zxid).catch(unlessMissing)
 }
 
 async function cutFile(disk: Disk, log: DataFile, zxid: number): Promise<LogCut | undefined> {

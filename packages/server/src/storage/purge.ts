@@ -1,4 +1,5 @@
 /** Which snapshots and logs nobody needs any more (ZooKeeper 3.9 `PurgeTxnLog`). */
+import { removeIfThere, unlessMissing } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { listDataFiles, logsAfter } from './data-files.ts'
 import type { DataDirectories, DataFile } from './data-files.ts'
@@ -19,7 +20,7 @@ export async function removeSurplus(
   let kept = 0
   for (const snapshot of snapshots.toReversed()) {
     if (kept === retainCount) break
-    if (!(await looksComplete(disk, snapshot))) continue
+    if (!(await looksComplete(disk, snapshot).catch(unlessMissing))) continue
     kept++
     oldest = snapshot.zxid
   }
@@ -29,6 +30,6 @@ export async function removeSurplus(
   const surplusLogs = logs.filter(log => !needed.has(log))
   const surplus = [...snapshots.filter(({ zxid }) => zxid < oldest), ...surplusLogs]
   onLogsGo(surplusLogs)
-  for (const { path } of surplus) await disk.remove(path)
+  for (const { path } of surplus) await removeIfThere(disk, path)
   return surplus.map(({ path }) => path)
 }

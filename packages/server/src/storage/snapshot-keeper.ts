@@ -3,6 +3,7 @@
  * `DatadirCleanupManager`). A snapshot that fails does no harm: the log holds everything, and the
  * next one that is due tries again.
  */
+import { DiskError } from '@baton/runtime'
 import type { Cancel } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { SnapshotInfo } from './file-snap.ts'
@@ -19,6 +20,10 @@ export interface SnapshotKeeperOptions {
 
 const SNAP_RETAIN_MIN = 3
 const HOUR_MS = 3_600_000
+const CHECK_FILES_INTERVAL_MS = 60_000
+const FILES_DELETED =
+  'another program deleted a snapshot or txn log that a restart needs, so a new snapshot is ' +
+  'written. Do not delete these files by age; set autopurge.purgeInterval instead'
 
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions
@@ -26,6 +31,7 @@ export class SnapshotKeeper {
   #snapshot: Promise<void> | undefined
   #purging: Promise<void> | undefined
   #cancelPurge: Cancel = () => {}
+  #cancelCheck: Cancel = () => {}
   #stopped = false
 
   constructor(options: SnapshotKeeperOptions) {
@@ -35,6 +41,7 @@ export class SnapshotKeeper {
   /** The first purge comes at once: a server may be restarted each day. */
   start(): void {
     const { config, runtime } = this.#options
+    this.#cancelCheck = runtime.clock.every(CHECK_FILES_INTERVAL_MS, () => void this.#checkFiles())
     if (config.purgeIntervalHours <= 0) return
     const purge = (): void => {
       this.#purging ??= this.#purge().finally(() => (this.#purging = undefined))
@@ -46,6 +53,7 @@ export class SnapshotKeeper {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#cancelPurge()
+    this.#cancelCheck()
     await this.#snapshot
     await this.#purging
   }
@@ -80,6 +88,19 @@ export class SnapshotKeeper {
       done()
     }, done)
     return written
+  }
+
+  async #checkFiles(): Promise<void> {
+    const { store, serving, config, runtime } = this.#options
+    try {
+      if ((await store.checkFiles()) || this.#stopped) return
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      return runtime.logger.error({ error: error.message }, 'the data files could not be listed')
+    }
+    runtime.logger.warn({ dataDir: config.dataDir }, FILES_DELETED)
+    // A snapshot that is due starts at the end of a turn, and an idle server has no turns.
+    serving.endTurn()
   }
 
   async #purge(): Promise<void> {
