@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { freePort, freePorts, Teardown, until } from '../harness/child.ts'
 import { Ensemble } from '../harness/ensemble.ts'
 import { fourLetterWord } from '../harness/four-letter-word.ts'
@@ -187,3 +187,34 @@ describe.each([
 
   test('nothing was lost', () => workload.judge(present.map(sid => ensemble.server(sid))))
 })
+
+test.each(['jJ', 'bB', 'bJ', 'jB'])(
+  'a running observer outside the configuration is added as the second voter (%s)',
+  async word => {
+    const teardown = new Teardown()
+    onTestFinished(() => teardown.run())
+    const { path: directory, remove } = temporaryDirectory(`ensemble-grows-${word}`)
+    teardown.add(remove)
+    const extra = ['reconfigEnabled=true', 'skipACL=yes']
+    const ensemble = await Ensemble.create({ directory, servers: servers(word), teardown, extra })
+    const [first, second] = ensemble.servers
+    const [, peers] = /^server\.2=(.*):observer$/m.exec(
+      readFileSync(second.configurationFile, 'utf8'),
+    )
+    first.configureList([1])
+    first.start()
+    await ensemble.serving([first])
+    const admin = clientOf(teardown, first)
+    const { data, stat } = await admin.getConfig()
+    expect(String(data)).toMatch(/^version=100000000$/m)
+    expect(Number(stat.mzxid)).toBe(0x1_0000_0000)
+    expect(await fourLetterWord(first.client, 'conf')).toContain('version=100000000')
+
+    second.start()
+    await until('server 2 follows', async () => (await second.mode()) === 'follower')
+    const joining = [`2=${peers};${second.connectString}`]
+    const changed = await admin.reconfig({ joining, fromConfig: 0x1_0000_0000 })
+    expect(String(changed.data)).toMatch(/^server\.2=.*:participant/m)
+    await clientOf(teardown, second).create('/after', Buffer.from('1'))
+  },
+)

@@ -50,7 +50,7 @@ const SAME = [
     ' create /q/a xy, listquota /q, setquota -n 5 /q/a, setquota -n 5 /nope, delquota -n /q,' +
     ' listquota /q, delquota /q, ls -R /zookeeper, deleteall /q',
   'config, config -s, config -c, reconfig -remove 7',
-  'addauth digest super:secret, reconfig -add server.7=127.0.0.1:1:2:observer;127.0.0.1:3, config -c,' +
+  'addauth digest super:secret, reconfig -add 7=127.0.0.1:1:2:observer;127.0.0.1:3, config -c,' +
     ' reconfig -s -remove 7, reconfig -v 1 -remove 7',
   'close, connect, ls /',
 ]

@@ -13,6 +13,8 @@ const STORIES = [
   ['ensemble', 'leaves'],
   ['ensemble', 'replaced'],
   ['ensemble', 'demoted'],
+  ['ensemble', 'promoted'],
+  ['ensemble', 'observersJoin'],
   ['ensemble', 'followerMoves'],
   ['ensemble', 'leaderMoves'],
 ]

@@ -18,6 +18,12 @@ function fakeClient(configs) {
 
 const FIRST = 'server.1=zk1:2888:3888:participant;0.0.0.0:2181\nversion='
 
+test('the version of a new ensemble does not count as a change', () => {
+  const client = fakeClient([`${FIRST}100000000`])
+  trackEnsemble(client, { connectString: 'zk.example:2181' })
+  expect(client.updates).toEqual([])
+})
+
 test('a changed list is followed; one that is still that of the files changes nothing', () => {
   const second = 'server.4=[::1]:2888:3888:participant;[::1]:2182'
   const client = fakeClient([`${FIRST}0`, `${second}\n${FIRST}500000007`, `${FIRST}600000001`])

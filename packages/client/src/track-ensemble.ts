@@ -54,7 +54,8 @@ export function trackEnsemble(
  * nothing keeps what is configured.
  */
 export function changedServers(config: string): readonly Address[] {
-  if (!/^version=[0-9a-f]*[1-9a-f]/m.test(config)) return []
+  // Before the first `reconfig`, the version is 0 or the zxid at which epoch 1 begins.
+  if (!/^version=(?!100000000$)[0-9a-f]*[1-9a-f]/m.test(config)) return []
   return config.split('\n').flatMap(line => {
     const [, peer = '', host = '', port] = LINE.exec(line) ?? []
     if (port === undefined) return []

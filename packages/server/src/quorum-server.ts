@@ -36,6 +36,7 @@ import { QuorumPeer } from './zab/quorum-peer.ts'
 import { QuorumWatch } from './zab/quorum-watch.ts'
 import { clientPlace, samePlace } from './core/membership/client-place.ts'
 import type { ClientPlace } from './core/membership/client-place.ts'
+import { reportedList } from './core/membership/reconfiguration.ts'
 import { ServerLists, type ServerListsOptions } from './core/membership/server-lists.ts'
 import { TreeComparison } from './zab/tree-comparison.ts'
 
@@ -155,11 +156,13 @@ export class EnsembleMember {
     const keep: ServerListsOptions['keep'] = (list, as) =>
       void changed.save(list, as).catch((error: Error) => this.#driver.fail(error))
     const { clock, random } = runtime
-    const lists = new ServerLists({ quorum, served, changed, keep, random }, clock.now())
+    const { reconfigEnabled } = config
+    const options = { quorum, reconfigEnabled, served, changed, keep, random }
+    const lists = new ServerLists(options, clock.now())
     this.#lists = lists
     this.#clientPlace = clientPlace(config, lists.own, quorum.myId)
     for (const data of parts.reconfigs) lists.onLogged(data)
-    initConfig({ runtime, lists, epochs }, recovered)
+    initConfig({ runtime, config, lists, epochs }, recovered)
     const { quorumAuth: auth, networks } = parts
     const warnings = new PeerWarnings(runtime, 'quorum port')
     const network = new PeerNetwork({ ...runtime, network: networks.peers, quorum, lists })
@@ -221,7 +224,8 @@ export class EnsembleMember {
   /** The ensemble's settings, with the current quorum configuration. */
   get #quorum(): QuorumConfig {
     const { own, isObserver } = this.#lists
-    return { ...this.#parts.quorum, verifier: own, observer: isObserver }
+    const verifier = reportedList(own, this.#parts.config)
+    return { ...this.#parts.quorum, verifier, observer: isObserver }
   }
 
   #peerView(): PeerView {

@@ -119,7 +119,8 @@ export class ZabLists {
     const kept = (list: number | null): QuorumVerifier | undefined =>
       list === null ? undefined : this.at(list)
     const options = {
-      quorum: { myId: sid, observer: false, verifier: this.at(server.list) },
+      quorum: { myId: sid, verifier: this.at(server.list) },
+      reconfigEnabled: true,
       served: { path: '', lists: { epoch: served.epoch, lists: this.of(served.lists) } },
       changed: {
         get list() {

@@ -17,6 +17,7 @@
  *   c1 create /x=1 [...]        a client of server 1, also `set`, `read /x`; c1b is another one
  *   c1 open 2                   its session through server 2, or a new one; `c1 close`
  *   c1 reconfig join=4          a server of the ensemble joins, or leaves: leave=4; or members=1,2,4
+ *   c1 reconfig observe=4       adds server 4 as an observer
  *   c1 over-old /x=1            a write over the connection its session was moved away from
  *   c1 timeout 1s, c1 takes read-only               before it is opened
  *   tell epochs | proposals     in the trace from here on
@@ -147,8 +148,10 @@ async function ask(world, name, [verb, ...words]) {
 
 function reconfiguration(word) {
   const [how, ids] = word.split('=')
-  const lines = ids.split(',').map(sid => `server.${sid}=s${sid}:2888:3888;2181`)
-  return [how, how === 'leave' ? ids : lines.join(',')]
+  if (how === 'leave') return [how, ids]
+  const role = how === 'observe' ? ':observer' : ''
+  const lines = ids.split(',').map(sid => `server.${sid}=s${sid}:2888:3888${role};2181`)
+  return [how === 'observe' ? 'join' : how, lines.join(',')]
 }
 
 const downOf = (world, sid) => (world.stateOf(sid) === 'down' ? ' (down)' : '')

@@ -54,6 +54,8 @@ export class ListOperator {
   #byReconfig = false
   #target
   #hurries = false
+  /** New servers start with a zoo.cfg that lists them as observers. */
+  #joinersObserve = false
   #nextMs = 0
   /** Until then the last `reconfig` may be answered. */
   #asksUntilMs = 0
@@ -110,7 +112,8 @@ export class ListOperator {
     return what
   }
 
-  reconfigureTo({ voters, observers, moved }) {
+  reconfigureTo({ voters, observers, moved, joinersObserve = false }) {
+    this.#joinersObserve = joinersObserve
     this.#begins(listOf(voters, observers, moved), true)
   }
 
@@ -266,7 +269,7 @@ export class ListOperator {
     if (isNew) this.#world.host(sid).disk.put('/data/initialize', new Uint8Array(0))
     this.#spare = this.#spare.filter(other => other !== sid)
     this.#stopped = this.#stopped.filter(other => other !== sid)
-    this.#lists.set(sid, this.#target)
+    this.#lists.set(sid, this.#joinersObserve ? listOf(this.#before.voters, [sid]) : this.#target)
     this.#world.addServer(sid).start()
   }
 

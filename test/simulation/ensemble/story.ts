@@ -6,6 +6,8 @@ import { settle } from './settle.ts'
  * chosen turns of the servers:
  *
  * | grows         | 4 and 5 join                                          |
+ * | observersJoin | 4 and 5 join, though their zoo.cfg says `observer`    |
+ * | promoted      | the observer 4 becomes a voter                        |
  * | leaves        | 4 takes the place of 3                                |
  * | replaced      | 4 takes the place of 1                                |
  * | demoted       | 3 becomes an observer, and so has to give up the lead |
@@ -14,6 +16,8 @@ import { settle } from './settle.ts'
  */
 const STORIES = {
   grows: { voters: [1, 2, 3, 4, 5], observers: [] },
+  observersJoin: { voters: [1, 2, 3, 4, 5], observers: [], joinersObserve: true },
+  promoted: { voters: [1, 2, 3, 4], observers: [], initialObserverCount: 1 },
   leaves: { voters: [1, 2, 4], observers: [] },
   replaced: { voters: [2, 3, 4], observers: [] },
   demoted: { voters: [1, 2], observers: [3] },
@@ -56,7 +60,7 @@ export class EnsembleStory {
     const world = new Ensemble({
       seed: 'story',
       voterCount: 3,
-      observerCount: 0,
+      observerCount: STORIES[story].initialObserverCount ?? 0,
       clientCount: 1,
       kinds: ['reconfigure'],
       pauseMsMax: 100,

@@ -304,6 +304,14 @@ export class Following implements PeerRole {
   /** All up to there is committed. */
   #onCommitted(zxid: number): void {
     if (this.#context.lists.onCommitted(zxid)) this.#context.onListChanged()
+    this.#reconnectIfTypeChanged()
+  }
+
+  /** A learner says in its first packet whether it is an observer, so a change needs a new link. */
+  #reconnectIfTypeChanged(): void {
+    const { isObserver } = this.#context.lists
+    if (isObserver === (this.name === 'observing')) return
+    this.#onEnd(`this server reconnects as ${isObserver ? 'an observer' : 'a follower'}`)
   }
 
   #replace(work: Promise<void>): void {
@@ -427,6 +435,7 @@ export class Following implements PeerRole {
     const list = readQuorumText(this.#leaderList) ?? lists.own
     const { sid: leader } = this.#leader
     if (lists.onLeaderServes(list, { epoch, zxid: committedZxid, leader })) onListChanged()
+    this.#reconnectIfTypeChanged()
   }
 
   #forward(request: Forwarded): void {

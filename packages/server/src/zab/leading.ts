@@ -80,6 +80,7 @@ export class Leading implements PeerRole {
       verifier,
       historyLists: begin.historyLists,
       foundedAtMs: foundedAtMs(context, begin.history),
+      reconfigEnabled: config.reconfigEnabled,
       tickMs: config.tickTimeMs,
       ...limitsOf(context),
     }

@@ -14,6 +14,8 @@ import { CONFIG_PATH } from '../core/tree/data-tree.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
 import type { History } from '../core/zab/inputs-and-effects.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
+import { readQuorumText } from '../core/membership/quorum-text.ts'
+import { INITIAL_VERSION, reportedList } from '../core/membership/reconfiguration.ts'
 import type { ReplicatedLog } from '../storage/replicated-log.ts'
 import type { ServerLists } from '../core/membership/server-lists.ts'
 import type { TreeComparison } from './tree-comparison.ts'
@@ -84,15 +86,16 @@ export interface PeerRole {
 
 /** Puts the list of servers into the tree, as ZooKeeper does with each it begins to serve from. */
 export function initConfig(
-  { runtime, lists, epochs }: Pick<PeerContext, 'runtime' | 'lists' | 'epochs'>,
+  { runtime, config, lists, epochs }: Pick<PeerContext, 'runtime' | 'config' | 'lists' | 'epochs'>,
   { tree, lastZxid }: { readonly tree: DataTree; readonly lastZxid: number },
 ): void {
   const data = tree.get(CONFIG_PATH)?.data
-  // The list of a `reconfig` stays as it was written.
-  lists.onLogged(data)
+  const stored = Buffer.from(data ?? []).toString()
+  // A snapshot may hold a `reconfig` that is not committed yet. The initial version is not one.
+  if (readQuorumText(stored)?.version !== INITIAL_VERSION) lists.onLogged(data)
   lists.recount({ lastLoggedZxid: lastZxid, currentEpoch: epochs.current })
-  const { text, version } = lists.current
-  if (Buffer.from(data ?? []).toString() === text) return
+  const { text, version } = reportedList(lists.current, config)
+  if (stored === text) return
   tree.initConfig(text, version, runtime.clock.wallTime())
 }
 

@@ -150,7 +150,7 @@ export class QuorumPeer {
   #countedLists(): Parameters<FastLeaderElection['count']>[0] {
     const { all: verifier, historyLists, own } = this.#lists
     const observer = !verifier.voters.has(this.#context.quorum.myId)
-    const lendsVote = !this.#lists.isObserver && !this.#context.epochs.blank
+    const lendsVote = this.#lists.lendsVote && !this.#context.epochs.blank
     // Others take over what they are told: not a change that may yet be cut off.
     return { verifier, historyLists, observer, lendsVote, configText: own.text }
   }
@@ -166,14 +166,11 @@ export class QuorumPeer {
   /** Another list of servers is in force. */
   onListChanged(): void {
     const { logger } = this.#context
-    const { own, isObserver } = this.#lists
+    const { own } = this.#lists
     logger.info({ servers: own.text }, 'the list of servers was changed while they run')
     this.#countLists()
     this.#manager.connectAll()
-    const role = this.#role
-    if (role === undefined) return this.#startElection()
-    const isOther = role instanceof Following && (role.name === 'observing') !== isObserver
-    if (isOther) this.#endRole(`this server is ${isObserver ? 'an observer' : 'a voter'} now`, role)
+    if (this.#role === undefined) this.#startElection()
   }
 
   get role(): PeerRole | undefined {

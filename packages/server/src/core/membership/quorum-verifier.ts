@@ -57,6 +57,12 @@ export function sameQuorums(one: QuorumVerifier, other: QuorumVerifier): boolean
   return one === other || quorumKey(one) === quorumKey(other)
 }
 
+export function withVersion(list: QuorumVerifier, version: number): QuorumVerifier {
+  if (list.version === version) return list
+  const text = list.text.replace(/version=[0-9a-f]+$/, `version=${version.toString(16)}`)
+  return { ...list, version, text }
+}
+
 function quorumKey({ voters, text }: QuorumVerifier): string {
   const weights = text.split('\n').filter(line => /^(group|weight)\./.test(line))
   return [[...voters].sort((a, b) => a - b).join(), ...weights].join('\n')

@@ -11,8 +11,30 @@ test('a whole list may be sent as /zookeeper/config shows it, with its version',
 })
 
 test.each([
+  [{ joining: '4=s4:2888:3888;2181' }, [1, 2, 3, 4], []],
+  [
+    { leaving: '2,3', joining: 'server.5=h:2111:2112;2113,6=h:2114:2115:observer;2116' },
+    [1, 5],
+    [6],
+  ],
+  [{ leaving: ' 3 , ', joining: ' 4 = s4:2888:3888:PARTICIPANT;s4:2181 ,' }, [1, 2, 4], []],
+  [{ joining: '3=s3:2888:3888:observer;2181' }, [1, 2], [3]],
+  [{ joining: '4=s4:2888:3888;2181,4=s4:2888:3888:observer;2181' }, [1, 2, 3], [4]],
+  [{ joining: '4=a:1:2:observer|[::1]:1:2:observer;2181' }, [1, 2, 3], [4]],
+  [{ members: 'server.1=1111:1234:1235;1236,server.3=1114:1240:1241;1242' }, [1, 3], []],
+  [{ members: `${LINES},group.1=1:2,weight.1=3` }, [1, 2], []],
+])('%j is accepted, as in ZooKeeper', (request, voters, observers) => {
+  const list = changedList(ensemble(3), request, RULES)
+  expect([...list.voters]).toEqual(voters)
+  expect([...list.servers.keys()].filter(sid => !list.voters.has(sid))).toEqual(observers)
+})
+
+test.each([
   { members: `${LINES},sever.3=s3:2888:3888` },
-  { joining: 'sever.4=s4:2888:3888;2181', leaving: '3' },
+  { joining: 'server4=s4:2888:3888;2181', leaving: '3' },
+  { joining: '4=s4:2888:3888' },
+  { joining: '4=a:1:2:observer|b:1:2:participant;2181' },
+  { leaving: '0x3' },
   { joining: 'weight.1=5' },
   { leaving: '1.5' },
 ])('%j is refused, not carried out in part', asked => {

@@ -3,9 +3,34 @@
  * and leave, of a list in which majorities count, or a whole new list.
  */
 import { parseProperties } from '@baton/runtime'
-import { serverText } from './quorum-verifier.ts'
+import { zxidOf } from '../tree/zxid.ts'
+import { serverText, withVersion } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
 import { isServerKey, listOf, readServerLines } from './server-lines.ts'
+
+/**
+ * The version that clients see until the first `reconfig`: the zxid at which epoch 1 begins.
+ * ZooKeeper's first leader gives the configuration this version (3.9 `Leader.lead`), and it is lower
+ * than the zxid of any `reconfig`. Between servers the version stays 0. A higher version would win
+ * against an edited zoo.cfg, and so undo a change that is made with restarts.
+ */
+export const INITIAL_VERSION = zxidOf(1, 0)
+
+/** Returns the configuration as `/zookeeper/config` and the `conf` command show it. */
+export function reportedList(
+  list: QuorumVerifier,
+  { reconfigEnabled }: { readonly reconfigEnabled: boolean },
+): QuorumVerifier {
+  return reconfigEnabled && list.version === 0 ? withVersion(list, INITIAL_VERSION) : list
+}
+
+/**
+ * Checks the version of a conditional `reconfig`. The initial configuration also matches 0, which
+ * older releases of Baton report, and so do ZooKeeper's servers when they follow a Baton leader.
+ */
+export function hasVersion(list: QuorumVerifier, version: number): boolean {
+  return version === list.version || (list.version === 0 && version === INITIAL_VERSION)
+}
 
 /** What its leader knows of an ensemble. */
 export interface Ensemble {
@@ -26,7 +51,7 @@ export interface ListRules {
 }
 
 export interface ListChangeAsked {
-  /** `server.N=…`, with commas between them. */
+  /** `server.N=…` or `N=…`, separated by commas. */
   readonly joining: string | undefined
   /** Ids, with commas between them. */
   readonly leaving: string | undefined
@@ -50,19 +75,21 @@ export function changedList(
     for (const { key } of all) {
       if (!isServerKey(key)) problems.push(`${key}: expected server.N, group.N or weight.N`)
     }
-    return readServerLines(
-      all.filter(({ key }) => isServerKey(key)),
-      (_, problem) => problems.push(problem),
-    )
+    // As in a Java properties file, the last line with a key wins.
+    const byKey = new Map(all.filter(({ key }) => isServerKey(key)).map(line => [line.key, line]))
+    return readServerLines([...byKey.values()], (_, problem) => problems.push(problem))
   }
   let lines = members === undefined ? undefined : read(members)
   if (lines === undefined) {
     if (/^(group|weight)\./m.test(present.text)) {
       return 'servers join and leave only where majorities count: name the whole list'
     }
-    const gone = new Set((leaving ?? '').split(',').filter(Boolean).map(Number))
-    const joined = read(joining ?? '')
-    if (![...gone].every(Number.isInteger)) problems.push(`${leaving} are no ids of servers`)
+    const leavingIds = splitAtCommas(leaving)
+    for (const id of leavingIds) {
+      if (!/^[+-]?\d+$/.test(id)) problems.push(`"${id}" is not a server id`)
+    }
+    const gone = new Set(leavingIds.map(Number))
+    const joined = read(splitAtCommas(joining).map(withServerKey).join('\n'))
     if (joined.groups !== undefined) problems.push('groups and weights need the whole list')
     for (const { sid, clientAddress } of joined.servers.values()) {
       if (clientAddress === undefined) problems.push(`server.${sid} has no port for clients`)
@@ -80,4 +107,14 @@ export function changedList(
   const least = rules.standaloneEnabled ? 2 : 1
   if (made.voters.size < least) return `at least ${least} servers have to vote`
   return made
+}
+
+function splitAtCommas(text = ''): readonly string[] {
+  const parts = text.split(',').map(part => part.trim())
+  return parts.filter(part => part !== '')
+}
+
+/** ZooKeeper reads only the number before the `=` of a joining server, and ignores any prefix. */
+function withServerKey(joiner: string): string {
+  return joiner.replace(/^(?:[^=]*\.)?(\d+)\s*=/, 'server.$1=')
 }

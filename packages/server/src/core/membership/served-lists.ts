@@ -51,7 +51,7 @@
  */
 import { epochOf } from '../tree/zxid.ts'
 import { readQuorumText } from './quorum-text.ts'
-import { sameQuorums } from './quorum-verifier.ts'
+import { sameQuorums, withVersion } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
 
 export interface ServedLists {
@@ -85,8 +85,7 @@ export function listsOfHistory(
 
 /** A version is of use among Java's leaders, which change the list while they run. */
 export function withoutVersion(list: QuorumVerifier): QuorumVerifier {
-  if (list.version === 0) return list
-  return { ...list, version: 0, text: list.text.replace(/version=[0-9a-f]+$/, 'version=0') }
+  return withVersion(list, 0)
 }
 
 /** What a leader counts until it serves, its own list last. */

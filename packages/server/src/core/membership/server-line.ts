@@ -34,14 +34,18 @@ const KIND = /^(.*:\d+:\d+):(\w+)$/
 /** Throws `RangeError`. */
 export function readServerLine(value: string): ServerLine {
   const [where = '', client = '', ...more] = value.split(';').map(part => part.trim())
-  const [, places = where, word = 'participant'] = KIND.exec(where) ?? []
-  const kind = word.toLowerCase()
-  const [first, ...others] = places.split('|').map(readPlace)
+  // Each of several addresses may be followed by the role.
+  const parts = where.split('|').map(part => KIND.exec(part) ?? [part, part])
+  const [first, ...others] = parts.map(([, place = '']) => readPlace(place))
   if (first === undefined) throw new RangeError(`expected ${FORM}`)
-  if (!KINDS.includes(kind)) throw new RangeError(`"${word}" is neither ${KINDS.join(' nor ')}`)
+  const words = parts.flatMap(([, , word]) => word ?? [])
+  const unknown = words.find(word => !KINDS.includes(word.toLowerCase()))
+  if (unknown !== undefined) throw new RangeError(`"${unknown}" is neither ${KINDS.join(' nor ')}`)
+  const kinds = new Set(words.map(word => word.toLowerCase()))
+  if (kinds.size > 1) throw new RangeError('all addresses of a server must have the same role')
   return {
     addresses: [first, ...others],
-    observer: kind === 'observer',
+    observer: kinds.has('observer'),
     clientAddress: readClient(client),
     isClientHostNamed: client.includes(':'),
     isSecurePortNamed: more.length > 0,

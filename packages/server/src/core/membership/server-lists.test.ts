@@ -18,7 +18,7 @@ function changed(voters, version = CHANGED_AT) {
 async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } = {}) {
   const served = await ServedListsFile.open(disk, '/data')
   await served.save({ epoch, lists: [ensemble(led)] })
-  const quorum = { myId: 2, observer: false, verifier: ensemble(voters) }
+  const quorum = { myId: 2, verifier: ensemble(voters) }
   const file = await ChangedListFile.open(disk, '/data', quorum.verifier)
   const keep = (list, as) => void file.save(list, as)
   return new ServerLists({ quorum, served, changed: file, keep }, 0)

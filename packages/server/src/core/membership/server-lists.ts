@@ -12,6 +12,17 @@
  * majority yet, or those with the old list do not know it. Or it should not: it is not in the new
  * list, which everybody else has. No server can tell alone which of these it is. So for a first period
  * those are candidates who vote in all lists, for a second one the others, and then chance says who.
+ *
+ * With `reconfigEnabled`, an observer can become a voter in two ways:
+ *
+ * - A server connects as an observer only while the leader's configuration lists it as one.
+ *   Otherwise it connects as a follower, as in ZooKeeper (3.9 `QuorumPeer.updateLearnerType`). It then
+ *   acknowledges proposals, including the `reconfig` that adds it. This is safe because the leader
+ *   counts an ACK only for the configurations in which its sender is a voter.
+ * - An observer hears of its promotion only with the commit. If the leader dies before that, the
+ *   servers that logged the `reconfig` need a quorum of the new configuration, which may need the
+ *   observer. So an observer repeats the best vote that it hears, and the new leader counts it until
+ *   it serves (`leader-quorum.ts`). Servers that know it only as an observer ignore its vote.
  */
 import type { Random } from '@baton/runtime'
 import { epochOf } from '../tree/zxid.ts'
@@ -36,9 +47,9 @@ const STEP_DOWN_AGAIN_MS = 60_000
 export interface ServerListsOptions {
   readonly quorum: {
     readonly myId: number
-    readonly observer: boolean
     readonly verifier: QuorumVerifier
   }
+  readonly reconfigEnabled: boolean
   /** What `ServedListsFile` holds. */
   readonly served: { readonly lists: ServedLists; readonly path: string }
   /** What `ChangedListFile` holds. */
@@ -74,6 +85,8 @@ export class ServerLists {
   readonly #otherEnsembles = new Map<number, number>()
   /** This server's own. */
   #own: QuorumVerifier
+  /** The leader's newest known configuration. It differs from `#own` while a server joins. */
+  #leaderList: QuorumVerifier | undefined
   #loggedLists: readonly QuorumVerifier[] = []
   /** The newest of them that no later leader has cut off. */
   #pendingList: QuorumVerifier | undefined
@@ -112,9 +125,20 @@ export class ServerLists {
     return this.#pendingList ?? this.#own
   }
 
+  /** True if this server connects to the leader as an observer, and false if as a follower. */
   get isObserver(): boolean {
-    const { myId, observer } = this.#options.quorum
-    return this.#own.servers.get(myId)?.observer ?? observer
+    const { reconfigEnabled } = this.#options
+    if (!this.#observesIn(this.#own)) return false
+    return !reconfigEnabled || this.#observesIn(this.#leaderList ?? this.#own)
+  }
+
+  /** True if this server repeats the best vote that it hears when it has no vote of its own. */
+  get lendsVote(): boolean {
+    return this.#options.reconfigEnabled || !this.isObserver
+  }
+
+  #observesIn({ servers }: QuorumVerifier): boolean {
+    return servers.get(this.#options.quorum.myId)?.observer === true
   }
 
   /** The lists of servers that the history was led under. */
@@ -197,6 +221,7 @@ export class ServerLists {
     { epoch, zxid, leader }: { epoch: number; zxid: number; leader?: number },
   ): boolean {
     if (leader !== undefined && list.version <= zxid) this.#listTexts.set(leader, list.text)
+    this.#leaderList = list
     const isOver = ({ version }: QuorumVerifier): boolean => epochOf(version) < epoch
     this.#loggedLists = this.#loggedLists.filter(one => !isOver(one))
     // A leader of Java's also tells one that is only proposed.
@@ -208,6 +233,7 @@ export class ServerLists {
   #adopt(list: QuorumVerifier): boolean {
     if (list.version <= this.#newestVersion) return false
     const { keep, quorum } = this.#options
+    this.#leaderList = list
     this.#loggedLists = this.#loggedLists.filter(({ version }) => version > list.version)
     if (this.#isNewlyConfigured && !list.servers.has(quorum.myId)) {
       // This server is to be in the next list.
@@ -296,7 +322,8 @@ export class ServerLists {
   /** Whether this server is a candidate at present, or votes for others only. */
   mayLead(nowMs: number): boolean {
     const { quorum, random } = this.#options
-    if (this.isObserver) return false
+    // A server that has logged its own promotion may have the newest history.
+    if (this.#observesIn(this.#own) && this.#observesIn(this.current)) return false
     if (!this.isChanging) return true
     const period = this.#periodAt(nowMs)
     if (period > 1) return random.int(2) === 0

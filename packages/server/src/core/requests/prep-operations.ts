@@ -19,7 +19,7 @@ import type {
   SetACLRequest,
   SetDataRequest,
 } from '@baton/jute'
-import { changedList } from '../membership/reconfiguration.ts'
+import { changedList, hasVersion } from '../membership/reconfiguration.ts'
 import type { Ensemble } from '../membership/reconfiguration.ts'
 import { fixupAcl } from '../tree/acl.ts'
 import { CONFIG_PATH } from '../tree/data-tree.ts'
@@ -340,7 +340,7 @@ export function reconfig(
   if (ensemble === undefined) return ErrorCode.unimplemented
   if (ensemble.isChanging()) return ErrorCode.reconfigInProgress
   const { curConfigId } = record
-  if (curConfigId !== -1 && curConfigId !== ensemble.list().version) return ErrorCode.badVersion
+  if (curConfigId !== -1 && !hasVersion(ensemble.list(), curConfigId)) return ErrorCode.badVersion
   const asked = {
     joining: record.joiningServers?.toString(),
     leaving: record.leavingServers?.toString(),

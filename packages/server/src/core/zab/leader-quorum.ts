@@ -7,6 +7,13 @@
  * A server that is in none of the lists may follow all the same, and counts for nothing. One that
  * became an observer counts where an older list has it as a voter. In the leader's own list it does
  * not: there it would acknowledge no proposal.
+ *
+ * With `reconfigEnabled` there is one exception. Until the leader serves, it counts an observer that
+ * its own configuration lists as a voter, since that server may have missed its promotion. This is
+ * safe: an observer saves the accepted epoch before ACKEPOCH, and the history before the ACK of
+ * NEWLEADER, exactly as a follower does. ZooKeeper counts that ACK too (3.9
+ * `Leader.waitForNewLeaderAck`). The observer then reconnects as a follower. Proposals are committed
+ * only by the ACKs of followers.
  */
 import { epochOf } from '../tree/zxid.ts'
 import { currentList } from './leader-state.ts'
@@ -72,7 +79,8 @@ function isEnoughForEach(
   const learners = [...state.learners.values()].filter(when)
   const sidsOf = (some: readonly LearnerState[]): ReadonlySet<number> =>
     new Set([options.sid, ...some.map(({ sid }) => sid)])
-  const followers = sidsOf(learners.filter(({ observer }) => !observer))
+  const countsObservers = options.reconfigEnabled === true && state.phase !== 'broadcast'
+  const followers = sidsOf(learners.filter(({ observer }) => countsObservers || !observer))
   const all = sidsOf(learners)
   // Without a quorum of the list that is proposed nothing is committed any more.
   return [...lists, ...(next === undefined ? [] : [next])].every(list =>

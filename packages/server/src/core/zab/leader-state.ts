@@ -10,6 +10,8 @@ export interface LeaderOptions {
   readonly historyLists: readonly QuorumVerifier[]
   /** When its ensemble was founded, where that is known: see `founding.ts`. */
   readonly foundedAtMs?: number | undefined
+  /** True if observers that the leader lists as voters reconnect as followers. */
+  readonly reconfigEnabled?: boolean
   readonly tickMs: number
   /** A phase before broadcast, or a learner's part in it, takes no longer. */
   readonly initLimitMs: number
