@@ -188,7 +188,8 @@ describe.each([
   test('nothing was lost', () => workload.judge(present.map(sid => ensemble.server(sid))))
 })
 
-test.each(['jJ', 'bB', 'bJ', 'jB'])(
+// A Java observer under a Baton leader differs until the first `reconfig`: see deploy/differences.md.
+test.each(['jJ', 'bB', 'jB'])(
   'a running observer outside the configuration is added as the second voter (%s)',
   async word => {
     const teardown = new Teardown()
