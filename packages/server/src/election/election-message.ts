@@ -1,21 +1,22 @@
 /**
- * The bytes of the election port (ZooKeeper 3.9 `QuorumCnxManager.InitialMessage`,
+ * The wire format of the election port (ZooKeeper 3.9 `QuorumCnxManager.InitialMessage`,
  * `FastLeaderElection.buildMsg`). All integers are big-endian.
  *
- * Header, once, from the side that connected:
- *   version i64 (-65536, or -65535 where addresses may be many) · sid i64 · length i32 (1..2048)
- *   · UTF-8 `host:port`, several joined by `|`. A first long that is not negative is the sid of a
- *   server before 3.4.6 and all there is.
- * Then, both ways, frames of length i32 (1..524288) and a notification:
+ * The side that connects first sends a header:
+ *   version i64 (-65536, or -65535 with several addresses) · sid i64 · length i32 (1..2048)
+ *   · UTF-8 `host:port`, with `|` between several addresses
+ * A server before 3.4.6 sends only its sid, which is recognized because it is not negative.
+ *
+ * Then both sides send frames, each a length i32 (1..524288) and a notification:
  *   state i32 · leader i64 · zxid i64 · electionEpoch i64      28 bytes, before 3.4
  *   · peerEpoch i64                                            36 bytes, before 3.4.6
  *   · version i32                                              40 bytes, 3.4.6 and later 3.4
  *   · length i32 · configuration, UTF-8                        44 bytes and more, since 3.5
- * As in Java, the version of a message of 40 bytes counts as 0.
- * In the place of a notification, between servers of ours, from one that refuses a second server with
- * one id:
- *   length i32 (4..27) · mark i32 · UTF-8 `host:port` of the first, none where it does not fit.
- * A Java server logs a payload of less than 28 bytes as too short and passes over it.
+ * As in Java, a message of 40 bytes counts as version 0.
+ *
+ * A Baton server that sees two servers with the same id sends this frame to the one that it drops:
+ *   length i32 (4..27) · mark i32 · UTF-8 `host:port` of the other server, if it fits
+ * A Java server logs that a payload under 28 bytes is too short, and ignores it.
  */
 import { frame, JuteError, Reader, Writer } from '@baton/jute'
 import { formatAddress, parseAddress } from '@baton/runtime'
@@ -29,14 +30,14 @@ export const ELECTION_FRAME_BYTES_MAX = 512 * 1024
 const ADDRESS_BYTES_MAX = 2048
 const HEADER_FIXED_BYTES = 20
 const PROTOCOL_VERSION = -65_536
-/** Of a server that has several addresses; those before 3.6 do not understand it. */
+/** Sent by a server with several addresses. ZooKeeper before 3.6 does not understand it. */
 const PROTOCOL_VERSION_MULTI = -65_535
 
 export interface ElectionHeader {
   readonly sid: number
-  /** Where it says it can be reached; none where it is older than 3.4.6. */
+  /** The sender's election addresses. Empty for ZooKeeper before 3.4.6. */
   readonly addresses: readonly Address[]
-  /** How many bytes it took; what follows belongs to frames. */
+  /** The length of the header. The bytes after it belong to frames. */
   readonly bytes: number
 }
 
@@ -49,8 +50,8 @@ export function encodeElectionHeader(sid: number, ...addresses: readonly Address
 }
 
 /**
- * The header at the start of `bytes`, undefined while it is not whole. Throws `JuteError` on what
- * is no header, as soon as that can be told.
+ * Decodes the header at the start of `bytes`, or returns undefined if it is incomplete. Throws
+ * `JuteError` as soon as the bytes cannot be a header.
  */
 export function decodeElectionHeader(bytes: Uint8Array): ElectionHeader | undefined {
   const reader = new Reader(bytes)
@@ -94,7 +95,7 @@ const BYTES_WITHOUT_VERSION = 36
 const BYTES_WITHOUT_CONFIG = 40
 const FIRST_VERSION_WITH_CONFIG = 2
 
-/** A frame, length included. The layout is that of 3.5 and later, whatever `version` says. */
+/** Encodes a frame with its length prefix, always in the format of ZooKeeper 3.5 and later. */
 export function encodeNotification(message: Notification): Uint8Array {
   const { state, leader, zxid, electionEpoch, peerEpoch, version, config } = message
   const writer = new Writer(64 + (config?.length ?? 0))
@@ -108,7 +109,7 @@ export function encodeNotification(message: Notification): Uint8Array {
   return frame(writer.finish())
 }
 
-/** The payload of a frame. Throws `JuteError`: the bytes are no notification. */
+/** Decodes the payload of a frame. Throws `JuteError` if it is not a notification. */
 export function decodeNotification(payload: Uint8Array): Notification {
   const reader = new Reader(payload)
   const length = payload.byteLength
@@ -132,10 +133,10 @@ export function decodeNotification(payload: Uint8Array): Notification {
 
 const RIVAL_MARK = 0x52_49_56_4c
 const RIVAL_ADDRESS_BYTES_MAX = BYTES_WITHOUT_PEER_EPOCH - 1 - 4
-/** Of the payload that tells of another server with the reader's id. */
+/** The maximum payload of a frame that reports another server with the receiver's id. */
 export const RIVAL_FRAME_BYTES_MAX = 4 + RIVAL_ADDRESS_BYTES_MAX
 
-/** A frame that tells who else has the reader's id, length included. */
+/** Encodes a frame that reports the address of another server with the receiver's id. */
 export function encodeRival(address: Address): Uint8Array {
   const text = new TextEncoder().encode(formatAddress(address))
   const writer = new Writer(RIVAL_FRAME_BYTES_MAX)
@@ -144,7 +145,7 @@ export function encodeRival(address: Address): Uint8Array {
   return frame(writer.finish())
 }
 
-/** Where the other is connected from, '' where that is not told; undefined: another payload. */
+/** Returns the rival's address, '' if the frame has none, or undefined for any other payload. */
 export function decodeRival(payload: Uint8Array): string | undefined {
   const { byteLength } = payload
   if (byteLength < 4 || byteLength > RIVAL_FRAME_BYTES_MAX) return undefined
@@ -153,7 +154,7 @@ export function decodeRival(payload: Uint8Array): string | undefined {
   return readText(reader, reader.remaining, 'address').replaceAll(/[^ -~]/g, '?')
 }
 
-/** A double holds all that servers really send: up to 2^53, and Long.MIN_VALUE. */
+/** Reads a long. Servers send only values up to 2^53 and Long.MIN_VALUE, which fit a double. */
 function readLong(reader: Reader): number {
   const value = reader.long64()
   const number = Number(value)

@@ -1,18 +1,21 @@
 /**
- * Our link to one other server of the ensemble, on the election port.
+ * The connection to one other server on the election port.
  *
- * There is one link between two servers, and the one with the larger id opens it. The other may
- * connect too, but only to knock: it says who it is and closes, and the larger one dials.
+ * Two servers share one connection, which the server with the larger id opens. The server with the
+ * smaller id may connect too, but only to ask for a call back. This is called a knock here: it
+ * sends its id and closes the connection.
  *
- * Only the newest message matters: a vote replaces the one before. So at most one waits, for a link
- * or for the peer to read, and a new link begins with the newest, sent before or not.
+ * Only the newest message matters, because each vote replaces the previous one. So at most one
+ * message is queued, and a new connection starts with the newest message even if it was sent
+ * before.
  *
- * A link that ends is dialled again at once, which also tells whether the peer refuses. After that
- * dials go on, in growing steps, only while a message waits.
+ * A lost connection is redialed at once, which also shows whether the peer's port refuses
+ * connections. Further attempts use exponential backoff, and are made only while a message is
+ * queued.
  *
- * Two servers with one id push each other's links out, until after a few times the later one is
- * refused. Whoever has to go is told which other the peer is linked to: both have it in their
- * own log then.
+ * Two servers with the same id keep replacing each other's connections. After a few replacements,
+ * the later one is refused. The server that loses its connection is told the address of its rival,
+ * so that the conflict appears in the logs of both.
  */
 import { FrameDecoder, JuteError } from '@baton/jute'
 import { formatAddress, NetworkError } from '@baton/runtime'
@@ -30,14 +33,16 @@ export interface PeerHost {
   readonly clock: Clock
   readonly network: Network
   readonly connectTimeoutMs: number
-  /** What we say first on a connection we open; undefined: `network` has said it. */
+  /** The header to send on a connection that we open, or undefined if `network` sends it. */
   readonly header: Uint8Array | undefined
   onMessage(sid: number, message: Notification, remote: Address): void
   onConnected(sid: number): void
   onDown(sid: number, refused: boolean): void
-  /** The peer is linked to another server that has our id, at `rival` ('' where not told). */
+  /**
+   * The peer is connected to another server with our id. `rival` is its address, or '' if unknown.
+   */
   onRival(sid: number, rival: string, remote: Address): void
-  /** `kind` and the host of `remote` together are warned of once a minute. */
+  /** Logs a warning, at most once a minute for each `kind` and remote host. */
   warn(remote: Address, kind: string, fault: string): void
 }
 
@@ -45,27 +50,30 @@ export interface PeerOptions {
   readonly host: PeerHost
   readonly sid: number
   readonly address: Address
-  /** Our id is larger: links that we open stay. */
+  /** True if our id is the larger one, so the connections that we open are kept. */
   readonly weDial: boolean
 }
 
 const RETRY_MS_MIN = 10
 const RETRY_MS_MAX = 1_000
-/** How long the larger id may take to dial back before we knock again; it doubles. */
+/** How long to wait for the call back before knocking again. The time doubles with each knock. */
 const KNOCK_MS_MIN = 10
 const KNOCK_MS_MAX = 5_000
-/** A link whose peer still knocks that long after it was up is none. */
+/** If the peer keeps knocking for this long, our connection to it is considered dead. */
 const DOUBT_MS = 500
-/** Links of one id that push each other out, knocks at a link that stands: two have one id. */
+/** More replaced connections than this within the window mean that two servers have the same id. */
 const REPLACED_MAX = 3
-/** Ours knock often at first; Java does 8 times in 30 s, after 0.2, 0.4, 0.8 s and so on. */
+/**
+ * More knocks than this on a live connection also mean a duplicate id. Baton knocks often at first.
+ * Java knocks 8 times in 30 s, after 0.2, 0.4, 0.8 s and so on.
+ */
 const KNOCKS_MAX = 4
 const KNOCKS_APART_MS = 500
 const RATE_WINDOW_MS = 30_000
 
 export class ElectionPeer {
   readonly sid: number
-  /** Where the next dial goes. */
+  /** The address for the next connection attempt. */
   address: Address
   readonly #options: PeerOptions
   readonly #host: PeerHost
@@ -76,9 +84,9 @@ export class ElectionPeer {
   #retry: Cancel | undefined
   #retryMs = 0
   #knockMs = KNOCK_MS_MIN
-  /** Dials also without a message for the peer, to find out whether it is there. */
+  /** True if we dial even without a queued message, to find out whether the peer is running. */
   #mustProbe = false
-  /** The newest message, and whether it still has to go out. */
+  /** The newest message. `#hasUnsent` says whether it still has to be sent. */
   #newest: Uint8Array | undefined
   #hasUnsent = false
   #full = false
@@ -100,7 +108,7 @@ export class ElectionPeer {
     return this.#link !== undefined
   }
 
-  /** The system's code of the last failed dial; undefined once one came through. */
+  /** The error code of the last failed connection attempt, or undefined after a success. */
   get fault(): string | undefined {
     return this.#fault
   }
@@ -116,18 +124,18 @@ export class ElectionPeer {
   #flush(): void {
     if (this.#link === undefined || this.#full || !this.#hasUnsent) return
     this.#hasUnsent = false
-    // A copy: the connection keeps what it is given, and the message may go out again.
+    // Send a copy, because the connection takes over the buffer and the message may be sent again.
     this.#full = !this.#link.send((this.#newest as Uint8Array).slice())
   }
 
-  /** Dials until there is a link or a dial failed. */
+  /** Dials until a connection exists or an attempt fails. */
   probe(): void {
     if (this.#link !== undefined) return
     this.#mustProbe = true
     this.dial()
   }
 
-  /** Now, whatever the back-off says; nothing where there is a link or a dial under way. */
+  /** Dials at once, ignoring the backoff. Does nothing if connected or already dialing. */
   dial(address = this.address): void {
     if (this.#stopped || this.#link !== undefined || this.#dialing !== undefined) return
     this.#cancelRetry()
@@ -140,7 +148,10 @@ export class ElectionPeer {
     )
   }
 
-  /** Once. Where no host has the listed address any more, a dial there is nearly always under way. */
+  /**
+   * Dials another address once. An attempt at the configured address is aborted first, because such
+   * attempts hang almost all the time if no host has that address any more.
+   */
   #dialElsewhere(address: Address): void {
     if (this.#dialedAddress === this.address) this.#abortDial()
     this.dial(address)
@@ -161,13 +172,13 @@ export class ElectionPeer {
     if (this.#options.weDial) return this.adopt(connection)
     if (this.#knockMs === KNOCK_MS_MIN) discard(connection, 'the larger id dials back')
     else this.#awaitRival(connection)
-    // A process that is ending still accepts for a moment: one knock says nothing.
+    // An exiting process still accepts connections for a moment, so one knock proves nothing.
     this.#retryIn(this.#knockMs)
     this.#knockMs = Math.min(this.#knockMs * 2, KNOCK_MS_MAX)
     this.#host.onDown(this.sid, false)
   }
 
-  /** Knocked before, in vain: the peer, who closes this connection soon, may say why. */
+  /** Keeps a repeated knock open briefly, since the peer may report a server with our id on it. */
   #awaitRival(knock: Connection): void {
     this.#endKnock()
     const decoder = new FrameDecoder(RIVAL_FRAME_BYTES_MAX)
@@ -188,7 +199,7 @@ export class ElectionPeer {
     }
   }
 
-  /** False: the payload tells of none. */
+  /** Handles a frame that reports a server with our id. Returns false for any other payload. */
   #onRival(payload: Uint8Array, remote: Address): boolean {
     const rival = decodeRival(payload)
     if (rival !== undefined) this.#host.onRival(this.sid, rival, remote)
@@ -226,19 +237,19 @@ export class ElectionPeer {
     this.#retry = undefined
   }
 
-  /** The peer, whose id is larger, opened a link. Takes the place of the one there is. */
+  /** Accepts a connection from a peer with a larger id. It replaces the existing connection. */
   accept(connection: Connection): void {
     const before = this.#link
     const isRare = before === undefined || this.#replacements.isBelow(this.#host.clock.now())
     if (isRare) {
-      // Of the same host it is most likely the same server, whose link broke.
+      // A connection from the same host is most likely the same server, reconnecting.
       const isElsewhere = before !== undefined && before.remote.host !== connection.remote.host
       if (isElsewhere) before.send(encodeRival(connection.remote))
       return this.adopt(connection)
     }
     this.#reportRival(connection, before)
     discard(connection, 'two servers have one id')
-    // Where the machine at the other end has forgotten the link, this brings the reset.
+    // If the peer's machine has forgotten the old connection, sending on it causes a reset.
     this.#resend()
   }
 
@@ -251,7 +262,9 @@ export class ElectionPeer {
     second.send(encodeRival(first.remote))
   }
 
-  /** The peer, whose id is smaller, wants us to dial. `elsewhere`: it is not where our list has it. */
+  /**
+   * Handles a knock from a peer with a smaller id. `elsewhere` is its address if that has changed.
+   */
   onKnock(knock: Connection, elsewhere?: Address): void {
     const link = this.#link
     const now = this.#host.clock.now()
@@ -259,7 +272,8 @@ export class ElectionPeer {
     discard(knock, 'the larger id dials')
     if (link === undefined) return elsewhere ? this.#dialElsewhere(elsewhere) : this.dial()
     if (this.#knockedAt === undefined || now - this.#knockedAt < DOUBT_MS) {
-      // The knock crossed our dial, or the peer's machine forgot our link: then sending brings the reset.
+      // Either the knock crossed our dial, or the peer's machine has forgotten the connection. In
+      // the second case, sending causes a reset.
       this.#knockedAt ??= now
       return this.#resend()
     }
@@ -286,7 +300,7 @@ export class ElectionPeer {
     connection.onDrain = () => this.#onDrain(connection)
     connection.onClose = () => this.#onClose(connection)
     this.#hasUnsent = this.#newest !== undefined
-    // What is said now replaces what was said on the last link.
+    // The callback may send a newer message, which then replaces the queued one.
     this.#host.onConnected(this.sid)
     this.#flush()
   }
@@ -303,7 +317,9 @@ export class ElectionPeer {
     }
   }
 
-  /** False where the link ended meanwhile: what is left of its bytes is of no use. */
+  /**
+   * Returns false if the connection has ended meanwhile, so that its remaining bytes are dropped.
+   */
   #onFrame(connection: Connection, payload: Uint8Array): boolean {
     if (this.#onRival(payload, connection.remote)) return true
     const message = decodeNotification(payload)
@@ -349,7 +365,7 @@ export class ElectionPeer {
   }
 }
 
-/** Counts what happens up to `max` times in the window; what comes within `apartMs` is one. */
+/** Counts up to `max` events in a sliding window. Events within `apartMs` count as one. */
 class Rate {
   readonly #max: number
   readonly #apartMs: number
@@ -368,7 +384,7 @@ class Rate {
   }
 }
 
-/** Closes and hears no more of it. */
+/** Closes a connection and ignores all of its later events. */
 export function discard(connection: Connection, reason: string): void {
   connection.onData = () => {}
   connection.onDrain = () => {}

@@ -1,7 +1,7 @@
 /**
- * Warnings of what unidentified connections and broken peers do on a port: one a minute for each kind and host, so
- * that a scanner of ports does not fill a disk. What stays as it is until somebody edits a file is
- * said once. The rest goes to the debug level.
+ * Rate-limits warnings about strangers and faulty peers on a port, so that a port scanner cannot
+ * fill the disk. Each kind of fault is logged once a minute for each host. A configuration error is
+ * logged only once. Repetitions are logged at the debug level.
  */
 import { formatAddress } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
@@ -16,7 +16,7 @@ export class PeerWarnings {
   readonly #warnedAt = new Map<string, number>()
   readonly #saidOnce = new Set<string>()
 
-  /** `port`: what the reader knows it as, such as "election port". */
+  /** `port` is the name of the port in messages, such as "election port". */
   constructor(runtime: Pick<Runtime, 'clock' | 'logger'>, port: string) {
     this.#runtime = runtime
     this.#port = port
@@ -35,8 +35,8 @@ export class PeerWarnings {
   }
 
   /**
-   * Warns of it the first time it is said of server `sid`, wherever that connects from; or, with a
-   * `key`, the first time it is said of any.
+   * Warns once for each server and fault, from whatever address the server connects. With a `key`,
+   * it warns once for all servers.
    */
   warnOnce(remote: Address, sid: number, fault: string, key = `${sid} ${fault}`): void {
     const isNew = !this.#saidOnce.has(key) && this.#saidOnce.size < KINDS_MAX
@@ -46,7 +46,7 @@ export class PeerWarnings {
 
   #say(isLoud: boolean, remote: Address, fault: string): void {
     const peer = formatAddress(remote)
-    // A peer's own words may be in it, and long.
+    // The text may quote data from the peer, which can be long.
     const message = `${this.#port}: ${peer} ${fault.slice(0, FAULT_CHARS_MAX)}`
     this.#runtime.logger[isLoud ? 'warn' : 'debug']({ remote: peer }, message)
   }

@@ -1,17 +1,19 @@
 /**
- * The election port (ZooKeeper 3.9 `QuorumCnxManager`): one link to every other server of the
- * ensemble, for the few bytes of notifications. What a link is: election-peer.ts.
+ * The election port (ZooKeeper 3.9 `QuorumCnxManager`). It keeps one connection to every other
+ * server for notifications; `election-peer.ts` manages each of them.
  *
- * Whoever connects must say within a time who it is, and not be ourselves. Anything else (garbage,
- * half a header, our own id) is closed with a warning that names its address, at most one a minute
- * for each kind and host. Connections that have not said who they are are bounded in number; the
- * oldest makes room.
+ * An incoming connection must send its server id in time, and that id must not be ours. Otherwise
+ * the connection is closed with a warning that names its address, at most once a minute for each
+ * kind of fault and each host. The number of unidentified connections is limited, and the oldest is
+ * closed first.
  *
- * A server that is not in our list may connect: while a list is changed, it looks for the leader here
- * (ZooKeeper 3.9 `receiveConnection`). Such servers too are bounded, and forgotten with their link.
- * Dials go to the addresses of our lists; of what a header says only the port is used, on the host
- * that it came from: an unidentified connection cannot make this server connect anywhere else.
- * That is also how a server is reached whose address `reconfig` changed, while one of us has missed that.
+ * A server outside our configuration may connect, because a joining server looks for the leader
+ * here (ZooKeeper 3.9 `receiveConnection`). The number of such servers is limited too, and they are
+ * forgotten when they disconnect.
+ *
+ * We dial the addresses in our configurations. From a header we use only the port, with the host
+ * that the connection came from, so a stranger cannot make this server connect to a third host. The
+ * same call back reaches a server whose address was changed by a `reconfig` that one of us missed.
  */
 import { assert, formatAddress } from '@baton/runtime'
 import type { Address, Cancel, Connection, Listener, Network, Runtime } from '@baton/runtime'
@@ -32,28 +34,31 @@ import { discard, ElectionPeer, type PeerHost } from './election-peer.ts'
 export interface QuorumCnxnManagerOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
   readonly sid: number
-  /** Bound; with `quorumListenOnAllIPs` a wildcard. */
+  /** The address to bind. It is a wildcard with `quorumListenOnAllIPs`. */
   readonly electionAddress: Address
-  /** Told to peers, which Java servers dial; `electionAddress` where absent. */
+  /** The addresses in our header, which Java servers dial. The default is `electionAddress`. */
   readonly advertisedAddresses?: readonly Address[]
-  /** Election addresses by sid; our own may stand among them. More may come: see `know`. */
+  /** The election addresses by server id, with or without our own. `setPeers` adds more. */
   readonly peers: ReadonlyMap<number, Address>
-  /** `reconfigEnabled`: a peer that is not where our list has it is no mistake for certain. */
+  /** True with `reconfigEnabled`, where a peer may rightly be at an address that we do not know. */
   readonly peersMayMove?: boolean
-  /** The file that says which server this one is, for messages. */
+  /** The path of the file `myid`, for messages. */
   readonly myIdFile?: string
-  /** Our list of servers as notifications carry it: peers that send another one are warned of. */
+  /** Our quorum configuration as text. A peer that sends a different one causes a warning. */
   readonly configText?: string
-  /** For a connect, and for the header of who connects (`zookeeper.cnxTimeout`, 5000). */
+  /**
+   * The timeout for connecting, and for receiving a header (`zookeeper.cnxTimeout`, default 5000).
+   */
   readonly connectTimeoutMs?: number
-  /** Servers log in to each other, behind the header. */
+  /** If set, servers authenticate each other after the header. */
   readonly auth?: QuorumAuth | undefined
   readonly onMessage: (from: number, message: Notification) => void
-  /** There is a link. What is sent inside the call replaces what would be repeated on it. */
+  /** Called for a new connection. A message sent during the call replaces the queued one. */
   readonly onConnected: (sid: number) => void
   /**
-   * The link ended, or a dial did: `refused` when the newest dial was refused, false when the peer
-   * is silent, unreachable or about to dial back. May come repeatedly with the same meaning.
+   * Called when a connection ends or an attempt fails, possibly several times in a row. `refused`
+   * is true if the last attempt was refused. It is false if the peer is silent, unreachable, or
+   * about to call back.
    */
   readonly onDown: (sid: number, refused: boolean) => void
 }
@@ -61,7 +66,7 @@ export interface QuorumCnxnManagerOptions {
 export interface AbsentPeer {
   readonly sid: number
   readonly address: Address
-  /** The system's code of the last failed connect; undefined: it is silent. */
+  /** The error code of the last failed connection attempt, or undefined if the peer is silent. */
   readonly fault: string | undefined
 }
 
@@ -78,12 +83,12 @@ export class QuorumCnxnManager {
   readonly #options: QuorumCnxnManagerOptions
   readonly #peers = new Map<number, ElectionPeer>()
   readonly #host: PeerHost
-  /** Servers that are in no list of ours. */
+  /** Connected servers that are in none of our configurations. */
   readonly #unlisted = new Set<number>()
-  /** Connections that have not said which server they are from; oldest first. */
+  /** Connections that have not sent their header yet, oldest first. */
   readonly #unidentified = new Map<Connection, Unidentified>()
   readonly #warnings: PeerWarnings
-  /** The last text of each peer that was compared with ours. */
+  /** The configuration of each peer that was last compared with ours. */
   readonly #configs = new Map<number, string>()
   readonly #connectTimeoutMs: number
   readonly #network: Network
@@ -99,7 +104,7 @@ export class QuorumCnxnManager {
     this.setPeers(options.peers)
   }
 
-  /** Election addresses of servers that a list of ours has; those known before stay. */
+  /** Adds peers or updates their election addresses. Peers that are not named are kept. */
   setPeers(peers: ReadonlyMap<number, Address>): void {
     for (const [sid, address] of peers) {
       if (sid === this.#options.sid) continue
@@ -179,28 +184,28 @@ export class QuorumCnxnManager {
   }
 
   /**
-   * Sends it, or keeps it in place of the one that waits until there is a link. Dials for it. An
-   * unlisted server may be gone by now.
+   * Sends a notification. Without a connection, it replaces the queued notification and dials. It
+   * does nothing for a server outside the configuration that has disconnected.
    */
   send(sid: number, message: Notification): void {
     this.#peers.get(sid)?.send(encodeNotification(message))
   }
 
-  /** Peers there is no link to, with what the last dial ended with. */
+  /** Returns the peers without a connection, each with the error of the last attempt. */
   absent(): readonly AbsentPeer[] {
     return [...this.#peers.values()]
       .filter(({ isConnected, sid }) => !isConnected && !this.#unlisted.has(sid))
       .map(({ sid, address, fault }) => ({ sid, address, fault }))
   }
 
-  /** Dials every peer there is no link to. */
+  /** Dials every peer that has no connection. */
   connectAll(): void {
     for (const peer of this.#peers.values()) peer.dial()
   }
 
   /**
-   * Dials this peer now, whatever the back-off says. What came of it is told by `onConnected` or
-   * `onDown`; nothing where there is a link: its end will be told.
+   * Dials this peer at once, ignoring the backoff, and reports the result through `onConnected` or
+   * `onDown`. It does nothing if the peer is connected.
    */
   probe(sid: number): void {
     this.#peers.get(sid)?.probe()
@@ -284,7 +289,10 @@ export class QuorumCnxnManager {
     this.#peers.delete(sid)
   }
 
-  /** The peer reaches us, and we do not reach it: one of the two lists has a slip, or is older. */
+  /**
+   * Returns the address to try if a peer reaches us from an address other than the configured one,
+   * which we cannot reach. One of the two configurations is then wrong or outdated.
+   */
   #otherPlaceOf(
     peer: ElectionPeer,
     told: readonly Address[],
@@ -301,7 +309,7 @@ export class QuorumCnxnManager {
     return { host: remote.host, port: first.port }
   }
 
-  /** Another server has our id. Which of the two is the wrong one is not known here. */
+  /** Warns that another server has our id. This server cannot tell which of the two is wrong. */
   #warnOfRival(peer: number, rival: string, remote: Address): void {
     const where = rival === '' ? '' : ` at ${rival}`
     const fault =
@@ -318,7 +326,7 @@ export class QuorumCnxnManager {
     )
   }
 
-  /** A peer with another list is heard all the same: which of the two is wrong is not known here. */
+  /** Warns if a peer's configuration differs. Its messages still count, since ours may be wrong. */
   #compareConfig(from: number, { config }: Notification, remote: Address): void {
     const ours = this.#options.configText
     if (ours === undefined || !config || config === this.#configs.get(from)) return
@@ -326,7 +334,7 @@ export class QuorumCnxnManager {
     const difference = configDifference(ours, config)
     if (difference === undefined) return
     const text = `${difference} (check the server.N lines of both)`
-    // While a list is changed others say the same, and what to do is told with the leader.
+    // During a change many peers differ in the same way, so warn once for each difference.
     const isOfMembers = difference.startsWith('lists ')
     this.#warnings.warnOnce(remote, from, text, isOfMembers ? difference : undefined)
   }

@@ -1,6 +1,7 @@
 /**
- * The list of servers as `reconfig` changed it while they ran, beside the one that zoo.cfg had then,
- * which nobody rewrites:
+ * The file `changedServers`, which stores the result of a `reconfig`. Baton does not rewrite
+ * zoo.cfg, so the file has the configuration of zoo.cfg at that time, followed by the new
+ * configuration:
  *
  *     server.1=zk1:2888:3888:participant
  *     …
@@ -10,10 +11,11 @@
  *     …
  *     version=500000007
  *
- * As long as zoo.cfg says the former, the latter is the list of this server. Once somebody has edited it,
- * zoo.cfg counts again: the list is then changed by restarts (`core/membership/served-lists.ts`).
+ * The second configuration applies as long as zoo.cfg matches the first. Once an operator edits
+ * zoo.cfg, zoo.cfg applies again, and the change is made by restarts
+ * (`core/membership/served-lists.ts`).
  *
- * From the second change on, a third list follows: the one that the last change replaced.
+ * After a second `reconfig`, a third configuration follows: the one that the last change replaced.
  */
 import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -32,7 +34,7 @@ export class ChangedListFile {
   readonly #disk: Disk
   readonly #fullDisk: FullDisk | undefined
   readonly #configured: QuorumVerifier
-  /** The list of zoo.cfg when it was changed. */
+  /** The configuration that zoo.cfg had at the time of the `reconfig`. */
   #before: QuorumVerifier | undefined
   #list: QuorumVerifier | undefined
   #previous: QuorumVerifier | undefined
@@ -45,7 +47,10 @@ export class ChangedListFile {
     this.#configured = configured
   }
 
-  /** `configured`: of zoo.cfg. Rejects with `DamageError` where the file is there and cannot be read. */
+  /**
+   * `configured` is the configuration of zoo.cfg. Rejects with `DamageError` if the file is
+   * invalid.
+   */
   static async open(
     disk: Disk,
     dataDir: string,
@@ -68,28 +73,28 @@ export class ChangedListFile {
     return file
   }
 
-  /** The newest one that was in force, whatever zoo.cfg says. */
+  /** The newest committed configuration, even if zoo.cfg has been edited since. */
   get list(): QuorumVerifier | undefined {
     return this.#list
   }
 
-  /** The list that `list` replaced, if `reconfig` had made that one, too. */
+  /** The configuration that `list` replaced, if that also came from a `reconfig`. */
   get previous(): QuorumVerifier | undefined {
     return this.#previous
   }
 
-  /** Nobody has edited zoo.cfg since. */
+  /** True if zoo.cfg has not been edited since the `reconfig`. */
   get isInForce(): boolean {
     const [before, list, configured] = [this.#before, this.#list, this.#configured]
     if (before === undefined || list === undefined) return false
-    // This server wrote that list into `dynamicConfigFile`, and failed to write the next, or was killed.
+    // This server wrote `dynamicConfigFile` for an earlier `reconfig`, but failed to for the last.
     if (before.version < configured.version && configured.version < list.version) return true
     return configDifference(before.text, configured.text) === undefined
   }
 
   /**
-   * `inForce`: until somebody edits zoo.cfg. `superseded`: it was before zoo.cfg was written as it is.
-   * One after the other, durable once it resolves.
+   * Stores a configuration. With `inForce` it applies until zoo.cfg is edited. With `superseded`,
+   * the current zoo.cfg is already newer. Saves run in order, and each is durable when it resolves.
    */
   save(list: QuorumVerifier, as: 'inForce' | 'superseded'): Promise<void> {
     const before = as === 'inForce' ? this.#configured : list
@@ -99,7 +104,7 @@ export class ChangedListFile {
     const lists = [before, list, this.#previous].filter(one => one !== undefined)
     const text = `${textOfLists(lists)}\n`
     const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
-    // Until there is room, the txn of the change stands for it, as it does after a crash.
+    // If the disk is full, the logged txn preserves the change meanwhile, as it does after a crash.
     this.#written = this.#written.then(
       () => this.#fullDisk?.untilThereIsRoom('data', write) ?? write(),
     )

@@ -1,15 +1,17 @@
 /**
- * The lists of servers that this data was led under (`core/membership/served-lists.ts`), beside the epoch files:
+ * The file `lastServers`, which stores the quorum configurations that this data was written under
+ * (`core/membership/served-lists.ts`). It lies beside the epoch files:
  *
  *   epoch=5
  *   server.1=zk1:2888:3888:participant
  *   …
  *   version=0
  *
- * With an empty line between two lists. Written aside, synced and renamed, with every epoch, before
- * anything of the leader that told them is taken over.
- * Data without the file is opened as ever: no other list than that of zoo.cfg counts. So removing
- * it is what an operator does where the majority of an old list is lost for good.
+ * An empty line separates two configurations. The file is replaced atomically in every epoch,
+ * before any of the leader's history is accepted.
+ *
+ * Without the file, only the configuration of zoo.cfg counts. An operator therefore removes it if
+ * the majority of an old configuration is lost for good.
  */
 import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -37,14 +39,14 @@ export class ServedListsFile {
     this.#lists = lists
   }
 
-  /** Rejects with `DamageError` where the file is there and cannot be read. */
+  /** Rejects with `DamageError` if the file exists but is invalid. */
   static async open(disk: Disk, dataDir: string): Promise<ServedListsFile> {
     const path = servedListsPath(dataDir)
     const bytes = await readFile(disk, path, TEXT_BYTES_MAX)
     return new ServedListsFile(disk, path, bytes === undefined ? NO_LISTS : listsOf(path, bytes))
   }
 
-  /** A server that stands alone writes what no list of others counted. */
+  /** Deletes the file. A standalone server does this, because no quorum confirms its writes. */
   static async forget(disk: Disk, dataDir: string): Promise<void> {
     const path = servedListsPath(dataDir)
     if ((await disk.stat(path)) !== undefined) await removeDurably(disk, path)
@@ -54,7 +56,7 @@ export class ServedListsFile {
     return this.#lists
   }
 
-  /** Durable once it resolves. */
+  /** Replaces the file. The new content is durable when this resolves. */
   async save(lists: ServedLists): Promise<void> {
     const text = `epoch=${lists.epoch}\n${textOfLists(lists.lists)}\n`
     await replaceFile(this.#disk, this.path, Buffer.from(text))

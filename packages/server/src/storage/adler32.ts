@@ -1,12 +1,12 @@
 /**
- * Adler-32 (RFC 1950), the checksum of log records and snapshots. The sum is carried as one
- * unsigned number, so that it can go on over many pieces: `adler32(adler32(ADLER32_START, a), b)`.
+ * Adler-32 (RFC 1950), the checksum of log records and snapshots. The sum is one unsigned number,
+ * so it can be continued over several chunks: `adler32(adler32(ADLER32_START, a), b)`.
  *
- * Every logged byte passes here, so the loop is unrolled and kept in 32-bit integers: half the time
- * of the plain one.
+ * Every logged byte passes through here, so the loop is unrolled and uses 32-bit integers. That
+ * halves its time.
  */
 const MODULUS = 65_521
-/** So many bytes cannot overflow 32 bits before the remainder is taken. */
+/** The most bytes that can be summed before the 32-bit sums could overflow. */
 const BLOCK_BYTES = 5552
 const UNROLLED = 8
 

@@ -1,23 +1,24 @@
 /**
- * Backup and restore of what a coordination service holds.
+ * Backup and restore of the coordination service's data.
  *
- * A backup is one snapshot, in ZooKeeper's own format, of the state at one txn: any server starts
- * from it, and any tool reads it. It is written aside, synced and renamed, and has checksums to its
- * last byte, so that a part of one is never taken for a whole one. It is read back before it counts.
+ * A backup is one snapshot in ZooKeeper's format, with the exact state at one txn. Any server can
+ * start from it, and any tool can read it. It is written to a temporary file, synced, read back,
+ * and then renamed. Checksums cover it to the last byte, so a partial file is always detected.
  *
- * What is restored is a new beginning of an old history:
+ * A restore starts a new history from the old state:
  *
- * - Its epoch is far above any that this ensemble had, `RESTORED_EPOCH_STEP` at least. So by the
- *   rules of Zab, Java's servers included, no older history wins against it or is mixed with it:
- *   whoever meets its leader takes the whole tree over. And no client is refused for having seen
- *   a later zxid.
- * - Every session has ended, with its ephemerals. A client that comes back is told so, and begins
- *   anew; else it would go on from what it remembers of a time that never was.
- * - What was there is kept, here (`keep-aside.ts`) and on each server of ours that takes it over.
+ * - Its epoch is at least `RESTORED_EPOCH_STEP` above any epoch that the ensemble had. By the rules
+ *   of Zab, which Java servers follow too, no older history can win against it or be mixed with it:
+ *   every learner receives a snapshot. No client is refused for having seen a later zxid.
+ * - All sessions are closed and their ephemerals deleted. A returning client is told that its
+ *   session expired. Otherwise it would rely on state that the restore has undone.
+ * - The previous files are kept (`keep-aside.ts`), here and on every Baton server that receives the
+ *   restored state.
  *
- * The new state is in place at one moment, when the intent is written (`log-rewrite.ts`). The epoch
- * is promised before and taken over behind it, as from a leader (`epoch-file.ts`): a start after a
- * crash in between goes on with the old state or the new one.
+ * The new state takes effect atomically, when the intent file is written (`log-rewrite.ts`). As
+ * with a snapshot from a leader, the accepted epoch is saved before that and the current epoch
+ * after it (`epoch-file.ts`). After a crash in between, the server starts with the old state or the
+ * new one.
  */
 import { OpCode } from '@baton/jute'
 import type { Disk } from '@baton/runtime'
@@ -38,22 +39,25 @@ import { PersistenceError } from './persistence-error.ts'
 import { ServedListsFile } from '../membership/served-lists-file.ts'
 import type { SnapshotCompression } from './snapshot-compression.ts'
 
-/** No ensemble holds as many elections between a backup and its return. */
+/** No ensemble holds this many elections between a backup and its restore. */
 const RESTORED_EPOCH_STEP = 1000
 
 /**
- * A server that always stood alone stays in epoch 0: by that others know, when it gets some, that
- * nobody else can have more of its history (`blank-vote.ts`). This is more than it ever logs in one
- * file, whose beginning is known.
+ * A server that was always standalone stays in epoch 0, and only its counter jumps. If it later
+ * joins an ensemble, epoch 0 shows that no other server can have more of its history
+ * (`blank-vote.ts`). The step exceeds the number of txns in any one log file, of which only the
+ * first zxid is known.
  */
 const RESTORED_COUNTER_STEP = 2 ** 24
 
-/** Whether what follows `zxid` was restored, and is no history of the usual kind. */
+/** True if the epoch jumps so far from `zxid` to `next` that `next` must come from a restore. */
 export function isRestoredOver(zxid: number, next: number): boolean {
   return epochOf(next) - epochOf(zxid) >= RESTORED_EPOCH_STEP
 }
 
-/** Writes `snapshot.<zxid>` into `directory`. It gets that name once it was read back. */
+/**
+ * Writes `snapshot.<zxid>` into `directory`. The file gets that name only after it was verified.
+ */
 export async function writeBackup(
   disk: Disk,
   directory: string,
@@ -71,14 +75,14 @@ export async function writeBackup(
   return writeSnapshot(disk, directory, tree, sessions, { compression, beforeInPlace })
 }
 
-/** There is data already, and nobody said that it may be replaced. */
+/** The directory already has data, and the caller did not allow replacing it. */
 export class DataThereError extends PersistenceError {}
 
 export interface Restored {
   readonly zxid: number
   readonly nodeCount: number
   readonly endedSessionsCount: number
-  /** Directories with what was there before. */
+  /** The directories that now hold the previous files. */
   readonly kept: readonly string[]
 }
 
@@ -87,11 +91,11 @@ export interface RestoreOptions extends Omit<Locking, 'config'> {
     ServerConfig,
     'dataDir' | 'dataLogDir' | 'clientAddress' | 'quorum' | 'treeDigestEnabled'
   >
-  /** What is there gives way, and is kept. */
+  /** Allows replacing existing data. The old files are kept in a separate directory. */
   readonly replaces: boolean
 }
 
-/** Puts the state into the directories of a server that does not run; `state` is used up. */
+/** Writes a state into the directories of a stopped server. This modifies the given tree. */
 export async function restore(
   disk: Disk,
   { tree, sessions, lastZxid }: HistoryState,
@@ -117,7 +121,7 @@ export async function restore(
     const epoch = epochOf(zxid)
     if (epoch > EPOCH_MAX) throw new PersistenceError(dataDir, `there is no epoch ${epoch}`)
     const endedSessionsCount = endSessions(tree, sessions, zxid)
-    // It names the servers that served then, or those of another ensemble: each start writes its own.
+    // The stored configuration may be outdated or from another ensemble. Each start rewrites it.
     tree.initConfig('', 0, 0)
     tree.lastProcessedZxid = zxid
     const { nodeCount } = await writeSnapshotAside(disk, directories.snapshots, tree, new Map(), {
@@ -147,7 +151,10 @@ function zxidToGoOnFrom(lastZxid: number, { ownZxid, accepted, isAlone }: OwnPas
   return zxidOf(epoch + RESTORED_EPOCH_STEP, counterOf(lastZxid))
 }
 
-/** All at one zxid: how many there were says nothing about which state it was. */
+/**
+ * Closes all sessions with the same zxid, so that the restored zxid does not depend on their
+ * number.
+ */
 function endSessions(tree: DataTree, sessions: ReadonlyMap<bigint, number>, zxid: number): number {
   const all = new Set([...sessions.keys(), ...tree.ephemeralSessions()])
   const type = OpCode.closeSession

@@ -1,6 +1,7 @@
 /**
- * Names in `version-2`: `log.<hex>` by the first zxid in it, `snapshot.<hex>[.gz|.snappy]` by the
- * last zxid applied when its writing began (ZooKeeper 3.9 `persistence.Util`).
+ * The file names in `version-2` (ZooKeeper 3.9 `persistence.Util`). `log.<hex>` is named after its
+ * first zxid. `snapshot.<hex>[.gz|.snappy]` is named after the last zxid that was applied when the
+ * snapshot began.
  */
 import { DiskError, parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -9,9 +10,7 @@ import { suffixOf } from './snapshot-compression.ts'
 import type { SnapshotCompression } from './snapshot-compression.ts'
 
 export const VERSION_DIRECTORY = 'version-2'
-/**
- * In front of what is being written; no reader, ours or Java's, takes such a name for a snapshot.
- */
+/** The prefix of temporary files. Neither Baton nor ZooKeeper takes such a file for a snapshot. */
 export const ASIDE_PREFIX = 'aside.'
 
 export interface DataFile {
@@ -33,11 +32,11 @@ export function snapshotName(zxid: number, compression: SnapshotCompression = 'n
 export interface DataFiles {
   readonly logs: readonly DataFile[]
   readonly snapshots: readonly DataFile[]
-  /** Left over by a crash. */
+  /** Temporary files that a crash has left behind. */
   readonly asides: readonly string[]
 }
 
-/** Where the files of one server lie: both may be the same. */
+/** The snapshot directory and the log directory of a server. They may be the same. */
 export interface DataDirectories {
   readonly snapshots: string
   readonly logs: string
@@ -63,12 +62,14 @@ export function missingPath(error: unknown): string | undefined {
   return error instanceof Error ? missingPath(error.cause) : undefined
 }
 
-/** Whether no txn can lie between the two. Of different epochs nothing can be said, so: yes. */
+/**
+ * True unless txns are surely missing between the two zxids. A gap across epochs is undetectable.
+ */
 export function mayFollow(zxid: number, next: number): boolean {
   return next <= zxid + 1 || epochOf(next) !== epochOf(zxid)
 }
 
-/** What lies in a directory, by rising zxid; other names are nobody's business. */
+/** Lists the logs and snapshots in a directory by ascending zxid. Other files are ignored. */
 export async function listDataFiles(disk: Disk, directory: string): Promise<DataFiles> {
   const names = await disk.list(directory)
   const found: { kind: string; file: DataFile }[] = []
@@ -88,7 +89,7 @@ export async function listDataFiles(disk: Disk, directory: string): Promise<Data
   return { logs: ofKind('log'), snapshots: ofKind('snapshot'), asides }
 }
 
-/** Of each kind, those in its own directory. */
+/** The snapshots in the snapshot directory and the logs in the log directory. */
 export type FoundFiles = Pick<DataFiles, 'snapshots' | 'logs'>
 
 export async function findDataFiles(disk: Disk, directories: DataDirectories): Promise<FoundFiles> {
@@ -98,8 +99,8 @@ export async function findDataFiles(disk: Disk, directories: DataDirectories): P
 }
 
 /**
- * The logs that hold what came after `zxid`: the last one that begins at or before the next zxid,
- * and all later ones (ZooKeeper 3.9 `FileTxnLog.getLogFiles`).
+ * Returns the logs that hold the txns after `zxid`: the last log that starts at or before the next
+ * zxid, and all later logs (ZooKeeper 3.9 `FileTxnLog.getLogFiles`).
  */
 export function logsAfter(logs: readonly DataFile[], zxid: number): readonly DataFile[] {
   const first = logs.findLastIndex(log => log.zxid <= zxid + 1)
@@ -107,8 +108,8 @@ export function logsAfter(logs: readonly DataFile[], zxid: number): readonly Dat
 }
 
 /**
- * Makes the directory and its parents so that they survive a loss of power. A process that was
- * killed half way left names that only its kernel knows, so what is there already is synced too.
+ * Creates a directory and its parents durably. Existing parents are synced too, because a process
+ * that was killed may have created them without syncing.
  */
 export async function makeDurableDirectory(disk: Disk, path: string): Promise<void> {
   await disk.makeDirectory(path)
@@ -120,7 +121,7 @@ export async function makeDurableDirectory(disk: Disk, path: string): Promise<vo
   }
 }
 
-/** A directory that this process may not read is somebody else's work, and older than ours. */
+/** Syncs a directory if it is readable. We cannot have created one that we may not read. */
 async function syncOwnDirectory(disk: Disk, path: string): Promise<void> {
   try {
     await disk.syncDirectory(path)
@@ -136,7 +137,7 @@ export async function removeDurably(disk: Disk, path: string): Promise<void> {
   await disk.syncDirectory(parentDirectory(path))
 }
 
-/** 0 where there is none. */
+/** Returns the size of a file, or 0 if it does not exist. */
 export async function sizeOf(disk: Disk, path: string | undefined): Promise<number> {
   return path === undefined ? 0 : ((await disk.stat(path))?.size ?? 0)
 }

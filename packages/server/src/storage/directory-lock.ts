@@ -1,10 +1,10 @@
 /**
- * The locks that a server holds for its life: two servers on one directory would destroy it. The
- * logs have a lock of their own, since servers with a dataDir each may by mistake share a
- * dataLogDir.
+ * The locks that a server holds while it runs, because two servers would corrupt a shared
+ * directory. The logs have their own lock, since servers with separate dataDirs may share a
+ * dataLogDir by mistake.
  *
- * The lock is the operating system's and ends with the process. What the file says of its holder is
- * for people alone, who want to know which process to stop: nothing is decided by it.
+ * These are operating system locks, which end with the process. The text in a lock file only tells
+ * an operator which process to stop.
  */
 import { DiskError, formatAddress, readFile, withFile } from '@baton/runtime'
 import type { Disk, DiskLock } from '@baton/runtime'
@@ -14,21 +14,21 @@ const LOCK_FILE = 'baton.lock'
 const LOG_LOCK_FILE = 'baton-log.lock'
 const TEXT_BYTES_MAX = 1024
 
-/** The process that a server runs in, as others find it. */
+/** The pid and the host name of a server's process. */
 export interface ServerProcess {
   readonly id: number
   readonly host: string
 }
 
-/** What a lock file says of the server that holds it; the text may be an earlier one's. */
+/** The holder that a lock file names. The text may be left over from an earlier server. */
 export interface LockHolder extends ServerProcess {
-  /** host:port for clients, as it is configured. */
+  /** The configured client address, as host:port. */
   readonly clientAddress: string
 }
 
-/** Another server uses a directory of ours; `code` is `ELOCKED`. */
+/** Another server is using one of our directories. `code` is `ELOCKED`. */
 export class DirectoryInUseError extends DiskError {
-  /** undefined: it did not say who it is. */
+  /** Undefined if the lock file does not name its holder. */
   readonly holder: LockHolder | undefined
   constructor(cause: DiskError, holder: LockHolder | undefined) {
     const who = holder === undefined ? '' : `: pid ${holder.id} on host ${holder.host}`
@@ -39,11 +39,11 @@ export class DirectoryInUseError extends DiskError {
 
 export interface Locking {
   readonly config: Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'clientAddress'>
-  /** Written into the lock files; undefined: nothing is. */
+  /** The process to name in the lock files. If this is undefined, nothing is written. */
   readonly owner?: ServerProcess | undefined
 }
 
-/** Takes both locks or none; rejects with `DirectoryInUseError` where another process has one. */
+/** Takes both locks or neither. Rejects with `DirectoryInUseError` if another process holds one. */
 export async function lockDirectories(disk: Disk, locking: Locking): Promise<DiskLock> {
   const { dataDir, dataLogDir } = locking.config
   const data = await lock(disk, `${dataDir}/${LOCK_FILE}`, locking)
@@ -56,7 +56,7 @@ export async function lockDirectories(disk: Disk, locking: Locking): Promise<Dis
   }
 }
 
-/** The server that uses one of the directories at present. Makes no file and no directory. */
+/** Returns the error that names the server using these directories, if any. Creates no files. */
 export async function directoryUser(
   disk: Disk,
   { dataDir, dataLogDir }: Locking['config'],
@@ -87,7 +87,7 @@ async function lock(disk: Disk, path: string, locking: Locking): Promise<DiskLoc
   }
 }
 
-/** Not synced: it is of no use after a crash of the machine. */
+/** Writes the holder into the lock file. It is not synced, since a reboot releases the lock. */
 async function writeHolder(disk: Disk, path: string, { config, owner }: Locking): Promise<void> {
   if (owner === undefined) return
   const clientAddress = formatAddress(config.clientAddress)

@@ -1,34 +1,32 @@
 /**
- * The two epochs of a server in an ensemble (ZooKeeper 3.9 `QuorumPeer.loadDataBase`), decimal text
- * beside its snapshots:
+ * The two epochs of a member of an ensemble (ZooKeeper 3.9 `QuorumPeer.loadDataBase`). They are
+ * stored as decimal text beside the snapshots:
  *
- *   acceptedEpoch   the largest epoch it promised to a leader: it follows none of a smaller one
- *   currentEpoch    the epoch whose leader's history it took over whole
+ *   acceptedEpoch   the highest epoch accepted from a leader; lower epochs are refused
+ *   currentEpoch    the last epoch whose initial history this server received completely
  *
- * Each is written aside, synced, renamed, and the directory synced. Four such saves stand one
- * behind the other in every election, so what a save will most likely say is written and synced
- * aside ahead of it: the next promise once an epoch was taken over, the next current epoch with its
- * promise. Then a rename and one sync are left. What lies aside says nothing to anybody, and is
- * removed by the next start.
+ * Each file is replaced atomically. Every election needs four such saves in a row, so the likely
+ * next value is written and synced to a temporary file in advance: the next accepted epoch when an
+ * epoch is completed, and the next current epoch when it is accepted. A save then needs only a
+ * rename and a directory sync. The temporary files have no meaning, and the next start deletes
+ * them.
  *
- * A missing file is taken for the epoch of the last zxid, as ZooKeeper does for data older than the
- * files.
+ * If a file is missing, the epoch of the last zxid is used, as ZooKeeper does for old data.
  *
- * A learner logs the history of its leader before it may write `currentEpoch`. A crash in between
- * leaves a log that has txns of a newer epoch than that file. ZooKeeper then refuses to start,
- * since a lost `currentEpoch` looks just like it. Here a third file tells them apart:
- * `currentEpoch.next` is written with each promise and removed with the next `currentEpoch`. While
- * it is there, a log that ends in an epoch up to the one it names is what an interrupted take-over
- * leaves. Its order is the leader's, so whoever has a txn of an epoch has the whole history that
- * epoch began with, and that epoch is the current one. `currentEpoch.tmp`, which ZooKeeper too
- * leaves behind when it is stopped before the rename, says that the history of the epoch in it was
- * taken over whole.
+ * A learner logs its leader's history before it writes `currentEpoch`. A crash in between leaves a
+ * log with a newer epoch than that file. ZooKeeper then refuses to start, because a lost
+ * `currentEpoch` looks the same. Baton tells the cases apart with `currentEpoch.next`, which is
+ * written with each accepted epoch and deleted with the next `currentEpoch`. While it exists, a log
+ * that ends in an epoch up to its value comes from an interrupted synchronization. Txns arrive in
+ * order, so a server with a txn of an epoch has that epoch's whole initial history, and that epoch
+ * becomes the current one. `currentEpoch.tmp`, which ZooKeeper also leaves if it stops before the
+ * rename, proves that the epoch in it was completed.
  *
- * A server is blank while it has no history of its own: neither snapshot nor log, or a promise and
- * no `currentEpoch`, which is what a server leaves that lost its disk, began to be synchronized and
- * was stopped before it had everything. Its log is a part of what it may have acknowledged once, so
- * it must not speak for it. It is blank no more once it took over an epoch, or was founded: then
- * `currentEpoch` is there, perhaps with 0.
+ * A server is blank if it has neither a snapshot nor a log, or if it has `acceptedEpoch` but no
+ * `currentEpoch`. The second case is a server that lost its disk and was stopped during its first
+ * synchronization. Its log may lack txns that it once acknowledged, so its vote must not count. A
+ * server stops being blank when it completes an epoch or founds an ensemble. `currentEpoch` then
+ * exists, possibly with the value 0.
  */
 import { assert, messageOf, readFile, replaceFile, silentLogger, withFile } from '@baton/runtime'
 import type { Disk, Logger } from '@baton/runtime'
@@ -45,16 +43,17 @@ const NUMBER = /^[0-9]{1,16}$/
 
 export interface EpochFilesRules {
   /**
-   * Neither snapshot nor log was there: an epoch taken over is gone with them, a promise is not.
+   * True if there is no snapshot and no log. `currentEpoch` is then ignored, but `acceptedEpoch`
+   * still applies.
    */
   readonly blank?: boolean
   readonly logger?: Logger
 }
 
-/** The next content of a file. */
+/** The likely next content of an epoch file. */
 interface Prepared {
   readonly epoch: number
-  /** Whether it lies aside, durably. Never rejects. */
+  /** Resolves to true if the temporary file was written and synced. It never rejects. */
   readonly done: Promise<boolean>
 }
 
@@ -76,8 +75,8 @@ export class EpochFiles {
   }
 
   /**
-   * Reads and checks both, in `dataDir/version-2`, which exists. `lastZxid` is the end of the
-   * history on disk. Rejects with `DamageError` where they contradict it or each other.
+   * Reads and checks both files in `dataDir/version-2`, which must exist. `lastZxid` is the end of
+   * the history on disk. Rejects with `DamageError` if the epochs contradict it or each other.
    */
   static async open(
     disk: Disk,
@@ -96,28 +95,30 @@ export class EpochFiles {
   get current(): number {
     return this.#current
   }
-  /** It may have lost what it once acknowledged: see above. */
+  /** True if this server may have lost txns that it once acknowledged. */
   get blank(): boolean {
     return this.#blank
   }
 
-  /** The empty history is this server's own: it begins an ensemble with others that are blank. */
+  /**
+   * Marks the empty history as valid, because this server founds an ensemble with blank servers.
+   */
   async found(): Promise<void> {
     assert(this.#current === 0, 'only a server without an epoch is founded')
     await this.#save(() => this.#write(CURRENT, 0))
     this.#blank = false
   }
 
-  /** Durable once it resolves. One save at a time; an epoch never falls. */
+  /** Saves the accepted epoch durably. Saves must not overlap, and the epoch must not decrease. */
   async saveAccepted(epoch: number): Promise<void> {
     assert(epoch >= this.#accepted, 'a promise is not taken back')
     await this.#save(async () => {
       const isNext = epoch > this.#current
       this.#nextIsThere ||= isNext
-      // Side by side: a start that finds the promise alone writes the other again.
+      // The order does not matter: a start that finds only `acceptedEpoch` rewrites the other file.
       const putting = (isNext ? [ACCEPTED, NEXT] : [ACCEPTED]).map(name => this.#put(name, epoch))
       if (isNext) this.#prepare(CURRENT, epoch)
-      // Both have ended before a failure is told: the save may be made again.
+      // Wait for both before reporting a failure, because the caller may retry the save.
       await Promise.allSettled(putting)
       await Promise.all(putting)
       await this.#disk.syncDirectory(this.#directory)
@@ -125,7 +126,7 @@ export class EpochFiles {
     })
   }
 
-  /** Durable once it resolves; everything that the epoch began with must be durable before. */
+  /** Saves the current epoch durably. The epoch's initial history must already be durable. */
   async saveCurrent(epoch: number): Promise<void> {
     assert(epoch >= this.#current, 'the current epoch never falls')
     assert(epoch <= this.#accepted, 'an epoch is accepted before it is taken over')
@@ -137,13 +138,13 @@ export class EpochFiles {
       this.#prepare(ACCEPTED, epoch + 1)
       this.#prepare(NEXT, epoch + 1)
       if (!this.#nextIsThere) return
-      // Whether this survives does not matter: it only says once more what `currentEpoch` does.
+      // The deletion need not be durable, because the file now only repeats `currentEpoch`.
       this.#nextIsThere = false
       await this.#disk.remove(this.#path(NEXT))
     })
   }
 
-  /** Resolves once nothing is written ahead any more; to be called when no more is saved. */
+  /** Waits for the temporary files that are written in advance. Call it after the last save. */
   async settle(): Promise<void> {
     await Promise.all([...this.#prepared.values()].map(({ done }) => done))
   }
@@ -182,7 +183,7 @@ export class EpochFiles {
     this.#nextIsThere = isNext || next !== undefined
   }
 
-  /** The log ends in a newer epoch than `currentEpoch` says. */
+  /** Handles a log that ends in a newer epoch than `currentEpoch`. */
   async #catchUp(
     ofLog: number,
     next: number | undefined,
@@ -204,7 +205,7 @@ export class EpochFiles {
     this.#current = epoch
   }
 
-  /** What a stopped write left may be a part of a number only, and a part is smaller. */
+  /** Reads `currentEpoch.tmp`. A partly written number is harmless, because it is too small. */
   async #readUnfinished(): Promise<number | undefined> {
     try {
       return await this.#read(UNFINISHED)
@@ -224,7 +225,7 @@ export class EpochFiles {
     }
   }
 
-  /** What fails here fails again, and is told, when a save does it. */
+  /** Writes a temporary file in advance. Errors are ignored, since the real save reports them. */
   #prepare(name: string, epoch: number): void {
     if (epoch > EPOCH_MAX) return
     const before = this.#prepared.get(name)?.done
@@ -236,7 +237,7 @@ export class EpochFiles {
     this.#prepared.set(name, { epoch, done: write().catch(() => false) })
   }
 
-  /** In place, and durable once the directory is synced. */
+  /** Renames the new content into place. It is durable once the directory is synced. */
   async #put(name: string, epoch: number): Promise<void> {
     const prepared = this.#prepared.get(name)
     const isThere = await prepared?.done
@@ -271,7 +272,7 @@ function textOf(epoch: number): Uint8Array {
   return Buffer.from(String(epoch))
 }
 
-/** One line, as ZooKeeper reads it. */
+/** Parses the first line, as ZooKeeper does. */
 function epochOfText(text: string): number {
   const line = text.split(/\r?\n/, 1)[0] ?? ''
   const epoch = Number(line)

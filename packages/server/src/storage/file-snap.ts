@@ -1,17 +1,17 @@
 /**
- * Writing a snapshot, in ZooKeeper's own format (ZooKeeper 3.9 `FileSnap`):
+ * Writes a snapshot in ZooKeeper's format (ZooKeeper 3.9 `FileSnap`):
  *
  *   "ZKSN", version 2, dbid -1; sessions {id, timeout}; ACL table {number, list};
- *   nodes {path, data, ACL number, stat}, each behind its parent, up to the path "/"; seal;
+ *   nodes {path, data, ACL number, stat}, parents first, ended by the path "/"; seal;
  *   {zxid, 2, digest}; seal; {zxid}; seal
  *
- * A seal is the Adler-32 of every byte before it and the string "/".
+ * A seal (Java's `SnapStream.sealStream`) is the Adler-32 of all earlier bytes and the string "/".
  *
- * The snapshot is fuzzy (`snapshot-body.ts`): the log from the first zxid after the start is
- * replayed on top. The digest is the tree's when the walk ends; the replay must meet it at that
- * zxid, so the snapshot gets its name only once the log is durable up to there.
+ * The snapshot is fuzzy (`snapshot-body.ts`), so recovery replays all txns after its start on top
+ * of it. The digest describes the tree when the snapshot ends. The replay must reach that zxid, so
+ * the snapshot gets its final name only when the log is durable up to there.
  *
- * It is written aside, synced, renamed, and the directory synced: it exists whole or not at all.
+ * The snapshot is written to a temporary file, synced and renamed, so it is complete or absent.
  */
 import { DiskError, withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
@@ -25,23 +25,25 @@ import type { SnapshotWriterRules } from './snapshot-writer.ts'
 
 export interface SnapshotInfo {
   readonly path: string
-  /** The last zxid surely in it. */
+  /** The snapshot contains all txns up to this zxid. */
   readonly zxid: number
-  /** Parts of it may know txns up to this one. */
+  /** Parts of the snapshot may contain txns up to this zxid. */
   readonly endZxid: number
-  /** Before they are compressed. */
+  /** The size before compression. */
   readonly bytes: number
   readonly nodeCount: number
 }
 
 export interface SnapshotRules extends SnapshotWriterRules {
-  /** Awaited before the finished snapshot gets its name. */
+  /** Awaited before the finished snapshot gets its final name. */
   readonly beforeInPlace?: () => Promise<void>
   /** Default `none`. */
   readonly compression?: SnapshotCompression | undefined
 }
 
-/** Rejects with `PersistenceError` or `DiskError`; nothing of it is left then. */
+/**
+ * Writes a snapshot file. If it rejects with `PersistenceError` or `DiskError`, no file is left.
+ */
 export async function writeSnapshot(
   disk: Disk,
   directory: string,
@@ -63,7 +65,7 @@ export async function writeSnapshot(
   return { path, zxid, ...written }
 }
 
-/** The same without its name: nobody takes it for a snapshot yet. */
+/** Like `writeSnapshot`, but leaves the file under its temporary name. */
 export function writeSnapshotAside(
   disk: Disk,
   directory: string,
@@ -85,7 +87,7 @@ export function asidePath(directory: string, zxid: number): string {
   return `${directory}/${ASIDE_PREFIX}${snapshotName(zxid)}`
 }
 
-/** On a full disk the log needs the room. What cannot be removed now goes at the next start. */
+/** Deletes the temporary file to free space. If that fails, the next start deletes it. */
 export async function discardAside(disk: Disk, directory: string, zxid: number): Promise<void> {
   try {
     await disk.remove(asidePath(directory, zxid))
@@ -94,14 +96,14 @@ export async function discardAside(disk: Disk, directory: string, zxid: number):
   }
 }
 
-/** Puts what a leader sends to `writer`, to the end; undefined where that never comes. */
+/** Passes a leader's snapshot to `writer`. Resolves to undefined if the transfer is incomplete. */
 export type ReceiveSnapshot = (
   writer: Pick<SnapshotWriter, 'take'>,
 ) => Promise<SnapshotState | undefined>
 
 /**
- * Writes and syncs aside what is received; nothing of it is left where the end never comes. Never
- * compressed: the learner waits for it. The snapshots that it takes later are.
+ * Writes a received snapshot to a temporary file and syncs it. The file is deleted if the transfer
+ * is incomplete. It is never compressed, because the learner has to wait for this write.
  */
 export async function receiveAside(
   disk: Disk,
@@ -120,7 +122,7 @@ export async function receiveAside(
   return received
 }
 
-/** Lets `fill` write a file under a name that no reader looks at, and syncs it. */
+/** Lets `fill` write a temporary file, and syncs it. */
 async function writeAside<T>(
   disk: Disk,
   directory: string,

@@ -1,21 +1,19 @@
 /**
- * Writing the txn log, in ZooKeeper's own format (ZooKeeper 3.9 `FileTxnLog`):
+ * Writes the txn log in ZooKeeper's format (ZooKeeper 3.9 `FileTxnLog`):
  *
  *   file    16 bytes: "ZKLG", version 2, dbid 0; then records; then preallocated zeros
  *   record  Adler-32 of the txn bytes (8), their length (4), the txn bytes, 'B'
  *
- * Group commit: `append` only encodes into memory. `sync` writes all that has gathered with one
- * write and makes it durable with one fdatasync; meanwhile the next group gathers. A group is split
- * at 1 MiB: the reader relies on an unsynced tail being no longer than a few of those.
+ * Txns are committed in groups. `append` only encodes into memory. `sync` writes the collected txns
+ * with one write and one fdatasync, while the next group collects. A group is split at 1 MiB,
+ * because the reader relies on that bound to recognize a torn tail.
  *
- * Txns are encoded, or copied in where they come encoded, once into a large buffer that is never
- * used again: what a leader proposes, what its committed log holds and what goes to the file are
- * views of the same bytes.
+ * Each txn is encoded or copied once, into a large buffer (the arena) that is never reused. The
+ * leader's proposal, the committed log and the file write all use views of the same bytes.
  *
- * Preallocation grows the file in large steps, so that an fdatasync rarely has a new size to
- * record. Where there is no room a group waits (`full-disk.ts`). Once a write or sync has failed for
- * another reason nobody knows what the file holds, and the log takes nothing more: the next start reads
- * what is there.
+ * The file is preallocated in large steps, so that fdatasync rarely has to record a new size. If
+ * the disk is full, the group waits (`full-disk.ts`). After any other write or sync error, the
+ * content of the file is unknown, so the log accepts nothing more until the server is restarted.
  */
 import { encode, FileHeader, TXN_LOG_MAGIC, Writer } from '@baton/jute'
 import type { TxnHeader } from '@baton/jute'
@@ -32,37 +30,37 @@ export const LOG_VERSION = 2
 const HEADER_FIELDS = { magic: TXN_LOG_MAGIC, version: LOG_VERSION, dbid: 0n }
 export const LOG_HEADER = encode(FileHeader, HEADER_FIELDS)
 export const LOG_HEADER_BYTES = 16
-/** Checksum and length. */
+/** The size of a record's checksum and length. */
 export const RECORD_HEAD_BYTES = 12
-/** 'B': the record is whole. */
+/** The letter 'B', which ends a complete record. */
 export const END_OF_RECORD = 0x42
-/** One write and one fdatasync take at most about this much. */
+/** The approximate maximum size of one write and its fdatasync. */
 const GROUP_BYTES_MAX = 1024 * 1024
-/** Every record of a group begins within this from its first, or from the beginning of the file. */
+/** All records of a group start within this distance of the group's start, including a header. */
 export const GROUP_SPAN_BYTES_MAX = GROUP_BYTES_MAX + LOG_HEADER_BYTES
 
-/** The file grows when less than this is left of it, as in ZooKeeper. */
+/** The file is extended when less than this remains, as in ZooKeeper. */
 const PREALLOCATE_AHEAD_BYTES = 4096
-/** One buffer serves until less than the rest is left of it; only a larger txn makes it grow. */
+/** An arena is used until less than `ARENA_REST_BYTES` remain. It grows only for a larger txn. */
 const ARENA_BYTES = 1024 * 1024
 const ARENA_REST_BYTES = 64 * 1024
-/** The first is smaller: many a log never takes more. */
+/** The first arena is smaller, because many logs never need more. */
 const FIRST_ARENA_BYTES = 128 * 1024
 
 export interface FileTxnLogOptions {
-  /** 0: no preallocation. */
+  /** The preallocation step, or 0 for no preallocation. */
   readonly preAllocBytes: number
-  /** A file larger than this is followed by a new one; undefined: never. */
+  /** A new file is started once the current one exceeds this size. Undefined means no limit. */
   readonly sizeLimitBytes: number | undefined
-  /** undefined: a disk without room is as good as one that fails. */
+  /** If this is undefined, a full disk is treated like any other disk error. */
   readonly fullDisk?: FullDisk | undefined
-  /** A new file is durable. */
+  /** Called when a new file is durable. */
   readonly onFile: (path: string, firstZxid: number) => void
-  /** A group is durable: it lies `from` to `to` in the last file. */
+  /** Called when a group is durable. It lies between `from` and `to` in the newest file. */
   readonly onWritten: (written: WrittenGroup) => void
 }
 
-/** What keeps txns of late: `CommittedLog`. */
+/** A cache of recent txns, such as `CommittedLog`. */
 export interface RecentLog {
   append(zxid: number, bytes: Uint8Array, start: number, end: number): void
 }
@@ -75,11 +73,11 @@ export interface WrittenGroup {
 }
 
 interface Group {
-  /** Begins a new file. */
+  /** True if this group starts a new file. */
   readonly fresh: boolean
   readonly firstZxid: number
   lastZxid: number
-  /** The group is `start` to `end` of its buffer; it shares that with others. */
+  /** The buffer that holds this group from `start` to `end`. Other groups share it. */
   readonly arena: Writer
   readonly start: number
   end: number
@@ -94,24 +92,24 @@ export class FileTxnLog {
   #rollNext = true
   #appendedZxid: number
   #syncedZxid: number
-  /** Of the txn appended last, in its arena. */
+  /** The position of the last appended txn in its arena. */
   #lastStart = 0
   #lastEnd = 0
   #file: DiskFile | undefined
-  /** What it begins with. */
+  /** The first zxid of the open file. */
   #fileZxid: number | undefined
-  /** The last group did not get to its end. */
+  /** True if the write of the last group did not complete. */
   #isInDoubt = false
   #fileSize = 0
   #position = 0
-  /** Bytes of the current file with what is still in memory. */
+  /** The size that the current file will have once the groups in memory are written. */
   #plannedBytes = 0
-  /** Settles, never rejects, when the disk is free again. */
+  /** Set while a write or an exclusive operation runs. It never rejects. */
   #busy: Promise<void> | undefined
   #exclusive = false
   #failure: PersistenceError | undefined
 
-  /** `lastZxid`: what the log and snapshot on disk end with. */
+  /** `lastZxid` is the last zxid in the logs and snapshots on disk. */
   constructor(disk: Disk, directory: string, lastZxid: number, options: FileTxnLogOptions) {
     this.#disk = disk
     this.#directory = directory
@@ -129,16 +127,16 @@ export class FileTxnLog {
   get unsyncedBytes(): number {
     return this.#groups.reduce((sum, { start, end }) => sum + end - start, 0)
   }
-  /** The txn appended last, as PROPOSAL carries it: a view that stays as it is. */
+  /** The last appended txn, encoded as in PROPOSAL. The bytes are never overwritten. */
   get lastTxn(): Buffer {
     return this.#arena.buffer.subarray(this.#lastStart, this.#lastEnd)
   }
-  /** Adds it to `recent`, without a view of its own. */
+  /** Adds the last appended txn to `recent`, without allocating a view. */
   keepLastTxn(recent: RecentLog): void {
     recent.append(this.#appendedZxid, this.#arena.buffer, this.#lastStart, this.#lastEnd)
   }
 
-  /** Takes the txn into memory and returns the size of its record. Zxids must grow. */
+  /** Encodes a txn into memory and returns the size of its record. Zxids must increase. */
   append(header: TxnHeader, txn: Txn): number {
     const group = this.#groupFor(header.zxid)
     const { arena } = group
@@ -148,7 +146,9 @@ export class FileTxnLog {
     return this.#closeRecord(group, start, header.zxid)
   }
 
-  /** The same for a txn that comes encoded, its digest included. The bytes are copied. */
+  /**
+   * Like `append`, for a txn that is already encoded, including its digest. The bytes are copied.
+   */
   appendEncoded(zxid: number, bytes: Uint8Array): number {
     const group = this.#groupFor(zxid)
     const { arena } = group
@@ -157,7 +157,7 @@ export class FileTxnLog {
     return this.#closeRecord(group, start, zxid)
   }
 
-  /** Head and end of the record that the arena ends with. */
+  /** Fills in the checksum, the length and the end mark of the last record in the arena. */
   #closeRecord(group: Group, start: number, zxid: number): number {
     const { buffer, offset } = group.arena
     const from = start + RECORD_HEAD_BYTES
@@ -175,7 +175,7 @@ export class FileTxnLog {
     return offset - start
   }
 
-  /** The next append begins a new file. */
+  /** Makes the next append start a new file. */
   roll(): void {
     this.#rollNext = true
   }
@@ -192,8 +192,8 @@ export class FileTxnLog {
   }
 
   /**
-   * Makes everything durable, then lets nobody write but `run`, which may change the files; nothing
-   * may be appended until it has ended.
+   * Syncs all appended txns, and then gives `run` exclusive access to the files. Nothing may be
+   * appended until `run` has finished.
    */
   async exclusively<T>(run: () => Promise<T>): Promise<T> {
     while (this.#busy !== undefined) await this.#busy
@@ -208,14 +208,14 @@ export class FileTxnLog {
     }
   }
 
-  /** Inside of `exclusively`: the files were changed, and what is on disk ends with `zxid` now. */
+  /** Records that the files now end at `zxid`. Call it only inside `exclusively`. */
   rebase(zxid: number): void {
     assert(this.#exclusive && this.#file === undefined, 'the log is rebased while nobody writes')
     this.#appendedZxid = zxid
     this.#syncedZxid = zxid
   }
 
-  /** Inside of `exclusively`: the current file is about to be changed by its name. */
+  /** Closes the current file before it is cut or deleted. Call it only inside `exclusively`. */
   async letGo(): Promise<void> {
     await this.#file?.close()
     this.#file = undefined
@@ -223,7 +223,7 @@ export class FileTxnLog {
     this.#rollNext = true
   }
 
-  /** Nothing more is taken: nobody knows what the files hold. Returns the error to throw. */
+  /** Marks the log as failed, so that it accepts nothing more. Returns the error to throw. */
   fail(error: unknown): PersistenceError {
     this.#failure ??= new PersistenceError(
       this.#file?.path ?? this.#directory,
@@ -234,7 +234,7 @@ export class FileTxnLog {
     return this.#failure
   }
 
-  /** What was preallocated is given back, since the next start would read it to its end. */
+  /** Closes the log. The preallocated space is cut off, so that the next start need not read it. */
   async close(): Promise<void> {
     if (this.#busy === undefined && this.#failure === undefined) await this.#finishFile()
     await this.#file?.close()
@@ -242,7 +242,7 @@ export class FileTxnLog {
     this.#failure ??= new PersistenceError(this.#directory, 'the txn log was closed')
   }
 
-  /** Takes the disk, which is free; the answer gives it back. */
+  /** Marks the idle log as busy, and returns a function that releases it. */
   #take(): () => void {
     let release = (): void => {}
     this.#busy = new Promise(resolve => {
@@ -290,7 +290,7 @@ export class FileTxnLog {
     return group
   }
 
-  /** May be done again where there was no room. */
+  /** Writes and syncs one group. It can be called again after the disk was full. */
   async #writeGroup(group: Group): Promise<void> {
     const { fresh, firstZxid, lastZxid, arena, start, end } = group
     if (fresh && this.#fileZxid !== firstZxid) await this.#startFile(firstZxid)
@@ -302,7 +302,7 @@ export class FileTxnLog {
     await this.#preallocate(file, bytes.length)
     const from = this.#position
     await file.writeDurably(from, bytes)
-    // The new name must survive as well; the file holds a whole group by now.
+    // The new file's name must be durable too. The file holds a complete group by now.
     if (fresh) {
       await this.#disk.syncDirectory(this.#directory)
       this.#options.onFile(file.path, firstZxid)
@@ -312,7 +312,9 @@ export class FileTxnLog {
     this.#options.onWritten({ firstZxid, lastZxid, from, to: this.#position })
   }
 
-  /** A sync that failed once fails again, or forgets what it was for. */
+  /**
+   * Reopens the file. After a failed sync, the old descriptor may keep failing or drop the data.
+   */
   async #openAgain(): Promise<void> {
     const before = this.#file
     assert(before !== undefined, 'a group was being written')
@@ -345,7 +347,7 @@ export class FileTxnLog {
     await file.truncate(this.#fileSize)
   }
 
-  /** Gives back what was preallocated and not needed. Whether that survives does not matter. */
+  /** Cuts off the unused preallocated space and closes the file. This need not be durable. */
   async #finishFile(): Promise<void> {
     const file = this.#file
     this.#file = undefined

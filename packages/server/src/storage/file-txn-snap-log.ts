@@ -1,14 +1,14 @@
 /**
- * Snapshots and txn log of one server, as one store (ZooKeeper 3.9 `FileTxnSnapLog`).
+ * The snapshots and the txn log of one server, as one store (ZooKeeper 3.9 `FileTxnSnapLog`).
  *
- * Recovery: the newest snapshot that loads, then every logged txn after it, applied again. Applying
- * is idempotent, so a fuzzy snapshot does no harm. What recovery read is made durable before it
- * returns, since the server is about to show it to clients. The torn tail of the log is cut off;
- * the next append begins a new file.
+ * Recovery loads the newest valid snapshot and replays every logged txn after it. Replay is
+ * idempotent, so a fuzzy snapshot does no harm. The recovered txns are synced before recovery
+ * returns, because clients are about to see them. A torn tail of the log is cut off, and the next
+ * append starts a new file.
  *
- * What recovery refuses, since going on would forget acknowledged writes: a log without any
- * snapshot (unless told to trust it), no loadable snapshot among several, damage in the middle of
- * the log, and a log that does not begin where the snapshot ends.
+ * Recovery fails if continuing could lose acknowledged writes: there is a log but no snapshot
+ * (unless `snapshot.trust.empty` is set), no snapshot can be loaded, the log is damaged in the
+ * middle, or there is a gap between the snapshot and the log.
  *
  * Other programs may delete logs and snapshots at any moment (`zkCleanup.sh`, `find -mtime`). A
  * reader that misses a log removes it from the index, so the learner gets a snapshot instead. If
@@ -91,12 +91,12 @@ export class FileTxnSnapLog {
       onFile: (path, firstZxid) => this.#index.begin(path, firstZxid),
       onWritten: written => this.#index.grow(written),
     })
-    // What had to be replayed counts, else a server that is often restarted would never snapshot.
+    // Replayed txns count too. Otherwise a server that restarts often would never take a snapshot.
     this.#txnCount = state.replayedCount
     this.#sampleThresholds()
   }
 
-  /** Makes the directories, recovers. Rejects with `PersistenceError` or `DiskError`. */
+  /** Creates the directories and recovers. Rejects with `PersistenceError` or `DiskError`. */
   static async open(
     runtime: PersistenceRuntime,
     options: FileTxnSnapLogOptions,
@@ -115,26 +115,28 @@ export class FileTxnSnapLog {
     return this.#log.unsyncedBytes
   }
 
-  /** Into memory only. Throws once a sync has failed or the store is closed. */
+  /**
+   * Appends a txn in memory; `sync` writes it. Throws if a sync has failed or the store is closed.
+   */
   append(header: TxnHeader, txn: Txn): void {
     assert(!this.#rewriting, 'nothing is appended while the history is replaced')
     this.#logBytes += this.#log.append(header, txn)
     this.#txnCount++
   }
 
-  /** The same for a txn that a PROPOSAL brought. The log takes a copy. */
+  /** Like `append`, for an encoded txn from a PROPOSAL. The bytes are copied. */
   appendEncoded(zxid: number, bytes: Uint8Array): void {
     assert(!this.#rewriting, 'nothing is appended while the history is replaced')
     this.#logBytes += this.#log.appendEncoded(zxid, bytes)
     this.#txnCount++
   }
 
-  /** The txn appended last, as PROPOSAL carries it: a view that stays as it is. */
+  /** The last appended txn, encoded as in PROPOSAL. The bytes are never overwritten. */
   get lastTxn(): Buffer {
     return this.#log.lastTxn
   }
 
-  /** Adds the txn appended last to `recent`; its bytes are the log's own. */
+  /** Adds the last appended txn to `recent`, without copying its bytes. */
   keepLastTxn(recent: RecentLog): void {
     this.#log.keepLastTxn(recent)
   }
@@ -147,14 +149,14 @@ export class FileTxnSnapLog {
     return initialized.then(() => this.#log.sync())
   }
 
-  /** Nothing was ever taken over: see `initialize`. */
+  /** True if the store has no snapshot and no log yet (see `initialize`). */
   get blank(): boolean {
     return this.#blank
   }
 
   /**
-   * Ends blankness, durably: the empty history is this server's own from now on. To be called
-   * before it counts or takes over an epoch without a txn; the first sync of a txn does it too.
+   * Writes an empty first snapshot, which marks the empty history as valid and not as a lost disk.
+   * Call it before the server completes an epoch without a txn. The first `sync` calls it too.
    */
   initialize(): Promise<void> {
     if (!this.#blank) return RESOLVED
@@ -173,7 +175,7 @@ export class FileTxnSnapLog {
     this.#blank = false
   }
 
-  /** The log follows it without a gap, and can be cut back to it. */
+  /** The log has every txn after this zxid, and cannot be truncated below it. */
   get baseZxid(): number {
     return this.#index.baseZxid
   }
@@ -182,12 +184,12 @@ export class FileTxnSnapLog {
     return this.#newestSnapshotBytes
   }
 
-  /** Of log records after `zxid`, or a little more; undefined where the log begins later. */
+  /** Returns the size of the log after `zxid`, rounded up, or undefined if the log starts later. */
   logBytesSince(zxid: number): number | undefined {
     return this.#index.bytesSince(zxid)
   }
 
-  /** Where `zxid` stands in the logged history; undefined where the log begins later. */
+  /** Finds the position of `zxid` in the log. Resolves to undefined if the log starts later. */
   async locate(zxid: number): Promise<LogPlace | undefined> {
     if (zxid > this.syncedZxid) await this.sync()
     try {
@@ -225,10 +227,10 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Gives the txns of a range in order, as PROPOSAL carries them, each after the promise for the
-   * one before; the views stay as they are. Others are served every 256 KiB. Appends go on
-   * meanwhile. Rejects with `PersistenceError` where the log does not have them all, and with
-   * `DiskError` if a file was deleted. After that, `locate` no longer offers the range.
+   * Passes the txns of a range to `onTxn` in order, encoded as in PROPOSAL, and awaits each call.
+   * The bytes are never overwritten. Other work, including appends, runs after every 256 KiB.
+   * Rejects with `PersistenceError` if the log lacks a txn, and with `DiskError` if a file was
+   * deleted. After that, `locate` no longer offers the range.
    */
   async readTxns(
     range: TxnRange,
@@ -243,30 +245,30 @@ export class FileTxnSnapLog {
     }
   }
 
-  /** Whoever writes one has the digest of the tree for itself. */
+  /** True while a snapshot is being written. The snapshot then controls the tree's digest. */
   get isSnapshotting(): boolean {
     return this.#snapshotting !== undefined
   }
-  /** Of this process, the one that is being written with them. */
+  /** The number of snapshots that this process has started. */
   get snapshotCount(): number {
     return this.#snapshotCount
   }
 
-  /** False while one is being written. */
+  /** True if a snapshot should be taken now. Always false while one is being written. */
   get snapshotDue(): boolean {
     if (this.#snapshotting !== undefined || this.#rewriting) return false
     if (this.#lacksFiles || this.#txnCount > this.#dueAtCount) return true
     return this.#dueAtBytes > 0 && this.#logBytes > this.#dueAtBytes
   }
 
-  /** The next append begins a new file. */
+  /** Makes the next append start a new file. */
   roll(): void {
     this.#log.roll()
   }
 
   /**
-   * Rolls the log and writes a fuzzy snapshot beside everything else that goes on. Rejects where it
-   * is given up, since the history is rewritten.
+   * Rolls the log and writes a fuzzy snapshot while the server keeps working. Rejects if the
+   * snapshot is abandoned because the history is being rewritten.
    */
   async takeSnapshot(tree: DataTree, sessions: ReadonlyMap<bigint, number>): Promise<SnapshotInfo> {
     assert(this.#snapshotting === undefined, 'one snapshot is written at a time')
@@ -293,7 +295,7 @@ export class FileTxnSnapLog {
     const info = await writeSnapshot(disk, this.#directories.snapshots, tree, new Map(sessions), {
       compression: this.#options.snapshotCompression,
       goesOn: () => !this.#rewriting,
-      // Parts of it may know later txns, which a follower applies before its own log is synced.
+      // The snapshot may contain later txns, which a follower applies before its log is synced.
       beforeInPlace: () => (tree.lastProcessedZxid > this.syncedZxid ? this.sync() : RESOLVED),
     })
     this.#newestSnapshotBytes = info.bytes
@@ -301,10 +303,10 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * TRUNC: gives up what was logged after `zxid`, durably; what was appended before the call is
-   * written first, and nothing may be appended until it resolves. Rejects with `TruncationError`,
-   * nothing changed, where `zxid` is not in this history. A tree that knows more is to be replaced
-   * by what `reload` finds.
+   * Handles TRUNC: durably drops all txns after `zxid`. Earlier appends are written first, and
+   * nothing may be appended until this resolves. If `zxid` is not in the history, it changes
+   * nothing and rejects with `TruncationError`. If the tree has later txns, replace it with the
+   * result of `reload`.
    */
   async truncate(zxid: number): Promise<void> {
     await this.#rewrite(async () => {
@@ -323,10 +325,10 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * SNAP: puts what `receive` is sent, which has every txn up to `zxid`, in the place of snapshots
-   * and log, durably. Nothing may be appended until it resolves: to undefined, and nothing is
-   * changed, where the end never came. `keepsOld` looks at it, and says whether the files that it takes
-   * the place of stay in a directory of their own.
+   * Handles SNAP: durably replaces all snapshots and logs with the snapshot at `zxid` that
+   * `receive` reads. Nothing may be appended until this resolves. If the transfer is incomplete, it
+   * changes nothing and resolves to undefined. `keepsOld` inspects the new state and decides
+   * whether the old files are kept in a separate directory.
    */
   installSnapshot(
     zxid: number,
@@ -351,7 +353,7 @@ export class FileTxnSnapLog {
     })
   }
 
-  /** The tree as the files have it, for after `truncate`. Nothing may be appended meanwhile. */
+  /** Loads the tree from disk again, after `truncate`. Nothing may be appended meanwhile. */
   reload(): Promise<Loaded> {
     return this.#rewrite(async () => {
       await this.#log.letGo()
@@ -364,7 +366,7 @@ export class FileTxnSnapLog {
     })
   }
 
-  /** Alone on the files: what else writes or removes some has ended, or gives up. */
+  /** Runs `run` with exclusive access to the files, after any snapshot or purge has ended. */
   async #rewrite<T>(run: () => Promise<T>): Promise<T> {
     assert(!this.#rewriting, 'one rewriting runs at a time')
     this.#rewriting = true
@@ -388,7 +390,9 @@ export class FileTxnSnapLog {
     )
   }
 
-  /** Half done is as good as done at the next start, but not for this one. */
+  /**
+   * Rewrites the files. After a failure the store is unusable, and the next start finishes the job.
+   */
   async #replaceHistory(intent: Intent): Promise<LogCut | undefined> {
     try {
       await this.#log.letGo()
@@ -406,9 +410,9 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Keeps the newest `retainCount` whole snapshots and the logs that the oldest of them needs
-   * (ZooKeeper 3.9 `PurgeTxnLog`). Resolves to the paths it removed: none while another purge runs
-   * or the history is replaced.
+   * Deletes all but the newest `retainCount` complete snapshots and the logs that they need
+   * (ZooKeeper 3.9 `PurgeTxnLog`). Resolves to the deleted paths. It does nothing while another
+   * purge runs or the history is being replaced.
    */
   async purge(retainCount: number): Promise<readonly string[]> {
     assert(retainCount >= 1, 'at least one snapshot is kept')
@@ -423,13 +427,14 @@ export class FileTxnSnapLog {
     }
   }
 
-  /** Lets the log file go; what was not synced is dropped. */
+  /** Closes the log file. Txns that were not synced are dropped. */
   close(): Promise<void> {
     return this.#log.close()
   }
 
   /**
-   * Servers of an ensemble should not all snapshot at once: half the limit, and a random part of the rest.
+   * Picks random thresholds between half the limit and the limit, so that the servers of an
+   * ensemble do not all take a snapshot at once.
    */
   #sampleThresholds(): void {
     const { random } = this.#runtime
@@ -437,7 +442,7 @@ export class FileTxnSnapLog {
     const half = Math.floor(count / 2)
     this.#dueAtCount = half + random.int(half)
     const bytes = this.#options.snapSizeLimitBytes ?? SNAP_SIZE_LIMIT_BYTES
-    // Sampled in KiB: the bytes may be more than `random.int` takes.
+    // The size is sampled in KiB, because the number of bytes may be too large for `random.int`.
     const halfKib = Math.floor(bytes / 2048)
     this.#dueAtBytes = halfKib === 0 ? 0 : (halfKib + random.int(halfKib)) * 1024
   }

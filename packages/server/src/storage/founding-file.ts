@@ -1,7 +1,7 @@
 /**
- * When the ensemble of this data was founded (`core/zab/founding.ts`), beside the epoch files, as the
- * decimal text of milliseconds since 1970. Written before anything of that ensemble's history is taken
- * over, so no data is without it but that of ZooKeeper and of earlier releases.
+ * The file `foundedAt`, which stores when this data's ensemble was founded
+ * (`core/zab/founding.ts`), in decimal milliseconds since 1970. It is written before any of that
+ * ensemble's history, so only data from ZooKeeper and from earlier releases lacks it.
  */
 import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -23,7 +23,7 @@ export class FoundingFile {
     this.#atMs = atMs
   }
 
-  /** Rejects with `DamageError` where the file is there and cannot be read. */
+  /** Rejects with `DamageError` if the file exists but is invalid. */
   static async open(disk: Disk, dataDir: string): Promise<FoundingFile> {
     const path = `${dataDir}/${VERSION_DIRECTORY}/${NAME}`
     const bytes = await readFile(disk, path, TEXT_BYTES_MAX)
@@ -35,12 +35,12 @@ export class FoundingFile {
     return new FoundingFile(disk, path, Number(text))
   }
 
-  /** undefined: not known. */
+  /** The founding time, or undefined if it is unknown. */
   get atMs(): number | undefined {
     return this.#atMs
   }
 
-  /** Durable once it resolves. */
+  /** Saves the time durably. Undefined deletes the file. */
   async save(atMs: number | undefined): Promise<void> {
     if (atMs === this.#atMs) return
     if (atMs === undefined) await removeDurably(this.#disk, this.#path)

@@ -1,7 +1,6 @@
 /**
- * What a server does where its disk has no room left: it waits, and says so. Nothing that waits was
- * acknowledged, and what was is on the disk, so reads go on as ever. Once there is room the same bytes
- * are written again.
+ * Handles a full disk: the server logs an error and retries the write until there is space. Waiting
+ * writes have not been acknowledged, and acknowledged writes are on disk, so reads continue.
  */
 import { DiskError, sleep } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
@@ -10,7 +9,7 @@ const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
 const TRIED_AGAIN_MS = 1_000
 const TOLD_AGAIN_MS = 60_000
 
-/** By what was to be written: the txn log, or another file of the server. */
+/** The log message for a full disk, for the txn log and for the server's other files. */
 const WORDS = {
   log: 'the disk of the txn log is full: writes wait until there is room, and reads go on',
   data: 'the disk of dataDir is full: this server cannot join a leader, or be one, until there is room',
@@ -26,7 +25,7 @@ export function isOutOfRoom(error: unknown): error is DiskError {
 export class FullDisk {
   readonly #clock: Pick<Clock, 'now' | 'after'>
   readonly #logger: Logger
-  /** The two may be on different disks. */
+  /** Tracked separately, because the log and the other files may be on different disks. */
   readonly #shortages = new Map<Written, { readonly sinceMs: number; toldMs: number }>()
   readonly #stopping = new AbortController()
 
@@ -35,15 +34,15 @@ export class FullDisk {
     this.#logger = logger
   }
 
-  /** For how long txns have been waiting. 0: none does. */
+  /** How long txns have been waiting for disk space, or 0 if none is waiting. */
   get waitingMs(): number {
     const shortage = this.#shortages.get('log')
     return shortage === undefined ? 0 : this.#clock.now() - shortage.sinceMs
   }
 
   /**
-   * Does `write` until there is room for it, and calls `onFull` each time there is none. Rejects with any
-   * other error, and once `giveUp` was called.
+   * Retries `write` until the disk has space, and calls `onFull` after each failed attempt. Rejects
+   * on any other error, and on a full disk after `giveUp`.
    */
   async untilThereIsRoom(
     what: Written,
@@ -62,14 +61,14 @@ export class FullDisk {
     }
   }
 
-  /** Says that there was no room, and resolves when it is time to try again. */
+  /** Logs that the disk is full, and resolves when it is time to try again. */
   pause(what: Written, error: DiskError): Promise<void> {
     if (this.#stopping.signal.aborted) return Promise.resolve()
     this.#tell(what, error)
     return sleep(this.#clock, TRIED_AGAIN_MS, this.#stopping.signal)
   }
 
-  /** The server stops: the next write that finds no room fails. */
+  /** Stops the retries when the server shuts down. The next write to a full disk fails. */
   giveUp(): void {
     this.#stopping.abort()
   }

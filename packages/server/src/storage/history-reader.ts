@@ -1,11 +1,10 @@
 /**
- * Reads what a server has on disk, up to its end or to a point before it, and changes nothing: the
- * server may run meanwhile, and may be ZooKeeper's own. Its newest snapshot and the logs behind it
- * are the state that it would start with; what a leader has not committed yet may be a part of that,
- * as it may be after any start.
+ * Reads a server's state from its files, at the end of the log or at an earlier point. It changes
+ * nothing, so the server may keep running, and it may be a ZooKeeper server. The result is the
+ * state that the server would start with, which may include txns that are not committed yet.
  *
- * A snapshot is written while txns go on, and parts of it know later ones. So for a point between
- * its beginning and its end an older one has to do.
+ * A snapshot is fuzzy: it may contain txns that were applied while it was written. For a point
+ * within that time, an older snapshot is used.
  */
 import { messageOf, silentLogger } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -20,7 +19,7 @@ import type { LoadedSnapshot } from './snapshot-reader.ts'
 import { timeOfTxn } from './txn-bytes.ts'
 import { readGrowingLog } from './txn-log-reader.ts'
 
-/** The last txn that still counts: that one, or the last of up to then. */
+/** The last txn to include: the one with this zxid, or the last one up to this time. */
 export type HistoryPoint = { readonly zxid: number } | { readonly timeMs: number }
 
 const TORN =
@@ -29,20 +28,20 @@ const TORN =
 
 export interface HistoryState {
   readonly tree: DataTree
-  /** id -> time-out in ms */
+  /** The timeout in ms of each session, by session id. */
   readonly sessions: ReadonlyMap<bigint, number>
   readonly lastZxid: number
-  /** When the last txn was made; undefined where no log has it. */
+  /** The time of the last txn, or undefined if no log has it. */
   readonly lastTimeMs: number | undefined
   readonly snapshotPath: string
   readonly replayedCount: number
-  /** What does not fit, and is no reason to give up. */
+  /** Inconsistencies that did not prevent reading the state. */
   readonly problems: readonly string[]
 }
 
 /**
- * A TTL's owner is told from a session's by its first 24 bits, which no session of a server up to
- * number 254 has. Without this a TTL znode would be somebody's ephemeral.
+ * Always enables TTL znodes, which would otherwise be read as ephemerals. The first 24 bits of the
+ * owner identify a TTL, and no session of a server with an id up to 254 has them.
  */
 export const TREE = { extendedTypes: true }
 
@@ -109,7 +108,7 @@ async function readListedFiles(
   return { tree, sessions, lastZxid, lastTimeMs, snapshotPath: file.path, replayedCount, problems }
 }
 
-/** One snapshot by itself, as a backup is. */
+/** Reads a single snapshot file without any logs, such as a backup. */
 export async function readSnapshotAlone(disk: Disk, path: string): Promise<HistoryState> {
   const name = path.slice(path.lastIndexOf('/') + 1)
   return stateOfSnapshot(await readSnapshot(disk, { name, path, zxid: 0 }, TREE), path)
@@ -151,7 +150,7 @@ async function newestBefore(
   throw new PersistenceError(snapshots.at(-1)?.path ?? '', why)
 }
 
-/** ZooKeeper before 3.6 does not say where a snapshot ended. */
+/** Returns the highest zxid in the tree. Snapshots before ZooKeeper 3.6 do not record their end. */
 function newestZxidIn(tree: DataTree): number {
   let newest = 0
   for (const { czxid, mzxid, pzxid } of tree.nodes()) {
@@ -166,7 +165,7 @@ async function lastZxidUntil(
   until: HistoryPoint,
 ): Promise<number> {
   if ('zxid' in until) return until.zxid
-  // A log is read only where it begins early enough.
+  // Search from the newest log, and stop at the first one that starts early enough.
   for (const log of logs.toReversed()) {
     let found: number | undefined
     let isOver = false

@@ -1,18 +1,18 @@
 /**
- * A second place for all files of this server, before a leader has them replaced that may be of another
- * ensemble:
+ * Keeps a copy of all data files before they are replaced by a restore, or by the snapshot of a
+ * leader that may belong to another ensemble:
  *
  *   dataDir/kept.<last zxid>/version-2/…   and the same in dataLogDir
  *
- * Whoever moves these `version-2` back has the server as it was. They are the same files under more
- * names, so that this takes neither time nor room.
+ * Moving these `version-2` directories back restores the server's previous state. The copies are
+ * hard links where possible, so they take no time and no space.
  */
 import { DiskError, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { ASIDE_PREFIX, makeDurableDirectory, VERSION_DIRECTORY } from './data-files.ts'
 
 const PIECE_BYTES = 1024 * 1024
-/** Of a write that was not finished. */
+/** Matches the files of an unfinished write. */
 const UNFINISHED = /\.(tmp|intent)$/
 
 export interface KeepAsideOptions {
@@ -21,7 +21,7 @@ export interface KeepAsideOptions {
   readonly lastZxid: number
 }
 
-/** Resolves to the directories that hold them now, durably. */
+/** Creates the copies durably, and resolves to the directories that hold them. */
 export async function keepAside(
   disk: Disk,
   { dataDir, dataLogDir, lastZxid }: KeepAsideOptions,
@@ -57,7 +57,7 @@ async function freeName(
   }
 }
 
-/** Some file systems know one name a file. */
+/** Tries to create a hard link. Resolves to false if the file system does not support that. */
 async function isLinked(disk: Disk, from: string, to: string): Promise<boolean> {
   try {
     await disk.link(from, to)

@@ -1,17 +1,17 @@
-/** Random access to a txn log file through a window, and the search for whole records in it. */
+/** Reads a txn log file through a buffered window, and searches it for complete records. */
 import type { DiskFile } from '@baton/runtime'
 import { ADLER32_START, adler32 } from './adler32.ts'
 import { END_OF_RECORD, RECORD_HEAD_BYTES } from './file-txn-log.ts'
 
-/** What a disk writes whole or not at all. */
+/** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512
 const WINDOW_BYTES = 1024 * 1024
-/** A TxnHeader: no txn is shorter. */
+/** The size of a TxnHeader, which every txn has. */
 const TXN_BYTES_MIN = 32
 const ZEROS = Buffer.alloc(WINDOW_BYTES)
 
 export function isZeros(bytes: Buffer, at: number, length: number): boolean {
-  // The first byte answers nearly always.
+  // Checking the first byte is almost always enough.
   if (bytes[at] !== 0 || at + length > bytes.length) return false
   return bytes.compare(ZEROS, 0, length, at, at + length) === 0
 }
@@ -30,7 +30,9 @@ export class LogFile {
     this.#windowBytes = windowBytes
   }
 
-  /** Brings `length` bytes from `at` into the window; false where the file is shorter. */
+  /**
+   * Loads `length` bytes at offset `at` into the window. Resolves to false if the file is shorter.
+   */
   async load(at: number, length: number): Promise<boolean> {
     if (length < 0 || at + length > this.size) return false
     if (this.#holds(at, length)) return true
@@ -48,7 +50,7 @@ export class LogFile {
     return this.#window.subarray(at - this.#start, at - this.#start + length)
   }
 
-  /** The length of the txn of a whole record at `at`, which is then loaded; else undefined. */
+  /** Loads the record at `at` and returns its txn's length, or undefined if it is not valid. */
   async recordAt(at: number): Promise<number | undefined> {
     if (!(await this.load(at, RECORD_HEAD_BYTES))) return undefined
     const length = this.lengthAt(at)
@@ -57,7 +59,7 @@ export class LogFile {
     return this.loadedRecordAt(at)
   }
 
-  /** The same without waiting; undefined also where the window does not hold the record. */
+  /** Like `recordAt`, but synchronous. It also returns undefined if the record is not loaded. */
   loadedRecordAt(at: number): number | undefined {
     if (!this.#holds(at, RECORD_HEAD_BYTES)) return undefined
     const length = this.lengthAt(at)
@@ -70,18 +72,18 @@ export class LogFile {
     return adler32(ADLER32_START, window, from, to) === checksum ? length : undefined
   }
 
-  /** What the loaded head at `at` claims, if it can be one at all. */
+  /** Returns the length in the loaded record header at `at`, or undefined if it is implausible. */
   lengthAt(at: number): number | undefined {
     const length = this.#wordAt(at + 8)
     return this.#wordAt(at) === 0 && length >= TXN_BYTES_MIN ? length : undefined
   }
 
-  /** Loaded; a view for each would cost more than the rest of the reading. */
+  /** Reads a loaded integer directly, because creating a view would cost more than the parsing. */
   #wordAt(at: number): number {
     return this.#window.readInt32BE(at - this.#start)
   }
 
-  /** Offset of the first byte from `at` on that is not zero. */
+  /** Returns the offset of the first nonzero byte at or after `at`. */
   async nonZeroFrom(at: number): Promise<number | undefined> {
     for (let from = at; from < this.size;) {
       const length = Math.min(WINDOW_BYTES, this.size - from)
@@ -95,7 +97,7 @@ export class LogFile {
     return undefined
   }
 
-  /** Offset behind the last byte from `at` on that is not zero; `at` where all are. */
+  /** Returns the offset after the last nonzero byte, or `at` if only zeros follow it. */
   async endOfNonZero(at: number): Promise<number> {
     let end = at
     for (let from = at; from < this.size;) {
@@ -108,20 +110,20 @@ export class LogFile {
     return end
   }
 
-  /** Offset of the next whole record that begins at or behind `from`. */
+  /** Returns the offset of the first complete record that starts at or after `from`. */
   async findRecord(from: number): Promise<number | undefined> {
     let at = from
     for (;;) {
       const written = await this.nonZeroFrom(at)
       if (written === undefined) return undefined
-      // A record's head begins with zeros.
+      // A record header starts with zeros, so step back.
       at = Math.max(at, written - RECORD_HEAD_BYTES)
       const length = Math.min(WINDOW_BYTES, this.size - at)
       if (length < RECORD_HEAD_BYTES || !(await this.load(at, length))) return undefined
       const window = this.bytesAt(at, length)
       const last = length - RECORD_HEAD_BYTES
       for (let i = 0; i <= last; i++) {
-        // Of a stretch of zeros only the end can be the beginning of a head.
+        // In a run of zeros, a record header can start only near the end.
         if (isZeros(window, i, SECTOR_BYTES)) i += SECTOR_BYTES - RECORD_HEAD_BYTES
         if (!this.#couldBeHead(window, i, at + i)) continue
         if ((await this.recordAt(at + i)) !== undefined) return at + i

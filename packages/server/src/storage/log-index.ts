@@ -1,16 +1,16 @@
 /**
- * Where in the files of the txn log a zxid is found, and how many bytes come after it: a leader
- * asks both when a learner returns (DIFF from the log, or SNAP?). One entry a file, with a mark
- * every now and then, so that a read begins near what it wants.
+ * An index of the txn log files. It finds the position of a zxid and the number of bytes after it,
+ * which a leader needs to choose between DIFF and SNAP. Each file has one entry with a mark every
+ * `MARK_BYTES`, so that a read can start close to its target.
  *
- * Only files whose content surely continues the snapshot that recovery began from are in here.
- * Older ones may hold a history that was replaced: ZooKeeper's Java servers leave such logs behind
- * when they take over the leader's snapshot.
+ * The index has only the files that continue the snapshot that recovery loaded. Older files may
+ * belong to a replaced history, because Java servers keep their logs when they install a leader's
+ * snapshot.
  */
 import { assert } from '@baton/runtime'
 import type { WrittenGroup } from './file-txn-log.ts'
 
-/** A record that begins at `offset` of its file. */
+/** The zxid of a record and its offset in the file. */
 export interface LogMark {
   readonly zxid: number
   readonly offset: number
@@ -20,26 +20,26 @@ export interface LogExtent {
   readonly path: string
   readonly firstZxid: number
   lastZxid: number
-  /** Where the last whole record ends. */
+  /** The offset at which the last complete record ends. */
   bytes: number
-  /** By rising zxid; the first is the first record. */
+  /** Sorted by zxid. The first mark is the first record of the file. */
   readonly marks: LogMark[]
 }
 
-/** Where a file was cut, and the last zxid before. */
+/** The offset at which a file was truncated, and the last zxid before it. */
 export interface LogCut {
   readonly offset: number
   readonly lastZxid: number
 }
 
-/** A stretch of one file: whole records from `offset` to `end`. */
+/** A range of one file that holds complete records. */
 export interface LogStretch {
   readonly path: string
   readonly offset: number
   readonly end: number
 }
 
-/** Between two marks of one file lie at least so many bytes, and seldom many more. */
+/** The minimum distance between two marks. The actual distance is rarely much larger. */
 export const MARK_BYTES = 256 * 1024
 
 export class LogIndex {
@@ -56,12 +56,12 @@ export class LogIndex {
     return this.#baseZxid
   }
 
-  /** A new file; its records follow with `grow`. */
+  /** Adds an entry for a new file. `grow` adds its records. */
   begin(path: string, firstZxid: number): void {
     this.#extents.push({ path, firstZxid, lastZxid: firstZxid, bytes: 0, marks: [] })
   }
 
-  /** Records of `firstZxid` to `lastZxid` were written to the last file. */
+  /** Records that a group of txns was written to the last file. */
   grow(written: WrittenGroup): void {
     const extent = this.#extents.at(-1)
     assert(extent !== undefined, 'a log file was begun')
@@ -73,7 +73,7 @@ export class LogIndex {
     extent.bytes = written.to
   }
 
-  /** Bytes of records after `zxid`, or a little more; undefined where the log begins later. */
+  /** Returns the size of the log after `zxid`, rounded up, or undefined if the log starts later. */
   bytesSince(zxid: number): number | undefined {
     if (zxid < this.#baseZxid) return undefined
     const later = this.#extents.filter(({ lastZxid }) => lastZxid > zxid)
@@ -81,8 +81,8 @@ export class LogIndex {
   }
 
   /**
-   * Where to read in order to meet every record after `zxid`, and the one at `zxid` where the log
-   * has it. undefined where the log begins later.
+   * Returns the file ranges that hold the record at `zxid`, if it exists, and all later records.
+   * Returns undefined if the log starts later.
    */
   stretchesFrom(zxid: number): readonly LogStretch[] | undefined {
     if (zxid < this.#baseZxid) return undefined
@@ -95,13 +95,13 @@ export class LogIndex {
       }))
   }
 
-  /** The end of the last file that ends at `zxid` or before, or where the log begins. */
+  /** Returns the last zxid of the last file that ends at or before `zxid`, or else `baseZxid`. */
   endBefore(zxid: number): number {
     const before = this.#extents.findLast(({ lastZxid }) => lastZxid <= zxid)
     return Math.max(this.#baseZxid, before?.lastZxid ?? 0)
   }
 
-  /** Nothing after `zxid` is there any more; `cut` says where the file that held it ends now. */
+  /** Records a truncation to `zxid`. `cut` is the new end of the file that holds that zxid. */
   cut(zxid: number, cut: LogCut | undefined): void {
     this.#baseZxid = Math.min(this.#baseZxid, zxid)
     this.#extents = this.#extents.filter(({ firstZxid }) => firstZxid <= zxid)
@@ -132,7 +132,7 @@ export class LogIndex {
   }
 }
 
-/** The offset of a record that is not after `zxid`, or of the first. */
+/** Returns the offset of the last mark at or before `zxid`, or else of the first record. */
 function markFor({ marks, bytes }: LogExtent, zxid: number): number {
   const mark = marks.findLast(candidate => candidate.zxid <= zxid) ?? marks[0]
   return mark?.offset ?? bytes

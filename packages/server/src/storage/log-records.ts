@@ -1,13 +1,15 @@
-/** The records of a txn log one by one, for people who look at it: damage ends nothing. */
+/** Iterates over the records of a txn log for inspection tools, and continues after damage. */
 import type { Disk } from '@baton/runtime'
 import { LOG_HEADER_BYTES, RECORD_HEAD_BYTES } from './file-txn-log.ts'
 import { LogFile } from './log-file.ts'
 import { readHeader } from './txn-log-reader.ts'
 
-/** `bytes`: the txn, good until the next one is asked for. */
+/** `bytes` is the encoded txn. It is valid until the next record is requested. */
 export type LogRecord =
   | { readonly kind: 'txn'; readonly offset: number; readonly bytes: Buffer }
-  /** No record can be read from `offset` to `end`. The last one is perhaps only half written. */
+  /**
+   * The bytes from `offset` to `end` hold no valid record. At the end, this may be a torn write.
+   */
   | {
       readonly kind: 'bad'
       readonly offset: number
@@ -15,7 +17,7 @@ export type LogRecord =
       readonly isLast: boolean
     }
 
-/** Rejects with `PersistenceError` where the file is no txn log. */
+/** Yields the records of a log. Rejects with `PersistenceError` if the file is not a txn log. */
 export async function* logRecords(disk: Disk, path: string): AsyncGenerator<LogRecord> {
   const file = await disk.open(path, 'read')
   try {
@@ -28,7 +30,7 @@ export async function* logRecords(disk: Disk, path: string): AsyncGenerator<LogR
         offset += RECORD_HEAD_BYTES + length + 1
         continue
       }
-      // Preallocated room is no damage.
+      // Preallocated zeros are not damage.
       if ((await log.nonZeroFrom(offset)) === undefined) return
       const next = await log.findRecord(offset + 1)
       yield { kind: 'bad', offset, end: next ?? log.size, isLast: next === undefined }

@@ -1,17 +1,17 @@
 /**
- * Giving up a part of the history, or all of it, at the word of a leader: TRUNC cuts the log behind
- * a zxid, SNAP puts the leader's snapshot in the place of everything.
+ * Discards history when the leader says so. TRUNC cuts the log after a zxid, and SNAP replaces
+ * everything with the leader's snapshot.
  *
- * Both touch several files, and a crash in the middle must not leave a mix that the next start
- * takes for a history. So the intent is written first, durably, and that is the moment it happens:
- * before it the old history stands, after it the next start finishes what it says. Every step may
- * be repeated. Snapshots go before logs, and later files before earlier ones, so that a reader that
- * does not know the intent (ZooKeeper's Java server) finds an older state and no gap.
+ * Both change several files, and a crash must not leave a mix that looks like a valid history. So
+ * an intent file is written durably first, and that write is the commit point. Before it, the old
+ * history is valid. After it, the next start finishes the job, and every step can be repeated.
+ * Snapshots are deleted before logs, and later files before earlier ones. A Java server, which
+ * ignores the intent file, then finds an older state and no gap.
  *
  *   rewrite.intent   "truncate <hex zxid>" or "install <hex zxid>"
  *
- * With the leader's snapshot all older files go, logs and snapshots: what they hold is another
- * history, and a later start that fell back to it would replay new txns over it.
+ * SNAP deletes all older logs and snapshots. They belong to another history, and a later start that
+ * fell back to them would replay new txns on top of it.
  */
 import { readFile, removeIfThere, replaceFile, unlessMissing, withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -37,8 +37,8 @@ const INTENT = /^(truncate|install) ([0-9a-f]{1,14})\n$/
 const INTENT_BYTES_MAX = 64
 
 /**
- * Resolves once only what `intent` says is left, to where a file was cut if one was. From the first
- * await on it may be half done.
+ * Writes the intent and carries it out. Resolves to the position at which a log file was cut, if
+ * one was. If it rejects, the files may be partly changed.
  */
 export async function rewrite(
   disk: Disk,
@@ -52,7 +52,7 @@ export async function rewrite(
   return carryOut(disk, directories, intent)
 }
 
-/** Finishes what a crash interrupted; the answer says what it was. */
+/** Finishes a rewrite that a crash interrupted, and resolves to its intent if there was one. */
 export async function finishRewrite(
   disk: Disk,
   directories: DataDirectories,
@@ -70,9 +70,7 @@ export async function finishRewrite(
   return intent
 }
 
-/**
- * Why the files cannot be cut back to `zxid`; undefined where they can. Nothing is changed.
- */
+/** Returns the reason why the files cannot be truncated to `zxid`, or undefined if they can. */
 export async function obstacleToTruncation(
   disk: Disk,
   directories: DataDirectories,
@@ -133,9 +131,7 @@ async function cutFile(disk: Disk, log: DataFile, zxid: number): Promise<LogCut 
   return lastZxid === undefined ? undefined : { offset, lastZxid }
 }
 
-/**
- * Where the first whole record after `zxid` begins, if there is one, and what the last before is.
- */
+/** Finds the offset of the first complete record after `zxid`, and the last zxid before it. */
 function findCut(
   disk: Disk,
   log: DataFile,
@@ -169,7 +165,7 @@ async function putInPlace(disk: Disk, directories: DataDirectories, zxid: number
   await removeLatestFirst(disk, directories.logs, logs)
 }
 
-/** A purge may run beside this. */
+/** Deletes files, newest first. A purge may be deleting some of them at the same time. */
 async function removeLatestFirst(
   disk: Disk,
   directory: string,

@@ -1,13 +1,13 @@
 /**
- * Syncing the txn log, as every server does it (ZooKeeper 3.9 `FileTxnLog.commit`): each sync is
- * counted, and one that took longer than `fsync.warningthresholdms` is told of.
+ * Syncs the txn log (ZooKeeper 3.9 `FileTxnLog.commit`). Each sync is recorded in the metrics, and
+ * a sync that takes longer than `fsync.warningthresholdms` causes a warning.
  */
 import type { ServerConfig } from '../config/config.ts'
 import type { ServerMetrics } from '../clients/metrics.ts'
 import type { FileTxnSnapLog } from './file-txn-snap-log.ts'
 import type { ServerRuntime } from '../server.ts'
 
-/** The sync resolves once all appended before it is durable; it rejects as the store does. */
+/** Returns a function that syncs all appended txns, and rejects if the store's sync does. */
 export function makeLogSync(
   { clock, logger }: Pick<ServerRuntime, 'clock' | 'logger'>,
   { fsync, fsyncWarningMs }: Pick<ServerConfig, 'fsync' | 'fsyncWarningMs'>,

@@ -1,10 +1,9 @@
 /**
- * A dataLogDir of its own is often a disk of its own. Where that is lost, or not mounted, what is left
- * looks like a server that has an old snapshot and never logged a txn since: it would vote without what it
- * acknowledged, and two such servers would have the last whole copy cut back.
+ * Detects a lost dataLogDir. That directory is often on its own disk. If the disk is lost or not
+ * mounted, the server seems to have an old snapshot and no later txns. It would vote without the
+ * txns that it acknowledged, and two such servers could truncate the last complete copy.
  *
- * So both directories have a file that says that they belong together. It is written where it is missing,
- * beside the logs first.
+ * So both directories get a marker file. A missing marker is written first in the log directory.
  */
 import { parentDirectory, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -13,7 +12,7 @@ import { DamageError } from './persistence-error.ts'
 
 const NAME = 'logsApart'
 
-/** Rejects with `DamageError` where the logs are gone. */
+/** Writes the markers if needed. Rejects with `DamageError` if the logs have disappeared. */
 export async function checkLogsApart(
   disk: Disk,
   { snapshots, logs }: DataDirectories,

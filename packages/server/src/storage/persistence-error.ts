@@ -1,12 +1,12 @@
 /**
- * The files on disk cannot be gone on with. `path` and `offset` say where; the message says what
- * was found, what was expected, and what an operator can do.
+ * The data files cannot be used. `path` and `offset` give the location. The message says what was
+ * found, what was expected, and what the operator can do.
  */
 export class PersistenceError extends Error {
   override readonly name = 'PersistenceError'
   readonly path: string
   readonly offset: number | undefined
-  /** The message without the place. */
+  /** The message without the path and the offset. */
   readonly found: string
   constructor(path: string, message: string, options: { offset?: number; cause?: unknown } = {}) {
     const where = options.offset === undefined ? path : `${path}, offset ${options.offset}`
@@ -18,10 +18,10 @@ export class PersistenceError extends Error {
 }
 
 /**
- * Files are damaged, or some are missing. The message ends with what was found: what to do about it
- * depends on whether others have the data, too (`remedy.ts`).
+ * Files are damaged or missing. The message has no advice, because the right action depends on
+ * whether other servers have the data. `remedy.ts` adds it.
  */
 export class DamageError extends PersistenceError {}
 
-/** The history cannot be cut back there; the files are as they were. */
+/** The history cannot be truncated to the requested zxid. The files are unchanged. */
 export class TruncationError extends PersistenceError {}

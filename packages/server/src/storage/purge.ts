@@ -1,4 +1,4 @@
-/** Which snapshots and logs nobody needs any more (ZooKeeper 3.9 `PurgeTxnLog`). */
+/** Deletes the snapshots and logs that are no longer needed (ZooKeeper 3.9 `PurgeTxnLog`). */
 import { removeIfThere, unlessMissing } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { listDataFiles, logsAfter } from './data-files.ts'
@@ -6,8 +6,8 @@ import type { DataDirectories, DataFile } from './data-files.ts'
 import { looksComplete } from './snapshot-reader.ts'
 
 /**
- * Keeps the newest `retainCount` whole snapshots and the logs that the oldest of them needs.
- * Resolves to the paths it removed; the logs among them are told before.
+ * Keeps the newest `retainCount` complete snapshots and the logs that they need, and resolves to
+ * the deleted paths. It calls `onLogsGo` with the logs before it deletes them.
  */
 export async function removeSurplus(
   disk: Disk,

@@ -1,6 +1,6 @@
 /**
- * From what lies on disk to the tree as it was (ZooKeeper 3.9 `FileTxnSnapLog.restore`). The rules
- * stand at the head of `file-txn-snap-log.ts`.
+ * Rebuilds the tree from the files on disk (ZooKeeper 3.9 `FileTxnSnapLog.restore`). The rules are
+ * described in `file-txn-snap-log.ts`.
  */
 import { messageOf } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -20,28 +20,28 @@ import { readSnapshot } from './snapshot-reader.ts'
 import type { LoadedSnapshot } from './snapshot-reader.ts'
 import { Replay } from './replay.ts'
 
-/** What snapshot and log come to. */
+/** The state after loading a snapshot and replaying the log. */
 export interface Loaded extends SnapshotState {
-  /** With `mayStayBehind` it may have to catch up, before anybody needs tree or sessions. */
+  /** With `mayStayBehind`, call `catchUp` before using the tree or the sessions. */
   readonly replay: Pick<Replay, 'isBehind' | 'catchUp'>
   readonly lastZxid: number
   readonly replayedCount: number
-  /** The snapshot it began from; undefined while the store is blank. */
+  /** The snapshot that was loaded, or undefined while the store is blank. */
   readonly snapshotPath: string | undefined
   readonly index: LogIndex
 }
 
 export interface RecoveredState extends Loaded {
   readonly snapshotBytes: number
-  /** Neither snapshot nor log was there. */
+  /** True if there was neither a snapshot nor a log. */
   readonly blank: boolean
-  /** A file `initialize` was there, and is gone now: an empty directory may count. */
+  /** True if a file `initialize` was found and removed. An empty server may then vote. */
   readonly initialize: boolean
 }
 
-/** Beside `version-2`, in either data directory: whoever put it there says that it may be empty. */
+/** An operator puts this file beside `version-2` to confirm that the server may start empty. */
 const INITIALIZE_NAME = 'initialize'
-/** As many snapshots are tried as ZooKeeper tries. */
+/** The same limit as in ZooKeeper. */
 const SNAPSHOTS_TRIED_MAX = 100
 
 export async function recover(
@@ -63,9 +63,9 @@ export async function recover(
         })
       : undefined
   const snapshotPath = loaded.snapshotPath ?? written?.path
-  // It speaks for this start only: a disk that is wiped later must not profit from it.
+  // The file applies to this start only. It must not vouch for a disk that is wiped later.
   for (const path of trusted) await removeDurably(disk, path)
-  // A process killed before it synced a directory left names that only its kernel knows.
+  // A killed process may have created files without syncing their directory.
   for (const directory of new Set([directories.snapshots, directories.logs])) {
     await disk.syncDirectory(directory)
   }
@@ -78,7 +78,7 @@ export async function recover(
   return { ...loaded, snapshotPath, snapshotBytes, blank, initialize }
 }
 
-/** The newest snapshot that loads, and the log after it. */
+/** Loads the newest valid snapshot and replays the log after it. */
 export async function load(
   runtime: PersistenceRuntime,
   directories: DataDirectories,
@@ -98,7 +98,7 @@ export async function load(
   const extents = await replay.replayAll(runtime.disk, logs, {
     mayBeginAnywhere: path === undefined,
     trusted,
-    // A first snapshot is written of the whole.
+    // Without a snapshot, the whole log is applied now, because the first snapshot is written next.
     mayWait: path !== undefined && options.mayStayBehind === true,
   })
   const { tree, sessions } = snapshot
@@ -126,7 +126,7 @@ async function lookAround(
   return { snapshots: inSnapshots.snapshots, logs: inLogs.logs }
 }
 
-/** ZooKeeper looks beside the logs; its script puts the file beside the snapshots. */
+/** Checks both directories: ZooKeeper looks in dataLogDir, but its script writes to dataDir. */
 async function findInitialize(
   disk: Disk,
   { dataDir, dataLogDir }: FileTxnSnapLogOptions,
@@ -139,7 +139,7 @@ async function findInitialize(
   return found
 }
 
-/** A dataLogDir that was set or changed later leaves logs where nobody looks for them. */
+/** Refuses files in the wrong directory, as are left when dataLogDir is set or changed later. */
 function mustBeApart(inSnapshots: DataFiles, inLogs: DataFiles): void {
   const strayLog = inSnapshots.logs[0]
   if (strayLog !== undefined) {

@@ -1,10 +1,10 @@
-/** What an operator can do about damaged files: that depends on whether other servers have the data. */
+/** Advice for damaged files, which depends on whether other servers have the data. */
 import type { ServerConfig } from '../config/config.ts'
 import { DamageError, PersistenceError } from './persistence-error.ts'
 
 type Directories = Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'quorum'>
 
-/** The error with the way out in its message, where it tells of damage; else as it is. */
+/** Appends the advice to the message of a `DamageError`. Other errors are returned unchanged. */
 export function withRemedy(error: unknown, config: Directories): unknown {
   if (!(error instanceof DamageError)) return error
   return new PersistenceError(error.path, `${error.found}. ${remedyOf(config)}`, {
@@ -14,8 +14,8 @@ export function withRemedy(error: unknown, config: Directories): unknown {
 }
 
 /**
- * A member is never given older files of its own, nor those of another server: it would vote as if it
- * had not what it acknowledged since.
+ * A member of an ensemble must never get older files or another server's files. It would then vote
+ * without the txns that it has acknowledged since.
  */
 function remedyOf({ dataDir, dataLogDir, quorum }: Directories): string {
   const logs = dataLogDir === dataDir ? '' : `, and ${dataLogDir}`

@@ -1,14 +1,13 @@
 /**
- * Logged txns on their way to the tree of a snapshot, when a server starts.
+ * Replays logged txns on top of a snapshot when a server starts.
  *
- * What the log ends with may wait, undecoded, until somebody needs the tree (`catchUp`): a learner
- * that was away for long is sent a snapshot in the place of all it has, and to apply its own last
- * txns first would be a good part of the time until it serves. Every record was checked by then, and
- * is of a type that this server knows.
+ * The last txns may stay undecoded until the tree is needed (`catchUp`). A learner that was away
+ * for long receives a snapshot anyway, and applying its own txns first would noticeably delay it.
+ * Even a deferred record has been verified and has a known type.
  *
- * Digests are compared on the way, from the zxid on at which the snapshot's own has to fit. One
- * that came from a leader may be fuzzy beyond that, so what counts is the last. A difference is
- * told and not refused, as in ZooKeeper: the tree is what the log says.
+ * Digests are compared during the replay, starting at the zxid of the snapshot's own digest. A
+ * snapshot from a leader may be fuzzy beyond that zxid, so only the last comparison counts. As in
+ * ZooKeeper, a mismatch is logged but does not stop the server.
  */
 import { OpCode } from '@baton/jute'
 import type { TxnDigest } from '@baton/jute'
@@ -27,7 +26,7 @@ import { timeOfTxn, typeOfTxn } from './txn-bytes.ts'
 import { decodeRecord, readGrowingLog, readTxnLog } from './txn-log-reader.ts'
 import type { LoggedTxn, LogEnd } from './txn-log-reader.ts'
 
-/** A txn as the log has it. */
+/** An encoded txn and its position in the log. */
 interface WaitingTxn {
   readonly bytes: Buffer
   readonly path: string
@@ -36,19 +35,19 @@ interface WaitingTxn {
 
 export interface ReplayRules {
   readonly mayBeginAnywhere: boolean
-  /** The log may be used. */
+  /** False if the log must be refused because there is no snapshot. */
   readonly trusted: boolean
   readonly mayWait: boolean
   /**
-   * Given: nothing on disk is changed, since a server may be at work there, and the replay ends
-   * before the first txn for which this says no.
+   * If set, the replay stops before the first txn for which this returns false. It also changes
+   * nothing on disk, since a server may be using the files.
    */
   readonly takes?: ((zxid: number, timeMs: number) => boolean) | undefined
 }
 
-/** More is not kept in memory: the tree takes it then. */
+/** Deferred txns are applied once they take more memory than this. */
 const WAITING_BYTES_MAX = 32 * 1024 * 1024
-/** Of these the header says what they are; a multi may have parts that this server does not know. */
+/** Types that are known from the header alone. A multi may contain unknown operations. */
 const PLAIN_TYPES: ReadonlySet<number> = new Set([
   OpCode.create,
   OpCode.create2,
@@ -64,10 +63,10 @@ const PLAIN_TYPES: ReadonlySet<number> = new Set([
 ])
 
 export class Replay {
-  /** Of the last txn in the log, applied or waiting. */
+  /** The zxid of the last txn in the log, whether applied or deferred. */
   lastZxid: number
   replayedCount = 0
-  /** Of the last txn; undefined where there was none. */
+  /** The time of the last txn, or undefined if none was replayed. */
   lastTimeMs: number | undefined
   #hasEnded = false
   readonly #snapshot: LoadedSnapshot
@@ -75,7 +74,7 @@ export class Replay {
   readonly #onReplayed: FileTxnSnapLogOptions['onReplayed']
   #waiting: WaitingTxn[] = []
   #waitingBytes = 0
-  /** The txn from which on no digest fitted. */
+  /** The first txn since which no digest has matched. */
   #differs: { readonly zxid: number; readonly expected: bigint; readonly found: bigint } | undefined
 
   constructor(
@@ -90,17 +89,17 @@ export class Replay {
     if (snapshot.digest?.zxid === this.lastZxid) this.#compare(snapshot.digest.treeDigest)
   }
 
-  /** The tree is not the one that a digest in the files was taken of. */
+  /** True if the tree does not match a digest in the files. */
   get differs(): boolean {
     return this.#differs !== undefined
   }
 
-  /** Tree and sessions lack txns of the log. */
+  /** True if some logged txns are not yet applied to the tree and the sessions. */
   get isBehind(): boolean {
     return this.#waiting.length > 0
   }
 
-  /** Applies what waits. */
+  /** Applies the deferred txns. */
   catchUp(): void {
     this.#applyWaiting()
     this.#tellDifference()
@@ -150,7 +149,7 @@ export class Replay {
     const isPlain = PLAIN_TYPES.has(typeOfTxn(bytes))
     if (mayWait && isPlain) return this.#wait(txn)
     const logged = decodeRecord(bytes, path, offset)
-    // The list of servers is looked at before anybody needs the tree.
+    // A `reconfig` is never deferred, because the election needs the quorum configuration.
     if (mayWait && logged.txn.type !== OpCode.reconfig) return this.#wait(txn)
     this.#applyWaiting()
     this.#apply(logged)
@@ -166,7 +165,7 @@ export class Replay {
     for (const { bytes, path, offset } of this.#waiting) {
       this.#apply(decodeRecord(bytes, path, offset))
     }
-    // Behind the last one: where one fails, this is no whole tree.
+    // Clear the queue only at the end, so that `isBehind` stays true if a txn fails.
     this.#waiting = []
     this.#waitingBytes = 0
   }
@@ -179,7 +178,7 @@ export class Replay {
     this.#checkDigest(header.zxid, digest)
   }
 
-  /** Between a snapshot and a log, and between two logs, nothing may be missing. */
+  /** Throws if txns are missing between the snapshot and a log, or between two logs. */
   #mustFollow(log: DataFile, zxid: number, offset: number): void {
     const { lastZxid } = this
     if (mayFollow(lastZxid, zxid)) return
@@ -191,7 +190,7 @@ export class Replay {
     )
   }
 
-  /** Cuts off what was never acknowledged, and makes durable what is about to be shown. */
+  /** Cuts off a torn tail, and syncs the txns that clients are about to see. */
   async #settleTail(
     disk: Disk,
     tail: { readonly log: DataFile; readonly end: LogEnd } | undefined,
@@ -240,8 +239,8 @@ export class Replay {
 }
 
 /**
- * The last process may have ended because a sync failed. What that sync was for, the last group, is in
- * the system's memory then, but counts as written there: no later sync would put it onto the disk.
+ * Writes the last group again. The previous process may have exited because a sync failed. The
+ * kernel then still has those pages but considers them written, so no later sync would save them.
  */
 async function writeAgain(file: DiskFile, { lastRecordAt, validEnd }: LogEnd): Promise<void> {
   const from = Math.max(0, lastRecordAt - GROUP_SPAN_BYTES_MAX)

@@ -1,12 +1,12 @@
 /**
- * The log between who orders txns and the tree: they are appended, become durable in groups (one
- * `fdatasync` for all that gathered while the last one ran, as ZooKeeper 3.9 `SyncRequestProcessor`),
- * and are handed out in order once they are committed. For who stands alone that is when they are
- * durable.
+ * The log between the proposer and the tree. Txns are appended, synced in groups, and delivered in
+ * order once they are committed. Each group has the txns that arrived during the previous
+ * `fdatasync` (ZooKeeper 3.9 `SyncRequestProcessor`). On a standalone server, a txn is committed
+ * when it is durable.
  *
- * What is logged and not delivered yet is the tail. It outlives a role: the next leader decides
- * whether it is committed or cut off. Txns of late are kept as they were proposed, for learners
- * that lag behind.
+ * The tail is the txns that are logged but not yet delivered. It outlives a role, because the next
+ * leader decides whether it is committed or truncated. Recent txns are also kept in memory for
+ * learners that lag behind.
  */
 import type { TxnHeader } from '@baton/jute'
 import { assert, Fifo } from '@baton/runtime'
@@ -18,14 +18,14 @@ import type { Request } from '../core/requests/request.ts'
 export interface LogEntry {
   readonly header: TxnHeader
   readonly txn: Txn
-  /** That it came of, where this server ordered it. */
+  /** The original request, if this server proposed the txn. */
   readonly request: Request | undefined
 }
 
 export interface ReplicatedLogOptions {
   readonly store: FileTxnSnapLog
   readonly recent: CommittedLog
-  /** Makes durable what was appended before the call. */
+  /** Syncs everything that was appended before the call. */
   readonly sync: () => Promise<void>
   /** Everything up to `zxid` is durable. */
   readonly onSynced: (zxid: number) => void
@@ -34,11 +34,11 @@ export interface ReplicatedLogOptions {
 
 export class ReplicatedLog {
   readonly store: FileTxnSnapLog
-  /** Txns of late, delivered or not, the newest last. */
+  /** The most recent txns, whether delivered or not, oldest first. */
   readonly recent: CommittedLog
   readonly #options: ReplicatedLogOptions
   readonly #tail = new Fifo<LogEntry>()
-  /** False from the very moment a run looked for more and found nothing. */
+  /** Cleared as soon as the sync loop finds no more work, so that `kick` never misses a txn. */
   #isRunning = false
   #lastRun: Promise<void> = Promise.resolve()
   #failed = false
@@ -53,7 +53,7 @@ export class ReplicatedLog {
     return this.store.appendedZxid
   }
 
-  /** What was prepared here. Durable once `onSynced` says so. */
+  /** Appends a txn that this server prepared. It is durable once `onSynced` reports its zxid. */
   append(request: Request): void {
     const { header, txn } = request
     assert(header !== undefined && txn !== undefined, 'a prepared write has a txn')
@@ -62,26 +62,26 @@ export class ReplicatedLog {
     this.#tail.push({ header, txn, request })
   }
 
-  /** The newest txn as a PROPOSAL carries it. */
+  /** The newest txn, encoded as in PROPOSAL. */
   get lastTxn(): Buffer {
     return this.store.lastTxn
   }
 
-  /** The same of what a PROPOSAL brought. */
+  /** Appends a txn that arrived in a PROPOSAL. */
   appendEncoded(header: TxnHeader, txn: Txn, bytes: Uint8Array): void {
     this.store.appendEncoded(header.zxid, bytes)
     this.store.keepLastTxn(this.recent)
     this.#tail.push({ header, txn, request: undefined })
   }
 
-  /** The next txn of the tail, which is committed now. */
+  /** Removes and returns the oldest txn of the tail, which is now committed. */
   deliver(zxid: number): LogEntry {
     const entry = this.#tail.shift()
     assert(entry?.header.zxid === zxid, 'txns are delivered in the order of the log')
     return entry
   }
 
-  /** The tail up to `zxid`, in order, as `deliver` would hand it out. */
+  /** Delivers the txns of the tail up to `zxid`, in order. */
   *deliverUpTo(zxid: number): Generator<LogEntry> {
     for (;;) {
       const next = this.#tail.peek()?.header.zxid
@@ -90,7 +90,7 @@ export class ReplicatedLog {
     }
   }
 
-  /** Starts a sync if something waits for one and none runs. */
+  /** Starts a sync if there are unsynced txns and no sync is running. */
   kick(): void {
     if (this.#isRunning || this.#failed) return
     if (this.store.appendedZxid === this.store.syncedZxid) return
@@ -120,8 +120,8 @@ export class ReplicatedLog {
   }
 
   /**
-   * Cuts off what was logged after `zxid`, durably. Rejects with `TruncationError`, and nothing is
-   * changed, where the files do not reach back.
+   * Durably drops all txns after `zxid`. If the files do not reach back that far, it changes
+   * nothing and rejects with `TruncationError`.
    */
   async truncate(zxid: number): Promise<void> {
     await this.settle()
@@ -130,7 +130,7 @@ export class ReplicatedLog {
     this.recent.truncate(zxid)
   }
 
-  /** Tree and log were replaced by a leader's snapshot. */
+  /** Forgets the txns in memory, after the tree was reloaded or replaced by a snapshot. */
   clear(): void {
     this.#tail.takeAll()
     this.recent.clear()

@@ -1,4 +1,4 @@
-/** A server's directories, locked, with the store that is in them: opened and closed as one. */
+/** Opens and closes a server's store together with the locks on its directories. */
 import { DiskError, type Disk } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import { lockDirectories } from './directory-lock.ts'
@@ -10,15 +10,15 @@ import type { ServerOptions } from '../server.ts'
 
 export interface ServerStore {
   readonly recovered: Recovered
-  /** To be given up before anything waits for the log to end. */
+  /** Call its `giveUp` before waiting for the log to finish, or the wait may never end. */
   readonly fullDisk: FullDisk
-  /** Closes the log, then lets the directories go. Never rejects: what went wrong is logged. */
+  /** Closes the log and releases the locks. It logs errors and never rejects. */
   close(): Promise<void>
 }
 
 /**
- * Makes what is missing, takes the locks and recovers. Rejects with what went wrong; nothing is
- * left open then. `more`: what a member of an ensemble asks of its store.
+ * Creates missing directories, takes the locks and recovers. If it rejects, nothing is left open.
+ * `more` has the options that only a member of an ensemble needs.
  */
 export async function openServerStore(
   options: ServerOptions,
@@ -31,7 +31,7 @@ export async function openServerStore(
     await disk.makeDirectory(directory)
   }
   const lock = await lockDirectories(disk, options)
-  // The system drops the lock with the process, if not now.
+  // If this fails, the operating system releases the lock when the process exits.
   const release = (): Promise<void> =>
     lock.release().catch((error: Error) => {
       logger.error({ error: error.message }, 'the lock could not be released')
@@ -40,7 +40,7 @@ export async function openServerStore(
     const fullDisk = new FullDisk(runtime)
     const own = { ...storeOptions(config), fullDisk }
     const recovered = await FileTxnSnapLog.open(runtime, { ...own, ...more })
-    // Who closes it keeps no tree.
+    // Capture only the store, so that `close` does not keep the recovered tree in memory.
     const { store } = recovered
     const close = async (): Promise<void> => {
       await store.close().catch((error: Error) => {
@@ -55,7 +55,7 @@ export async function openServerStore(
   }
 }
 
-/** A disk that is not mounted would look like a server that never had data. */
+/** Throws if the directory is missing, since an unmounted disk would look like a new server. */
 async function mustBeThere(disk: Disk, path: string): Promise<void> {
   if ((await disk.stat(path)) !== undefined) return
   const remedy = 'make it, or remove datadir.autocreate=false'
@@ -72,7 +72,7 @@ function storeOptions(config: ServerConfig): FileTxnSnapLogOptions {
     snapshotCompression: config.snapshotCompression,
     extendedTypes: config.extendedTypesEnabled,
     digestEnabled: config.treeDigestEnabled,
-    // Zero or less asks for no limit.
+    // Zero or less means no limit.
     snapSizeLimitBytes: Math.max(0, config.snapSizeBytesMax),
     ...(config.txnLogBytesMax > 0 ? { txnLogSizeLimitBytes: config.txnLogBytesMax } : {}),
   }

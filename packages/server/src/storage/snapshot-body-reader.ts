@@ -1,6 +1,7 @@
 /**
- * Reading the body of a snapshot (`snapshot-body.ts`) as it comes, from a file or from a leader: it takes
- * any pieces and keeps only the record that is not whole yet, so that no size is too large.
+ * Reads a snapshot body (`snapshot-body.ts`) incrementally, from a file or from a leader. It
+ * accepts chunks of any size and buffers only the incomplete record, so a snapshot can be of any
+ * size.
  */
 import { JuteError, Reader } from '@baton/jute'
 import { assert, unreachable } from '@baton/runtime'
@@ -8,22 +9,24 @@ import { DataTree } from '../core/tree/data-tree.ts'
 import type { DataTreeOptions } from '../core/tree/data-tree.ts'
 import { AclList, END_PATH } from './snapshot-body.ts'
 
-/** The zxid of the tree is the caller's to set: the SNAP packet carried it. */
+/**
+ * A decoded snapshot. The caller must set the tree's zxid, from the SNAP packet or the file name.
+ */
 export interface SnapshotState {
   readonly tree: DataTree
-  /** id -> time-out in ms */
+  /** The timeout in ms of each session, by session id. */
   readonly sessions: Map<bigint, number>
 }
 
-/** `rest` is what came behind it. */
+/** `rest` holds the bytes that followed the body. */
 export type SnapshotBodyResult =
   | { readonly done: false }
   | ({ readonly done: true; readonly rest: Buffer } & SnapshotState)
 
 export interface SnapshotBodyReaderOptions extends DataTreeOptions {
-  /** No session, ACL list or node takes more. Default 64 MiB. */
+  /** The maximum size of one session, ACL list or znode. The default is 64 MiB. */
   readonly recordBytesMax?: number
-  /** Told the bytes that were read, as a snapshot file has them; they may be reused afterwards. */
+  /** Receives the raw bytes of the body as they are parsed. They are valid only during the call. */
   readonly onBody?: (bytes: Uint8Array) => void
 }
 
@@ -52,7 +55,7 @@ export class SnapshotBodyReader {
     this.#tree.clear()
   }
 
-  /** Takes the next bytes; they may be reused afterwards. Throws `JuteError` on garbage. */
+  /** Consumes the next bytes, which the caller may then reuse. Throws `JuteError` if malformed. */
   push(bytes: Uint8Array): SnapshotBodyResult {
     assert(this.#part !== 'done', 'nothing is pushed behind the end')
     const reader = new Reader(this.#rest.join(bytes))
@@ -76,7 +79,7 @@ export class SnapshotBodyReader {
     return { done: true, tree: this.#tree, sessions: this.#sessions, rest }
   }
 
-  /** False where not all of the next record is there. */
+  /** Reads one record. Returns false if it has not arrived completely. */
   #readOne(reader: Reader): boolean {
     switch (this.#part) {
       case 'sessionCount':
@@ -129,7 +132,7 @@ export class SnapshotBodyReader {
     return true
   }
 
-  /** A number, and a list of {perms, scheme, id}. */
+  /** True if the next ACL entry is complete: a number and a list of {perms, scheme, id}. */
   #holdsAcl(reader: Reader): boolean {
     let at = reader.offset + ACL_ID_BYTES
     if (at + INT_BYTES > reader.end) return false
@@ -174,7 +177,7 @@ export class SnapshotBodyReader {
     return true
   }
 
-  /** Of a string or buffer at `at`, null counting as empty; undefined where it is not there yet. */
+  /** Returns the length prefix at `at` (0 for null), or undefined if it has not arrived yet. */
   #lengthAt(reader: Reader, at: number): number | undefined {
     if (at + INT_BYTES > reader.end) return undefined
     const length = reader.view.getInt32(at)
@@ -185,13 +188,13 @@ export class SnapshotBodyReader {
   }
 }
 
-/** Bytes of a record that is not whole yet, in a buffer that grows by doubling. */
+/** Holds the bytes of an incomplete record, in a buffer that grows by doubling. */
 class Remainder {
   #bytes = Buffer.alloc(0)
   #length = 0
   #joined: Buffer = this.#bytes
 
-  /** What was kept and `more` behind it. */
+  /** Returns the kept bytes followed by `more`. */
   join(more: Uint8Array): Buffer {
     if (this.#length === 0) {
       this.#joined = Buffer.from(more.buffer, more.byteOffset, more.byteLength)
@@ -208,11 +211,11 @@ class Remainder {
     return this.#joined
   }
 
-  /** Keeps what `join` gave last from `from` on. */
+  /** Keeps the last result of `join` from offset `from` on. */
   keep(from: number): void {
     const kept = this.#joined.length - from
     if (kept > this.#bytes.length) this.#bytes = Buffer.allocUnsafe(kept)
-    // The two may be the same memory.
+    // Source and target may overlap, which `copy` allows.
     this.#joined.copy(this.#bytes, 0, from)
     this.#length = kept
   }

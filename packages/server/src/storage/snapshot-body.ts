@@ -1,13 +1,13 @@
 /**
- * What a snapshot file and the stream that a leader sends have in common (ZooKeeper 3.9
- * `SerializeUtils.serializeSnapshot`, `DataTree.serialize`):
+ * Writes the body of a snapshot, which is the same in a file and in a leader's stream (ZooKeeper
+ * 3.9 `SerializeUtils.serializeSnapshot`, `DataTree.serialize`):
  *
- *   sessions: count, {id, time-out}; ACL table: count, {number, list};
- *   nodes {path, data, ACL number, stat}, each behind its parent, and the path "/" behind the last
+ *   sessions: count, {id, timeout}; ACL table: count, {number, list};
+ *   nodes {path, data, ACL number, stat}, parents first, ended by the path "/"
  *
- * It is fuzzy: between pieces the server goes on applying txns, and the reader applies those after
- * the zxid of its start on top. Nodes created after the start are left out, since the txns make
- * them: so no node comes twice.
+ * The body is fuzzy. The server keeps applying txns between chunks, and the reader replays all txns
+ * after the starting zxid on top. Znodes that were created after the start are left out, because
+ * the replay creates them. So no znode appears twice.
  */
 import { ACL, nullableVector } from '@baton/jute'
 import type { Writer } from '@baton/jute'
@@ -15,19 +15,19 @@ import type { DataTree } from '../core/tree/data-tree.ts'
 import type { Znode } from '../core/tree/znode.ts'
 
 export const AclList = nullableVector(ACL)
-/** The path that ends the nodes; no node is written under it. */
+/** The path that marks the end of the znodes. The root is written with an empty path. */
 export const END_PATH = '/'
 /**
- * After so many bytes, or nodes, others go on. With smaller pieces a snapshot falls far behind a busy
- * server, and the next start has all the more of the log to apply.
+ * Other work runs after this many bytes, or after `PIECE_NODES_COUNT` znodes. With smaller chunks,
+ * a snapshot falls far behind a busy server, and the next start has more of the log to replay.
  */
 export const PIECE_BYTES = 256 * 1024
 const PIECE_NODES_COUNT = 2048
 
 /**
- * Writes in steps; after each the caller takes what is in `writer` and sets its offset back. What
- * the last step wrote is there when the generator ends; it returns the number of nodes. `onNode` is
- * told each that was written.
+ * Writes the body in chunks. After each yield, the caller consumes `writer` and resets its offset.
+ * The last chunk is in `writer` when the generator returns the number of znodes. `onNode` is called
+ * for each znode that is written.
  */
 export function* writeBody(
   writer: Writer,
@@ -36,7 +36,7 @@ export function* writeBody(
   onNode?: (node: Znode) => void,
 ): Generator<void, number> {
   const zxid = tree.lastProcessedZxid
-  // Both may change between the steps, and their counts come first.
+  // Copy both, because their counts are written first and they may change between chunks.
   const heldSessions = [...sessions]
   const acls = tree.aclCache.rows()
   writer.int(heldSessions.length)

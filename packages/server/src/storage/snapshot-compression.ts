@@ -1,11 +1,11 @@
 /**
- * Snapshots that are compressed as a whole (ZooKeeper 3.9 `SnapStream`,
- * `zookeeper.snapshot.compression.method`): gzip, or what the library snappy-java calls a stream:
+ * Compressed snapshots (ZooKeeper 3.9 `SnapStream`, `zookeeper.snapshot.compression.method`). The
+ * whole file is either gzip or a snappy-java stream:
  *
- *   82 "SNAPPY" 00, version 1, lowest version that reads it 1; then blocks {length, bytes}
+ *   82 "SNAPPY" 00, version 1, minimum compatible version 1; then blocks {length, bytes}
  *
- * Which one it is, a reader sees by the first bytes. So what was written before the method was
- * changed loads as before, whatever its name says.
+ * The reader detects the format from the first bytes and not from the file name, so older snapshots
+ * still load after the method was changed.
  */
 import { createGunzip, createGzip } from 'node:zlib'
 import type { DiskFile } from '@baton/runtime'
@@ -13,21 +13,21 @@ import { compress, uncompress } from 'snappyjs'
 
 export type SnapshotCompression = 'none' | 'gz' | 'snappy'
 
-/** What a snapshot's bytes go to. */
+/** The destination of a snapshot's bytes. */
 export type SnapshotSink = Pick<DiskFile, 'path' | 'append' | 'sync'>
 
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b])
 const SNAPPY_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0])
 const SNAPPY_HEADER = Buffer.concat([SNAPPY_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])])
-/** As snappy-java cuts them. */
+/** The default block size of snappy-java. */
 const SNAPPY_BLOCK_BYTES = 32 * 1024
-/** Its blocks may be configured larger. */
+/** The limit for reading, since snappy-java can be configured to write larger blocks. */
 const SNAPPY_BLOCK_BYTES_MAX = 64 * 1024 * 1024
 const INT_BYTES = 4
-/** Compressed bytes are written in pieces of this size. */
+/** Compressed bytes are written in chunks of this size. */
 const PIECE_BYTES = 256 * 1024
 
-/** As the names of files end. */
+/** Returns the file name suffix for a compression method. */
 export function suffixOf(compression: SnapshotCompression): string {
   return compression === 'none' ? '' : `.${compression}`
 }
@@ -58,7 +58,7 @@ async function writeGzip<T>(
   const stream = createGzip({ chunkSize: PIECE_BYTES })
   let made: Buffer[] = []
   stream.on('data', (piece: Buffer) => made.push(piece))
-  // Told by the write that it belongs to.
+  // Errors are reported through the callback of the write that caused them.
   stream.on('error', () => {})
   const flush = async (): Promise<void> => {
     const pieces = made
@@ -95,7 +95,7 @@ function snappyBlocks(bytes: Uint8Array): Buffer {
   return Buffer.concat(blocks)
 }
 
-/** The bytes as they were before they were compressed, if they were. */
+/** Decompresses the chunks of a file, or passes them on if the file is not compressed. */
 export async function* decompressed(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const iterator = pieces[Symbol.asyncIterator]()
   const first = await iterator.next()
@@ -120,7 +120,7 @@ async function* gunzip(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   const stream = createGunzip()
   const write = async (): Promise<void> => {
     for await (const piece of pieces) {
-      // Called once the piece was taken in, so that no more of them wait.
+      // Wait until the stream has consumed this chunk, so that chunks do not pile up in memory.
       await new Promise<void>(resolve => stream.write(piece, () => resolve()))
       if (stream.destroyed) return
     }
@@ -153,7 +153,7 @@ async function* unsnap(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
   if (!hasHeader || at < held.length) throw new Error('it ends inside of a block of snappy')
 }
 
-/** undefined where not all of the next block is there. */
+/** Returns the end of the block at `at`, or undefined if the block is incomplete. */
 function blockEnd(bytes: Buffer, at: number): number | undefined {
   if (at + INT_BYTES > bytes.length) return undefined
   const length = bytes.readInt32BE(at)

@@ -1,7 +1,7 @@
 /**
- * Takes a snapshot when one is due, and purges what is old (ZooKeeper 3.9 `SyncRequestProcessor`,
- * `DatadirCleanupManager`). A snapshot that fails does no harm: the log holds everything, and the
- * next one that is due tries again.
+ * Takes a snapshot when one is due, and purges old files (ZooKeeper 3.9 `SyncRequestProcessor`,
+ * `DatadirCleanupManager`). A failed snapshot does no harm, because the log still has every txn and
+ * the next snapshot tries again.
  */
 import { DiskError } from '@baton/runtime'
 import type { Cancel } from '@baton/runtime'
@@ -27,7 +27,7 @@ const FILES_DELETED =
 
 export class SnapshotKeeper {
   readonly #options: SnapshotKeeperOptions
-  /** That is written at present; never rejects. */
+  /** The snapshot that is being written. This promise never rejects. */
   #snapshot: Promise<void> | undefined
   #purging: Promise<void> | undefined
   #cancelPurge: Cancel = () => {}
@@ -38,7 +38,7 @@ export class SnapshotKeeper {
     this.#options = options
   }
 
-  /** The first purge comes at once: a server may be restarted each day. */
+  /** Starts the timers. The first purge runs at once, since a server may be restarted every day. */
   start(): void {
     const { config, runtime } = this.#options
     this.#cancelCheck = runtime.clock.every(CHECK_FILES_INTERVAL_MS, () => void this.#checkFiles())
@@ -58,7 +58,7 @@ export class SnapshotKeeper {
     await this.#purging
   }
 
-  /** A learner may have applied what its own log has not synced yet: the snapshot waits for it. */
+  /** Starts a snapshot if one is due. On a learner, it waits until all applied txns are synced. */
   onTurnEnd(): void {
     const { store, serving } = this.#options
     if (!store.snapshotDue || this.#snapshot !== undefined || this.#stopped) return
@@ -70,7 +70,7 @@ export class SnapshotKeeper {
     })
   }
 
-  /** One that somebody asks for, due or not; rejects where there is none to be had at present. */
+  /** Takes a snapshot on request. Rejects if this server is not serving. */
   async take(): Promise<SnapshotInfo> {
     while (this.#snapshot !== undefined) await this.#snapshot
     const isServing = this.#options.serving.role !== undefined && !this.#stopped

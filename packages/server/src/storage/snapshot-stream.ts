@@ -1,10 +1,11 @@
 /**
- * A whole tree on its way to a learner (SNAP; ZooKeeper 3.9 `LearnerHandler`, `Learner`): the body
- * of a snapshot without header and seals, then the string "BenWasHere".
+ * The snapshot stream that a leader sends to a learner (SNAP; ZooKeeper 3.9 `LearnerHandler`,
+ * `Learner`). It is a snapshot body without header and checksums, followed by the string
+ * "BenWasHere".
  *
- * Neither side ever holds it in one piece. The sender serializes 256 KiB at most, hands it on, and
- * goes on when the receiver has room and everybody else was served; it is fuzzy as
- * `snapshot-body.ts` says, so the txns after the zxid of its start must be sent behind it.
+ * Neither side holds the whole stream in memory. The sender serializes at most 256 KiB at a time,
+ * waits until the receiver has room, and lets other work run. The stream is fuzzy
+ * (`snapshot-body.ts`), so all txns after its starting zxid must be sent after it.
  */
 import { encode, JuteError, ustring, Writer } from '@baton/jute'
 import type { Clock } from '@baton/runtime'
@@ -19,19 +20,20 @@ import type {
 
 const SIGNATURE = 'BenWasHere'
 const SIGNATURE_BYTES = encode(ustring, SIGNATURE)
-/** Room for the record that goes over the size of a piece, if it is not a large one. */
+/** Extra space for the record that crosses the end of a chunk, unless that record is large. */
 const PIECE_SLACK_BYTES = 16 * 1024
 
 export interface SnapshotStreamRules {
-  /** Between the pieces others are served. */
+  /** Used to let other work run between chunks. */
   readonly clock: Pick<Clock, 'afterTurn'>
-  /** Resolves once there is room for more. The bytes are the receiver's own. */
+  /** Sends a chunk and resolves when there is room for more. It may keep the buffer. */
   readonly send: (bytes: Buffer) => Promise<void> | void
 }
 
 /**
- * Sends the tree as it is now, or in parts as it will be meanwhile. Everything up to
- * `tree.lastProcessedZxid` as it is at the call is in it. Rejects where `send` does.
+ * Sends a fuzzy snapshot of the tree. It contains all txns up to the value that
+ * `tree.lastProcessedZxid` has at the call, and perhaps parts of later ones. Rejects if `send`
+ * does.
  */
 export async function writeSnapshotStream(
   tree: DataTree,
@@ -60,14 +62,14 @@ export async function writeSnapshotStream(
 export class SnapshotStreamReader {
   readonly #body: SnapshotBodyReader
   #state: SnapshotState | undefined
-  /** What came behind the body. */
+  /** The bytes that followed the body. */
   #rest: Buffer = Buffer.alloc(0)
 
   constructor(options: SnapshotBodyReaderOptions = {}) {
     this.#body = new SnapshotBodyReader(options)
   }
 
-  /** Takes the next bytes; they may be reused afterwards. Throws `JuteError` on garbage. */
+  /** Consumes the next bytes, which the caller may then reuse. Throws `JuteError` if malformed. */
   push(bytes: Uint8Array): SnapshotBodyResult {
     if (this.#state === undefined) {
       const result = this.#body.push(bytes)

@@ -1,10 +1,10 @@
 /**
- * The bytes of a snapshot file on their way to the disk: header, body, seals (`file-snap.ts` has
- * the format). The body is made of a tree, or comes as a leader sends it, which is the same bytes:
- * a learner writes them down while it reads them.
+ * Writes the header, body and checksums of a snapshot file (`file-snap.ts` has the format). The
+ * body is either serialized from a tree, or copied from a leader's stream while the learner reads
+ * it.
  *
- * The file is synced again and again as it grows. All at once at its end, some hundred megabytes
- * would lie before the next sync of the txn log, of this server and of every other on the disk.
+ * The file is synced repeatedly as it grows. A single sync of hundreds of megabytes at the end
+ * would delay the txn log syncs of every server on the same disk.
  */
 import { FileHeader, SNAPSHOT_MAGIC, Writer } from '@baton/jute'
 import type { DataTree } from '../core/tree/data-tree.ts'
@@ -16,20 +16,23 @@ import { PIECE_BYTES, writeBody } from './snapshot-body.ts'
 import type { SnapshotSink } from './snapshot-compression.ts'
 
 export const SNAPSHOT_VERSION = 2
-/** The mark of a seal. */
+/** The string that follows each checksum. */
 export const SEAL_MARK = '/'
 
 const NO_DIGEST = new DigestSum()
 
-/** A sync of so much holds up others for some ten milliseconds. */
+/** Syncing this much delays other writes by about ten milliseconds. */
 const SYNC_EACH_BYTES = 4 * 1024 * 1024
-/** What is taken waits for the disk in memory up to here. */
+/** The most data that may wait in memory for the disk. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024
 
 export interface SnapshotWriterRules {
-  /** Asked after each piece; false ends the writing with an error. */
+  /** Called for each chunk. If it returns false, the write is aborted with an error. */
   readonly goesOn?: () => boolean
-  /** Whether a digest is written: ZooKeeper reads one only with `digest.enabled`. Default: as the tree. */
+  /**
+   * Whether to write a digest. ZooKeeper reads one only with `digest.enabled`. The default follows
+   * the tree.
+   */
   readonly withDigest?: boolean
 }
 
@@ -42,12 +45,12 @@ export class SnapshotWriter {
   #writtenBytes = 0
   #unsyncedBytes = 0
   #waitingBytes = 0
-  /** The nodes came from a tree of ours, and its digest was kept meanwhile. */
+  /** True if the body comes from a local tree whose digest was maintained during the write. */
   #hasDigest = false
-  /** The writing of what was taken. */
+  /** The chain of pending writes from `take`. */
   #writing: Promise<void> = Promise.resolve()
 
-  /** The file is empty. */
+  /** `file` must be empty. */
   constructor(file: SnapshotSink, rules: SnapshotWriterRules = {}) {
     this.#file = file
     this.#rules = rules
@@ -55,7 +58,7 @@ export class SnapshotWriter {
     FileHeader.write(this.#writer, header)
   }
 
-  /** The whole body, in pieces between which others are served; gives the count of nodes. */
+  /** Writes the whole body, letting other work run between chunks. Resolves to the znode count. */
   async writeTree(tree: DataTree, sessions: ReadonlyMap<bigint, number>): Promise<number> {
     this.#hasDigest = this.#rules.withDigest ?? tree.digestEnabled
     tree.followDigest(true)
@@ -67,8 +70,8 @@ export class SnapshotWriter {
   }
 
   /**
-   * The next bytes of the body; they are copied. Where the disk is behind the answer is to be
-   * waited for before more is given. A disk that fails is told there, or by `end`.
+   * Copies the next bytes of the body. If the disk is behind, it returns a promise that the caller
+   * must await before passing more. A disk error is reported through that promise or by `end`.
    */
   take(bytes: Uint8Array): Promise<void> | undefined {
     this.#writer.raw(bytes)
@@ -87,9 +90,9 @@ export class SnapshotWriter {
   }
 
   /**
-   * Seals what was written of `tree`; gives the size. The last piece is not synced yet. What a
-   * leader sent gets an empty digest, as ZooKeeper's first snapshot has it: to compute one takes a
-   * tenth of the time until the learner serves.
+   * Writes the trailer and resolves to the file's size. The caller must sync the file. A snapshot
+   * from a leader gets an empty digest, like ZooKeeper's first snapshot, because computing one
+   * would make the synchronization about a tenth slower.
    */
   async end(tree: DataTree): Promise<number> {
     await this.#writing

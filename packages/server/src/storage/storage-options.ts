@@ -6,34 +6,36 @@ import type { SnapshotCompression } from './snapshot-compression.ts'
 export type PersistenceRuntime = Pick<Runtime, 'disk' | 'random' | 'logger'>
 
 export interface FileTxnSnapLogOptions extends DataTreeOptions {
-  /** Without `version-2`. */
+  /** The directory that contains `version-2`. */
   readonly dataDir: string
   readonly dataLogDir: string
-  /** A snapshot is due after half to all of so many txns. Default 100,000. */
+  /** A snapshot is due after 50 to 100 % of this many txns. The default is 100,000. */
   readonly snapCount?: number
-  /** … or after half to all of so many bytes of log. Default 4 GiB; 0: never. */
+  /**
+   * A snapshot is also due after 50 to 100 % of this much log. The default is 4 GiB; 0 is never.
+   */
   readonly snapSizeLimitBytes?: number
   readonly txnLogSizeLimitBytes?: number
-  /** Has writes wait for room. Default: the log fails. */
+  /** Makes writes wait if the disk is full. Without it, the log fails. */
   readonly fullDisk?: FullDisk
-  /** Default 64 MiB; 0: none. */
+  /** The preallocation step of a log file. The default is 64 MiB, and 0 turns it off. */
   readonly preAllocBytes?: number
-  /** `zookeeper.snapshot.trust.empty`: take a log that has no snapshot. */
+  /** Accepts a log that has no snapshot (`zookeeper.snapshot.trust.empty`). */
   readonly trustEmptySnapshot?: boolean
-  /** Of the snapshots that are written; what is read says by itself how it is. Default `none`. */
+  /** The compression of new snapshots; the default is `none`. Readers detect the format. */
   readonly snapshotCompression?: SnapshotCompression
   /**
-   * Default false: an empty directory gets its first snapshot at once. True, for a server of an
-   * ensemble: it stays empty until `initialize`, so that a later start still knows that nothing was
-   * ever taken over. A file `initialize` beside `version-2` says that it may be empty, and is
-   * removed (ZooKeeper 3.9 `zookeeper.db.autocreate`).
+   * By default, an empty directory gets its first snapshot at once. A member of an ensemble sets
+   * this to keep the directory empty until `initialize`, so that a later start still knows that it
+   * has no history. A file `initialize` beside `version-2` overrides this once, and is deleted
+   * (ZooKeeper 3.9 `zookeeper.db.autocreate`).
    */
   readonly mayStayBlank?: boolean
   /**
-   * Default false. True: the last txns of the log may wait until `Recovered.replay` is told to catch
-   * up, since a leader may send a snapshot in the place of all.
+   * If true, the last txns of the log are not applied until `Recovered.replay.catchUp` is called,
+   * since a leader may replace them with a snapshot.
    */
   readonly mayStayBehind?: boolean
-  /** Told each replayed txn as well, as PROPOSAL carries it: a view that stays as it is. */
+  /** Called for each replayed txn, encoded as in PROPOSAL. The bytes stay valid after the call. */
   readonly onReplayed?: (zxid: number, bytes: Buffer) => void
 }

@@ -1,27 +1,27 @@
 /**
- * Telling a torn tail from damage, behind the last whole record of a txn log.
+ * Decides whether the bytes after the last complete record of a txn log are a torn tail or damage.
  *
- * After a crash the end of the log may hold anything: part of a record, zeros that preallocation
- * put there, or later parts of a group whose earlier parts never reached the disk. None of it was
- * acknowledged, and all of it is cut off. But damage to what *was* acknowledged must not be taken
- * for that, since the server would go on as if nothing had been there.
+ * After a crash, the log may end with part of a record, with preallocated zeros, or with later
+ * parts of a group whose earlier parts never reached the disk. None of this was acknowledged, so it
+ * is cut off. Damage to acknowledged txns must not be mistaken for it, or the server would silently
+ * lose them.
  *
- * What tells them apart: a group of records is written and synced as one, into room that holds only
- * zeros, and the next is written only after. So in a torn group
- *   - a record is bad only because a part of it was never written: from some byte on nothing was,
- *     or whole sectors still hold their zeros;
- *   - whole records behind the bad one are of the same group, which bounds how far behind they
- *     begin, and they do not begin inside of it.
- * Everything else is damage, also where no good record follows. (ZooKeeper 3.9 takes any zeros for
- * the end and refuses any bad checksum, the last one too.)
+ * A group of records is written into zeroed space and synced before the next group is written. So
+ * in a torn group:
+ * - A record is bad only because part of it was never written. Either it ends early, or whole
+ *   sectors of it are still zeros.
+ * - Complete records after the bad one belong to the same group. That limits their distance, and
+ *   they cannot start inside the bad record.
  *
- * ZooKeeper's own groups end after so many txns and not after so many bytes: what Java wrote before a
- * loss of power may be torn over hundreds of megabytes.
+ * Everything else is damage, even if no good record follows. (ZooKeeper 3.9 treats any zeros as the
+ * end of the log, and refuses any bad checksum, even in the last record.)
  *
- * Zeros can be a record's own: data may hold sectors of them. Where both ends of a record are there
- * a hole inside of it must therefore look like one: it begins or ends at the border of a sector,
- * give or take the few zeros that a neighbouring number may have. Zeros of a record's own lie
- * anywhere; one such stretch in 32 is still taken for a hole.
+ * ZooKeeper limits its groups by the number of txns and not by size, so a tail that Java wrote may
+ * be torn over hundreds of megabytes.
+ *
+ * A record's data may itself contain sectors of zeros. If both ends of a record exist, zeros inside
+ * it therefore count as a hole only if they start or end at a sector boundary, give or take the few
+ * zeros of an adjacent number. About one in 32 runs of real zeros is still mistaken for a hole.
  */
 import { assert } from '@baton/runtime'
 import { ADLER32_START, adler32 } from './adler32.ts'
@@ -31,19 +31,19 @@ import type { LogFile } from './log-file.ts'
 import { DamageError } from './persistence-error.ts'
 import { zxidOfTxn } from './txn-bytes.ts'
 
-/** `zookeeper.maxBatchSize` as it is unless somebody changed it. */
+/** The default of `zookeeper.maxBatchSize`. */
 const JAVA_GROUP_COUNT_MAX = 1000
-/** Java's files grow to a multiple of `preAllocSize`, which is in KiB; ours by that, from the header on. */
+/** The size of a Java log is a multiple of 1 KiB. Baton's logs are longer by the header. */
 const JAVA_FILE_STEP_BYTES = 1024
-/** A head begins with as many zeros; then comes the checksum. */
+/** A record header starts with this many zeros, followed by the checksum. */
 const HEAD_ZERO_BYTES = 4
 const CHECKSUM_AT = 4
-/** A long beside a hole begins or ends with fewer zeros than it has bytes. */
+/** A nonzero long next to a hole adds at most this many zeros to it. */
 const CHANCE_ZEROS_MAX = 7
 
 /**
- * Whether what follows `at`, behind the txn `lastZxid`, is a torn tail (true) or nothing (false).
- * Throws on damage.
+ * Examines the bytes from offset `at`, which follow the txn `lastZxid`. Resolves to true for a torn
+ * tail, and to false if there are only zeros. Throws `DamageError` for damage.
  */
 export async function judgeEnd(
   log: LogFile,
@@ -58,7 +58,7 @@ export async function judgeEnd(
   throw new DamageError(path, found, { offset: at })
 }
 
-/** Why the bad record at `at` is no torn one; undefined where it is. */
+/** Returns the evidence that the bad record at `at` is damaged, or undefined if it is only torn. */
 async function damageAt(
   log: LogFile,
   at: number,
@@ -78,7 +78,7 @@ async function damageAt(
   return `but whole records follow at offset ${next}`
 }
 
-/** The first that is not of the group that followed `lastZxid`; `from` is the first whole record. */
+/** Finds the first record, starting at `from`, that is too late for the group after `lastZxid`. */
 async function recordOfLaterGroupOfJava(
   log: LogFile,
   from: number,
@@ -99,7 +99,7 @@ async function recordOfLaterGroupOfJava(
   return undefined
 }
 
-/** The checksum fits what lies between the head and the last written byte. */
+/** True if the checksum matches the bytes from the record header to the last nonzero byte. */
 async function isWholeButItsHead(log: LogFile, at: number): Promise<boolean> {
   const end = await log.endOfNonZero(at)
   const length = end - at
@@ -110,16 +110,16 @@ async function isWholeButItsHead(log: LogFile, at: number): Promise<boolean> {
   return sum === bytes.readUInt32BE(CHECKSUM_AT)
 }
 
-/** Whether a part of the record at `at`, which must end by `limit`, was never written. */
+/** True if part of the record at `at`, which must end by `limit`, was never written. */
 async function isUnwritten(log: LogFile, at: number, limit: number): Promise<boolean> {
   const isLast = limit === log.size
   if (await headIsUnwritten(log, at, limit)) return true
   if (!(await log.load(at, RECORD_HEAD_BYTES))) return true
   const length = log.lengthAt(at)
-  // With nothing good behind it, what is no head at all is the rubbish of a group's tail.
+  // An invalid header with no good record after it is leftover data of a torn group.
   if (length === undefined) return isLast
   const end = at + RECORD_HEAD_BYTES + length + 1
-  // Where a whole record begins inside of it, its length is wrong, and so its head was damaged.
+  // If a complete record starts inside this one, the length in its header was damaged.
   if (end > limit) return isLast
   const loaded = await log.load(at, end - at)
   assert(loaded, 'the record lies within the file')
@@ -132,7 +132,7 @@ async function isUnwritten(log: LogFile, at: number, limit: number): Promise<boo
   return hasHole(bytes, at)
 }
 
-/** A head is never all zeros, nor is the content right behind it. */
+/** True if a sector of the record header is zeros, which a written header never is. */
 async function headIsUnwritten(log: LogFile, at: number, limit: number): Promise<boolean> {
   const border = sectorOf(at) + SECTOR_BYTES
   const before = border - at
@@ -145,7 +145,7 @@ async function isZero(log: LogFile, at: number, length: number): Promise<boolean
   return (await log.load(at, length)) && isZeros(log.bytesAt(at, length), 0, length)
 }
 
-/** Whether zeros over whole sectors of the record at `at` look unwritten. */
+/** True if the record has whole sectors of zeros that look as if they were never written. */
 function hasHole(record: Buffer, at: number): boolean {
   for (let from = sectorOf(at) + SECTOR_BYTES - at; from + SECTOR_BYTES <= record.length;) {
     if (!isZeros(record, from, SECTOR_BYTES)) {
@@ -161,7 +161,7 @@ function hasHole(record: Buffer, at: number): boolean {
   return false
 }
 
-/** Whether there are too many zeros from `from` on to be there by chance. */
+/** True if the run of zeros at `from` is too long to be part of a number. */
 function isZeroRun(record: Buffer, from: number): boolean {
   return from >= 0 && isZeros(record, from, CHANCE_ZEROS_MAX + 1)
 }

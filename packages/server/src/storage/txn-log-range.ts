@@ -1,6 +1,6 @@
 /**
- * Reading a part of the txn log while the server goes on appending to it: for learners that come
- * back, and for finding out whether the log knows a zxid.
+ * Reads a part of the txn log while the server keeps appending to it. The leader uses this to find
+ * a returning learner's zxid and to send it the txns that it missed.
  */
 import { withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -13,13 +13,13 @@ import type { LogIndex, LogStretch } from './log-index.ts'
 import { PersistenceError } from './persistence-error.ts'
 import { zxidOfTxn } from './txn-bytes.ts'
 
-/** So much is read at once, and handed out before others are served. */
+/** The size of one read. Other work can run between two reads. */
 const READ_BYTES = 256 * 1024
 
-/** `bytes` as PROPOSAL carries them: a view that stays as it is. False ends the reading. */
+/** Receives a txn, encoded as in PROPOSAL, and returns false to stop. The bytes stay valid. */
 type OnRecord = (zxid: number, bytes: Buffer) => boolean | Promise<boolean>
 
-/** undefined where the log begins later. */
+/** Finds the position of `zxid` in the log. Resolves to undefined if the log starts later. */
 export async function locateInLog(
   disk: Disk,
   index: LogIndex,
@@ -34,7 +34,7 @@ export async function locateInLog(
     else floorZxid = Math.max(floorZxid, at)
     return at <= zxid
   })
-  // Zxids of one epoch are given out without a gap.
+  // The zxids of an epoch have no gaps.
   const known = floorZxid === zxid || (nextZxid === zxid + 1 && !isEpochStart(zxid))
   return { known, floorZxid: known ? zxid : floorZxid, nextZxid }
 }
@@ -45,8 +45,8 @@ export interface TxnRange {
 }
 
 /**
- * Gives every txn of the range in order, each after the promise for the one before. Rejects with
- * `PersistenceError` where the log does not have all of it.
+ * Passes every txn of the range to `onTxn` in order, and awaits each call. Rejects with
+ * `PersistenceError` if the log lacks any of them.
  */
 export async function readTxnRange(
   disk: Disk,
@@ -58,7 +58,7 @@ export async function readTxnRange(
   if (stretches === undefined) throw missing(index, fromExclusive, toInclusive)
   let last = fromExclusive
   await readStretches(disk, stretches, (zxid, bytes) => {
-    // One may come twice: see `readTxnLog`.
+    // A zxid may occur twice (see `readTxnLog`).
     if (zxid <= last) return zxid < toInclusive
     if (zxid > toInclusive) return false
     if (!mayFollow(last, zxid)) throw missing(index, last, zxid)

@@ -1,6 +1,6 @@
 /**
- * Reading a txn log: whole records in order, then a verdict over what follows the last of them
- * (`torn-tail.ts`).
+ * Reads the complete records of a txn log in order. It then decides whether any remaining bytes are
+ * a torn tail or damage (`torn-tail.ts`).
  */
 import { JuteError } from '@baton/jute'
 import { messageOf, withFile } from '@baton/runtime'
@@ -16,30 +16,30 @@ import { zxidOfTxn } from './txn-bytes.ts'
 
 export type LoggedTxn = ReturnType<typeof decodeTxn>
 
-/** `bytes`: the txn as it stands there, at `offset` of the file; they stay as they are. */
+/** Receives an encoded txn and its offset in the file. The bytes stay valid after the call. */
 export type OnLoggedTxn = (zxid: number, bytes: Buffer, offset: number) => void
 
 export interface LogEnd {
-  /** Where the last whole record ends: 0 for a file without even a header. */
+  /** The offset at which the last complete record ends, or 0 if the file has no header. */
   readonly validEnd: number
   readonly fileBytes: number
-  /** Where that begins. */
+  /** The offset at which the last complete record starts. */
   readonly lastRecordAt: number
-  /** Whether anything but zeros follows. */
+  /** True if anything other than zeros follows the last complete record. */
   readonly torn: boolean
-  /** Of the last whole record. */
+  /** The zxid of the last complete record. */
   readonly lastZxid: number | undefined
-  /** Of whole records, the first among them. */
+  /** Index marks for the complete records, starting with the first record. */
   readonly marks: LogMark[]
 }
 
-/** The rest of the header is zeros. */
+/** The number of header bytes that carry data. The rest of the header is zeros. */
 const HEADER_WRITTEN_BYTES = 8
 
 /**
- * Gives each txn after `afterZxid` in order; earlier records are checked, too. ZooKeeper logs the
- * error txn of a malformed write with the zxid of the txn before: it changes nothing, and is passed
- * over. Throws `PersistenceError` on damage.
+ * Passes each txn after `afterZxid` to `onTxn`, and verifies the earlier records too. ZooKeeper
+ * logs the error txn of a malformed write with the zxid of the previous txn. Such a txn changes
+ * nothing and is skipped. Throws `PersistenceError` if the file is damaged.
  */
 export function readTxnLog(
   disk: Disk,
@@ -82,8 +82,9 @@ export function readTxnLog(
 }
 
 /**
- * The same while a server may be writing the file. Where a record is bad, half of its group may have
- * been read before it was written: then more is whole now, and the reading goes on from there.
+ * Like `readTxnLog`, for a file that a server may be writing. A record can look damaged because it
+ * was read in the middle of a write, so the file is read again. Damage is reported only if it is
+ * found twice at the same offset.
  */
 export async function readGrowingLog(
   disk: Disk,
@@ -107,7 +108,7 @@ export async function readGrowingLog(
   }
 }
 
-/** False where the header never got to the disk, or not all of it. */
+/** Checks the file header. Resolves to false if the header was not completely written. */
 export async function readHeader(reader: LogFile, path: string): Promise<boolean> {
   const length = Math.min(LOG_HEADER_BYTES, reader.size)
   if (!(await reader.load(0, length))) return false
@@ -122,7 +123,7 @@ export async function readHeader(reader: LogFile, path: string): Promise<boolean
   )
 }
 
-/** The txn of a whole record. Throws `PersistenceError` where this server knows none like it. */
+/** Decodes the txn of a complete record. Throws `PersistenceError` if its type is unknown. */
 export function decodeRecord(bytes: Uint8Array, path: string, offset: number): LoggedTxn {
   try {
     return decodeTxn(bytes)

@@ -1,7 +1,7 @@
 /**
- * A snapshot for somebody who takes it away. The one that a server writes while txns go on is whole
- * only together with its log: what was created meanwhile is missing, and what was changed may be there.
- * So where there were such txns, both are read, and what comes of them is written once more.
+ * Provides a self-contained snapshot for download. A snapshot that was written while txns were
+ * applied is fuzzy, and is complete only together with the log. In that case the snapshot and the
+ * log are read, and the resulting state is written to a new file.
  */
 import { withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
@@ -13,11 +13,11 @@ import { SnapshotWriter } from './snapshot-writer.ts'
 
 export interface WholeSnapshot {
   readonly file: DiskFile
-  /** It has all txns up to this one, and none behind it. */
+  /** The snapshot has exactly the txns up to this zxid. */
   readonly zxid: number
 }
 
-/** The server may run on; `taken` is its newest snapshot. */
+/** Opens a self-contained version of the server's newest snapshot. The server may keep running. */
 export async function openWholeSnapshot(
   disk: Disk,
   config: Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'treeDigestEnabled'>,
@@ -26,7 +26,7 @@ export async function openWholeSnapshot(
   if (endZxid === zxid) return { file: await disk.open(path, 'read'), zxid }
   const directories = dataDirectories(config)
   const { tree, sessions } = await readHistory(disk, directories, { zxid: endZxid })
-  // Left behind by a crash, it goes at the next start.
+  // If a crash leaves this file behind, the next start deletes it.
   const whole = `${directories.snapshots}/${ASIDE_PREFIX}whole.${endZxid.toString(16)}`
   try {
     await withFile(disk, whole, 'write', async file => {
@@ -37,7 +37,7 @@ export async function openWholeSnapshot(
     })
     return { file: await disk.open(whole, 'read'), zxid: endZxid }
   } finally {
-    // Whoever has it open reads on.
+    // The open file stays readable after it is deleted.
     await disk.remove(whole)
   }
 }

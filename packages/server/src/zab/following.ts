@@ -1,7 +1,7 @@
 /**
- * The driver of a follower or an observer (the I/O half of ZooKeeper 3.9 `Learner`): finds the
- * leader, gives its packets to the core and carries out the effects, in order. While the history is
- * being replaced no packet is read, so that nothing is appended to what is going away.
+ * The driver of a follower or an observer (the I/O half of ZooKeeper 3.9 `Learner`). It connects to
+ * the leader, passes the leader's packets to the core, and carries out the effects in order. It
+ * reads no packets while the history is being replaced, so nothing is appended to the old history.
  */
 import {
   decodeIfValid,
@@ -39,14 +39,14 @@ import { SnapshotReceiver } from './snapshot-receiver.ts'
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
 const WARN_OF_CLOSED_PORT_MS = 1_500
 const CONNECT_TIMEOUT_MS_MAX = 5_000
-/** What a leader opens the history with where it goes on from the own one. */
+/** The packets with which a leader builds on this server's existing history. */
 const KEEPS_OWN_HISTORY: ReadonlySet<number> = new Set([PacketType.diff, PacketType.trunc])
 
 export interface ElectedLeader {
   readonly sid: number
   /** The leader's quorum port. */
   readonly address: Address
-  /** The leader's list of servers, as its notifications have it. */
+  /** The leader's quorum configuration, from its notifications. */
   readonly list: QuorumVerifier
 }
 
@@ -62,7 +62,7 @@ export class Following implements PeerRole {
   readonly #begunMs: number
   readonly #deadlineMs: number
   readonly #disk: RoleDisk
-  /** The leader's list of servers, as NEWLEADER has it. */
+  /** The leader's quorum configuration, from NEWLEADER. */
   #leaderList = ''
   #hasWarnedOfClosedPort = false
   #connectedMs = 0
@@ -78,7 +78,7 @@ export class Following implements PeerRole {
     leader: ElectedLeader,
     begin: RoleBegin,
     onEnd: (reason: string) => void,
-    /** The leader's port is closed: it is late, or gone. */
+    /** Called when the leader's port refuses a connection. The leader may be late or dead. */
     onRefused: () => void,
   ) {
     this.#context = context
@@ -95,7 +95,7 @@ export class Following implements PeerRole {
       sid: quorum.myId,
       observer: isObserver,
       ...limitsOf(context),
-      // This server was founded and took over no epoch yet: a leader would take it for wiped.
+      // Without this flag, a leader would mistake a founding member for a server with a wiped disk.
       isFounded: !epochs.blank && epochs.current === 0,
       baseZxid: log.store.baseZxid,
       historyLists: begin.historyLists,
@@ -132,23 +132,23 @@ export class Following implements PeerRole {
     return this.#core.state.phase === 'serving'
   }
 
-  /** Not to be followed with this data. */
+  /** True if the leader belongs to a foreign ensemble, which this server must not join. */
   get isOfOtherEnsemble(): boolean {
     return this.#core.state.isOfOtherEnsemble
   }
 
-  /** The leader may not go on from what this server has: it is to send its tree. */
+  /** True if the leader cannot build on this server's history and must send a snapshot. */
   get needsWholeTree(): boolean {
     return this.#needsWholeTree
   }
 
-  /** The leader took a connection. */
+  /** True once the leader has accepted our connection. */
   get isLinked(): boolean {
     return this.#cnxn !== undefined
   }
 
   #onWake(): void {
-    // The leader's words wait unread while the own disk is at work.
+    // The leader's packets are not read while our disk is busy, so the leader is not silent.
     if (this.#replacing || this.#receiver?.isWaiting === true) this.#run.step({ kind: 'progress' })
     this.#run.step({ kind: 'tick' })
     this.#context.endTurn()
@@ -173,7 +173,7 @@ export class Following implements PeerRole {
 
   // Finding the leader
 
-  /** The leader may still be opening its port: refused is asked again, until initLimit. */
+  /** Connects to the leader. It may still be opening its port, so this retries until initLimit. */
   async #connect(): Promise<void> {
     const { runtime, quorum, quorumNetwork } = this.#context
     const timeoutMs = Math.min(CONNECT_TIMEOUT_MS_MAX, quorum.cnxTimeoutMs)
@@ -188,7 +188,7 @@ export class Following implements PeerRole {
           void this.#connect()
         })
         if (error.code === 'ECONNREFUSED') this.#onRefused()
-        // A refused login was told.
+        // A failed authentication has already been logged.
         if (error.code !== 'EACCES') this.#warnOfClosedPort(error.code)
         return
       }
@@ -197,7 +197,9 @@ export class Following implements PeerRole {
     }
   }
 
-  /** Most likely a typing error in one of the lists: an elected leader opens its port at once. */
+  /**
+   * Warns of a likely typo in a `server.N` line, since an elected leader opens its port at once.
+   */
   #warnOfClosedPort(code: string): void {
     const { runtime, logger } = this.#context
     if (this.#hasWarnedOfClosedPort || runtime.clock.now() < this.#begunMs + WARN_OF_CLOSED_PORT_MS)
@@ -294,14 +296,14 @@ export class Following implements PeerRole {
     }
   }
 
-  /** Of what is committed here as it comes; an observer is told of commits alone. */
+  /** Records the latency of a live proposal. Observers receive no proposals, only commits. */
   #countProposal(madeWallMs: number): void {
     if (!this.isServing || this.name === 'observing') return
     const { runtime, serving } = this.#context
     serving.metrics.onProposalReceived(Math.max(0, runtime.clock.wallTime() - madeWallMs))
   }
 
-  /** All up to there is committed. */
+  /** Called when all txns up to `zxid` are committed. */
   #onCommitted(zxid: number): void {
     if (this.#context.lists.onCommitted(zxid)) this.#context.onListChanged()
     this.#reconnectIfTypeChanged()
@@ -322,7 +324,7 @@ export class Following implements PeerRole {
   async #saveLists(effect: SaveLists): Promise<void> {
     this.#cnxn?.pause()
     await this.#disk.saveLists(effect)
-    // In another phase the history is being replaced, which resumes the link at its end.
+    // In any other phase the history is being replaced, and that resumes the connection at its end.
     if (this.#core.state.phase === 'synchronizing') this.#cnxn?.resume()
   }
 
@@ -343,7 +345,7 @@ export class Following implements PeerRole {
       if (!(error instanceof TruncationError)) throw error
       return this.#askForWholeTree(error.message)
     }
-    // What was applied and is cut off can only be undone by starting from the files.
+    // Txns that were already applied can only be undone by reloading the tree from disk.
     this.#context.lists.onTruncated(zxid)
     if (serving.tree.lastProcessedZxid > zxid) {
       log.clear()
@@ -354,7 +356,7 @@ export class Following implements PeerRole {
     this.#cnxn?.resume()
   }
 
-  /** Ends for an attempt in which the leader has no other choice than to send all. */
+  /** Ends the role, so that the next attempt forces the leader to send a snapshot. */
   #askForWholeTree(why: string): void {
     this.#needsWholeTree = !this.#core.state.hasAskedForTree
     this.#onEnd(
@@ -377,7 +379,7 @@ export class Following implements PeerRole {
     void this.#disk.attempt(this.#install(zxid, this.#receiver))
   }
 
-  /** Nothing is changed where the role ends before the snapshot does. */
+  /** Installs the snapshot. Nothing changes if the role ends before the transfer is complete. */
   async #install(zxid: number, receiver: SnapshotReceiver): Promise<void> {
     const { log } = this.#context
     await log.settle()
@@ -390,14 +392,14 @@ export class Following implements PeerRole {
     if (state === undefined) return
     this.#context.ownHistory.giveUp()
     log.clear()
-    // A change that is not in the snapshot was cut off.
+    // The snapshot replaces the log, so any logged `reconfig` that it lacks is discarded.
     this.#context.lists.onTruncated(0)
     this.#replaceState(state.tree, state.sessions)
     this.#run.step({ kind: 'snapshotInstalled', zxid })
     this.#cnxn?.resume()
   }
 
-  /** Whether the leader's tree may be another one than ours was: see `founding.ts`. */
+  /** True if the leader's tree may be unrelated to ours, so our files are kept (`founding.ts`). */
   async #keepsOldFiles(next: DataTree): Promise<boolean> {
     const { serving, ownHistory, founding } = this.#context
     if (this.#leaderSaysFounding || haveOneZnode(serving.tree, next)) return false
@@ -448,7 +450,7 @@ export class Following implements PeerRole {
   }
 
   #onRevalidated(data: Buffer): void {
-    // Inside of effects under way nothing may be thrown.
+    // An effect handler must not throw.
     const said = decodeIfValid(Revalidated, data)
     if (said === undefined) return this.#onEnd('a REVALIDATE that cannot be read')
     this.#proposer?.onRevalidated(said.sessionId, said.isValid, said.keeps === true)

@@ -1,6 +1,6 @@
 /**
- * The driver of a leader (the I/O half of ZooKeeper 3.9 `Leader` and `LearnerHandler`): gives each
- * learner's packets to the core and carries out its effects, in order.
+ * The driver of a leader (the I/O half of ZooKeeper 3.9 `Leader` and `LearnerHandler`). It passes
+ * each learner's packets to the core, and carries out the core's effects in order.
  */
 import {
   decode,
@@ -33,20 +33,20 @@ import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
 import { RoleDisk } from './role-disk.ts'
 import { synchronizeLearner } from './synchronize-learner.ts'
 
-/** A learner's link; it stands for the learner as the owner of its sessions. */
+/** A learner's connection. The object also identifies the learner as the owner of sessions. */
 interface Learner {
   readonly id: number
   readonly cnxn: LearnerCnxn
-  /** The newest ACK of a proposal that the core was not told yet: it stands for those before it. */
+  /** The latest ACK that has not been passed to the core yet. It covers all earlier proposals. */
   ack: QuorumPacket | undefined
-  /** Packets that leave together, when the turn ends. */
+  /** The number of packets that will be sent together at the end of this turn. */
   unsentCount: number
 }
 
 const QUEUED_BYTES_MAX = 256 * 1024 * 1024
-/** Links on which nobody said yet who it is; the oldest makes room. */
+/** The limit on connections that have not sent their server id. The oldest is closed first. */
 const UNIDENTIFIED_MAX = 64
-/** Of so many of the newest proposals it is known when they were made. */
+/** For the ACK latency metric, the creation times of this many recent proposals are kept. */
 const TIMED_PROPOSALS_MAX = 4096
 const LIST_OF_OTHER_DATA =
   'the list of servers has a newer version than the data, so reconfig is refused. On every server, ' +
@@ -57,14 +57,14 @@ export class Leading implements PeerRole {
   readonly #context: PeerContext
   readonly #core: Leader
   readonly #run: CoreRunner<LeaderInput, LeaderEffect>
-  /** The list of servers that elected this leader. */
+  /** The quorum configuration that elected this leader. */
   readonly #list: QuorumVerifier
-  /** The history was led under another list of servers than this leader's. */
+  /** True if the history was written under another configuration than this leader's. */
   readonly #changesList: boolean
   readonly #onEnd: (reason: string) => void
   readonly #learners = new Map<number, Learner>()
   readonly #disk: RoleDisk
-  /** By zxid, modulo their number. */
+  /** The creation time of each proposal, indexed by zxid modulo the array's length. */
   readonly #madeWallMs = new Float64Array(TIMED_PROPOSALS_MAX)
   #proposer: Proposer | undefined
   #lastId = 0
@@ -102,12 +102,12 @@ export class Leading implements PeerRole {
     return this.#core.state.phase === 'broadcast'
   }
 
-  /** What the core knows, for those who look. */
+  /** The core's state, for status reports and tests. */
   get state(): Leader['state'] {
     return this.#core.state
   }
 
-  /** Servers whose learners are in sync, whatever they count for. */
+  /** The ids of all synchronized learners, including those without a vote. */
   get syncedSids(): ReadonlySet<number> {
     return new Set(this.#synced.map(({ sid }) => sid))
   }
@@ -116,7 +116,7 @@ export class Leading implements PeerRole {
     return [...this.#core.state.learners.values()].filter(({ phase }) => phase === 'upToDate')
   }
 
-  /** For the four-letter words. */
+  /** Returns the learner counts that the four-letter words report. */
   status(): LeaderStatus {
     const { learners } = this.#core.state
     const synced = this.#synced
@@ -132,7 +132,7 @@ export class Leading implements PeerRole {
     }
   }
 
-  /** Observers in sync. */
+  /** Returns the synchronized observers. */
   observers(): { readonly sid: number; readonly remote: Address }[] {
     return [...this.#core.state.learners].flatMap(([id, { sid, phase, observer }]) => {
       const remote = this.#learners.get(id)?.cnxn.remote
@@ -140,12 +140,14 @@ export class Leading implements PeerRole {
     })
   }
 
-  /** A leader that is a quorum by itself waits for nobody. */
+  /** Starts the core, so that a leader that is a quorum by itself serves at once. */
   begin(): void {
     this.#run.step({ kind: 'tick' })
   }
 
-  /** The others log what this server has no room for: better that one of them leads. */
+  /**
+   * True if this server's disk is full while the followers keep logging. One of them should lead.
+   */
   get #isBehindWithFullDisk(): boolean {
     const { fullDisk, log, serving } = this.#context
     const { syncLimitMs } = limitsOf(this.#context)
@@ -183,13 +185,13 @@ export class Leading implements PeerRole {
     learner.unsentCount = 0
   }
 
-  /** A learner came to the quorum port. */
+  /** Accepts a learner's connection on the quorum port. */
   accept(connection: Connection): void {
     this.#closeOldestUnidentified()
     const id = ++this.#lastId
     const { config, logger, endTurn } = this.#context
     const cnxn = new LearnerCnxn(connection, {
-      // A txn of the largest request, its header, and what ZooKeeper allows around it.
+      // Leaves room for the txn of the largest request, its header and ZooKeeper's extra allowance.
       dataBytesMax: 2 * config.peerFrameBytesMax,
       queuedBytesMax: QUEUED_BYTES_MAX,
       onPacket: packet => this.#onPacket(learner, packet),
@@ -230,7 +232,7 @@ export class Leading implements PeerRole {
     await this.#disk.settle()
   }
 
-  /** One read brings many ACKs; a quorum is looked for once. */
+  /** Collects the ACKs of one read, so that the core looks for a quorum only once. */
   #onPacket(learner: Learner, packet: QuorumPacket): void {
     const { ack } = learner
     if (packet.type === PacketType.ack && counterOf(packet.zxid) > 0) {
@@ -250,7 +252,7 @@ export class Leading implements PeerRole {
     this.#run.step({ kind: 'packet', learner: id, packet: ack })
   }
 
-  /** A server has logged all up to `zxid`. */
+  /** Records the ACK latency of a server that has logged all txns up to `zxid`. */
   #countAck(sid: number, zxid: number): void {
     const madeWallMs = this.#madeWallMs[zxid % TIMED_PROPOSALS_MAX]
     if (!madeWallMs || epochOf(zxid) !== this.epoch) return
@@ -312,7 +314,7 @@ export class Leading implements PeerRole {
     learner.cnxn.close(reason)
   }
 
-  /** All of the history is committed: applies what was not, then lets requests in. */
+  /** Applies the rest of the history, which is now committed, and starts to accept requests. */
   #serve(epoch: number): void {
     const { config, log, logger, serving, lists, onListChanged } = this.#context
     for (const { header, txn } of log.deliverUpTo(log.lastLoggedZxid)) serving.deliver(header, txn)
@@ -331,11 +333,11 @@ export class Leading implements PeerRole {
     }
   }
 
-  /** What a `reconfig` is judged by. */
+  /** The view of the ensemble that a `reconfig` request is checked against. */
   get #ensemble(): Ensemble {
     const { lists, quorum } = this.#context
     return {
-      // What waits for the commit of a change is prepared before all else hears of that.
+      // Ask the core first: a request that waited for a `reconfig` runs before `lists` is updated.
       list: () => this.#core.state.list ?? lists.own,
       isChanging: () => this.#core.state.change !== null,
       isInSync: list => list.containsQuorum(new Set([quorum.myId, ...this.#syncedFollowers])),
@@ -362,9 +364,9 @@ export class Leading implements PeerRole {
     this.#run.step({ kind: 'propose', zxid: log.lastLoggedZxid, data, list })
   }
 
-  // What learners ask in their clients' names
+  // Client requests that learners forward
 
-  /** What cannot be read ends here: inside of effects under way nothing may be thrown. */
+  /** Closes the learner if its packet is malformed, because an effect handler must not throw. */
   #onLearnerPacket(id: number, packet: QuorumPacket): void {
     const learner = this.#learners.get(id)
     if (learner === undefined || this.#proposer === undefined) return
@@ -399,7 +401,7 @@ export class Leading implements PeerRole {
     this.#context.serving.metrics.revalidateCount++
     this.#proposer?.revalidateRemote(learner, sessionId, how, isValid => {
       const answer = encode(Revalidated, { sessionId, isValid, keeps: keeps || undefined })
-      // The learner may be gone by now.
+      // The learner may have disconnected by now.
       this.#learners.get(learner.id)?.cnxn.send(PacketType.revalidate, NO_ZXID, answer)
     })
   }
@@ -415,7 +417,7 @@ export class Leading implements PeerRole {
   }
 }
 
-/** A leader with an empty history founds the ensemble. */
+/** Returns the founding time of the ensemble. A leader with an empty history founds it now. */
 function foundedAtMs(
   { founding, runtime }: PeerContext,
   { lastLoggedZxid }: History,

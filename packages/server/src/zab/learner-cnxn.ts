@@ -1,10 +1,10 @@
 /**
- * One link on the quorum port, at either end (the I/O half of ZooKeeper 3.9 `LearnerHandler` and
- * `Learner`): cuts packets, gathers what a turn sends into one write, and can hand the stream over
- * to a snapshot in either direction.
+ * One connection on the quorum port, on the leader or on the learner (the I/O half of ZooKeeper 3.9
+ * `LearnerHandler` and `Learner`). It splits the input into packets, and combines the output of one
+ * turn into one write. It can also pass a raw snapshot stream in either direction.
  *
- * Bounds: a packet's data by `dataBytesMax`; what gathers while a snapshot is being sent by
- * `heldBytesMax`, where the link is closed and the learner begins anew.
+ * `dataBytesMax` limits the data of one packet. `queuedBytesMax` limits the packets that wait while
+ * a snapshot is sent; beyond it, the connection is closed and the learner starts again.
  */
 import { JuteError, QuorumPacketDecoder, writeQuorumPacket, Writer } from '@baton/jute'
 import type { Id, QuorumPacket } from '@baton/jute'
@@ -15,11 +15,11 @@ export interface LearnerCnxnOptions {
   readonly dataBytesMax: number
   readonly queuedBytesMax: number
   readonly onPacket: (packet: QuorumPacket) => void
-  /** Bytes that are no packet: what was wrong with them. The link is closed next. */
+  /** Called with a description of malformed input, just before the connection is closed. */
   readonly onGarbage: (fault: string) => void
-  /** Once, with what ended it; also after a local `close`. */
+  /** Called exactly once with the reason, including after a local `close`. */
   readonly onClosed: (reason: string) => void
-  /** The packets of one read were handed over. */
+  /** Called after all packets of one read have been delivered. */
   readonly onTurnEnd: () => void
 }
 
@@ -27,7 +27,7 @@ const OUTPUT_BYTES_MIN = 256
 const OUTPUT_BYTES_HINT_MAX = 256 * 1024
 const EMPTY = Buffer.alloc(0)
 
-/** Takes the bytes behind the packet that announced them; true: it has all, `rest` is not its. */
+/** Consumes raw bytes. When it is done, it returns the bytes that follow its data as `rest`. */
 export type RawReader = (bytes: Buffer) => { readonly rest: Buffer } | undefined
 
 export class LearnerCnxn {
@@ -41,7 +41,7 @@ export class LearnerCnxn {
   #paused = false
   #decoding = false
   #raw: RawReader | undefined
-  /** Came before the pause was over, behind what was read raw. */
+  /** Bytes that arrived while the connection was paused. */
   #unread: Buffer = EMPTY
   #streaming = false
   #drained: () => void = () => {}
@@ -97,7 +97,7 @@ export class LearnerCnxn {
     this.#decode(end.rest)
   }
 
-  /** No packet is handed over until `resume`; the peer feels it as a full window. */
+  /** Delivers no packets until `resume`. The peer is slowed down by TCP flow control. */
   pause(): void {
     if (this.#paused || this.#closed) return
     this.#paused = true
@@ -113,13 +113,15 @@ export class LearnerCnxn {
     if (!this.#decoding && this.#decoder.pendingBytes + unread.length > 0) this.#onData(unread)
   }
 
-  /** What follows the present packet is not packets. To be called while paused; then `resume`. */
+  /**
+   * Sends the bytes after the current packet to `reader`. Call it while paused, then `resumeRaw`.
+   */
   readRaw(reader: RawReader): void {
     assert(this.#paused, 'the decoder stopped behind the packet that announced it')
     this.#raw = reader
   }
 
-  /** After `readRaw`: goes on with what had come already. */
+  /** Resumes after `readRaw`, starting with the bytes that have already arrived. */
   resumeRaw(): void {
     const rest = Buffer.concat([this.#decoder.takeRest(), this.#unread])
     this.#unread = EMPTY
@@ -144,7 +146,7 @@ export class LearnerCnxn {
     }
   }
 
-  /** Hands what the turn gathered to the connection. */
+  /** Writes the packets of this turn to the connection. */
   flush(): void {
     const output = this.#output
     if (output === undefined || this.#streaming || this.#closed) return
@@ -157,8 +159,8 @@ export class LearnerCnxn {
   }
 
   /**
-   * Sends what `write` gives to its argument, in order, before anything that `send` is given
-   * meanwhile. Rejects with what `write` rejects with, and when the link closes.
+   * Streams the chunks that `write` passes to its callback. Packets from `send` wait until the
+   * stream ends. Rejects if `write` rejects or the connection closes.
    */
   async stream(write: (send: (bytes: Buffer) => Promise<void>) => Promise<void>): Promise<void> {
     assert(!this.#streaming, 'one stream at a time')

@@ -1,4 +1,4 @@
-/** What both roles of a member work on, whichever of them it has at present. */
+/** The parts of a server that the leader role and the learner role share. */
 import type { Logger, Network } from '@baton/runtime'
 import type { ServerConfig } from '../config/config.ts'
 import type { EpochFiles } from '../storage/epoch-file.ts'
@@ -22,11 +22,11 @@ import type { TreeComparison } from './tree-comparison.ts'
 
 export interface PeerContext {
   readonly runtime: ServerRuntime
-  /** Of the quorum port: links are handed over once their server has logged in. */
+  /** The network for the quorum port. It hands over connections only after authentication. */
   readonly quorumNetwork: Network
   readonly auth: QuorumAuth | undefined
   readonly logger: Logger
-  /** Of unidentified connections and broken peers on the quorum port. */
+  /** Logs warnings about strangers and faulty peers on the quorum port. */
   readonly warnings: PeerWarnings
   readonly config: ServerConfig
   readonly quorum: QuorumConfig
@@ -36,55 +36,57 @@ export interface PeerContext {
   readonly served: ServedListsFile
   readonly founding: FoundingFile
   readonly lists: ServerLists
-  /** Another list of servers is in force here. */
+  /** Called after this server has adopted another quorum configuration. */
   readonly onListChanged: () => void
   readonly serving: ZooKeeperServer
   readonly comparison: TreeComparison
   readonly ownHistory: OwnHistory
-  /** Learners that are sent the tree or the log at present, and how many may be. */
+  /** How many snapshot and log transfers to learners are running, and how many are allowed. */
   readonly syncs: Readonly<Record<'snap' | 'diff', { count: number; readonly max: number }>>
-  /** The disk failed: the server ends. */
+  /** Stops the server after a disk error. */
   readonly fail: (error: Error) => void
-  /** Flushes every link and starts a sync: after each turn in which a role did something. */
+  /**
+   * Flushes all connections and starts a log sync. Call it after each turn in which a role acted.
+   */
   readonly endTurn: () => void
 }
 
 /**
- * The last txns of the own log, which a start may not have applied yet. Whoever needs the tree or the
- * sessions lets them catch up first; a leader's snapshot makes that needless.
+ * The last txns of this server's log, which may not have been applied at startup. Call `catchUp`
+ * before using the tree or the sessions. This work is saved if the leader sends a snapshot.
  */
 export interface OwnHistory {
   catchUp(): void
-  /** Another history took its place. */
+  /** Drops the unapplied txns, because a snapshot has replaced the history. */
   giveUp(): void
 }
 
-/** What a role begins with. */
+/** The input that a role starts with. */
 export interface RoleBegin {
   readonly history: History
-  /** Lists of servers that the history was led under. */
+  /** The configurations that the history was written under. */
   readonly historyLists: readonly QuorumVerifier[]
-  /** Elected by servers that have no history, this one among them. */
+  /** True if this server and the quorum of the election have no data. */
   readonly founding: boolean
-  /** A learner asks this leader for its whole tree, while it leads this epoch: see `founding.ts`. */
+  /** The learner asks for a snapshot if the leader still has this epoch (see `founding.ts`). */
   readonly wholeTreeOfEpoch?: number | undefined
-  /** Before a learner connects: the leader sent it away lately. Default 0. */
+  /** The delay before the learner connects, if the leader recently refused it. The default is 0. */
   readonly delayMs?: number
 }
 
-/** A role of this member, from the election that gave it to its end. */
+/** A role of this server, from the end of an election until the next one. */
 export interface PeerRole {
   readonly name: 'leading' | 'following' | 'observing'
-  /** 0 until it is known. */
+  /** The leader's epoch, or 0 until it is known. */
   readonly epoch: number
   readonly isServing: boolean
   onLogSynced(zxid: number): void
   flush(): void
-  /** Closes every link. Resolves once none of its disk work is under way any more. */
+  /** Closes all connections, and resolves when the role's disk work has finished. */
   close(reason: string): Promise<void>
 }
 
-/** Puts the list of servers into the tree, as ZooKeeper does with each it begins to serve from. */
+/** Writes the quorum configuration to `/zookeeper/config` in a loaded tree, as ZooKeeper does. */
 export function initConfig(
   { runtime, config, lists, epochs }: Pick<PeerContext, 'runtime' | 'config' | 'lists' | 'epochs'>,
   { tree, lastZxid }: { readonly tree: DataTree; readonly lastZxid: number },
@@ -99,7 +101,7 @@ export function initConfig(
   tree.initConfig(text, version, runtime.clock.wallTime())
 }
 
-/** `initLimit` and `syncLimit` in ms. `baton.server.syncLimitMs` stands in for the latter. */
+/** Returns `initLimit` and `syncLimit` in ms. `baton.server.syncLimitMs` overrides the latter. */
 export function limitsOf({ config, quorum }: PeerContext): {
   readonly initLimitMs: number
   readonly syncLimitMs: number

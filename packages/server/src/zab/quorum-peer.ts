@@ -1,34 +1,37 @@
 /**
- * A member's way through its roles (ZooKeeper 3.9 `QuorumPeer`): looking, then leading, following
- * or observing until that ends, then looking again. Roles follow one another strictly: the next
- * begins when the last one's links are closed, its disk work is done and its log is synced, so that
- * what the vote says of the history is true.
+ * Moves a member of an ensemble through its roles (ZooKeeper 3.9 `QuorumPeer`). It looks for a
+ * leader, then leads, follows or observes, and then looks again. Roles never overlap. The next
+ * election begins only after the last role's connections are closed, its disk work is done and the
+ * log is synced, so that the vote describes the history correctly.
  *
- * What the members say to each other, and only after what. Behind each stand the scenarios in
- * `test/scenarios/ensemble` that show it; simulation and model check look for breaks of all of them.
+ * Each message below may be sent only after its conditions hold. The names are scenarios in
+ * `test/scenarios/ensemble`. The simulation and the model checker look for violations of all of
+ * them.
  *
- * LEADERINFO: a quorum of FOLLOWERINFO came, and its own accepted epoch is on disk.
- *   `fresh-start`, `start-orders-of-3`, `start-orders-of-5`, `two-halves-of-4`, `two-of-5-are-lost`,
- *   `weights`, `groups`, `observer`, `slow-epoch-files`
- * ACKEPOCH: the accepted epoch is on disk; it carries the last logged zxid.
+ * LEADERINFO: a quorum has sent FOLLOWERINFO, and the leader's accepted epoch is on disk.
+ *   `fresh-start`, `start-orders-of-3`, `start-orders-of-5`, `two-halves-of-4`,
+ *   `two-of-5-are-lost`, `weights`, `groups`, `observer`, `slow-epoch-files`
+ * ACKEPOCH: the learner's accepted epoch is on disk. The message carries its last logged zxid.
  *   `epoch-files-damaged`, `larger-epoch-beats-larger-zxid`
- * NEWLEADER: a quorum of ACKEPOCH came, none with weight and a newer history; its current epoch is on
- * disk.
- *   `leader-killed-before-newleader`, `leader-killed-before-newleader-arrives`, `newer-tail-without-weight`
- * ACK of NEWLEADER: TRUNC or SNAP is in place, every proposal before it is synced, then the epoch.
+ * NEWLEADER: a quorum has sent ACKEPOCH, no voter has reported a newer history, and the leader's
+ * current epoch is on disk.
+ *   `leader-killed-before-newleader*`, `newer-tail-without-weight`
+ * ACK of NEWLEADER: TRUNC or SNAP is complete, all earlier proposals are synced, and after that the
+ * current epoch is saved.
  *   `late-joiner-*`, `uncommitted-tail-*`, `killed-before-its-epoch-is-on-disk`
- * UPTODATE, and serving: a quorum of those ACKs came and its own log is synced; the tail is applied.
+ * UPTODATE, and serving clients: a quorum has acknowledged NEWLEADER, and the leader's log is
+ * synced and applied.
  *   `uncommitted-tail-survives`, `leader-is-not-heard`, `leader-is-paused`, `client-is-kept`,
  *   `client-answered-by-history`, `read-only-minority`
- * ACK of a proposal, and counting itself: it is synced here.
+ * ACK of a proposal, including the leader's own: the proposal is synced on that server.
  *   `torn-log`, `power-fails`
- * COMMIT: a quorum of ACKs came, and every smaller zxid is committed.
+ * COMMIT: a quorum has sent ACK, and every smaller zxid is committed.
  *   `leader-hears-nothing`, `leader-loses-its-quorum`, `leader-is-paused-and-proposes`,
  *   `client-with-an-unknown-outcome`, `zxid-roll-over`, `two-servers-with-one-id*`
- * Yes to a client that comes back from another server: its claim of the session is committed and
- * applied here, behind all that it asked there.
+ * Accepting a client that moves from another server: its claim of the session is committed and
+ * applied here, after all requests that it sent to the other server.
  *   `late-bytes-of-a-connection-left`, `session-moves`
- * A vote or promise that counts, though the data directory was empty: see `blank-vote.ts`.
+ * A vote or ACKEPOCH that counts although the data directory was empty: see `blank-vote.ts`.
  *   `wiped-disk*`, `grown-from-one`
  */
 import { CoreRunner, formatAddress } from '@baton/runtime'
@@ -52,16 +55,16 @@ import type { ServerLists } from '../core/membership/server-lists.ts'
 
 export interface QuorumPeerOptions {
   readonly context: PeerContext
-  /** Looking for so long that a read-only server would begin to serve. */
+  /** Called when this server has been looking for so long that read-only mode may begin. */
   readonly onMinority: () => void
-  /** Looking again, or a role was found. */
+  /** Called when the election ends. */
   readonly onMinorityEnds: () => void
 }
 
-/** Learners that were quicker than our own election wait here for the outcome. */
+/** Learners that finish their election before we do wait for our result, up to this many. */
 const EARLY_LEARNERS_MAX = 64
 const MINORITY_MS_MIN = 2_000
-/** A leader that sent this server away is asked again after a while, the next time after longer. */
+/** The backoff before reconnecting to a leader that keeps refusing this server. */
 const RECONNECT_MS_MIN = 10
 const RECONNECT_MS_MAX = 500
 
@@ -77,16 +80,16 @@ export class QuorumPeer {
   #hasHeardOfHistory = false
   #role: PeerRole | undefined
   #leader: number | undefined
-  /** How many times in a row the same leader was followed without ever serving. */
+  /** How many times in a row this server followed the same leader without getting to serve. */
   #attempts: { readonly leader: number; readonly count: number } | undefined
-  /** The leader that is asked for its whole tree next. */
+  /** The leader and epoch in which this server will ask for a snapshot. */
   #wholeTree: { readonly leader: number; readonly epoch: number } | undefined
   #listener: Listener | undefined
   #cancelMinority: Cancel = () => {}
   #ending: Promise<void> | undefined
   #stopped = false
   #lookingSinceMs = 0
-  /** Since the election began in which this server left its last role; undefined: it serves. */
+  /** When this server started looking after it last served. Undefined while it serves. */
   #unavailableSinceMs: number | undefined
 
   constructor(options: QuorumPeerOptions) {
@@ -151,11 +154,11 @@ export class QuorumPeer {
     const { all: verifier, historyLists, own } = this.#lists
     const observer = !verifier.voters.has(this.#context.quorum.myId)
     const lendsVote = this.#lists.lendsVote && !this.#context.epochs.blank
-    // Others take over what they are told: not a change that may yet be cut off.
+    // Send only the committed configuration, because other servers adopt the one that they receive.
     return { verifier, historyLists, observer, lendsVote, configText: own.text }
   }
 
-  /** Which lists count follows from whom this server followed last. */
+  /** Recomputes the configurations that count, and passes them to the election. */
   #countLists(): void {
     const { epochs, log } = this.#context
     this.#lists.recount({ lastLoggedZxid: log.lastLoggedZxid, currentEpoch: epochs.current })
@@ -163,7 +166,7 @@ export class QuorumPeer {
     this.#manager.setPeers(electionAddresses(this.#lists.all))
   }
 
-  /** Another list of servers is in force. */
+  /** Called after this server has adopted another quorum configuration. */
   onListChanged(): void {
     const { logger } = this.#context
     const { own } = this.#lists
@@ -177,31 +180,31 @@ export class QuorumPeer {
     return this.#role
   }
 
-  /** The server that leads, as far as this one knows. */
+  /** The id of the leader, as far as this server knows. */
   get leader(): number | undefined {
     return this.#leader
   }
 
-  /** Servers there is no link to on the election port. */
+  /** Returns the servers that have no connection to us on the election port. */
   absent(): readonly AbsentPeer[] {
     return this.#manager.absent()
   }
 
-  /** Servers that do not vote, this one among them, as far as they are heard. */
+  /** Returns the ids of the connected servers that abstain, including this one. */
   abstaining(): readonly number[] {
-    // Then servers also abstain because others are the candidates.
+    // During a configuration change, servers also abstain just because they are not candidates.
     if (this.#lists.isChanging) return []
     const own = this.#election.state.abstaining ? [this.#context.quorum.myId] : []
     return [...own, ...this.#abstaining].sort((a, b) => a - b)
   }
 
-  /** This server or another one has data. */
+  /** True if this server or another one is known to have data. */
   get knowsHistory(): boolean {
     const { epochs, log } = this.#context
     return this.#hasHeardOfHistory || epochs.accepted > 0 || log.lastLoggedZxid > 0
   }
 
-  /** What an operator is to know of lists of servers that differ; undefined: none does. */
+  /** Returns advice for the operator if the servers' configurations differ. */
   listAdvice(): Advice | undefined {
     return this.#lists.advice(this.#leader)
   }
@@ -223,7 +226,7 @@ export class QuorumPeer {
     this.#stopped = true
     this.#run.close()
     this.#cancelMinority()
-    // At once: a log that failed takes nothing more from a leader.
+    // End the role first, because a failed log cannot accept anything more from a leader.
     this.#endRole('the server stops')
     this.#refuseEarlyLearners('the server stops')
     await this.#listener?.close()
@@ -243,7 +246,7 @@ export class QuorumPeer {
 
   #look(): void {
     const { logger, runtime, config } = this.#context
-    // Servers that abstain say it again; the others may have served since.
+    // Servers that still abstain will say so again. The others may have received data since.
     this.#abstaining.clear()
     this.#countLists()
     const own = this.#ownVote()
@@ -260,7 +263,7 @@ export class QuorumPeer {
 
   #ownVote(): { readonly zxid: number; readonly peerEpoch: number } {
     const { epochs, log, quorum } = this.#context
-    // Without `db.autocreate` an empty server must be told by a file `initialize` that it may.
+    // With `db.autocreate=false`, an empty server votes only if it has the file `initialize`.
     const mayVote = !epochs.blank || quorum.dbAutocreate
     return { zxid: mayVote ? log.lastLoggedZxid : ABSTAINING_ZXID, peerEpoch: epochs.current }
   }
@@ -283,7 +286,7 @@ export class QuorumPeer {
   #stepElection(input: ElectionInput): void {
     this.#run.step(input)
     const role = this.#role
-    // A leader that nobody follows would wait until initLimit.
+    // Give up early if the voters chose another leader, instead of waiting until initLimit.
     if (!(role instanceof Leading) || role.epoch > 0) return
     if (!this.#election.isOutvoted(this.#lists.all)) return
     this.#metrics.disloyalVoterCount++
@@ -300,10 +303,10 @@ export class QuorumPeer {
     this.#abstaining.delete(sid)
     this.#lists.onDisconnected(sid)
     const role = this.#role instanceof Following && this.#leader === sid ? this.#role : undefined
-    // A server whose link on the quorum port still stands is not gone.
+    // The server is not gone as long as our connection to its quorum port is open.
     if (!refused || role?.isLinked === true) return
     this.#stepElection({ kind: 'gone', sid })
-    // The leader was elected and died before its followers came.
+    // The leader died after the election, before this server could connect to it.
     if (role !== undefined) this.#endRole(`server ${sid} is gone`, role)
   }
 
@@ -361,7 +364,7 @@ export class QuorumPeer {
     return count < 2 ? 0 : Math.min(RECONNECT_MS_MAX, RECONNECT_MS_MIN * 2 ** (count - 2))
   }
 
-  /** A role is over: everything of it ends, then the next election begins. */
+  /** Ends the role, waits for its connections and disk work, and then starts an election. */
   #endRole(reason: string, role: PeerRole | undefined = this.#role): void {
     if (role === undefined || this.#role !== role) return
     const { logger, serving } = this.#context
@@ -390,7 +393,7 @@ export class QuorumPeer {
     await this.#context.log.settle()
   }
 
-  /** The role begins to serve: LOOKING peers are answered with its vote from now on. */
+  /** Called when the role starts to serve. LOOKING peers are sent its vote from now on. */
   onRoleServing(): void {
     const role = this.#role
     if (role === undefined || this.#leader === undefined) return
@@ -431,7 +434,7 @@ export class QuorumPeer {
     discard(link, 'this server does not lead')
   }
 
-  /** The first bytes of a learner wait in the system until the election says whether we lead. */
+  /** Pauses a learner's connection until the election shows whether this server leads. */
   #keepEarlyLearner(link: Connection): void {
     this.#earlyLearners.add(link)
     link.pause()
@@ -450,7 +453,7 @@ export class QuorumPeer {
   }
 }
 
-/** A server that was taken out of the list is still where zoo.cfg has it. */
+/** Returns this server's election addresses. A removed server keeps the ones from zoo.cfg. */
 function ownElectionAddresses(
   { myId, verifier }: PeerContext['quorum'],
   list: QuorumVerifier,

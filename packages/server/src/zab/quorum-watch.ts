@@ -1,6 +1,6 @@
 /**
- * Tells the operator in words how this member fares: when it begins to serve, and when it has had
- * no quorum for a while, with what is known of each server that is not heard.
+ * Logs when this server starts to serve. If it has had no leader for a while, it logs a warning
+ * with what is known about each unreachable server.
  */
 import { formatAddress } from '@baton/runtime'
 import type { Cancel, Clock, Logger } from '@baton/runtime'
@@ -11,16 +11,16 @@ export interface QuorumWatchOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly serverCount: () => number
-  /** Servers without a link on the election port. */
+  /** Returns the servers that have no connection to us on the election port. */
   readonly absent: () => readonly AbsentPeer[]
   /**
-   * Servers that look for a leader and do not vote: their data directory was empty, or they never
-   * voted under the list that is still in force.
+   * Returns the servers that are looking but do not vote. Either their data directory was empty, or
+   * they are not voters in the configuration that still applies.
    */
   readonly abstaining: () => readonly number[]
-  /** Some server is known to have data. */
+  /** True if any server is known to have data. */
   readonly knowsHistory: () => boolean
-  /** Of lists of servers that differ. */
+  /** Returns advice if the servers' configurations differ. */
   readonly advice: () => Advice | undefined
 }
 
@@ -37,13 +37,13 @@ const WORDS: Readonly<Record<string, string>> = {
 const NEW =
   'began without data beside servers that have some, or are new in the list, and have no vote ' +
   '(start all servers; these follow as soon as one of the others leads)'
-/** All are there, and those with data are no majority: nobody will lead. */
+/** For when all servers are connected, but those with data are not a majority. */
 const LOST =
   'began without data, and the servers that have some are too few to elect a leader: their logs say ' +
   'whether they miss servers of an earlier list. Where the data of the others is lost for good, put an ' +
   'empty file `initialize` into dataDir of as many as make a majority with those that have some, and ' +
   'start these again while those run'
-/** As `db.autocreate=false` has it. */
+/** For when no server has data and `db.autocreate=false` is set. */
 const EMPTY =
   'began without data and without a vote, since disks may be lost (start all servers; where there ' +
   'never was any data, put an empty file `initialize` into dataDir of each and start them again)'

@@ -1,8 +1,8 @@
 /**
- * What a role has done on the disk, and how its core hears that it is durable.
+ * Runs the disk work of a role, and tells the role's core when that work is durable.
  *
- * Where the disk has no room the role ends at once, so that the others do not wait for this server. It
- * looks for a leader again only when its epochs and lists are written.
+ * If the disk is full, the role ends at once, so that the other servers do not wait for this one.
+ * The next election begins only after the epochs and configurations have been written.
  */
 import type { DiskCompletion, SaveEpoch, SaveLists } from '../core/zab/inputs-and-effects.ts'
 import { isOutOfRoom } from '../storage/full-disk.ts'
@@ -15,7 +15,7 @@ export class RoleDisk {
   readonly #onFull: () => void
   readonly #underWay = new Set<Promise<void>>()
 
-  /** `founding`: a majority of servers without any history begins an ensemble. */
+  /** `founding` is true if a majority of servers without data is founding an ensemble. */
   constructor(
     context: PeerContext,
     founding: boolean,
@@ -28,14 +28,14 @@ export class RoleDisk {
     this.#onFull = () => onEnd('its disk is full')
   }
 
-  /** Resolves once the work has ended, well or not. */
+  /** Tracks disk work. A failure stops the server, and the returned promise still resolves. */
   run(work: Promise<void>): Promise<void> {
     const known = work.catch(this.#context.fail).finally(() => this.#underWay.delete(known))
     this.#underWay.add(known)
     return known
   }
 
-  /** The same for work that has changed nothing where it found no room: the next role begins it anew. */
+  /** Like `run`, for work that changes nothing if the disk is full. The next role retries it. */
   attempt(work: Promise<void>): Promise<void> {
     return this.run(
       work.catch((error: unknown) => {
@@ -46,12 +46,12 @@ export class RoleDisk {
     )
   }
 
-  /** A role ends only when its disk work has: the next one begins from what is there. */
+  /** Waits for all disk work, so that the next role starts from the final state of the files. */
   async settle(): Promise<void> {
     await Promise.all(this.#underWay)
   }
 
-  /** Makes the lists durable that a leader counts, and when its ensemble was founded. */
+  /** Saves the configurations that the leader counts, and the founding time of its ensemble. */
   saveLists({ epoch, lists, foundedAtMs }: SaveLists): Promise<void> {
     const { served, founding } = this.#context
     return this.#save({ kind: 'listsSaved' }, async () => {
@@ -64,12 +64,12 @@ export class RoleDisk {
     const { epochs, log } = this.#context
     return this.#save({ kind: 'epochSaved', which, epoch }, async () => {
       if (this.#founding && epochs.blank) {
-        // From here on the empty history is this server's own.
+        // From now on, the empty history counts as valid and not as a lost disk.
         await log.store.initialize()
         await epochs.found()
       }
       if (which === 'accepted') return epochs.saveAccepted(epoch)
-      // Whoever took over an epoch is blank no more, even if that epoch began with an empty history.
+      // A server that completes an epoch is no longer blank, even if the history is still empty.
       await log.store.initialize()
       await epochs.saveCurrent(epoch)
     })

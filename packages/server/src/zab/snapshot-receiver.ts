@@ -1,7 +1,8 @@
 /**
- * A learner takes over the snapshot of its leader (SNAP; the reading half of ZooKeeper 3.9
- * `Learner.syncWithLeader`). Each piece becomes nodes, and goes to a file aside, as it comes: when
- * the last one is there little is left to do. Where the disk is behind, the leader waits.
+ * Receives the leader's snapshot on a learner (SNAP; the reading half of ZooKeeper 3.9
+ * `Learner.syncWithLeader`). Each chunk is decoded into znodes and written to a temporary file as
+ * it arrives, so little work is left after the last chunk. If the disk is slower, reading is
+ * paused.
  */
 import type { DataTreeOptions } from '../core/tree/data-tree.ts'
 import type { LearnerCnxn } from './learner-cnxn.ts'
@@ -10,9 +11,9 @@ import { SnapshotStreamReader } from '../storage/snapshot-stream.ts'
 import type { SnapshotWriter } from '../storage/snapshot-writer.ts'
 
 export interface SnapshotReceiverOptions {
-  /** What the new one is to be like. */
+  /** The options for the new tree. */
   readonly tree: Required<DataTreeOptions>
-  /** The leader sent a piece. */
+  /** Called for each chunk that arrives. */
   readonly onPiece: () => void
 }
 
@@ -21,28 +22,28 @@ export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions
   readonly #abandoned: Promise<undefined>
   #reading = false
-  /** Where the disk is behind. */
+  /** Set while the disk is behind. It resolves when more can be written. */
   #room: Promise<void> | undefined
   #abandon: () => void = () => {}
 
-  /** The link is paused behind the packet that announced the snapshot. */
+  /** The connection must be paused just after the SNAP packet. */
   constructor(cnxn: LearnerCnxn, options: SnapshotReceiverOptions) {
     this.#cnxn = cnxn
     this.#options = options
     this.#abandoned = new Promise(resolve => (this.#abandon = () => resolve(undefined)))
   }
 
-  /** Not for the leader, but for the own disk. */
+  /** True while the receiver waits for its own disk and not for the leader. */
   get isWaiting(): boolean {
     return !this.#reading
   }
 
-  /** The end will never come. */
+  /** Makes `receive` resolve to undefined, because the rest of the snapshot will not arrive. */
   abandon(): void {
     this.#abandon()
   }
 
-  /** Leaves the link paused behind the snapshot. Undefined where it was abandoned. */
+  /** Reads the snapshot and leaves the connection paused. Resolves to undefined after `abandon`. */
   receive(writer: Pick<SnapshotWriter, 'take'>): Promise<SnapshotState | undefined> {
     const received = new Promise<SnapshotState>((resolve, reject) => {
       const { extendedTypes, digestEnabled } = this.#options.tree

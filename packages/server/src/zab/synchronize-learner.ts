@@ -1,7 +1,7 @@
 /**
- * Brings a learner to the leader's history, as `learner-sync.ts` plans it (ZooKeeper 3.9
- * `LearnerHandler.syncFollower`). What lies in memory is sent at once; the log and the tree go out
- * in pieces, as fast as the learner takes them, while what the leader says meanwhile waits behind.
+ * Sends a learner the leader's history, as planned by `learner-sync.ts` (ZooKeeper 3.9
+ * `LearnerHandler.syncFollower`). Txns from memory are sent at once. Log files and snapshots are
+ * sent in chunks, as fast as the learner reads them, and newer packets are queued behind them.
  */
 import { PacketType, writeQuorumPacket, Writer } from '@baton/jute'
 import { formatAddress } from '@baton/runtime'
@@ -15,14 +15,14 @@ import type { PeerContext } from './peer-context.ts'
 
 type Send = (bytes: Buffer) => Promise<void>
 
-/** Whom the history is sent to. */
+/** The learner to synchronize. */
 export interface Synchronized {
   readonly cnxn: LearnerCnxn
   readonly peerZxid: number
   readonly peerBaseZxid: number
   readonly upToZxid: number
   readonly lists: readonly QuorumVerifier[]
-  /** The learner took a piece. */
+  /** Called when the learner has accepted a chunk. */
   readonly onPiece: () => void
 }
 
@@ -56,7 +56,7 @@ export function synchronizeLearner(context: PeerContext, learner: Synchronized):
   }
   stream(context, learner, async send => {
     const located = await log.store.locate(peerZxid)
-    // The log says `comes next` of a zxid that it may not hold itself; the plan asks for both.
+    // The plan needs both the position of the learner's zxid and the size of the log after it.
     const plan = planSync(peerZxid, {
       ...view,
       log: located,
@@ -99,7 +99,7 @@ function sendFromMemory(
   }
 }
 
-/** A link that closes meanwhile has nobody left to tell. */
+/** Streams to the learner, and logs an error unless the connection has already closed. */
 function stream(
   { logger }: PeerContext,
   { cnxn, onPiece }: Synchronized,
@@ -119,7 +119,9 @@ function stream(
   })
 }
 
-/** Runs one more of its kind, or refuses: the learner comes again (`LearnerSyncThrottler`). */
+/**
+ * Runs a transfer, or throws if too many are running; the learner retries (`LearnerSyncThrottler`).
+ */
 async function throttled(
   { syncs, serving }: PeerContext,
   kind: 'snap' | 'diff',
@@ -139,9 +141,9 @@ async function throttled(
 }
 
 /**
- * The tree may be behind `upToZxid`, where a new leader has not applied its tail, or beyond it,
- * where commits went on since the learner was told: then what follows is applied twice, which does
- * no harm.
+ * Sends a snapshot. The tree is behind `upToZxid` if a new leader has not applied all of its log;
+ * the missing txns then follow. It is ahead if commits have continued meanwhile. The learner then
+ * applies some txns twice, which is harmless.
  */
 async function sendTree(
   context: PeerContext,
@@ -165,7 +167,7 @@ async function sendTree(
   if (zxid < upToZxid) await sendLogged(context, send, zxid, upToZxid)
 }
 
-/** Committed txns from memory where they all are there, else from the files. */
+/** Sends committed txns from the log files, each as PROPOSAL and COMMIT. */
 async function sendLogged(
   { log }: PeerContext,
   send: Send,

@@ -1,13 +1,14 @@
 /**
- * Finds servers whose trees differ, by the digest of the tree (`core/tree/digest.ts`).
+ * Detects servers whose trees differ, by comparing tree digests (`core/tree/digest.ts`).
  *
- * A PING comes to a learner behind every COMMIT that the leader sent before it. So both trees stand at
- * the same txn then, and the digest that the PING carries has to be the learner's own. Java's learners
- * pass over it. A Java leader sends none, but its txns carry the digest of the tree behind them: there
- * the last one counts.
+ * A PING reaches a learner after all earlier COMMITs. Both trees are then at the same txn, so the
+ * digest in the PING must equal the learner's. Java learners ignore that digest. A Java leader
+ * sends none, but each of its txns carries the digest of the resulting tree, so the last txn is
+ * used.
  *
- * To keep the digest up to date costs a CRC for nearly every write, so it is kept for ten seconds of
- * each minute: the leader says when. What changed since is looked for in pieces first.
+ * Maintaining the digest costs a CRC for almost every write, so it is maintained only for ten
+ * seconds of each minute, at times that the leader chooses. Each period starts by updating the
+ * digest for the znodes that have changed, in small batches.
  */
 import { decodeIfValid, encode, long, record, TxnDigest } from '@baton/jute'
 import type { Clock, Logger } from '@baton/runtime'
@@ -18,7 +19,7 @@ import { formatZxid } from '../core/tree/zxid.ts'
 import type { FileTxnSnapLog } from '../storage/file-txn-snap-log.ts'
 import type { CommittedLog } from '../core/zab/committed-log.ts'
 
-/** What a leader's PING says. */
+/** The payload of a leader's PING. */
 const TreeAt = record('TreeAt', { zxid: long, digest: TxnDigest })
 
 const PIECE_COUNT = 500
@@ -33,29 +34,29 @@ export interface TreeComparisonOptions {
   readonly recent: CommittedLog
 }
 
-/** A digest that is being kept up to date. */
+/** A digest that is being maintained. */
 interface Kept {
   readonly tree: DataTree
-  /** A snapshot that is written gives up the digest at its end. */
+  /** A snapshot stops digest maintenance when it ends, so a new count means starting again. */
   readonly snapshotCount: number
   isWhole: boolean
 }
 
 export class TreeComparison {
-  /** PINGs at which this server's tree was not the leader's. */
+  /** The number of PINGs at which this server's tree differed from the leader's. */
   mismatchCount = 0
   readonly #options: TreeComparisonOptions
   #kept: Kept | undefined
   #differs = false
   #beganMs: number | undefined
-  /** When a leader said something last. */
+  /** When a PING last carried a digest. */
   #toldMs = Number.NEGATIVE_INFINITY
 
   constructor(options: TreeComparisonOptions) {
     this.#options = options
   }
 
-  /** null while the digest is not known, or not kept. */
+  /** Returns the payload for the leader's next PING, or null if no digest is available now. */
   tell(): Buffer | null {
     const tree = this.#isTime ? this.#keep() : this.#rest()
     if (tree === undefined) return null
@@ -63,11 +64,11 @@ export class TreeComparison {
     return encode(TreeAt, { zxid: tree.lastProcessedZxid, digest })
   }
 
-  /** A PING came, with what the leader told. */
+  /** Compares this server's tree with the payload of a PING. */
   compare(data: Uint8Array | null): void {
     const nowMs = this.#options.clock.now()
     if (data !== null) this.#toldMs = nowMs
-    // A leader that never tells a digest is a Java server.
+    // A leader that never sends a digest is a Java server.
     const isSilent = nowMs - this.#toldMs > 2 * EACH_MS
     const tree = data !== null || (isSilent && this.#isTime) ? this.#keep() : this.#rest()
     if (tree === undefined) return
@@ -98,11 +99,11 @@ export class TreeComparison {
   #rest(): undefined {
     const kept = this.#kept
     this.#kept = undefined
-    // Whoever writes a snapshot needs it, and lets it go.
+    // A running snapshot needs the digest, and stops maintaining it when it ends.
     if (kept !== undefined && !this.#options.store.isSnapshotting) kept.tree.followDigest(false)
   }
 
-  /** The tree, once its digest is whole. */
+  /** Starts or continues to maintain the digest. Returns the tree once its digest is complete. */
   #keep(): DataTree | undefined {
     const { store } = this.#options
     const tree = this.#options.tree()

@@ -1,23 +1,24 @@
 /**
- * What a server votes for whose data directory was empty, though others have a history. It may have
- * lost what it acknowledged once, so with one that lags it would make a majority that knows nothing
- * of a committed write (ZOOKEEPER-261): it abstains.
+ * Decides how a server votes if its data directory was empty while other servers have data. It may
+ * have lost txns that it acknowledged. Together with a lagging server, it could form a majority
+ * that lacks a committed write (ZOOKEEPER-261). So it abstains.
  *
- * Not where a standalone server becomes a member beside empty ones: they would wait for each other
- * for ever. It is known by its zxids, which are of epoch 0: no quorum ever added to such a history.
- * Once every voter was heard in this round and none has more than that, nobody is missing who could
- * know of a committed write, and the longest history wins. Where a txn of an epoch is known, this
- * would not do: if a majority lost their disks, the last one may lag behind what they committed.
+ * The exception is a standalone server that becomes a member together with empty servers, since
+ * they would wait for each other forever. Its zxids are in epoch 0, which shows that no quorum ever
+ * wrote to its history. Once every voter has answered in this round and none has a later epoch, no
+ * committed write can be missing, and the longest history wins. This would be wrong with a txn of a
+ * later epoch: if a majority lost their disks, the remaining server may lack writes that they
+ * committed.
  *
- * The election only leads all to the same server. The leader asks for the same again: all voters in
- * discovery, none with a newer history.
+ * The election only makes all servers choose the same leader. The leader checks the condition again
+ * in discovery: all voters must be present, and none may have a newer history.
  */
 import { epochOf } from '../tree/zxid.ts'
 import type { ElectionState } from './election-state.ts'
 import { ABSTAINING_ZXID, isLaterVote } from './vote.ts'
 import type { Vote } from './vote.ts'
 
-/** undefined: it abstains. */
+/** Returns the vote of a blank server, or undefined if it must abstain. */
 export function voteOfBlank(
   { own, round, heard }: ElectionState,
   voterCount: number,
@@ -28,7 +29,7 @@ export function voteOfBlank(
     // The ensemble of that leader may have written since this vote.
     if (ballot.state !== 'looking' && ballot.peerEpoch > 0) return undefined
     if (ballot.zxid === ABSTAINING_ZXID) continue
-    // Others vote for this server by the history that it has lost.
+    // Another server votes for this one because of a history that this one has lost.
     const isLost = ballot.leader === own.leader && isLaterVote(ballot, own)
     if (isLost || ballot.electionEpoch !== round || epochOf(ballot.zxid) > 0) return undefined
     if (isLaterVote(ballot, best)) best = ballot

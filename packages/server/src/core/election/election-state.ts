@@ -1,4 +1,4 @@
-/** What goes into an election, what comes out of it, and what it knows, as plain data. */
+/** The options, inputs, effects and state of an election, as plain data. */
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
 import { ABSTAINING_ZXID, NO_VOTE, NOTIFICATION_VERSION } from './vote.ts'
 import type { Ballot, Notification, PeerState, Vote } from './vote.ts'
@@ -6,28 +6,29 @@ import type { Ballot, Notification, PeerState, Vote } from './vote.ts'
 export interface ElectionOptions {
   readonly sid: number
   readonly observer: boolean
-  /** Of one that only listens, as an observer does: it tells the best vote that it has heard. */
+  /** Makes a server with `observer` set repeat the best vote that it has received. */
   readonly lendsVote?: boolean
-  /** All lists that count here, as one (`jointly`). */
+  /** The joint verifier of all configurations that count on this server (`jointly`). */
   readonly verifier: QuorumVerifier
-  /** The lists that the history was led under: whoever leads with it counts them beside its own. */
+  /** The configurations that the history was written under. Every leader must count them too. */
   readonly historyLists?: readonly QuorumVerifier[]
-  /** Silence after the last voter of a quorum agreed (`fastleader.finalizeWait`). */
+  /** How long to wait for a better vote after a quorum agrees (`fastleader.finalizeWait`). */
   readonly finalizeWaitMs: number
-  /** First and longest time between two broadcasts of an unchanged vote; it doubles. */
+  /** An unchanged vote is repeated after this interval, which doubles up to the maximum. */
   readonly minNotificationIntervalMs: number
   readonly maxNotificationIntervalMs: number
-  /** For peers that compare configurations; the verifier's text where absent. */
+  /** The configuration to send in notifications. The default is the verifier's text. */
   readonly configText?: string
 }
 
 export type ElectionInput =
   /**
-   * Begins a round. `zxid` is the last logged one, -1 where the server must not vote at all (an
-   * empty data directory under `db.autocreate=false`). `blank`: the data directory was empty and
-   * held no `initialize` file. `promised`: and yet it accepted an epoch, so others have a history.
-   * `mayLead`: false where it votes for others only (served-lists.ts); at `lookAgainAt` that may
-   * change.
+   * Starts a round.
+   * - `zxid` is the last logged zxid, or -1 if the server must not vote at all (an empty data
+   *   directory with `db.autocreate=false`).
+   * - `blank` means that the data directory was empty and had no `initialize` file.
+   * - `promised` means that the server has accepted an epoch, so other servers have a history.
+   * - `mayLead` is false if it only votes for others. That may change at `lookAgainAt`.
    */
   | {
       readonly kind: 'look'
@@ -39,11 +40,11 @@ export type ElectionInput =
       readonly lookAgainAt?: number | undefined
     }
   | { readonly kind: 'notification'; readonly from: number; readonly message: Notification }
-  /** The server's election and quorum connections closed, and a new connect was refused. */
+  /** The server's election and quorum connections closed, and it refused a new connection. */
   | { readonly kind: 'gone'; readonly sid: number }
   /** The server is connected again. */
   | { readonly kind: 'present'; readonly sid: number }
-  /** The role was taken, or its epoch changed: what to answer from now on. */
+  /** This server took a role, or its epoch changed. It gives this answer to others from now on. */
   | { readonly kind: 'settled'; readonly state: PeerState; readonly vote: Vote }
   | { readonly kind: 'tick' }
 
@@ -53,46 +54,46 @@ export type ElectionEffect =
       readonly kind: 'elected'
       readonly state: 'leading' | 'following' | 'observing'
       readonly vote: Vote
-      /** By servers that have no history, this one among them: theirs begins here. */
+      /** True if this server and its quorum have no data, so they found a new ensemble. */
       readonly founding: boolean
     }
-  /** No leader until `lookAgainAt`: `look` is to follow. */
+  /** No leader was found by `lookAgainAt`. The driver must pass in a new `look`. */
   | { readonly kind: 'lookAgain' }
 
-/** All it knows, as plain data. */
 export interface ElectionState {
-  /** False until the first `look`: nothing to tell yet. */
+  /** False until the first `look`. No notification is sent before that. */
   started: boolean
   state: PeerState
   round: number
-  /** What we vote for without knowing of others. */
+  /** The vote that this server starts each round with. */
   own: Vote
-  /** While LOOKING what we vote for, then the vote that was elected. */
+  /** Our current vote while LOOKING, and the winning vote afterwards. */
   proposal: Vote
   blank: boolean
   mayLead: boolean
-  /** This server is blank, and others have a history. */
+  /** True if this server is blank and another server has data. */
   knowsHistory: boolean
-  /** By a blank server: the last ballot of each other voter that is not gone (blank-vote.ts). */
+  /** On a blank server, the last ballot of each voter that is not gone (`blank-vote.ts`). */
   heard: Map<number, Ballot>
   abstaining: boolean
-  /** Of this round, by sender, ours included (Java's recvset). */
+  /** The ballots of this round by sender, including ours (Java's `recvset`). */
   ballots: Map<number, Ballot>
   /**
-   * Of servers that have a leader, whatever their round (Java's outofelection), also of those that
-   * are in no list here.
+   * The ballots of servers that have a leader, from any round (Java's `outofelection`). This
+   * includes servers that are in none of our configurations.
    */
   established: Map<number, Ballot>
   /**
-   * Heard once of an ensemble with history whose leader is in no list here. It stays so when nobody
-   * tells of it any more: the one server that both lists have may just be restarted.
+   * True once we have heard of an ensemble with data whose leader is in none of our configurations.
+   * It stays true without further reports, since the only server that is in both configurations may
+   * just be restarting.
    */
   isBesideEnsemble: boolean
-  /** What each server has for a list of servers, as text. */
+  /** The configuration of each server, as text. */
   lists: Map<number, string>
-  /** LOOKING ballots of voters that came while we were not, with the time of arrival. */
+  /** LOOKING ballots that voters sent while we were not looking, with their arrival times. */
   early: Map<number, { readonly ballot: Ballot; readonly at: number }>
-  /** Servers that look, as far as we know, and have not voted for the leader we have. */
+  /** Servers that are probably still looking and have not voted for our leader. */
   askers: Set<number>
   gone: Set<number>
   lookAgainAt: number | undefined
@@ -138,10 +139,10 @@ export function ballotOf({
   return { state, leader, zxid, electionEpoch, peerEpoch, version }
 }
 
-/** What this server says now. */
+/** Returns the ballot that this server sends at present. */
 export function presentBallot(election: ElectionState, observer: boolean): Ballot {
   const { state, round, own, proposal, abstaining } = election
-  // While it looks, an observer has no vote; what it holds is for counting those of others.
+  // A looking observer has no vote. It uses `proposal` only to count the votes of other servers.
   const vote = state === 'looking' && (observer || abstaining) ? own : proposal
   return {
     state,

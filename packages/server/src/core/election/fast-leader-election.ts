@@ -2,33 +2,34 @@
  * Fast leader election (ZooKeeper 3.9 `FastLeaderElection`; Medeiros, "ZooKeeper's atomic broadcast
  * protocol", 2012).
  *
- * Whoever looks for a leader begins a round, votes for itself, and takes over every better vote of
- * that round it hears of (vote.ts), telling all voters. A larger round number wins over a smaller
- * one; its votes are counted anew. When a quorum is for our vote we wait `finalizeWaitMs` for a
- * better one still under way, and have decided. Who hears from servers that have a leader already
- * joins it once a quorum names it and it says itself that it leads.
+ * A server that looks for a leader starts a round and votes for itself. It adopts every better vote
+ * of that round (`vote.ts`) and broadcasts it to all voters. A higher round wins over a lower one,
+ * and its votes are counted afresh. When a quorum agrees with our vote, we wait `finalizeWaitMs`
+ * for a better vote and then decide. A server joins an existing leader once a quorum names that
+ * leader and the leader itself confirms that it leads.
  *
- * The result is a guess that is good most of the time. What makes it safe is discovery: a leader
- * gives up when one of its quorum has a newer history. So this core may be quick where Java waits:
- * - No wait where none can change the result: every voter has a ballot of this round equal to ours
- *   or is `gone` (connections closed, connects refused). Silent voters are waited for.
- * - Who is gone is not voted for, and does not count as a voter. If the leader we are for goes, a
- *   new round begins, in which its old votes are void.
- * - LOOKING messages that came before we looked are used when we do.
- * - A worse vote of this round is answered: its sender may have come after our own was sent.
- * - Servers that still look when we have a leader are told, and again when its epoch is settled.
+ * The result is only a good guess. Safety comes from discovery, in which a leader gives up if a
+ * server in its quorum has a newer history. So this core can skip some of Java's waits:
+ * - It does not wait if every voter has either cast our vote in this round or is `gone`, meaning
+ *   that its port refuses connections. It does wait for silent voters.
+ * - A server that is gone gets no votes, and its own vote is dropped. If our candidate goes, a new
+ *   round begins.
+ * - LOOKING messages that arrive before we start looking are used when we start.
+ * - A worse vote in this round gets a reply, since its sender may have missed our broadcast.
+ * - Servers that are still looking are told when we have a leader, and again when its epoch is set.
  *
- * One rule makes it stricter than Java, where a wiped disk can vote committed writes away: a server
- * whose data directory was empty (`blank`) abstains as soon as it hears of history. It then takes
- * no part in choosing, and joins only a leader that a quorum without it names. The one exception
- * stands in blank-vote.ts.
- * An observer does so always: it asks with NO_VOTE.
+ * One rule is stricter than in Java, where a server with a wiped disk can help elect a leader that
+ * lacks committed writes. A server that started with an empty data directory (`blank`) abstains as
+ * soon as it hears that another server has data. It then joins only a leader that a quorum names
+ * without it. `blank-vote.ts` has the one exception. An observer also abstains, and asks for the
+ * leader with NO_VOTE.
  *
- * Lists of servers may differ while they are changed (served-lists.ts). Who is in no list here is
- * answered. A leader is joined also where a quorum of the list names it that it has itself: so a new
- * server finds it though most of the new list is not there yet. Who may not lead under the lists so
- * far votes for others, from the first vote on that it hears. Who was taken out of them listens like an
- * observer, but lends its vote: the others may have logged a change that takes it in again, and need it.
+ * Quorum configurations may differ during a change (`served-lists.ts`). A server that is in none of
+ * our configurations still gets replies. A leader is also joined if a quorum of the leader's own
+ * configuration names it, so a new server finds the leader before most new members run. A server
+ * that is not a candidate votes for others, starting with the first vote that it receives. A
+ * removed server listens like an observer but repeats the best vote, because the others may have
+ * logged a change that adds it again and needs its vote.
  */
 import { assert, Effects, unreachable } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
@@ -58,10 +59,10 @@ import type { Ballot, Notification, PeerState, Vote } from './vote.ts'
 
 export type { ElectionEffect, ElectionInput, ElectionOptions, ElectionState }
 
-/** No election lasts so long; a number above it is garbage that would end in rounding. */
+/** No election has this many rounds. A higher number is garbage and would soon lose precision. */
 const ROUND_MAX = 2 ** 48
 
-/** An early ballot that is older says little of what its sender does now; it repeats itself. */
+/** An early ballot is ignored after this time. A sender that is still looking repeats it. */
 const EARLY_MS_MAX = 1_000
 const NEVER = Number.POSITIVE_INFINITY
 const LOOK_AGAIN: readonly ElectionEffect[] = [{ kind: 'lookAgain' }]
@@ -71,7 +72,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   #options: ElectionOptions
   #now = 0
   readonly #effects = new Effects<ElectionEffect>()
-  /** Who is to hear what we say now; a later word replaces an earlier one of the same step. */
+  /** The servers to notify at the end of this step. Each gets only the latest state. */
   #mail = new Set<number>()
 
   constructor(options: ElectionOptions, state: ElectionState = initialElectionState()) {
@@ -83,7 +84,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     this.state = state
   }
 
-  /** Other lists of servers count from the next round on. */
+  /** Sets the quorum configurations that count from the next round on. */
   count(
     lists: Pick<
       ElectionOptions,
@@ -94,8 +95,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * Whether so many voters vote for another by now that no quorum is left to follow us: they heard of
-   * a better vote after they gave us theirs. What they say to a server that looks no more is `early`.
+   * True if this server was elected, but so many voters have since switched to a better vote that
+   * no quorum is left to follow it. Their later ballots are in `early`.
    */
   isOutvoted(verifier: QuorumVerifier): boolean {
     const { state, round, proposal, early } = this.state
@@ -176,7 +177,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     this.#broadcast()
   }
 
-  /** A clean slate: our own vote alone. */
+  /** Starts a round with only our own vote. */
   #enterRound(round: number): void {
     const { state } = this
     state.round = round
@@ -211,19 +212,19 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     if (!looks) return this.#onEstablished(from, message)
     const isChoice = verifier.voters.has(from) && verifier.voters.has(message.leader)
     if (isChoice) return this.#onLookingBallot(from, ballotOf(message))
-    // An ensemble that looks for its leader is there, too.
+    // The sender has data, so an ensemble already exists, even though it has no leader now.
     if (hasHistory(message)) {
       state.established.set(from, ballotOf(message))
       state.isBesideEnsemble ||= !verifier.voters.has(message.leader)
     }
     if (!verifier.voters.has(from)) {
-      // One in a larger round takes no vote of ours, and a Java one would answer it for ever.
+      // A server in a higher round ignores our vote, and a Java server would reply to it forever.
       const takes = message.electionEpoch <= state.round
       if (takes && !this.#options.observer) this.#mail.add(from)
     }
   }
 
-  /** Somebody looks and we do not. */
+  /** Handles a LOOKING notification that arrives while this server is not looking. */
   #answer(from: number, message: Notification): void {
     const { state } = this
     const { voters } = this.#options.verifier
@@ -241,7 +242,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     if (isNewRound) this.#enterRound(ballot.electionEpoch)
     this.#heedHistory(from, ballot)
     if (ballot.electionEpoch < state.round) {
-      // Not by an observer: voters answer it at once, and that would go on for ever.
+      // An observer does not reply. Voters answer it at once, so the exchange would never end.
       if (!this.#options.observer) this.#mail.add(from)
       return
     }
@@ -251,7 +252,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     if (isNewRound) this.#announce()
   }
 
-  /** One that may not lead votes for others. */
+  /**
+   * Lets a server that is not a candidate stop abstaining once it has another server to vote for.
+   */
   #beginsToVote(ballot: Ballot): boolean {
     const { state } = this
     const { blank, mayLead, own } = state
@@ -266,14 +269,14 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     return this.#options.verifier.weightOf(sid) > 0
   }
 
-  /** A ballot of our round. */
+  /** Counts a ballot of the current round, and adopts its vote if that is better than ours. */
   #compare(from: number, ballot: Ballot): void {
     const { state } = this
     const { observer } = this.#options
     const before = state.ballots.get(from)
     const isNews = before === undefined || !sameVote(before, ballot)
     state.ballots.set(from, ballot)
-    // An observer hears what it asks for, and no more.
+    // Voters do not broadcast to observers, so an observer has to ask again.
     if (isNews && observer) this.#askAgainSoon()
     if (sameVote(ballot, state.proposal)) return
     if (this.#mayLead(ballot.leader) && isLaterVote(ballot, state.proposal)) {
@@ -281,12 +284,13 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
       this.#propose(ballot)
       this.#announce()
     } else if (isNews && !observer) {
-      // Once per vote: where weights differ between configurations, both may think so for ever.
+      // Reply only once per vote. If weights differ between configurations, both could reply
+      // forever.
       this.#mail.add(from)
     }
   }
 
-  /** An empty server does not choose among those that are not, with one exception. */
+  /** Makes a blank server abstain once another server has data (exception: `blank-vote.ts`). */
   #heedHistory(from?: number, ballot?: Ballot): void {
     const { state } = this
     if (!state.blank || state.own.zxid === ABSTAINING_ZXID) return
@@ -302,18 +306,18 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     this.#broadcast()
   }
 
-  /** The sender has a leader, or is one. */
+  /** Handles a notification from a server that leads or already has a leader. */
   #onEstablished(from: number, message: Notification): void {
     const { state } = this
     const { voters } = this.#options.verifier
     const ballot = ballotOf(message)
     if (ballot.state === 'observing') return
-    // Who leads names itself and nobody else does. A Java server says otherwise for a moment
-    // between taking its state and its vote; it will be asked again.
+    // Only a leader names itself. A Java server briefly breaks this rule between setting its state
+    // and its vote, so ignore the message; it will be asked again.
     if ((ballot.state === 'leading') !== (ballot.leader === from)) return
     this.#heedHistory(voters.has(from) ? from : undefined, ballot)
     if (!voters.has(ballot.leader)) {
-      // Not to be followed from here; but an ensemble is there, and no other begins beside it.
+      // We cannot follow an unknown leader, but we must not found a second ensemble beside it.
       state.established.set(from, ballot)
       state.isBesideEnsemble ||= hasHistory(ballot)
       return
@@ -332,9 +336,10 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * A quorum of the ballots names the leader of this one: of its list or, for a server that has a
-   * history, of ours. Whom a blank one once voted for counted its leader's list: only a quorum of
-   * that without it shows that nobody else leads.
+   * True if a quorum of `ballots` names the same leader as `ballot`. The quorum may be one of the
+   * leader's configuration or, if this server has data, one of ours. A blank server may have voted
+   * before it lost its disk, so only a quorum of the leader's configuration proves that there is no
+   * other leader.
    */
   #names(ballots: ReadonlyMap<number, Ballot>, ballot: Ballot): boolean {
     const { verifier, sid } = this.#options
@@ -342,14 +347,14 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const sids = sidsOf(ballots, one => supports(one, ballot))
     const list = readQuorumText(lists.get(ballot.leader) ?? '')
     if (list === undefined) return verifier.containsQuorum(sids)
-    // Its word is enough for one that has nothing to lose and counts for nothing there.
+    // A server without data and without a vote in that configuration can trust the leader alone.
     if (!hasHistory(own) && !list.voters.has(sid)) return true
     return list.containsQuorum(sids) || (!blank && verifier.containsQuorum(sids))
   }
 
   /**
-   * The leader says itself that it leads; or it is us: then they follow because of the vote we
-   * cast in this round, not for what we were before a restart.
+   * True if the leader itself confirms that it leads. If the ballot names this server, it must
+   * match the vote that we cast in this round, and not a leadership from before a restart.
    */
   #mayJoin(ballot: Ballot): boolean {
     const { state } = this
@@ -361,8 +366,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * A leader of Java's gave its place to this server by `reconfig`, and a quorum follows us without an
-   * election (`QuorumPeer.updateVote`): they would answer no vote before they have given up.
+   * True if a Java leader has named this server as its successor in a `reconfig`, and a quorum
+   * follows us without an election (`QuorumPeer.updateVote`). Those servers ignore votes until they
+   * time out.
    */
   #isHeir(ballot: Ballot): boolean {
     const { sid, verifier } = this.#options
@@ -373,7 +379,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     return verifier.containsQuorum(new Set([sid, ...sidsOf(established, follows)]))
   }
 
-  /** An election or an ensemble is under way: its outcome is worth asking for before long. */
+  /** Shortens the retry interval, because an election is under way or a leader exists. */
   #askAgainSoon(): void {
     const { state } = this
     const { minNotificationIntervalMs } = this.#options
@@ -397,7 +403,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     this.#broadcast()
   }
 
-  /** The link is new: what was said on the last one may be lost, or stale. */
+  /**
+   * Repeats our state on a new connection, since messages on the previous one may have been lost.
+   */
   #onPresent(sid: number): void {
     const { state } = this
     const { observer, verifier } = this.#options
@@ -429,7 +437,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const { state } = this
     const { verifier, finalizeWaitMs } = this.#options
     const sids = sidsOf(state.ballots, ballot => sameVote(ballot, state.proposal))
-    // No ensemble begins beside one that is there.
+    // Never found a new ensemble when another one is known to exist.
     const founds = !hasHistory(state.proposal)
     const { isBesideEnsemble, established } = state
     const mayNot = founds && (isBesideEnsemble || [...established.values()].some(hasHistory))
@@ -444,11 +452,14 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     state.decideAt ??= this.#now + finalizeWaitMs
     const settled = [...verifier.voters].every(sid => sids.has(sid) || state.gone.has(sid))
     if (!settled && this.#now < state.decideAt) return
-    // Blank servers among themselves begin an ensemble; one that joins a leader does not.
+    // Blank servers that elect a blank leader found an ensemble. Joining a leader is not founding.
     this.#decide(state.proposal, state.blank && founds)
   }
 
-  /** What a leader counts, as far as it is known here: else a follower of it would wait in vain. */
+  /**
+   * Returns the configurations that `leader` will count, as far as we know. Electing it with a
+   * smaller quorum would leave its followers waiting in vain.
+   */
   #countedBy(leader: number): QuorumVerifier {
     const { sid, verifier, historyLists = [] } = this.#options
     const text = this.state.lists.get(leader)
@@ -487,7 +498,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     return !this.#options.observer || this.#options.lendsVote === true
   }
 
-  /** Our vote changed. An observer only asks, in its own time. */
+  /** Broadcasts a changed vote, unless this server only listens. */
   #announce(): void {
     if (this.#tellsVote) this.#broadcast()
   }
@@ -498,7 +509,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     }
   }
 
-  /** Says what is true now to everybody who is to hear it. */
+  /** Sends the current state to every server that is due a notification. */
   #post(): void {
     if (this.#mail.size === 0) return
     const { configText, verifier } = this.#options

@@ -1,44 +1,44 @@
 /**
- * What servers say to each other while they choose a leader, and which of two votes is the better
- * one (ZooKeeper 3.9 `Vote`, `FastLeaderElection.Notification`, `totalOrderPredicate`).
+ * The messages of leader election, and the order of votes (ZooKeeper 3.9 `Vote`,
+ * `FastLeaderElection.Notification`, `totalOrderPredicate`).
  *
- * A vote names a server and how far its history goes: the epoch it belongs to, then its last
- * LOGGED zxid. The larger pair holds every write that was ever acknowledged, once a quorum has
- * compared; the server id only breaks ties, so that all choose the same one.
+ * A vote names a server and the end of its history: its current epoch and its last LOGGED zxid.
+ * Within a quorum, the server with the largest pair has every acknowledged write. The server id
+ * only breaks ties, so that all servers choose the same leader.
  */
 
-/** What a server is doing, as its notifications tell it. */
+/** The state that a server reports in its notifications. */
 export type PeerState = 'looking' | 'following' | 'leading' | 'observing'
 
-/** `zxid` is the last logged one of that server, `peerEpoch` its `currentEpoch`. */
+/** `zxid` is the candidate's last logged zxid, and `peerEpoch` is its `currentEpoch`. */
 export interface Vote {
   readonly leader: number
   readonly zxid: number
   readonly peerEpoch: number
 }
 
-/** `electionEpoch` is the round of the election (Java's logical clock), not an epoch of Zab. */
+/** A vote with its sender's state. `electionEpoch` is the election round, not a Zab epoch. */
 export interface Ballot extends Vote {
   readonly state: PeerState
   readonly electionEpoch: number
-  /** Of the message's layout: 0 before 3.4.6, 1 before 3.5, 2 since. */
+  /** The message format: 0 before ZooKeeper 3.4.6, 1 before 3.5, and 2 since then. */
   readonly version: number
 }
 
-/** One message of the election port. `config` is the sender's list of servers, as text. */
+/** A message on the election port. `config` is the sender's quorum configuration, as text. */
 export interface Notification extends Ballot {
   readonly config: string | undefined
 }
 
-/** Java's Long.MIN_VALUE, which a double holds exactly: what an observer writes for "no vote". */
+/** Java's Long.MIN_VALUE, which an observer sends for "no vote". A double holds it exactly. */
 export const LONG_MIN = -(2 ** 63)
 
-/** What an observer proposes: any vote of a voter is better. */
+/** The initial vote of an observer. Any vote of a voter is better. */
 export const NO_VOTE: Vote = { leader: LONG_MIN, zxid: LONG_MIN, peerEpoch: LONG_MIN }
 
 /**
- * The zxid of a voter that does not vote, because it may have lost its history. Its leader field
- * names itself. Java (3.6 and later) says the same and passes over such messages.
+ * The zxid that a voter sends when it abstains because it may have lost its history. It names
+ * itself as the leader. ZooKeeper 3.6 and later send the same value and ignore such votes.
  */
 export const ABSTAINING_ZXID = -1
 
@@ -48,36 +48,37 @@ export function sameVote(a: Vote, b: Vote): boolean {
   return a.leader === b.leader && a.zxid === b.zxid && a.peerEpoch === b.peerEpoch
 }
 
-/** The vote alone, of a ballot. */
+/** Copies only the fields of the vote from a ballot. */
 export function voteOf({ leader, zxid, peerEpoch }: Vote): Vote {
   return { leader, zxid, peerEpoch }
 }
 
-/** Larger epoch, then larger zxid, then larger id. */
+/** True if `a` beats `b`. Votes are compared by epoch, then by zxid, then by server id. */
 export function isLaterVote(a: Vote, b: Vote): boolean {
   if (a.peerEpoch !== b.peerEpoch) return a.peerEpoch > b.peerEpoch
   if (a.zxid !== b.zxid) return a.zxid > b.zxid
   return a.leader > b.leader
 }
 
-/** The server it names has accepted something; a server that starts empty has not. */
+/** True if the candidate has logged a txn or completed an epoch. */
 export function hasHistory(vote: Vote): boolean {
   return vote.zxid > 0 || vote.peerEpoch > 0
 }
 
-/** Its sender, a Java server, is to follow whom its last leader named, and has not reached it yet. */
+/** True if a Java server is still connecting to the successor that its last leader named. */
 export function isAppointed({ electionEpoch, peerEpoch }: Ballot): boolean {
   return electionEpoch === -1 && peerEpoch === -1
 }
 
 /**
- * Whether `other` is for the same leader as `ballot`, whose sender has left the election.
+ * True if `other` supports the same leader as `ballot`, whose sender has finished its election.
  *
- * Votes of a LOOKING server compare whole. Those of servers that follow or lead do not: each keeps
- * the zxid and the round it was elected by, and takes the new epoch at its own time, so in one
- * healthy ensemble they differ (ZOOKEEPER-1732, 1805, 1818). One leader leads one epoch, so leader
- * and epoch are enough; or leader and round, while the epoch is being changed. Servers before 3.4.6
- * (version 0) never change the epoch they answer, so between them and others the leader is enough.
+ * The vote of a LOOKING server must match in every field. Servers that follow or lead cannot be
+ * compared that way. Each keeps the zxid and round of its own election, and switches to the new
+ * epoch at its own time, so these differ even in a healthy ensemble (ZOOKEEPER-1732, 1805, 1818).
+ * An epoch has only one leader, so it is enough that leader and epoch match, or leader and round
+ * while the epoch changes. Servers before 3.4.6 (version 0) never update the epoch that they
+ * report, so between them and newer servers only the leader must match.
  */
 export function supports(other: Ballot, ballot: Ballot): boolean {
   if (other.leader !== ballot.leader) return false
@@ -87,7 +88,7 @@ export function supports(other: Ballot, ballot: Ballot): boolean {
   return other.version > 0 !== ballot.version > 0
 }
 
-/** Whose ballots pass the test. */
+/** Returns the ids of the servers whose ballots pass `test`. */
 export function sidsOf(
   ballots: ReadonlyMap<number, Ballot>,
   test: (ballot: Ballot) => boolean,

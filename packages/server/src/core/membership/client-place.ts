@@ -1,7 +1,8 @@
 /**
- * Where a server has to serve clients once `reconfig` has changed the list: its own line says, behind the `;`.
- * There a port alone is written as `0.0.0.0:port`, as ZooKeeper does. The hosts are then those of zoo.cfg, so
- * that a change of the list opens nothing to the network that its owner did not name.
+ * Computes the address at which a server accepts clients after a `reconfig`. The address follows
+ * the `;` in the server's own line. As in ZooKeeper, a port without a host appears there as
+ * `0.0.0.0:port`. In that case the host from zoo.cfg is kept, so that a `reconfig` never exposes
+ * the port on an interface that the operator did not name.
  */
 import type { Address } from '@baton/runtime'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -11,7 +12,7 @@ export interface ClientPlace {
   readonly clientsOnLoopback: boolean
 }
 
-/** `configured`: by zoo.cfg, which counts where the list says nothing of it. */
+/** `configured` is the address from zoo.cfg. It applies if the server's line has no client port. */
 export function clientPlace(
   configured: ClientPlace,
   { servers }: Pick<QuorumVerifier, 'servers'>,

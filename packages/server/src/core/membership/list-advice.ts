@@ -1,6 +1,6 @@
 /**
- * What an operator is told while the list of servers is changed by restarts, one after another: what
- * holds at present, and what to do next. The rules stand in `core/membership/served-lists.ts`.
+ * Log messages that guide an operator through a change of the quorum configuration by rolling
+ * restarts. Each says what the state is and what to do next. The rules are in `served-lists.ts`.
  */
 import { sameQuorums } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
@@ -8,25 +8,25 @@ import { jointLists } from './served-lists.ts'
 
 export interface ListView {
   readonly sid: number
-  /** Of zoo.cfg. */
+  /** This server's configuration. */
   readonly own: QuorumVerifier
-  /** The lists of servers that this server's history was led under before. */
+  /** The configurations that this server's history was written under. */
   readonly historyLists: readonly QuorumVerifier[]
-  /** The lists of those that are heard. */
+  /** The configuration of each connected server. */
   readonly others: ReadonlyMap<number, QuorumVerifier>
   /** Servers that have no data and no leader. */
   readonly blank: ReadonlySet<number>
-  /** A leader that is in none of the lists here, and the server that told of it. */
+  /** A leader that is in no configuration of this server, and the server that reported it. */
   readonly unknownLeader: { readonly leader: number; readonly told: number } | undefined
 }
 
 export interface Advice {
   readonly text: string
-  /** Something is left to be done. */
+  /** True if the operator still has to act. */
   readonly isDue: boolean
 }
 
-/** To one that begins to lead. */
+/** Returns advice for a server that starts to lead. */
 export function adviceToLeader(view: ListView): Advice | undefined {
   const { own, historyLists } = view
   if (jointLists(own, historyLists).length === 1) return undefined
@@ -35,7 +35,7 @@ export function adviceToLeader(view: ListView): Advice | undefined {
   return next === '' ? { text, isDue: false } : { text: `${text}: ${next}`, isDue: true }
 }
 
-/** To one that begins to follow `leader`. */
+/** Returns advice for a server that starts to follow `leader`. */
 export function adviceToLearner(view: ListView, leader: number): Advice | undefined {
   const { sid, own, historyLists, others } = view
   const list = others.get(leader)
@@ -58,7 +58,10 @@ export function adviceToLearner(view: ListView, leader: number): Advice | undefi
   return { text: `${now}; ${next}${voteless}`, isDue: true }
 }
 
-/** Why nobody can lead with our list after one that has `list`, up to the way out; undefined: somebody can. */
+/**
+ * Explains why no server with our configuration can succeed a leader that uses `list`. The text
+ * ends where the remedy is appended. Returns undefined if there is no obstacle.
+ */
 function obstacleOf(
   { sid, own, others, blank }: ListView,
   list: QuorumVerifier,
@@ -67,7 +70,7 @@ function obstacleOf(
   if (lost.length > 0) {
     return `${serversText(lost)} cannot find it, for it is not in their list, and have no data: `
   }
-  // Those with the old list know of nobody else.
+  // Servers with the old configuration can only vote for servers that are in it.
   const inBoth = [...own.voters].filter(voter => list.voters.has(voter))
   if (inBoth.some(voter => voter === sid || others.has(voter))) return undefined
   if (inBoth.length === 0) return 'no server is in both lists: '
@@ -78,10 +81,10 @@ function obstacleOf(
   )
 }
 
-/** Before that a majority of the old list is needed. */
+/** The old servers must keep running until then, because their majority is needed. */
 const ONCE_SERVED = ' once a log says that this is the list from now on'
 
-/** What is left to do until everybody has our list; the leader comes last. */
+/** Lists the steps that remain until all servers have our configuration. The leader comes last. */
 function stepsTo({ own, others }: ListView, leader = -1): string {
   const old = [...others]
     .filter(([, list]) => !sameQuorums(list, own))
@@ -97,8 +100,9 @@ function stepsTo({ own, others }: ListView, leader = -1): string {
 }
 
 /**
- * To one that finds no leader: which old list lacks a majority among those that are heard, or that
- * the leader is not in its list. `file` is where the old lists are kept.
+ * Returns advice for a server that finds no leader. Either an old configuration has no connected
+ * majority, or the leader is not in this server's configuration. `file` is the path of the file
+ * that stores the old configurations.
  */
 export function adviceToLooker(
   { sid, own, historyLists, others, unknownLeader }: ListView,
@@ -126,8 +130,9 @@ export function adviceToLooker(
 }
 
 /**
- * To one that heard of an ensemble which began without its data (`hasForeignHistory`, `founding.ts`). `leader`:
- * whom this one has; undefined: nobody, since the others are of that ensemble.
+ * Returns advice for a server that has met a foreign ensemble, which was formed without its data
+ * (`hasForeignHistory`, `founding.ts`). `stranger` belongs to that ensemble. `leader` is this
+ * server's own leader, or undefined if it has none because the other servers are all foreign.
  */
 export function adviceBesideOtherEnsemble(
   { own, historyLists }: ListView,
@@ -159,7 +164,7 @@ export function adviceBesideOtherEnsemble(
   return { text, isDue: true }
 }
 
-/** To one that a `reconfig` took out of the list. */
+/** Returns advice for a server that a `reconfig` has removed. */
 export function adviceToRemoved({ own }: ListView): Advice {
   const text =
     `the list of servers was changed while they ran (reconfig): it is ${votersOf(own)} now. This ` +

@@ -1,10 +1,12 @@
 /**
- * Whether two servers mean the same ensemble. Notifications carry the sender's configuration as
- * text (`server.N=host:port:port:participant`, `group.N=`, `weight.N=`, `version=`).
+ * Checks whether two servers describe the same ensemble. Notifications carry the sender's
+ * configuration as text (`server.N=host:port:port:participant`, `group.N=`, `weight.N=`,
+ * `version=`).
  *
- * Who votes may not differ: two lists with other voters can elect two leaders. Nor may ports. Hosts
- * may, where two names lead to one machine, and where a server lists itself by a wildcard: of the
- * former a reader has to judge. Where clients are served (behind the `;`) is nobody else's affair.
+ * The voters must be the same, because different sets of voters can elect two leaders. The ports
+ * must be the same too. Hosts may differ if a server lists itself with a wildcard address, or if
+ * two names belong to one machine, which only the operator can judge. The client address after the
+ * `;` is ignored.
  */
 import type { Address } from '@baton/runtime'
 import { parseListText } from './quorum-text.ts'
@@ -16,7 +18,7 @@ import type { PeerAddresses } from './server-line.ts'
 const WILDCARDS: ReadonlySet<string> = new Set(['0.0.0.0', '::', '0:0:0:0:0:0:0:0'])
 const LINES_TOLD_MAX = 3
 
-/** In words, seen from here; undefined where both mean the same servers. */
+/** Describes how the other server's configuration differs from ours. Undefined if it does not. */
 export function configDifference(ours: string, theirs: string): string | undefined {
   if (ours === theirs) return undefined
   const [here, there] = [parseListText(ours), parseListText(theirs)]
@@ -29,14 +31,15 @@ export function configDifference(ours: string, theirs: string): string | undefin
   return lineDifference(here, there)
 }
 
-/** Whether both addresses may mean one place. */
+/** True if the ports are equal, and the hosts are equal or one is a wildcard. */
 export function isSamePlace(one: Address, other: Address): boolean {
   return one.port === other.port && isSameHost(one.host, other.host)
 }
 
 /**
- * A server listens where the list has it that it tells in elections. That is not where we know it while
- * one of us has missed a `reconfig` of its address. For itself it may have a wildcard.
+ * Returns the quorum address from the configuration that the server itself sent. It differs from
+ * the address that we know if one of us has missed a `reconfig`. If the server lists itself with a
+ * wildcard host, the known host is used.
  */
 export function quorumAddressBy(told: QuorumVerifier, known: QuorumServer): Address {
   const { host, port } = (told.servers.get(known.sid) ?? known).quorumAddress
@@ -67,7 +70,7 @@ function lineDifference(here: ListText, there: ListText): string | undefined {
   return `has ${lines}: ${judgement}`
 }
 
-/** The lists agree where one address of a server is in both. */
+/** Compares two lines for the same server. They agree if they have one address in common. */
 function differenceOf(
   ours: readonly PeerAddresses[],
   theirs: readonly PeerAddresses[],
@@ -89,7 +92,7 @@ function textOf(places: readonly PeerAddresses[]): string {
   return places.map(place => `${place.quorumAddress.host}:${portsOf(place)}`).join('|')
 }
 
-/** Groups and weights, in one order and spelling. */
+/** Formats groups and weights in a canonical form, so that they can be compared. */
 function weightsOf({ groups, weights }: ListText): string {
   const lines = [
     ...[...groups].map(([group, sids]) => `group.${group}=${sids.join(':')}`),

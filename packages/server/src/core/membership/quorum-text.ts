@@ -1,7 +1,7 @@
 /**
- * The list of servers that another server means, from the text it sends or a file holds:
- * `QuorumVerifier.text`, which is Java's `QuorumVerifier.toString()`. Whoever wrote it has checked
- * it, so here is read what is needed to count its quorums and to reach its servers.
+ * Parses a quorum configuration from another server's message or from a data file. The format is
+ * `QuorumVerifier.text`, the same as Java's `QuorumVerifier.toString()`. The writer has already
+ * validated it, so this reads only what is needed to count quorums and to reach the servers.
  */
 import { hierarchical, majority } from './quorum-verifier.ts'
 import type { QuorumGroups, QuorumServer, QuorumVerifier } from './quorum-verifier.ts'
@@ -14,7 +14,7 @@ export interface ListText extends QuorumGroups {
   readonly version: number
 }
 
-/** Its lines, as they stand; undefined: a server cannot be read. */
+/** Parses the lines without checking them against each other. Undefined if a server is invalid. */
 export function parseListText(text: string): ListText | undefined {
   const servers: QuorumServer[] = []
   const groups = new Map<number, readonly number[]>()
@@ -35,7 +35,7 @@ export function parseListText(text: string): ListText | undefined {
   return { servers, groups, weights, version }
 }
 
-/** undefined: the text names nobody who votes, or cannot be read. */
+/** Returns undefined if the text is invalid or has no voter. */
 export function readQuorumText(text: string): QuorumVerifier | undefined {
   const read = parseListText(text)
   if (read === undefined) return undefined

@@ -1,35 +1,35 @@
 /**
- * Which sets of servers are a quorum. Any two quorums meet in a voter: that is all Zab needs of
- * them (Zab paper, section 3), and both kinds below have it.
+ * Decides which sets of servers are a quorum. Zab only requires that any two quorums share a voter
+ * (Zab paper, section 3). Both kinds of quorum guarantee this:
  *
  * - Majority (`QuorumMaj`): more than half of the voters.
  * - Hierarchical (`QuorumHierarchical`, `group.N` and `weight.N`): more than half of the groups,
- *   each by more than half of the weight of its members. A group of weight 0 does not count.
+ *   each with more than half of its members' weight. A group of weight 0 does not count.
  *
- * Observers are servers, not voters: nothing they say adds to a quorum. A sid that is no voter is
- * passed over here, where Java's majority counts whatever it is given.
+ * Observers never count towards a quorum. Ids of servers that do not vote are ignored here, while
+ * Java's `QuorumMaj` counts every id that it is given.
  *
- * `text` is what Java 3.9.5 prints for the same configuration, byte for byte; it goes to peers in
- * notifications and NEWLEADER, and to clients as the data of /zookeeper/config. Java prints
- * in the order of a HashMap, which is that of the ids while they are below 16.
+ * `text` is byte for byte what ZooKeeper 3.9.5 prints for the same configuration. It is sent to
+ * peers in notifications and NEWLEADER, and to clients as the data of /zookeeper/config. Java
+ * prints servers in HashMap order, which is ascending as long as the ids are below 16.
  */
 import { assert, type Address } from '@baton/runtime'
 import { ipv6Groups } from '../ip-literal.ts'
 import type { PeerAddresses } from './server-line.ts'
 
-/** Any that is a number here; Java's are longs. */
+/** The largest server id that a JavaScript number holds exactly. Java allows any long. */
 export const SID_MAX = Number.MAX_SAFE_INTEGER
 
-/** One `server.N` line. `clientAddress` is the one of that line, not of `clientPort`. */
+/** One `server.N` line. `clientAddress` comes from that line, not from `clientPort`. */
 export interface QuorumServer extends PeerAddresses {
   readonly sid: number
-  /** Further ways to it. */
+  /** Additional addresses, with `multiAddress.enabled`. */
   readonly otherAddresses?: readonly PeerAddresses[]
   readonly clientAddress: Address | undefined
   readonly observer: boolean
 }
 
-/** Every way to it. */
+/** Returns all addresses of the server, the primary one first. */
 export function addressesOf(server: QuorumServer): readonly PeerAddresses[] {
   return [server, ...(server.otherAddresses ?? [])]
 }
@@ -37,22 +37,22 @@ export function addressesOf(server: QuorumServer): readonly PeerAddresses[] {
 export interface QuorumVerifier {
   readonly servers: ReadonlyMap<number, QuorumServer>
   readonly voters: ReadonlySet<number>
-  /** 0: cannot lead (ZooKeeper's FastLeaderElection). Of a server that is no voter always 0. */
+  /** A server with weight 0 cannot lead. Observers and unknown ids always have weight 0. */
   weightOf(sid: number): number
   containsQuorum(sids: ReadonlySet<number>): boolean
-  /** zxid of the reconfiguration that made it; 0 for a configuration read from zoo.cfg. */
+  /** The zxid of the `reconfig` that created this configuration, or 0 if it comes from zoo.cfg. */
   readonly version: number
   readonly text: string
 }
 
-/** `group.N` and `weight.N` lines. A voter without a weight weighs 1. */
+/** The `group.N` and `weight.N` lines. The default weight of a voter is 1. */
 export interface QuorumGroups {
-  /** Group id to the sids of its members; every voter is in exactly one. */
+  /** The ids of each group's members, by group id. Every voter is in exactly one group. */
   readonly groups: ReadonlyMap<number, readonly number[]>
   readonly weights: ReadonlyMap<number, number>
 }
 
-/** Whether the same sets are a quorum of both, wherever their servers are. */
+/** True if both configurations have the same quorums. Addresses and observers are ignored. */
 export function sameQuorums(one: QuorumVerifier, other: QuorumVerifier): boolean {
   return one === other || quorumKey(one) === quorumKey(other)
 }
@@ -69,9 +69,10 @@ function quorumKey({ voters, text }: QuorumVerifier): string {
 }
 
 /**
- * Several lists as one, of which `own` speaks for all: a quorum is one of each (joint consensus;
- * Ongaro, "Consensus: bridging theory and practice", section 4.3). Where a server is, the first
- * list says that has it, `own` before the others.
+ * Combines configurations into one verifier that requires a quorum of each (joint consensus;
+ * Ongaro, "Consensus: bridging theory and practice", section 4.3). The version and the text are
+ * those of `own`. A server's address comes from the first configuration that has it, starting with
+ * `own`.
  */
 export function jointly(own: QuorumVerifier, others: readonly QuorumVerifier[]): QuorumVerifier {
   if (others.length === 0) return own
@@ -87,7 +88,7 @@ export function jointly(own: QuorumVerifier, others: readonly QuorumVerifier[]):
   }
 }
 
-/** More than half of the voters (Java's `QuorumMaj`). */
+/** Creates a verifier that needs more than half of the voters (Java's `QuorumMaj`). */
 export function majority(servers: Iterable<QuorumServer>, version: number): QuorumVerifier {
   const members = byId(servers)
   const voters = votersOf(members)
@@ -105,7 +106,7 @@ export function majority(servers: Iterable<QuorumServer>, version: number): Quor
   }
 }
 
-/** More than half of the groups, each by weight (Java's `QuorumHierarchical`). */
+/** Creates a verifier that needs a weighted majority in most groups (`QuorumHierarchical`). */
 export function hierarchical(
   servers: Iterable<QuorumServer>,
   { groups, weights }: QuorumGroups,
@@ -213,9 +214,10 @@ function weightLines(voters: ReadonlySet<number>, weights: ReadonlyMap<number, n
 }
 
 /**
- * Java's HashMap of Long: buckets of the low bits, 16 of them, doubled above three quarters. Ids
- * of one bucket come in the order of a hash of all keys of the file there, rising here: peers
- * compare what the text says, not its bytes.
+ * Sorts ids as a Java HashMap of Long iterates them. It has 16 buckets, chosen by the low bits, and
+ * doubles them when it is more than three quarters full. Ids in the same bucket are sorted here,
+ * while Java's order depends on the other keys of the file. That is harmless, because peers compare
+ * the parsed configuration and not its bytes.
  */
 function inHashMapOrder(ids: readonly number[]): readonly number[] {
   let buckets = 16
@@ -223,7 +225,7 @@ function inHashMapOrder(ids: readonly number[]): readonly number[] {
   return [...ids].sort((a, b) => (a % buckets) - (b % buckets) || a - b)
 }
 
-/** An IPv6 literal in brackets and, as Java prints it, with all of its eight groups. */
+/** Formats a host as Java does. An IPv6 literal gets brackets and all eight groups. */
 function hostText(host: string): string {
   if (!host.includes(':')) return host
   const [literal = '', scope] = host.split('%')

@@ -1,6 +1,7 @@
 /**
- * What a `reconfig` makes of a list of servers (ZooKeeper 3.9 `PrepRequestProcessor`): servers that join
- * and leave, of a list in which majorities count, or a whole new list.
+ * Computes the quorum configuration that results from a `reconfig` request (ZooKeeper 3.9
+ * `PrepRequestProcessor`). An incremental request adds and removes servers, and needs majority
+ * quorums. A bulk request names the whole new configuration.
  */
 import { parseProperties } from '@baton/runtime'
 import { zxidOf } from '../tree/zxid.ts'
@@ -32,40 +33,43 @@ export function hasVersion(list: QuorumVerifier, version: number): boolean {
   return version === list.version || (list.version === 0 && version === INITIAL_VERSION)
 }
 
-/** What its leader knows of an ensemble. */
+/** The leader's view of the ensemble, which it needs to check a `reconfig`. */
 export interface Ensemble {
-  /** The list that is in force. */
+  /** The committed configuration. */
   list(): QuorumVerifier
-  /** Another one is proposed already. */
+  /** True if another `reconfig` is proposed and not yet committed. */
   isChanging(): boolean
-  /** Whether a quorum of that list is here, and has all that was committed. */
+  /** True if a quorum of `list` is connected and has all committed txns. */
   isInSync(list: QuorumVerifier): boolean
   readonly rules: ListRules
 }
 
-/** By zoo.cfg. */
+/** The settings of zoo.cfg that limit a new configuration. */
 export interface ListRules {
   readonly standaloneEnabled: boolean
-  /** Absent: only the leader knows. */
+  /** Undefined skips the check, for a caller that does not know the leader's setting. */
   readonly multiAddressEnabled?: boolean | undefined
 }
 
 export interface ListChangeAsked {
   /** `server.N=…` or `N=…`, separated by commas. */
   readonly joining: string | undefined
-  /** Ids, with commas between them. */
+  /** Server ids, separated by commas. */
   readonly leaving: string | undefined
-  /** A whole list, with commas or new lines between its parts. */
+  /** A whole configuration, with its lines separated by commas or line breaks. */
   readonly members: string | undefined
 }
 
-/** `version`: the zxid of its txn; 0: it is only tried. A text: why there is no such list. */
+/**
+ * Returns the new configuration, or a string that says why the request is invalid. `version` is the
+ * zxid of the txn, or 0 for a dry run.
+ */
 export function changedList(
   present: QuorumVerifier,
   { joining, leaving, members }: ListChangeAsked,
   { version, ...rules }: { readonly version: number } & ListRules,
 ): QuorumVerifier | string {
-  // The leader would count by the new list, and every server would keep the present one.
+  // Servers would ignore a configuration with an older version, while the leader counted it.
   if (version > 0 && version <= present.version) {
     return `the list has version ${present.version.toString(16)}, which this data has not reached`
   }
@@ -95,7 +99,7 @@ export function changedList(
       if (clientAddress === undefined) problems.push(`server.${sid} has no port for clients`)
     }
     const staying = [...present.servers].filter(([sid]) => !gone.has(sid))
-    // Once more as a whole: two servers may not share an address.
+    // Parse all lines together again, to detect two servers that share an address.
     const texts = [...new Map([...staying, ...joined.servers]).values()]
     lines = read(texts.map(server => `server.${server.sid}=${serverText(server)}`).join('\n'))
   }

@@ -1,51 +1,57 @@
 /**
- * Under which lists of servers a history was led.
+ * The rules that keep an ensemble safe while its quorum configuration changes. In the names of this
+ * folder, a "list" is a quorum configuration.
  *
- * The list in zoo.cfg changes while others still run with the old one, and two majorities of two
- * lists need not meet. So every server keeps, on its disk, the lists that its newest leader counted
- * (`ServedLists`). Who leads counts a quorum of each of those AND of its own zoo.cfg, until it
- * serves: for the promise of the epoch, for its acknowledgement, and for that of its history. From
- * then on its own list alone counts, for the list is established.
+ * Operators edit zoo.cfg on some servers while others still run with the old configuration, and the
+ * majorities of two configurations need not overlap. So every server stores on disk the
+ * configurations that its latest leader counted (`ServedLists`). A new leader needs a quorum of
+ * each of them AND of its own configuration for every step until it serves: the epoch proposal,
+ * ACKEPOCH, and the ACK of NEWLEADER. From then on its configuration is established, and only that
+ * one counts.
  *
- * A learner takes the leader's lists over before anything of the leader's history, so nobody has a
- * history without the lists it was led under, or later ones. Hence the list that was established
- * last, L, is in what every server keeps that took part in it or came later, and in what every
- * leader counts, until another list is established by a quorum of L among others:
+ * A learner stores the leader's configurations before it receives any of the leader's history. So a
+ * server never has a history without the configurations that it was written under, or later ones.
+ * Let L be the last established configuration. Until a quorum of L helps to establish another one:
  *
- * - who never heard of L still counts the list before it, and a quorum of that took over L's epoch,
- *   so it meets a server with a newer history there and gives up (`leader.ts`, `#onAckEpoch`);
- * - everybody else counts L, and every quorum of L knows of all that was committed under L.
+ * - A candidate that never heard of L still counts the configuration before L. A quorum of that
+ *   configuration has moved to L's epoch, so the candidate meets a server with a newer history and
+ *   gives up (`#onAckEpoch` in `leader.ts`).
+ * - Every other candidate counts L, and every quorum of L knows all txns committed under L.
  *
- * That is joint consensus with the epoch in the place of the log entry. It needs no order among the
- * lists, no clock and nobody's agreement on what the new list is: two changes in a row, or one that
- * is taken back half-way, are further lists to count.
+ * This is joint consensus, with the epoch in place of the log entry. It needs no order among the
+ * configurations, no clock, and no agreement on the new configuration. Two changes in a row, or a
+ * change that is undone halfway, only add configurations to count.
  *
- * An epoch has txns only once its leader served. So a log that reaches into the epoch says that the
- * list was established, and the others are forgotten. A leader that counted several begins with a
- * txn that changes nothing, for those who would else not learn it.
+ * An epoch has txns only after its leader has started to serve. So a log that reaches into the
+ * epoch proves that the configuration was established, and the older ones are dropped. A leader
+ * that counted several configurations first proposes a no-op txn, so that every learner gets this
+ * proof.
  *
- * Only who votes in all lists that its history was led under may lead: the others may not know
- * where a new one is. And of those who vote in none of them a newer history does not matter: nobody
- * counted what they acknowledged.
+ * The preferred candidates vote in all configurations that their history was written under, because
+ * servers with an old configuration may not know the address of a new server. A newer history on a
+ * server that votes in none of them does not matter, since its ACKs were never counted.
  *
- * Who is not in the new list leads no more once everybody has it who is in it (`successorOf`). So the
- * new list is established while the old servers are still there, whose majority that takes; after
- * that they can be stopped in any order.
+ * A server that the new configuration leaves out stops leading once all new members have that
+ * configuration (`successorOf`). So the new configuration is established while the old majority
+ * still runs. After that, the old servers can be stopped in any order.
  *
- * Java's servers count their own list alone and keep none. Of a leader of Java's the list is known
- * from its notifications.
+ * Java servers count only their own configuration and store no earlier ones. The configuration of a
+ * Java leader is known from its notifications.
  *
- * In the middle of a change:
+ * During a change:
  *
- * - An empty disk has no vote. It joins a leader that a quorum of the leader's own list names, or one
- *   whose list does not have it. With `initialize` it votes for others, and can lead nobody with data.
- * - Where the majority of an old list is lost for good nobody leads. The log names the servers that are
- *   missing, and the file to remove.
- * - Two lists are the same where their quorums are. An observer keeps the lists; it counts where an
- *   older one has it as a voter. A server that stands alone removes the file, since it asks nobody.
- * - New servers alone should not be a majority of the new list: they could find the leader only through
- *   the old ones among them, and would begin an ensemble of their own where those are down.
- * - Beside Java's servers a cut network can make two leaders while lists differ, as with Java alone.
+ * - A server with an empty disk has no vote. It joins a leader that is confirmed by a quorum of the
+ *   leader's configuration, or whose configuration does not include it. With the file `initialize`
+ *   it votes for other servers, but cannot lead a server that has data.
+ * - If the majority of an old configuration is lost for good, no leader is elected. The log names
+ *   the missing servers and the file to remove.
+ * - Two configurations are equal if they have the same quorums. An observer stores the
+ *   configurations too, and counts in an older one in which it is a voter. A standalone server
+ *   deletes the file, because it writes without a quorum.
+ * - The new servers alone should not be a majority of the new configuration. They can find the
+ *   leader only through old members, and would form their own ensemble if those are down.
+ * - With Java servers, a network partition can produce two leaders while configurations differ,
+ *   just as in a pure Java ensemble.
  *
  * Scenarios: `test/scenarios/ensemble/list-*.txt`.
  */
@@ -55,13 +61,15 @@ import { sameQuorums, withVersion } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
 
 export interface ServedLists {
-  /** Of the leader that counted them. */
+  /** The epoch of the leader that counted these configurations. */
   readonly epoch: number
-  /** Its own is the last. None: nothing is known, as of data that is older than this rule. */
+  /**
+   * The leader's own configuration is the last. Empty for data from a release without this file.
+   */
   readonly lists: readonly QuorumVerifier[]
 }
 
-/** Where a server's history ends. */
+/** The end of a server's history. */
 export interface HistoryEnd {
   readonly lastLoggedZxid: number
   readonly currentEpoch: number
@@ -70,9 +78,9 @@ export interface HistoryEnd {
 export const NO_LISTS: ServedLists = { epoch: 0, lists: [] }
 
 /**
- * Those that still count, for a server whose history ends there. They are written with every epoch,
- * before it is taken over: where the server has a later one, somebody led it since who keeps no
- * lists (Java's server, or Baton 0.1), and nothing is known of its list.
+ * Returns the stored configurations that still count for this history. They are written before each
+ * new epoch. If the server has a later epoch, its leader stored no configurations (a Java server,
+ * or Baton 0.1), so nothing is known and the result is empty.
  */
 export function listsOfHistory(
   { epoch, lists }: ServedLists,
@@ -83,12 +91,12 @@ export function listsOfHistory(
   return loggedEpoch === epoch ? lists.slice(-1) : lists
 }
 
-/** A version is of use among Java's leaders, which change the list while they run. */
+/** Sets the version to 0, so that the text describes only the servers and their quorums. */
 export function withoutVersion(list: QuorumVerifier): QuorumVerifier {
   return withVersion(list, 0)
 }
 
-/** What a leader counts until it serves, its own list last. */
+/** Returns the configurations that a leader counts until it serves. Its own is the last. */
 export function jointLists(
   own: QuorumVerifier,
   before: readonly QuorumVerifier[],
@@ -97,8 +105,8 @@ export function jointLists(
 }
 
 /**
- * A list that everybody in it has who is heard, and where server `sid` with its own list is not: it
- * takes the place of that. `others`: the list of each server that is heard.
+ * Finds a configuration that is replacing `own`: all of its connected members already have it, and
+ * server `sid` is not one of them. `others` has the configuration of each connected server.
  */
 export function successorOf(
   { sid, own }: { readonly sid: number; readonly own: QuorumVerifier },
@@ -118,7 +126,7 @@ export function textOfLists(lists: readonly QuorumVerifier[]): string {
   return lists.map(({ text }) => text).join(BETWEEN)
 }
 
-/** undefined: one of them cannot be read. */
+/** Parses the output of `textOfLists`. Returns undefined if any configuration is invalid. */
 export function readLists(text: string): readonly QuorumVerifier[] | undefined {
   const lists = text.split(BETWEEN).map(readQuorumText)
   return lists.every(list => list !== undefined) ? lists : undefined

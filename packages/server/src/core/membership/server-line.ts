@@ -1,28 +1,28 @@
 /**
- * The value of a `server.N` line, in zoo.cfg and in what servers tell each other (ZooKeeper 3.9
- * `QuorumServer`):
+ * Parses the value of a `server.N` line, from zoo.cfg or from another server's message (ZooKeeper
+ * 3.9 `QuorumServer`):
  *
  *     host:quorumPort:electionPort[|host:…]...[:participant|observer][;[[host:]clientPort][;…]]
  *
- * An IPv6 literal stands in brackets.
+ * An IPv6 literal is written in brackets.
  */
 import { parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 
-/** Where the other servers of an ensemble reach one. */
+/** The addresses at which the other members of the ensemble reach a server. */
 export interface PeerAddresses {
   readonly quorumAddress: Address
   readonly electionAddress: Address
 }
 
 export interface ServerLine {
-  /** One, or several ways to the same server. */
+  /** A server has more than one entry only with `multiAddress.enabled`. */
   readonly addresses: readonly [PeerAddresses, ...(readonly PeerAddresses[])]
   readonly observer: boolean
-  /** A port alone is one of every interface. */
+  /** A port without a host means all interfaces (0.0.0.0). */
   readonly clientAddress: Address | undefined
   readonly isClientHostNamed: boolean
-  /** From ZooKeeper 3.10 on there is a port for TLS behind a second `;`. */
+  /** True if a TLS port follows a second `;`, which ZooKeeper 3.10 allows. */
   readonly isSecurePortNamed: boolean
 }
 
@@ -31,7 +31,7 @@ const KINDS = ['participant', 'observer']
 const PLACE = /^(\[[^\]\s]+\]|[^:[\]\s]+):(\d+):(\d+)$/
 const KIND = /^(.*:\d+:\d+):(\w+)$/
 
-/** Throws `RangeError`. */
+/** Parses the text after `server.N=`. Throws `RangeError` if it is invalid. */
 export function readServerLine(value: string): ServerLine {
   const [where = '', client = '', ...more] = value.split(';').map(part => part.trim())
   // Each of several addresses may be followed by the role.

@@ -1,9 +1,9 @@
 /**
- * The lines of zoo.cfg that name the servers of an ensemble (ZooKeeper 3.9
+ * Parses the lines of zoo.cfg that define the ensemble (ZooKeeper 3.9
  * `QuorumPeerConfig.parseDynamicConfig`):
  *
- *     server.N=…              server-line.ts. N is its id, the number in its file `myid`
- *     group.N=sid[:sid]...    weight.N=weight
+ *   server.N=…              see server-line.ts; N is the number in the server's file `myid`
+ *   group.N=sid[:sid]...    weight.N=weight
  */
 import { formatAddress, sameAddress } from '@baton/runtime'
 import type { Property } from '@baton/runtime'
@@ -13,15 +13,15 @@ import { readServerLine } from './server-line.ts'
 
 const WEIGHT_MAX = 1_000_000
 
-/** Tells a problem of the file; line 0 is none of it. */
+/** Reports a problem in the file. `line` is 0 if the problem belongs to no single line. */
 export type Report = (line: number, text: string) => void
 
 export interface ServerLines {
-  /** By sid. */
+  /** The servers, by id. */
   readonly servers: ReadonlyMap<number, QuorumServer>
-  /** undefined: there is no group or weight line, so that majorities count. */
+  /** Undefined if there is no `group` or `weight` line, which means majority quorums. */
   readonly groups: QuorumGroups | undefined
-  /** Sids whose line names a client port without a host (Java: every interface). */
+  /** Ids of servers whose line has a client port without a host. Java binds all interfaces then. */
   readonly anyClientHost: ReadonlySet<number>
   readonly lines: ReadonlyMap<number, number>
 }
@@ -99,7 +99,7 @@ const READERS: Readonly<Record<string, (draft: Draft, id: number, line: Property
   },
 }
 
-/** The list that they make; undefined: a problem was reported. */
+/** Builds the quorum verifier for these lines. Returns undefined after reporting a problem. */
 export function listOf(
   { servers, groups }: Pick<ServerLines, 'servers' | 'groups'>,
   version: number,
@@ -113,7 +113,7 @@ export function listOf(
   return problems.length === 0 ? hierarchical(all, groups, version) : undefined
 }
 
-/** Every voter in one group, nobody else in any: what the arithmetic of quorums rests on. */
+/** Checks that every voter is in exactly one group, and that groups contain only voters. */
 function groupProblems(
   { groups, weights }: QuorumGroups,
   voters: ReadonlySet<number>,
@@ -146,7 +146,7 @@ export function surplusWeights(
     .map(sid => `weight.${sid}: server ${sid} does not vote`)
 }
 
-/** Two servers at one address: one of them would answer for both. */
+/** Reports servers that share an address, since one of them would answer for both. */
 function reportSharedAddresses(draft: Draft, report: Report): void {
   const owners = new Map<string, number>()
   for (const server of draft.servers.values()) {

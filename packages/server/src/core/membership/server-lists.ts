@@ -1,17 +1,19 @@
 /**
- * Which lists of servers count for this member at present, what the others have, and whether it
- * may lead by them. Why, stands in `served-lists.ts`.
+ * Tracks the quorum configurations of one server: which ones it must count, which ones the other
+ * servers have, and whether it may be a candidate. `served-lists.ts` explains why this is safe.
  *
- * The list is that of zoo.cfg, or what `reconfig` made of it while the servers ran: a list whose version
- * is the zxid of its txn. Like Raft, a server goes by the newest one in its log, and until it knows that to
- * be committed also by those before it. It is known from the leader's COMMIT or NEWLEADER, and from a server
- * of the list that says in an election that it has it. One that does not know waits for a quorum of the old
- * list. So a server that was taken out goes on voting under that, until a leader counted the new one alone.
+ * A configuration comes from zoo.cfg or from a `reconfig`, whose zxid is its version. As in Raft, a
+ * server uses the newest configuration in its log. Until it knows that this configuration is
+ * committed, it also needs a quorum of the earlier ones. It learns of the commit from the leader's
+ * COMMIT or NEWLEADER, or from an election notification of a member. A removed server therefore
+ * keeps voting in the old configuration until a leader has counted the new one alone.
  *
- * While a list is changed the one with the best vote may not be able to lead: its new list has no
- * majority yet, or those with the old list do not know it. Or it should not: it is not in the new
- * list, which everybody else has. No server can tell alone which of these it is. So for a first period
- * those are candidates who vote in all lists, for a second one the others, and then chance says who.
+ * During a change, the server with the best vote may be unable to lead: its new configuration has
+ * no majority yet, or the servers with the old configuration do not know it. It may also be a poor
+ * choice, because the new configuration leaves it out. No server can tell these cases apart on its
+ * own, so candidates take turns. In the first period, the candidates are the servers that vote in
+ * all configurations. In the second period they are the other servers, and after that they are
+ * chosen at random.
  *
  * With `reconfigEnabled`, an observer can become a voter in two ways:
  *
@@ -50,50 +52,55 @@ export interface ServerListsOptions {
     readonly verifier: QuorumVerifier
   }
   readonly reconfigEnabled: boolean
-  /** What `ServedListsFile` holds. */
+  /** The content of `ServedListsFile`. */
   readonly served: { readonly lists: ServedLists; readonly path: string }
-  /** What `ChangedListFile` holds. */
+  /** The content of `ChangedListFile`. */
   readonly changed: {
     readonly list: QuorumVerifier | undefined
     readonly previous: QuorumVerifier | undefined
     readonly isInForce: boolean
   }
-  /** Shows in `changed` at once. `superseded`: it was in force before zoo.cfg was written as it is. */
+  /**
+   * Stores a committed configuration; `changed` shows it at once. `superseded` means that the
+   * current zoo.cfg is newer than this configuration.
+   */
   readonly keep: (list: QuorumVerifier, as: 'inForce' | 'superseded') => void
   readonly random: Random
 }
 
-/** What another server says in an election. */
+/** The parts of an election notification that matter here. */
 interface Heard {
   readonly isLooking: boolean
   readonly hasHistory: boolean
   readonly leader: number
   readonly peerEpoch: number
-  /** Its list of servers, as text. */
+  /** The sender's configuration, as text. */
   readonly config: string | undefined
 }
 
 export class ServerLists {
   readonly #options: ServerListsOptions
-  /** The list of servers in each server's newest message, as text. */
+  /** The configuration in each server's latest notification, as text. */
   readonly #listTexts = new Map<number, string>()
   readonly #connected = new Set<number>()
-  /** Without data, and without a leader. */
+  /** Servers that have no data and are looking for a leader. */
   readonly #blank = new Set<number>()
   #unknownLeader: ListView['unknownLeader']
-  /** Leaders of ensembles that began without this server's data, with their epoch then. */
+  /** Leaders of foreign ensembles, which do not share our history, with their last known epoch. */
   readonly #otherEnsembles = new Map<number, number>()
-  /** This server's own. */
+  /** The committed configuration of this server. */
   #own: QuorumVerifier
   /** The leader's newest known configuration. It differs from `#own` while a server joins. */
   #leaderList: QuorumVerifier | undefined
   #loggedLists: readonly QuorumVerifier[] = []
-  /** The newest of them that no later leader has cut off. */
+  /** The newest logged configuration that no later leader has discarded. */
   #pendingList: QuorumVerifier | undefined
-  /** zoo.cfg names a list that no leader had yet: what `reconfig` made before is older. */
+  /**
+   * True if zoo.cfg has a configuration that no leader has used yet, so it beats any `reconfig`.
+   */
   #isNewlyConfigured: boolean
   #historyLists: readonly QuorumVerifier[] = []
-  /** The lists that its history was led under, without this server's own. */
+  /** The configurations that the history was written under, except the current one. */
   #olderLists: readonly QuorumVerifier[] = []
   #all: QuorumVerifier
   #serves = false
@@ -115,12 +122,12 @@ export class ServerLists {
     this.#unservedSinceMs = nowMs
   }
 
-  /** This server's list, as far as it is known to be in force. */
+  /** The newest configuration that this server knows to be committed. */
   get own(): QuorumVerifier {
     return this.#own
   }
 
-  /** The list that this server would lead with. */
+  /** The configuration that this server would lead with. It may be logged but not yet committed. */
   get current(): QuorumVerifier {
     return this.#pendingList ?? this.#own
   }
@@ -141,12 +148,12 @@ export class ServerLists {
     return servers.get(this.#options.quorum.myId)?.observer === true
   }
 
-  /** The lists of servers that the history was led under. */
+  /** The configurations that this server's history was written under. */
   get historyLists(): readonly QuorumVerifier[] {
     return this.#historyLists
   }
 
-  /** All lists that count, as one. */
+  /** A joint verifier that requires a quorum of every configuration that counts. */
   get all(): QuorumVerifier {
     return this.#all
   }
@@ -154,7 +161,7 @@ export class ServerLists {
   onNotification(sid: number, message: Heard): void {
     this.#connected.add(sid)
     this.#listTexts.set(sid, message.config ?? '')
-    // The server may have been given this data since.
+    // That server has a later epoch now, so it may have been wiped and joined our ensemble.
     const isLater = !message.isLooking && message.peerEpoch > (this.#otherEnsembles.get(sid) ?? 0)
     if (isLater) this.#otherEnsembles.delete(sid)
     if (message.isLooking && !message.hasHistory) this.#blank.add(sid)
@@ -173,24 +180,26 @@ export class ServerLists {
     if (leader !== undefined) this.#otherEnsembles.set(leader, epoch)
   }
 
-  /** Of or for one of an ensemble that this server leaves alone: neither can lead the other. */
+  /** True if the sender, or the server that it votes for, is in a foreign ensemble. */
   isOfOtherEnsemble(sid: number, { leader }: Pick<Heard, 'leader'>): boolean {
     return this.#otherEnsembles.has(sid) || this.#otherEnsembles.has(leader)
   }
 
-  /** The list that a server has, as far as it is known: ZooKeeper before 3.5 does not tell it. */
+  /**
+   * Returns the configuration of another server, or ours if it sends none (before ZooKeeper 3.5).
+   */
   listOf(sid: number): QuorumVerifier {
     return readQuorumText(this.#listTexts.get(sid) ?? '') ?? this.#own
   }
 
   // `reconfig`
 
-  /** The list of each one in the log that may not be committed, the oldest first. */
+  /** Logged configurations that may not be committed yet, oldest first. */
   get loggedLists(): readonly QuorumVerifier[] {
     return this.#loggedLists
   }
 
-  /** The txn of a `reconfig` was logged. */
+  /** Records the data of a `reconfig` txn that was logged, and returns its configuration. */
   onLogged(data: Uint8Array | null | undefined): QuorumVerifier | undefined {
     const list = readQuorumText(Buffer.from(data ?? []).toString())
     const last = this.#loggedLists.at(-1)?.version ?? this.#newestVersion
@@ -198,12 +207,14 @@ export class ServerLists {
     return list
   }
 
-  /** What was logged behind it is cut off. */
+  /** Forgets the configurations that were logged after `zxid`. */
   onTruncated(zxid: number): void {
     this.#loggedLists = this.#loggedLists.filter(({ version }) => version <= zxid)
   }
 
-  /** All txns up to `zxid` are committed. True: that puts another list in force. */
+  /**
+   * Records that all txns up to `zxid` are committed. Returns true if the configuration changed.
+   */
   onCommitted(zxid: number): boolean {
     if (this.#loggedLists.length === 0) return false
     const list = this.#loggedLists.findLast(({ version }) => version <= zxid)
@@ -211,10 +222,11 @@ export class ServerLists {
   }
 
   /**
-   * A leader begins to serve, or this server with it: its history is committed up to `zxid`, and `list` is
-   * in force, or what was made of that in its epoch. An older change in the history that is not its list is
-   * over. `leader`: another server, which may have told an older list in the election. True: another list is
-   * in force here.
+   * Called when this server starts to serve, as the leader or as a learner. The history is
+   * committed up to `zxid`, and `list` is the leader's configuration. Logged changes of earlier
+   * epochs that the leader did not adopt are discarded. A learner passes `leader`, whose
+   * notifications may have carried an older configuration. Returns true if this server's
+   * configuration changed.
    */
   onLeaderServes(
     list: QuorumVerifier,
@@ -224,19 +236,19 @@ export class ServerLists {
     this.#leaderList = list
     const isOver = ({ version }: QuorumVerifier): boolean => epochOf(version) < epoch
     this.#loggedLists = this.#loggedLists.filter(one => !isOver(one))
-    // A leader of Java's also tells one that is only proposed.
+    // A Java leader also sends a configuration that is only proposed.
     const isAdopted = list.version <= zxid && this.#adopt(list)
     return this.onCommitted(zxid) || isAdopted || this.#returnToConfigured(list)
   }
 
-  /** Puts a list in force, if it is newer than those before. */
+  /** Adopts a committed configuration if it is newer than all known ones. */
   #adopt(list: QuorumVerifier): boolean {
     if (list.version <= this.#newestVersion) return false
     const { keep, quorum } = this.#options
     this.#leaderList = list
     this.#loggedLists = this.#loggedLists.filter(({ version }) => version > list.version)
     if (this.#isNewlyConfigured && !list.servers.has(quorum.myId)) {
-      // This server is to be in the next list.
+      // This server is joining, so it keeps the configuration of its zoo.cfg.
       keep(list, 'superseded')
       return false
     }
@@ -246,7 +258,10 @@ export class ServerLists {
     return true
   }
 
-  /** The servers were restarted with the list of zoo.cfg, after this one had taken over an older one. */
+  /**
+   * Goes back to the configuration of zoo.cfg if the leader uses it. This happens when the other
+   * servers were restarted with that configuration after this server had adopted an older one.
+   */
   #returnToConfigured(led: QuorumVerifier): boolean {
     const { changed, keep, quorum } = this.#options
     if (!sameQuorums(led, quorum.verifier)) return false
@@ -265,8 +280,9 @@ export class ServerLists {
   }
 
   /**
-   * The list that a server tells which is not looking. It has to be one of ours, at the same place: a
-   * foreign ensemble that reaches us by mistake changes nothing.
+   * Adopts the configuration in a notification from a server that has a leader. The sender must be
+   * a known member at its known address, so that a foreign ensemble that reaches us by mistake
+   * changes nothing.
    */
   adoptFrom(sid: number, text: string | undefined): boolean {
     const list = readQuorumText(text ?? '')
@@ -276,13 +292,13 @@ export class ServerLists {
     return isSame && this.#adopt(list)
   }
 
-  /** The version of the newest list that was in force. */
+  /** The version of the newest committed configuration. */
   get #newestVersion(): number {
     const { changed, quorum } = this.#options
     return Math.max(changed.list?.version ?? 0, quorum.verifier.version)
   }
 
-  /** Which lists count follows from where the history ends. */
+  /** Recomputes which configurations count, given the end of this server's history. */
   recount(history: HistoryEnd): void {
     const { quorum, served, changed } = this.#options
     const { epoch, lists } = served.lists
@@ -292,12 +308,13 @@ export class ServerLists {
     const isNewest = last !== undefined && list !== undefined && isLater(list)
     const established = isNewest ? [list] : listsOfHistory(served.lists, history)
     const votesIn = (one: QuorumVerifier): boolean => one.weightOf(quorum.myId) > 0
-    // A server that got its vote in this epoch is in none of the lists that the epoch began with.
+    // A server that became a voter in this epoch is in no configuration that the epoch began with.
     const votedInPrevious = previous !== undefined && isLater(previous) && votesIn(previous)
     const former = votedInPrevious ? [previous] : lists
     const isOut = established.length > 0 && !established.some(votesIn) && former.some(votesIn)
     const before = isOut ? [...former, ...(isNewest ? [list] : [])] : established
-    // A later leader has that list, or has cut it off. Where the file was removed none counts.
+    // A later leader has either adopted or discarded a change from an earlier epoch. If the
+    // operator removed the file `lastServers`, no logged change counts.
     const logged = this.#loggedLists.filter(
       one => last !== undefined && (isLater(one) || sameQuorums(one, last)),
     )
@@ -319,7 +336,7 @@ export class ServerLists {
     this.#serves = false
   }
 
-  /** Whether this server is a candidate at present, or votes for others only. */
+  /** True if this server is a candidate now. Otherwise it only votes for other servers. */
   mayLead(nowMs: number): boolean {
     const { quorum, random } = this.#options
     // A server that has logged its own promotion may have the newest history.
@@ -333,7 +350,7 @@ export class ServerLists {
     return isFirst === (period === 0)
   }
 
-  /** When `mayLead` may say something else; undefined: it stays as it is. */
+  /** Returns the time at which `mayLead` may change, or undefined if it cannot. */
   lookAgainAt(nowMs: number): number | undefined {
     if (!this.isChanging) return undefined
     return this.#unservedSinceMs + (this.#periodAt(nowMs) + 1) * CANDIDATES_MS
@@ -343,21 +360,24 @@ export class ServerLists {
     return Math.floor((nowMs - this.#unservedSinceMs) / CANDIDATES_MS)
   }
 
-  /** Several lists count, or one takes the place of ours: the candidates change from period to period. */
+  /**
+   * True if several configurations count, or another one is replacing ours. Candidates then take
+   * turns.
+   */
   get isChanging(): boolean {
     return this.#olderLists.length > 0 || this.successor !== undefined
   }
 
   /**
-   * Whether this leader, with these servers in sync, is to step down for one with the list that takes
-   * the place of its own, or that `reconfig` made without it. If it leads once more after that, none of
-   * the others could, and it waits longer each time.
+   * Decides whether this leader should step down for a server of the new configuration, given the
+   * learners that are in sync. If it is elected again afterwards, no other server was able to lead,
+   * so it doubles the time until it steps down again.
    */
   shouldStepDown(synced: ReadonlySet<number>, nowMs: number): boolean {
     const isVoter = this.#own.weightOf(this.#options.quorum.myId) > 0
     const successor = isVoter ? this.successor : this.#own
     if (successor?.containsQuorum(synced) !== true || nowMs < this.#mayStepDownAtMs) return false
-    // Servers with the old list know of nobody else.
+    // The next leader must vote in both configurations, or servers with the old one cannot find it.
     const own = this.#own
     const isHeir = (sid: number): boolean => own.weightOf(sid) > 0 && successor.weightOf(sid) > 0
     if (![...synced].some(isHeir)) return false
@@ -366,7 +386,7 @@ export class ServerLists {
     return true
   }
 
-  /** The list that takes the place of ours, where this server is not. */
+  /** The configuration that is replacing ours and leaves this server out, if there is one. */
   get successor(): QuorumVerifier | undefined {
     const { myId: sid } = this.#options.quorum
     const own = this.#own
@@ -378,7 +398,7 @@ export class ServerLists {
     return new Map([...this.#connected].map(sid => [sid, this.listOf(sid)]))
   }
 
-  /** What an operator is to know of lists that differ; undefined: none does. */
+  /** Returns advice for the operator if the servers' configurations differ. */
   advice(leader: number | undefined): Advice | undefined {
     const { quorum, served } = this.#options
     const sid = quorum.myId
@@ -394,7 +414,7 @@ export class ServerLists {
     const stranger = [...this.#otherEnsembles.keys()].at(-1)
     if (stranger !== undefined) return adviceBesideOtherEnsemble(view, { stranger, leader })
     if (leader === undefined) return adviceToLooker(view, served.path)
-    // This leader steps down soon for one with the new list, which then says what is left to do.
+    // This leader will soon step down, and the next leader logs the remaining steps.
     if (leader === sid && this.successor !== undefined) return undefined
     return leader === sid ? adviceToLeader(view) : adviceToLearner(view, leader)
   }

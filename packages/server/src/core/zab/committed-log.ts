@@ -1,11 +1,10 @@
 /**
- * The txns of late as a PROPOSAL carries them, so that a learner that was away for a moment gets
- * what it missed from memory (ZooKeeper 3.9 `ZKDatabase.committedLog`). A ring with bounds: so many
- * txns, and so many bytes. The newest stays even if it alone is larger than that.
+ * The most recent txns, encoded as in PROPOSAL, so that a learner that was briefly away can be
+ * synchronized from memory (ZooKeeper 3.9 `ZKDatabase.committedLog`). This is a ring buffer,
+ * limited by count and by bytes. The newest txn is kept even if it alone exceeds the byte limit.
  *
- * The bytes are kept as they are given, not copied: give it what the log's append returns. Nothing
- * is made for an entry: what thousands of them leave behind each second would be moved about by the
- * collector while they are of late.
+ * The bytes are not copied, so the caller must not change them. No object is allocated per entry,
+ * because thousands of them per second would live long enough to burden the garbage collector.
  */
 import { assert } from '@baton/runtime'
 import type { RecentTxns } from './learner-sync.ts'
@@ -20,7 +19,7 @@ const BYTES_MAX = 64 * 1024 * 1024
 export class CommittedLog implements RecentTxns {
   readonly #countMax: number
   readonly #bytesMax: number
-  /** Made as large as is needed; entry `i` in order lies at `(#first + i) % #size` of each. */
+  /** The capacity, which grows on demand. Entry `i` is at `(#first + i) % #size` in each array. */
   #size = 1
   #zxids = new Float64Array(1)
   #buffers: (Uint8Array | undefined)[] = [undefined]
@@ -43,7 +42,7 @@ export class CommittedLog implements RecentTxns {
     return this.#count === 0 ? undefined : this.#zxidAt(this.#count - 1)
   }
 
-  /** The txn is `start` to `end` of `bytes`. Zxids must grow. */
+  /** Adds the txn that lies between `start` and `end` in `bytes`. Zxids must increase. */
   append(zxid: number, bytes: Uint8Array, start = 0, end = bytes.length): void {
     assert(zxid > (this.maxZxid ?? -1), 'zxids grow in the committed log')
     if (this.#count === this.#countMax) this.#dropFirst()
@@ -53,19 +52,19 @@ export class CommittedLog implements RecentTxns {
     while (this.#bytes > this.#bytesMax && this.#count > 1) this.#dropFirst()
   }
 
-  /** The largest zxid in it that is not larger. */
+  /** Returns the largest stored zxid that is at most `zxid`. */
   floorOf(zxid: number): number | undefined {
     const after = this.#indexAfter(zxid)
     return after === 0 ? undefined : this.#zxidAt(after - 1)
   }
 
-  /** The smallest zxid in it that is larger. */
+  /** Returns the smallest stored zxid that is above `zxid`. */
   nextOf(zxid: number): number | undefined {
     const after = this.#indexAfter(zxid)
     return after === this.#count ? undefined : this.#zxidAt(after)
   }
 
-  /** In order. The answer stays as it is when more is appended. */
+  /** Returns the txns in order. Later appends do not change the result. */
   range(fromExclusive: number, toInclusive: number): readonly CommittedTxn[] {
     const found: CommittedTxn[] = []
     const end = this.#indexAfter(toInclusive)
@@ -73,7 +72,7 @@ export class CommittedLog implements RecentTxns {
     return found
   }
 
-  /** Forgets what came after `zxid`. */
+  /** Drops the txns after `zxid`. */
   truncate(zxid: number): void {
     const kept = this.#indexAfter(zxid)
     while (this.#count > kept) {
@@ -114,7 +113,7 @@ export class CommittedLog implements RecentTxns {
     this.#buffers[at] = undefined
   }
 
-  /** How many are not after `zxid`. */
+  /** Returns the number of entries up to and including `zxid`. */
   #indexAfter(zxid: number): number {
     let low = 0
     let high = this.#count

@@ -1,47 +1,47 @@
-/** What a follower or observer knows, as plain data: a model checker copies and compares it. */
+/** A learner's state. It is plain data, so that the model checker can copy and compare it. */
 import { epochOf } from '../tree/zxid.ts'
 import type { History } from './inputs-and-effects.ts'
 import { sameQuorums } from '../membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
 
-/** What this server knows of the ensemble that its data is of: see `founding.ts`. */
+/** Identifies the ensemble that this server's data belongs to (see `founding.ts`). */
 export interface Founding {
   readonly atMs: number | undefined
-  /** Whether the data has something from before that time. */
+  /** True if the data has a znode that was created before `atMs`. */
   readonly hasOlderThan: (atMs: number) => boolean
 }
 
 export interface FollowerOptions {
   readonly sid: number
   readonly observer: boolean
-  /** How long the leader may be silent before this server serves, and from then on. */
+  /** How long the leader may stay silent before this server serves. `syncLimitMs` applies after. */
   readonly initLimitMs: number
   readonly syncLimitMs: number
-  /** This server's history is its own: it took over no epoch, and is not blank (`EpochFiles`). */
+  /** True if this server has a valid history but has not completed any epoch (see `EpochFiles`). */
   readonly isFounded: boolean
-  /** Where the log begins: see `AckEpoch`. */
+  /** The lowest zxid that the log can be truncated to (see `AckEpoch`). */
   readonly baseZxid: number
-  /** The lists of servers that its history was led under: see `served-lists.ts`. */
+  /** The configurations that this server's history was written under (see `served-lists.ts`). */
   readonly historyLists: readonly QuorumVerifier[]
-  /** Of the ensemble that its data is of. Absent: no leader's is compared with it. */
+  /** If this is absent, the leader's founding time is not checked. */
   readonly founding?: Founding
-  /** See `RoleBegin`. */
+  /** Ask for a snapshot if the leader has this epoch (see `RoleBegin`). */
   readonly wholeTreeOfEpoch?: number | undefined
   readonly leader: number
-  /** The list of a leader that does not tell it with its history: a Java server. */
+  /** The configuration to use for a Java leader, which sends none with its history. */
   readonly leaderList?: QuorumVerifier | undefined
 }
 
 /**
- * The way of a follower, from a connection to a leader on: which phases may follow each, and what it
- * takes from the leader meanwhile. Any of them may end.
+ * The phases of a learner. `next` lists the allowed transitions; any phase may also end. `takes`
+ * says which packets the learner accepts in the phase.
  */
 export const FOLLOWER_PHASES = {
   connecting: { takes: 'nothing', next: ['waitingForEpoch'] },
-  /** FOLLOWERINFO or OBSERVERINFO is sent; LEADERINFO comes. */
+  /** FOLLOWERINFO or OBSERVERINFO was sent. The learner waits for LEADERINFO. */
   waitingForEpoch: { takes: 'no proposal', next: ['savingAccepted', 'agreed'] },
   savingAccepted: { takes: 'no proposal', next: ['agreed'] },
-  /** ACKEPOCH is sent; DIFF, TRUNC or SNAP comes. */
+  /** ACKEPOCH was sent. The learner waits for DIFF, TRUNC or SNAP. */
   agreed: {
     takes: 'no proposal',
     next: ['savingLists', 'synchronizing', 'truncating', 'installing'],
@@ -49,12 +49,12 @@ export const FOLLOWER_PHASES = {
   savingLists: { takes: 'nothing', next: ['synchronizing', 'truncating', 'installing'] },
   truncating: { takes: 'nothing', next: ['synchronizing'] },
   installing: { takes: 'nothing', next: ['synchronizing'] },
-  /** The txns come that this server missed, and NEWLEADER behind them. */
+  /** The learner receives the txns that it missed, followed by NEWLEADER. */
   synchronizing: { takes: 'all', next: ['logging'] },
-  /** All of that becomes durable. */
+  /** The learner syncs those txns to disk. */
   logging: { takes: 'all', next: ['savingCurrent'] },
   savingCurrent: { takes: 'all', next: ['ready'] },
-  /** NEWLEADER is acknowledged; UPTODATE comes. */
+  /** NEWLEADER was acknowledged. The learner waits for UPTODATE. */
   ready: { takes: 'all', next: ['serving'] },
   serving: { takes: 'all', next: [] },
   ended: { takes: 'nothing', next: [] },
@@ -62,7 +62,7 @@ export const FOLLOWER_PHASES = {
 
 export type FollowerPhase = keyof typeof FOLLOWER_PHASES
 
-/** No epoch: the leader is a Java server. */
+/** The value of `leaderHistoryEpoch` for a Java leader, which does not send that epoch. */
 export const JAVA_LEADER = -1
 
 export interface FollowerState {
@@ -70,26 +70,26 @@ export interface FollowerState {
   acceptedEpoch: number
   currentEpoch: number
   newEpoch: number
-  /** No leader served after this epoch and before this one; `JAVA_LEADER`: it does not say. */
+  /** The leader's `currentEpoch` before the new one. No leader served between the two epochs. */
   leaderHistoryEpoch: number
-  /** undefined: it does not say. See `founding.ts`. */
+  /** The leader's founding time, or undefined if it sent none (see `founding.ts`). */
   leaderFoundedAtMs: number | undefined
   lastLoggedZxid: number
   syncedZxid: number
-  /** Known to be committed once UPTODATE says that the history is. */
+  /** Txns up to this zxid are committed, once UPTODATE has confirmed the history. */
   committedZxid: number
   /** Proposals above `committedZxid`, in order. */
   proposals: number[]
   hasAskedForTree: boolean
-  /** What a leader of Java's says again up to here is passed over. */
+  /** Txns up to this zxid are ignored if a Java leader sends them again. */
   repeatedZxid: number
-  /** DIFF, TRUNC or SNAP, while the lists are saved that came with it. */
+  /** The DIFF, TRUNC or SNAP packet, held while the configurations in it are saved. */
   syncPacket: { readonly type: number; readonly zxid: number } | undefined
-  /** What has to be durable before NEWLEADER is acknowledged. */
+  /** The log must be synced up to this zxid before NEWLEADER is acknowledged. */
   newLeaderZxid: number
-  /** The leader's ensemble has not what this server's had: see `hasForeignHistory`. */
+  /** True if the leader's ensemble does not share our history (see `hasForeignHistory`). */
   isOfOtherEnsemble: boolean
-  /** Proposed under this leader and not acknowledged yet, committed or not, in order. */
+  /** This leader's proposals that still need an ACK, in order. Some may be committed already. */
   unacked: number[]
   heardAt: number
 }
@@ -119,16 +119,17 @@ export function initialFollowerState(
   }
 }
 
-/** What an operator is told of a leader that would have such writes deleted. */
+/** The message for a leader that would delete the writes of a former standalone server. */
 export const OWN_WRITES_STAY =
   'the ensemble began without the data of this server, which stood alone before, and would ' +
   'delete it. To keep it: stop the other servers, empty their data directories but for myid, and ' +
   'start all. To give it up: do so with this one alone'
 
 /**
- * Whether TRUNC or SNAP drops txns of epoch 0. Only a standalone server makes them, and each was
- * acknowledged. A snapshot may hold them, for a server that took over an epoch before; and what a
- * blank server has is a part of what its last leader had.
+ * True if TRUNC or SNAP would drop txns of epoch 0. Only a standalone server writes such txns, and
+ * it has acknowledged each of them. If this server has completed an epoch before, a later snapshot
+ * may contain them. A blank server loses nothing, since it has only a part of its last leader's
+ * history.
  */
 export function losesOwnWrites(
   { lastLoggedZxid, currentEpoch }: FollowerState,
@@ -141,9 +142,10 @@ export function losesOwnWrites(
 }
 
 /**
- * Whether the leader's ensemble began beside the one that this data is of, as new servers can that hear
- * of no old one. An epoch has txns only once its leader served. So every later leader took it over;
- * and one epoch has one leader, with one list of servers until a `reconfig`.
+ * True if the leader's ensemble was formed apart from ours, as happens when new servers reach no
+ * old one. Two facts reveal this. An epoch has txns only after its leader has served, so every
+ * later leader has completed that epoch. And an epoch has one leader, whose configuration changes
+ * only by a `reconfig`.
  */
 export function hasForeignHistory(
   { lastLoggedZxid, newEpoch, leaderHistoryEpoch }: FollowerState,
@@ -155,7 +157,7 @@ export function hasForeignHistory(
   if (epoch !== newEpoch) return epoch > leaderHistoryEpoch
   const [before, now] = [historyLists.at(-1), lists.at(-1)]
   if (before === undefined || now === undefined) return false
-  // Proposed in this epoch, and perhaps not committed yet or not heard of here.
+  // A `reconfig` of this epoch may be uncommitted, or may not have reached this server yet.
   const isChange = [before, now].some(({ version }) => epochOf(version) === newEpoch)
   return !isChange && !sameQuorums(before, now)
 }

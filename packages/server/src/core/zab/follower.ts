@@ -1,14 +1,15 @@
 /**
- * A follower or an observer of Zab (phases 1 to 3 of the paper; ZooKeeper 3.9 `Learner`,
- * `Follower`, `Observer`).
+ * A Zab follower or observer (phases 1 to 3 of the paper; ZooKeeper 3.9 `Learner`, `Follower`,
+ * `Observer`).
  *
- * A learner tells the epoch it has accepted, makes the leader's larger one durable before it says so
- * (ACKEPOCH, with the end of its history), keeps the lists of servers that the leader counts
- * (served-lists.ts), and takes over the leader's history: DIFF, TRUNC or SNAP. At NEWLEADER it makes
- * everything durable that came before, then the current epoch, and only then it says ACK
- * (ZOOKEEPER-3911, 4643, 4646, 4785: each of them an ACK that came too early). From then on it
- * acknowledges a proposal once it is in its log, and applies it once committed. Nothing of the history
- * is served before UPTODATE; an uncommitted proposal never is.
+ * The learner reports its accepted epoch. It saves the leader's larger epoch, and then sends
+ * ACKEPOCH with its last zxid. It stores the configurations that the leader counts
+ * (`served-lists.ts`), and receives the leader's history by DIFF, TRUNC or SNAP.
+ *
+ * At NEWLEADER it first syncs everything that it has received, then saves the current epoch, and
+ * only then sends ACK. ZOOKEEPER-3911, 4643, 4646 and 4785 were each caused by an ACK that came too
+ * early. From then on it acknowledges a proposal once it is logged, and applies it once it is
+ * committed. Clients are not served before UPTODATE, and never see an uncommitted proposal.
  */
 import {
   AckEpoch,
@@ -42,7 +43,7 @@ import { counterOf, epochOf, formatZxid, zxidOf } from '../tree/zxid.ts'
 
 export type { FollowerOptions, FollowerState } from './follower-state.ts'
 
-/** The last one of epoch 0: a leader that is told it can send nothing but its tree. */
+/** The last zxid of epoch 0. No leader has it in its log, so the leader must send a snapshot. */
 const NOBODYS_ZXID = zxidOf(1, 0) - 1
 
 export class Follower implements Core<FollowerInput, FollowerEffect> {
@@ -59,7 +60,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     return new Follower(options, initialFollowerState(history, now))
   }
 
-  /** The leader may be silent for so long. */
+  /** The time at which the leader has been silent for too long. */
   get wakeAt(): number {
     const { phase, heardAt } = this.state
     return phase === 'ended' ? Number.POSITIVE_INFINITY : heardAt + this.#limitMs
@@ -129,7 +130,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
       serverId: BigInt(sid),
       protocolVersion: ZAB_PROTOCOL_VERSION,
       configVersion: 0,
-      // A leader of ours may count this server, blank as it is.
+      // A Baton leader may then count this server even though it has no data.
       isFounded: isFounded || undefined,
     })
     const type = observer ? PacketType.observerInfo : PacketType.followerInfo
@@ -192,7 +193,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     this.#enter('agreed')
     const { baseZxid, wholeTreeOfEpoch } = this.#options
     const data = encode(AckEpoch, { currentEpoch, baseZxid })
-    // Only where the promise does not count: who elects, or agrees to an epoch, says what it has.
+    // Report a false zxid only if this ACKEPOCH does not count towards the leader's quorum.
     const { state } = this
     state.hasAskedForTree = currentEpoch === PROMISED_BEFORE && wholeTreeOfEpoch === this.epoch
     const zxid = state.hasAskedForTree ? NOBODYS_ZXID : state.lastLoggedZxid
@@ -227,7 +228,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (type !== PacketType.diff && losesOwnWrites(state, this.#options, { zxid, isTrunc })) {
       return this.#end(OWN_WRITES_STAY)
     }
-    // A leader that tells no lists counted its own alone: until it has written, the others still count.
+    // A Java leader sends no configurations and counts only its own. The earlier configurations
+    // still count here until the new epoch has a txn.
     const lists =
       data === null
         ? leaderList && jointLists(leaderList, historyLists)
@@ -304,7 +306,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (state.phase !== 'ready') return this.#end('UPTODATE out of order')
     this.#enter('serving')
     this.#send(PacketType.ack, zxidOf(state.newEpoch, 0), null)
-    // DIFF may name what the leader has committed beyond what it had to send.
+    // The zxid in DIFF may be higher than the last txn that the leader sent.
     const committedZxid = Math.min(state.committedZxid, state.lastLoggedZxid)
     this.#effects.emit({ kind: 'serve', committedZxid })
   }
@@ -314,7 +316,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #onProposal({ zxid, data }: QuorumPacket): void {
     const { state } = this
     if (this.#isRepeated(zxid)) {
-      // Java's leader counts the ACKs of the second one alone.
+      // A Java leader counts only the ACKs of the repeated proposal.
       if (zxid > state.newLeaderZxid) state.unacked.push(zxid)
       return this.#ackProposals()
     }
@@ -323,7 +325,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (state.phase !== 'synchronizing') state.unacked.push(zxid)
   }
 
-  /** Only an observer gets these: committed already. */
+  /** Handles INFORM, which brings an observer a txn that is already committed. */
   #onInform(zxid: number, data: Uint8Array | null): void {
     if (this.#isRepeated(zxid) || !this.#append(zxid, data)) return
     this.state.committedZxid = zxid
@@ -331,8 +333,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   }
 
   /**
-   * COMMIT or INFORM of a `reconfig`. The old leader commits nothing more where another one is to
-   * lead, and waits until its followers are gone.
+   * Handles the COMMIT or INFORM of a `reconfig`. If it names another leader, the old leader
+   * commits nothing more and waits for its followers to disconnect.
    */
   #onReconfigured({ type, zxid, data }: QuorumPacket): void {
     const said = decodeIfValid(ConfigActivation, data)
@@ -345,8 +347,9 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   }
 
   /**
-   * A leader of Java's proposes and commits again what the snapshot holds that it sent meanwhile. And
-   * the txn of a malformed write has the zxid of the one before, which then stands.
+   * True if a Java leader sent this zxid before. It proposes and commits again the txns that a
+   * snapshot in transit already contains. It also gives the error txn of a malformed write the zxid
+   * of the previous txn; the first txn with that zxid is kept.
    */
   #isRepeated(zxid: number): boolean {
     const { state } = this
@@ -386,8 +389,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   }
 
   /**
-   * Each by itself and each of them, as Java's leader counts them: also those that others made a
-   * quorum for before they were in our log.
+   * Sends a separate ACK for every synced proposal, because a Java leader counts them one by one.
+   * This includes proposals that were committed before they reached our log.
    */
   #ackProposals(): void {
     const { state } = this
@@ -404,7 +407,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #onService(packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.ping:
-        // Java's leader takes nothing but the ACK of NEWLEADER before that one.
+        // A Java leader accepts no other packet before the ACK of NEWLEADER.
         if (this.state.phase !== 'serving') return
         this.#effects.emit({ kind: 'pong', zxid: packet.zxid })
         return

@@ -1,29 +1,31 @@
 /**
- * What keeps the data of one ensemble from another that was founded later.
+ * Keeps the data of an ensemble from being replaced by a newer, empty ensemble on the same servers.
  *
- * Where a majority of the servers has lost its disks, and those hear of nobody with data, they found an
- * ensemble that is empty. To the last server that has the old data they look like a majority that never
- * committed what it has in surplus: epochs and zxids begin anew, and soon are larger than the old ones.
+ * If a majority of the servers lose their disks and reach no server with data, they found a new,
+ * empty ensemble. Its epochs and zxids start again, and soon exceed the old ones. The last server
+ * with the old data would then conclude that its extra txns were never committed.
  *
- * So whoever leads with an empty history says when that was, and everybody keeps it with the data
- * (`FoundingFile`), written before the first txn. One who has data and is told of another founding
- * stays out. Data without that file is of a Java server or of an earlier release. It is of the leader's
- * ensemble unless something in it is older: no server of that has anything from before it was founded.
+ * So a leader with an empty history announces the founding time, and every server stores that time
+ * before the first txn (`FoundingFile`). A server that has data does not join a leader with another
+ * founding time. Data without the file comes from a Java server or an earlier release. Such data is
+ * taken to belong to the leader's ensemble, unless it has a znode that is older than the ensemble.
  *
- * A Java leader does not say when its ensemble was founded, and no leader does whose own data is
- * without the file. Under these the learner goes on. Where it is to cut off what had been applied here, its own
- * log up to there may be another one than the leader's, too, so it asks for the whole tree. And where a
- * snapshot has not one znode in common with the own tree, the files that it replaces are kept aside.
+ * A Java leader announces no founding time, and neither does a leader whose data lacks the file. A
+ * learner joins such a leader, with two precautions. If it is told to truncate txns that it has
+ * applied, its earlier txns may differ from the leader's too, so it asks for a snapshot. If a
+ * snapshot has no znode in common with its tree, it keeps a copy of the files that the snapshot
+ * replaces.
  *
- * What is left: a DIFF of a leader that says nothing, where the new ensemble has come as far as the old
- * one by its zxids. Nothing is replaced then, and the two histories go on as one. Scenario: `last-copy`.
+ * One case is not detected: a leader without a founding time sends a DIFF, because the zxids of the
+ * new ensemble have caught up with the old ones. The two histories are then mixed. Scenario:
+ * `last-copy`.
  */
 import type { DataTree } from '../tree/data-tree.ts'
 import type { Znode } from '../tree/znode.ts'
 import { epochOf } from '../tree/zxid.ts'
 import type { FollowerOptions, FollowerState } from './follower-state.ts'
 
-/** Txns of epoch 0 are a standalone server's: see `losesOwnWrites`. */
+/** True if our data was founded apart from the leader's. For epoch 0, see `losesOwnWrites`. */
 export function hasForeignFounding(
   { lastLoggedZxid, leaderFoundedAtMs }: FollowerState,
   { founding }: FollowerOptions,
@@ -33,7 +35,7 @@ export function hasForeignFounding(
   return founding.atMs !== leaderFoundedAtMs
 }
 
-/** What is to be kept of the leader's word; without data of its own a server has no other founding. */
+/** Returns the founding time to store: the leader's, or else our own if we have data. */
 export function foundingToKeep(
   { lastLoggedZxid, leaderFoundedAtMs }: FollowerState,
   { founding }: FollowerOptions,
@@ -41,7 +43,7 @@ export function foundingToKeep(
   return leaderFoundedAtMs ?? (lastLoggedZxid === 0 ? undefined : founding?.atMs)
 }
 
-/** Every server writes those for itself. */
+/** The root and `/zookeeper`, which every server creates by itself. */
 const OWN_PATHS = /^\/?$|^\/zookeeper(\/|$)/
 
 function* znodesOf(tree: DataTree): Generator<Znode> {
@@ -57,7 +59,7 @@ export function hasOlderThan(tree: DataTree, atMs: number): boolean {
   return false
 }
 
-/** Whether the same txn made a znode of both: then they are of one history. */
+/** True if the same txn created a znode in both trees, which proves that they share a history. */
 export function haveOneZnode(tree: DataTree, other: DataTree): boolean {
   for (const { path, czxid, ctime } of znodesOf(tree)) {
     const same = other.get(path)

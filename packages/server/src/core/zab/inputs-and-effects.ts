@@ -1,34 +1,35 @@
 /**
- * What goes into the two Zab cores and what comes out. Effects are carried out in order; none rests
- * on the durability of another: where a promise needs the disk, the core waits for the completion.
+ * The inputs and effects of the leader core and the follower core. The driver carries out effects
+ * in order, but no effect assumes that an earlier one is durable. When durability matters, the core
+ * waits for a `DiskCompletion`.
  *
- * A `learner` is a number that the driver gave to one connection, never used twice in a role.
+ * A `learner` is a number that the driver assigns to one connection. It is never reused in a role.
  */
 import type { QuorumPacket } from '@baton/jute'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
 
 type Epoch = 'accepted' | 'current'
 
-/** An epoch that is to be durable before anything that rests on it. */
+/** Asks the driver to save an epoch durably, and to answer with `epochSaved`. */
 export interface SaveEpoch {
   readonly kind: 'saveEpoch'
   readonly which: Epoch
   readonly epoch: number
 }
 
-/** Completions of disk work that either core asked for. */
+/** Tells a core that disk work has finished. */
 export type DiskCompletion =
   | { readonly kind: 'epochSaved'; readonly which: Epoch; readonly epoch: number }
   | { readonly kind: 'listsSaved' }
   /** Everything appended up to `zxid` is durable. */
   | { readonly kind: 'logSynced'; readonly zxid: number }
 
-/** The lists of servers are durable before anything that rests on them: see `served-lists.ts`. */
+/** Asks the driver to save the quorum configurations durably (see `served-lists.ts`). */
 export interface SaveLists {
   readonly kind: 'saveLists'
   readonly epoch: number
   readonly lists: readonly QuorumVerifier[]
-  /** See `founding.ts`; undefined: not known. */
+  /** The founding time of the ensemble, if known (see `founding.ts`). */
   readonly foundedAtMs: number | undefined
 }
 
@@ -37,11 +38,11 @@ export type LeaderInput =
   | { readonly kind: 'connected'; readonly learner: number }
   | { readonly kind: 'packet'; readonly learner: number; readonly packet: QuorumPacket }
   | { readonly kind: 'closed'; readonly learner: number }
-  /** The learner took a piece of the history that it is sent: it is alive, though it says nothing. */
+  /** The learner accepted a chunk of the history, so it is alive although it sends nothing. */
   | { readonly kind: 'progress'; readonly learner: number }
   /**
-   * A txn was prepared and appended to the own log. `data` is what PROPOSAL carries. `list`: the list
-   * of servers that the txn makes, a `reconfig`.
+   * A txn was prepared and appended to the leader's log. `data` is the payload of PROPOSAL. For a
+   * `reconfig`, `list` is the new configuration.
    */
   | {
       readonly kind: 'propose'
@@ -56,24 +57,24 @@ export type LeaderEffect =
   | SaveEpoch
   | { readonly kind: 'send'; readonly to: readonly number[]; readonly packet: OutgoingPacket }
   /**
-   * Bring the learner's history, which ends at `peerZxid`, to `upToZxid`: DIFF, TRUNC or SNAP by
-   * `learner-sync.ts`. What is sent to it later goes behind that.
+   * Bring the learner's history from `peerZxid` to `upToZxid` with DIFF, TRUNC or SNAP
+   * (`learner-sync.ts`). Later packets to this learner wait until that is sent.
    */
   | {
       readonly kind: 'synchronize'
       readonly learner: number
       readonly peerZxid: number
-      /** No TRUNC may go below it. */
+      /** The learner cannot truncate below this zxid. */
       readonly peerBaseZxid: number
       readonly upToZxid: number
-      /** Data of the first packet, which Java's learners pass over: see `served-lists.ts`. */
+      /** The configurations to send in the first packet. Java learners ignore them. */
       readonly lists: readonly QuorumVerifier[]
     }
-  /** The history has a quorum: apply its tail, then serve. The first txn is `epoch`, counter 1. */
+  /** A quorum has the history. Apply the remaining txns, then serve clients in `epoch`. */
   | { readonly kind: 'serve'; readonly epoch: number }
-  /** Committed, and every learner in sync was told so before. */
+  /** Apply this committed txn. Its COMMIT has already been sent to every synchronized learner. */
   | { readonly kind: 'deliver'; readonly zxid: number }
-  /** REQUEST, REVALIDATE or the sessions of a PING, of a learner in sync. */
+  /** Handle a REQUEST, REVALIDATE or PING from a synchronized learner. */
   | { readonly kind: 'fromLearner'; readonly learner: number; readonly packet: QuorumPacket }
   | { readonly kind: 'close'; readonly learner: number; readonly reason: string }
   | { readonly kind: 'end'; readonly reason: string }
@@ -90,39 +91,39 @@ export type FollowerInput =
   | { readonly kind: 'packet'; readonly packet: QuorumPacket }
   | { readonly kind: 'closed'; readonly reason: string }
   /**
-   * A piece of the snapshot came, or this server's own disk is at work on what came: the leader
-   * cannot be blamed for its silence.
+   * A chunk of the snapshot arrived, or this server is busy with its own disk. In both cases the
+   * leader does not count as silent.
    */
   | { readonly kind: 'progress' }
-  /** The log ends at `zxid` now, durably. */
+  /** The log was durably truncated to `zxid`. */
   | { readonly kind: 'logTruncated'; readonly zxid: number }
-  /** The leader's snapshot is on disk and in place of tree and log. */
+  /** The leader's snapshot is on disk and has replaced the tree and the log. */
   | { readonly kind: 'snapshotInstalled'; readonly zxid: number }
   | { readonly kind: 'tick' }
 
 export type FollowerEffect =
-  /** No packet may be handed in before `listsSaved`. */
+  /** The driver must pass in no packet until `listsSaved`. */
   | SaveLists
   | SaveEpoch
   | { readonly kind: 'send'; readonly packet: OutgoingPacket }
   | { readonly kind: 'append'; readonly zxid: number; readonly data: Uint8Array }
-  /** No packet may be handed in before `logTruncated`. */
+  /** The driver must pass in no packet until `logTruncated`. */
   | { readonly kind: 'truncate'; readonly zxid: number }
-  /** The stream goes on with a snapshot; no packet before `snapshotInstalled`. */
+  /** A snapshot follows on the connection. Pass in no packet until `snapshotInstalled`. */
   | { readonly kind: 'receiveSnapshot'; readonly zxid: number }
-  /** In sync: apply everything up to `committedZxid`, then serve. */
+  /** The learner is in sync. Apply all txns up to `committedZxid`, then serve clients. */
   | { readonly kind: 'serve'; readonly committedZxid: number }
   | { readonly kind: 'deliver'; readonly zxid: number }
-  /** Answer with the sessions touched since the last one. */
+  /** Answer the PING with the sessions that were active since the previous PING. */
   | { readonly kind: 'pong'; readonly zxid: number }
   | { readonly kind: 'syncDone' }
   | { readonly kind: 'revalidated'; readonly data: Buffer }
   | { readonly kind: 'end'; readonly reason: string }
 
-/** What the disk of a server holds when a role begins. */
+/** The state of a server's disk when a role begins. */
 export interface History {
   readonly acceptedEpoch: number
   readonly currentEpoch: number
-  /** The last zxid in the log, durable. */
+  /** The last zxid in the log. It is already synced. */
   readonly lastLoggedZxid: number
 }

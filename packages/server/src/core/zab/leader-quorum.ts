@@ -1,12 +1,14 @@
 /**
- * Which learners are enough for a leader: a quorum of each list that counts (served-lists.ts). A
- * learner that has no epoch of its own while the leader has history may have lost its disk: what it
- * promises and says of its history does not count for a quorum, unless all voters are here and no
- * quorum ever added to the leader's history (see blank-vote.ts).
+ * Decides whether a leader has enough learners: a quorum of each configuration that counts
+ * (`served-lists.ts`).
  *
- * A server that is in none of the lists may follow all the same, and counts for nothing. One that
- * became an observer counts where an older list has it as a voter. In the leader's own list it does
- * not: there it would acknowledge no proposal.
+ * A learner without an epoch may have lost its disk, if the leader has a history. Its accepted
+ * epoch and its last zxid then do not count towards a quorum. The exception is when all voters are
+ * connected and only a standalone server ever wrote the leader's history (see `blank-vote.ts`).
+ *
+ * A server that is in no configuration may follow, but never counts. A server that became an
+ * observer counts in an older configuration in which it is a voter. It does not count in the
+ * leader's own configuration, because it would acknowledge no proposals.
  *
  * With `reconfigEnabled` there is one exception. Until the leader serves, it counts an observer that
  * its own configuration lists as a voter, since that server may have missed its promotion. This is
@@ -23,7 +25,7 @@ import { jointLists } from '../membership/served-lists.ts'
 
 type Condition = (learner: LearnerState) => boolean
 
-/** Whether a learner that says it is at `epoch` counts for a quorum. */
+/** True if a learner that reports `epoch` counts towards a quorum in discovery. */
 export function mayCount(
   { historyEpoch, committedZxid }: LeaderState,
   { isFounded }: LearnerState,
@@ -32,7 +34,10 @@ export function mayCount(
   return isFounded || epoch > 0 || !(historyEpoch > 0 || committedZxid > 0)
 }
 
-/** Of which the leader needs a quorum each: its own list is the last, and the only one once it serves. */
+/**
+ * Returns the configurations in which the leader needs a quorum. Its own is the last, and the only
+ * one once it serves.
+ */
 export function countedLists(
   options: LeaderOptions,
   state: LeaderState,
@@ -41,18 +46,21 @@ export function countedLists(
   return state.phase === 'broadcast' ? [own] : jointLists(own, options.historyLists)
 }
 
-/** Whether what a server has logged may have been counted: else a newer history does not matter. */
+/** True if this server's ACKs may have counted. Otherwise a newer history on it is irrelevant. */
 export function mayHaveCommitted({ verifier, historyLists }: LeaderOptions, sid: number): boolean {
   const lists = historyLists.length === 0 ? [verifier] : historyLists
   return lists.some(list => list.weightOf(sid) > 0)
 }
 
-/** Whether those that fulfil `when` are a quorum, with the leader. */
+/** True if the leader and the learners that satisfy `when` are a quorum. */
 export function isQuorum(options: LeaderOptions, state: LeaderState, when: Condition): boolean {
   return isEnoughForEach(options, state, when, (list, sids) => list.containsQuorum(sids))
 }
 
-/** Only of those that count, or of all voters of each list. `orPromised`: as the next leader would see it. */
+/**
+ * Like `isQuorum`, but without learners that may have lost their disks, unless all voters are
+ * present. `orPromised` includes learners that already accepted this epoch from another leader.
+ */
 export function isCountedQuorum(
   options: LeaderOptions,
   state: LeaderState,
@@ -82,7 +90,7 @@ function isEnoughForEach(
   const countsObservers = options.reconfigEnabled === true && state.phase !== 'broadcast'
   const followers = sidsOf(learners.filter(({ observer }) => countsObservers || !observer))
   const all = sidsOf(learners)
-  // Without a quorum of the list that is proposed nothing is committed any more.
+  // A proposed configuration needs a quorum too, or nothing more can be committed.
   return [...lists, ...(next === undefined ? [] : [next])].every(list =>
     isEnough(list, list === own || list === next ? followers : all),
   )

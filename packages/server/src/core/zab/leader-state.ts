@@ -1,30 +1,30 @@
-/** What a leader knows, as plain data: a model checker copies and compares it. */
+/** The leader's state. It is plain data, so that the model checker can copy and compare it. */
 import type { History } from './inputs-and-effects.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
 
 export interface LeaderOptions {
   readonly sid: number
-  /** This server's list when it began to lead. */
+  /** This server's quorum configuration when it began to lead. */
   readonly verifier: QuorumVerifier
-  /** The lists of servers that its history was led under, where they are known: see `served-lists.ts`. */
+  /** The configurations that its history was written under, if known (see `served-lists.ts`). */
   readonly historyLists: readonly QuorumVerifier[]
-  /** When its ensemble was founded, where that is known: see `founding.ts`. */
+  /** The founding time of its ensemble, if known (see `founding.ts`). */
   readonly foundedAtMs?: number | undefined
   /** True if observers that the leader lists as voters reconnect as followers. */
   readonly reconfigEnabled?: boolean
   readonly tickMs: number
-  /** A phase before broadcast, or a learner's part in it, takes no longer. */
+  /** The time limit for each phase before broadcast, and for each step of a learner in it. */
   readonly initLimitMs: number
-  /** A learner in sync is silent, or does not log, no longer. */
+  /** How long a synchronized learner may stay silent, or take to log a proposal. */
   readonly syncLimitMs: number
 }
 
 /**
- * The way of a leader: which phases may follow each, and which learners get an answer meanwhile. The
- * others wait for it. Any phase may end.
+ * The phases of a leader. `next` lists the allowed transitions; any phase may also end. `answers`
+ * lists the learner phases that get a reply in this phase. Other learners wait.
  */
 export const LEADER_PHASES = {
-  /** A quorum tells the epochs that it has accepted. */
+  /** The leader collects the accepted epochs of a quorum. */
   discovery: { answers: [], next: ['savingAccepted'] },
   savingAccepted: { answers: [], next: ['waitingForEpochAcks'] },
   waitingForEpochAcks: { answers: ['waitingForEpoch'], next: ['savingLists'] },
@@ -38,22 +38,22 @@ export const LEADER_PHASES = {
 export type LeaderPhase = keyof typeof LEADER_PHASES
 
 /**
- * The way of a learner as its leader sees it: which phase follows each, and which history the learner
- * has. Proposals and commits are sent from `incoming` on, and acknowledged from `ours` on.
+ * The phases of a learner, as its leader sees them. `history` says whose history the learner has.
+ * It is sent proposals and commits from `incoming` on, and acknowledges them from `ours` on.
  */
 export const LEARNER_PHASES = {
   unidentified: { history: 'own', next: ['waitingForEpoch'] },
-  /** FOLLOWERINFO or OBSERVERINFO came. */
+  /** FOLLOWERINFO or OBSERVERINFO was received. */
   waitingForEpoch: { history: 'own', next: ['acceptingEpoch'] },
-  /** LEADERINFO is sent. */
+  /** LEADERINFO was sent. */
   acceptingEpoch: { history: 'own', next: ['agreed'] },
-  /** ACKEPOCH came. */
+  /** ACKEPOCH was received. */
   agreed: { history: 'own', next: ['synchronizing'] },
-  /** The history is sent, and NEWLEADER behind it. */
+  /** The history is being sent, followed by NEWLEADER. */
   synchronizing: { history: 'incoming', next: ['ready'] },
-  /** The ACK of NEWLEADER came. */
+  /** The ACK of NEWLEADER was received. */
   ready: { history: 'ours', next: ['upToDate'] },
-  /** UPTODATE is sent. */
+  /** UPTODATE was sent. */
   upToDate: { history: 'ours', next: [] },
 } as const
 
@@ -67,14 +67,14 @@ export interface LearnerState {
   sid: number
   observer: boolean
   phase: LearnerPhase
-  /** False: it may have lost its disk (leader-quorum.ts), or promised this epoch to somebody before. */
+  /** False if the learner may have lost its disk (`leader-quorum.ts`), or if `promised` is true. */
   counts: boolean
-  /** The learner promised this very epoch before, perhaps to another leader. */
+  /** True if the learner had already accepted this epoch, perhaps from another leader. */
   promised: boolean
-  /** The learner says that its ensemble was founded with an empty history. */
+  /** True if the learner's history is empty because the ensemble is new, not because of a loss. */
   isFounded: boolean
   lastZxid: number
-  /** See `AckEpoch`. */
+  /** The lowest zxid that the learner can truncate to (see `AckEpoch`). */
   baseZxid: number
   ackedZxid: number
   syncBeganAt: number
@@ -91,23 +91,23 @@ export interface LeaderState {
   phase: LeaderPhase
   acceptedEpoch: number
   newEpoch: number
-  /** Of the history we lead with, then of what we proposed. */
+  /** The end of the initial history, and later the zxid of the last proposal. */
   lastLoggedZxid: number
   syncedZxid: number
   committedZxid: number
-  /** What the disk had for `currentEpoch` when this leadership began. */
+  /** The value of `currentEpoch` on disk when this server began to lead. */
   historyEpoch: number
   phaseSince: number
   nextPingAt: number
   nextQuorumCheckAt: number
   learners: Map<number, LearnerState>
-  /** Participants that are sent proposals and commits; observers that are sent informs. */
+  /** The learners that receive PROPOSAL and COMMIT. Those in `observers` receive INFORM. */
   followers: readonly number[]
   observers: readonly number[]
   proposals: Proposal[]
-  /** The list of servers that `reconfig` made under this leader; null: none. */
+  /** The last configuration that a `reconfig` committed under this leader, or null. */
   list: QuorumVerifier | null
-  /** A `reconfig` that is proposed and not committed. */
+  /** A `reconfig` that is proposed and not yet committed. */
   change: ListChange | null
 }
 
@@ -116,7 +116,7 @@ export interface ListChange {
   readonly list: QuorumVerifier
 }
 
-/** By whose quorum a proposal is committed, but for one behind a `change`. */
+/** Returns the configuration that commits proposals. A pending `change` needs its quorum too. */
 export function currentList(
   { verifier }: LeaderOptions,
   { list }: Pick<LeaderState, 'list'>,
@@ -128,7 +128,7 @@ const EMPTY: readonly number[] = []
 const NO_SID = -1
 const DEADLINE_CHECK_MS_MIN = 10
 
-/** Twice a tick as in ZooKeeper, and at least thrice in the silence that is allowed. */
+/** The leader pings twice per tick, as in ZooKeeper, and at least three times per syncLimit. */
 export function pingIntervalMs({ tickMs, syncLimitMs }: LeaderOptions): number {
   return Math.min(tickMs / 2, syncLimitMs / 3)
 }
@@ -138,7 +138,7 @@ export function deadlineCheckIntervalMs({ tickMs, syncLimitMs }: LeaderOptions):
   return Math.max(DEADLINE_CHECK_MS_MIN, Math.floor(Math.min(tickMs / 20, syncLimitMs / 10)))
 }
 
-/** How often the leader asks itself whether a quorum is still in sync. */
+/** How often the leader checks that a quorum is still in sync. */
 export function quorumCheckIntervalMs({ tickMs, syncLimitMs }: LeaderOptions): number {
   return Math.min(tickMs, syncLimitMs)
 }
@@ -168,7 +168,7 @@ export function initialLeaderState(
   }
 }
 
-/** Who is sent what is proposed from now on. */
+/** Returns the followers and observers that receive new proposals. */
 export function receiversOf(
   learners: LeaderState['learners'],
 ): Pick<LeaderState, 'followers' | 'observers'> {

@@ -1,20 +1,22 @@
 /**
- * The leader of Zab (Junqueira, Reed, Serafini: "Zab: High-performance broadcast for primary-backup
+ * The Zab leader (Junqueira, Reed, Serafini: "Zab: High-performance broadcast for primary-backup
  * systems", phases 1 to 3; ZooKeeper 3.9 `Leader`, `LearnerHandler`).
  *
- * Discovery: a quorum says which epochs it has accepted; the new one is larger than all of them and
- * is made durable before anybody hears of it. A quorum acknowledges it, telling the end of its
- * history; none may be newer than ours. Synchronization: each learner's history is made equal to
- * ours, NEWLEADER behind it; a quorum's ACK makes all of it committed. Broadcast: proposals in zxid
- * order; one is committed when a quorum has it in its log and every smaller one is committed.
+ * - Discovery: a quorum reports its accepted epochs. The leader picks a larger epoch, and saves it
+ *   before sending it. A quorum acknowledges that epoch and reports the end of its history, which
+ *   must not be newer than the leader's.
+ * - Synchronization: each learner receives the leader's history, followed by NEWLEADER. When a
+ *   quorum has acknowledged NEWLEADER, the whole history is committed.
+ * - Broadcast: proposals are sent in zxid order. A proposal is committed when a quorum has logged
+ *   it and all earlier proposals are committed.
  *
- * Until it serves, a quorum is one of each list that this history was led under, and of our own
- * (served-lists.ts).
+ * Until the leader serves, it needs a quorum of its own configuration and of every configuration
+ * that its history was written under (`served-lists.ts`).
  *
- * A learner counts for a quorum only as far as its ACKs go, and this server itself only as far as
- * its own log is synced. What one says that may have lost its disk does not count in discovery
- * (leader-quorum.ts); its ACK of NEWLEADER does, since it was synchronized then. A learner of ours
- * that was founded with an empty history says so.
+ * A learner counts towards a quorum only up to its last ACK, and the leader only as far as its own
+ * log is synced. A learner that may have lost its disk does not count in discovery
+ * (`leader-quorum.ts`). Its ACK of NEWLEADER does count, because it has the history by then. A
+ * Baton learner reports if its history is empty because the ensemble is new.
  */
 import {
   AckEpoch,
@@ -68,7 +70,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   readonly #proposals: OutstandingProposals
   readonly #effects = new Effects<LeaderEffect>()
   #now = 0
-  /** Each learner has deadlines of its own, so all are checked in short intervals. */
+  /** Each learner has its own deadlines, so all of them are checked at short intervals. */
   #deadlinesCheckedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: LeaderOptions, state: LeaderState) {
@@ -122,7 +124,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       default:
         unreachable(input)
     }
-    // A single voter is its own quorum and hears from nobody.
+    // Try after every input, because a single voter is its own quorum and receives no packets.
     this.#advance()
     return effects
   }
@@ -131,11 +133,11 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     return this.state.newEpoch
   }
 
-  // What learners say
+  // Packets from learners
 
   #onPacket(id: number, packet: QuorumPacket): void {
     const learner = this.state.learners.get(id)
-    // The learner was closed for what came before, in the same read.
+    // An earlier packet of the same read made the leader close this learner.
     if (learner === undefined) return
     learner.heardAt = this.#now
     if (learner.phase === 'unidentified') return this.#onLearnerInfo(id, learner, packet)
@@ -163,7 +165,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const learner = learners.get(id)
     if (learner === undefined) return
     learner.heardAt = this.#now
-    // A snapshot may take longer than initLimit, but no piece of it.
+    // A snapshot may take longer than initLimit, as long as each chunk arrives within it.
     if (phase === 'synchronization' && !learner.observer) this.state.phaseSince = this.#now
   }
 
@@ -177,7 +179,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const sid = Number(info.serverId)
     const refusal = refusalOf({ sid, zxid }, this.#options, this.state, this.#now)
     if (refusal !== undefined) {
-      // A learner that is told our epoch knows whether to look for another leader.
+      // Our epoch tells the learner whether it should look for another leader.
       if (this.#isEstablished() && epochOf(zxid) > this.state.newEpoch) this.#tellEpoch(id)
       return this.#close(id, refusal)
     }
@@ -187,14 +189,14 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     learner.sid = sid
     learner.observer = type === PacketType.observerInfo
     enterPhase(LEARNER_PHASES, learner, 'waitingForEpoch')
-    // The epoch it has accepted, until ACKEPOCH tells the end of its history.
+    // This holds the learner's accepted epoch until ACKEPOCH reports its last zxid.
     learner.lastZxid = zxid
     learner.isFounded = info.isFounded === true
     learner.counts = mayCount(this.state, learner, epochOf(zxid))
     this.#answer(id, learner)
   }
 
-  /** What a learner waits for, if the leader has come so far. */
+  /** Sends the learner its next message, if the leader's phase allows that yet. */
   #answer(id: number, learner: LearnerState): void {
     const answers: readonly LearnerPhase[] = LEADER_PHASES[this.state.phase].answers
     if (!answers.includes(learner.phase)) return
@@ -225,10 +227,10 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const epoch = said.currentEpoch
     const { historyEpoch, committedZxid } = this.state
     const newer = epoch > historyEpoch || (epoch === historyEpoch && zxid > committedZxid)
-    // Once a quorum has agreed, a newer history elsewhere is known not to be committed.
+    // Once a quorum has accepted the epoch, a newer history elsewhere cannot have been committed.
     if (newer && !this.#isEstablished()) {
       const fault = `server ${learner.sid} has a newer history: epoch ${epoch}, ${formatZxid(zxid)}`
-      // What a server without a vote acknowledged is cut back once there is a leader.
+      // ACKs of a server without a vote never counted, so its extra txns are truncated later.
       if (mayHaveCommitted(this.#options, learner.sid)) return this.#end(fault)
     }
     enterPhase(LEARNER_PHASES, learner, 'agreed')
@@ -239,7 +241,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     this.#answer(id, learner)
   }
 
-  /** A quorum has agreed to its epoch, and that is on disk. */
+  /** True once a quorum has accepted the new epoch and the leader has saved it as current. */
   #isEstablished(): boolean {
     return this.state.phase === 'synchronization' || this.state.phase === 'broadcast'
   }
@@ -324,7 +326,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     }
   }
 
-  /** Before anybody hears of them. */
+  /** Saves the counted configurations. They must be durable before any learner receives them. */
   #saveLists(): void {
     const lists = countedLists(this.#options, this.state).map(withoutVersion)
     this.#enter('savingLists')
@@ -337,7 +339,10 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     this.#effects.emit({ kind: 'saveEpoch', which: 'current', epoch: this.state.newEpoch })
   }
 
-  /** Waiting does not help: the next election leads to an epoch that nobody has promised yet. */
+  /**
+   * True if there would be a quorum with the learners that already accepted this epoch from another
+   * leader. Waiting does not help then, but a new election leads to an unused epoch.
+   */
   #hasQuorumForNextEpoch(): boolean {
     return this.#hasQuorum(({ phase }) => phase === 'agreed', true)
   }
@@ -346,7 +351,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     return this.state.syncedZxid >= this.state.lastLoggedZxid
   }
 
-  /** A blank server counts here: it was synchronized, and the leader elected without it. */
+  /** A learner that started without data counts here, because it now has the leader's history. */
   #hasReadyQuorum(): boolean {
     return isQuorum(this.#options, this.state, hasOurHistory)
   }
@@ -369,7 +374,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     this.state.phaseSince = this.#now
   }
 
-  /** Whether the learners that fulfil `when` and count in discovery are a quorum. */
+  /** True if the learners that satisfy `when`, and that count in discovery, are a quorum. */
   #hasQuorum(when: (learner: LearnerState) => boolean, orPromised = false): boolean {
     return isCountedQuorum(this.#options, this.state, when, orPromised)
   }
@@ -407,7 +412,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     if (this.#now - learner.heardAt > limitMs) {
       return this.#close(id, silenceOf(learner, limitMs))
     }
-    // Where the own log is no further, as when all disks are full, nobody is worse than this server.
+    // Only proposals that the leader has synced count. If all disks are full, no learner is to
+    // blame.
     const { syncedZxid, proposals } = this.state
     const oldest = proposals.find(({ zxid }) => zxid > learner.ackedZxid && zxid <= syncedZxid)
     if (!inSync || learner.observer || oldest === undefined) return
@@ -442,11 +448,11 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
 
 interface LearnerIdentity {
   readonly sid: number
-  /** The zero of the epoch it has accepted. */
+  /** The learner's accepted epoch, as a zxid with counter 0. */
   readonly zxid: number
 }
 
-/** Why a learner is sent away for its first packet (`LearnerHandler`); undefined: it is not. */
+/** Returns the reason to refuse a learner's first packet, if any (Java's `LearnerHandler`). */
 function refusalOf(
   { sid, zxid }: LearnerIdentity,
   { sid: own, tickMs }: LeaderOptions,
@@ -458,14 +464,14 @@ function refusalOf(
   const epoch = epochOf(zxid)
   if (epoch >= EPOCH_MAX) return `no epoch comes after ${epoch}, which it accepted`
   for (const { sid: present, heardAt } of learners.values()) {
-    // A server that comes back has lost its first connection, or said nothing on it for long.
+    // A server that really reconnects has lost its first connection, or has been silent on it.
     if (present === sid && now - heardAt < tickMs) return `server ${sid} is here already`
   }
   const late = phase !== 'discovery' && epoch > newEpoch
   return late ? `it accepted epoch ${epoch}, this leader has ${newEpoch}` : undefined
 }
 
-/** What is wrong with a learner that was not heard of for so long. */
+/** Returns the reason for closing a learner that has been silent for `limitMs`. */
 function silenceOf({ phase, sid }: LearnerState, limitMs: number): string {
   if (phase === 'unidentified') return `it did not say who it is within ${limitMs} ms`
   return `server ${sid} said nothing for ${limitMs} ms`

@@ -1,81 +1,80 @@
 /**
- * How a learner is brought to the history of its leader (ZooKeeper 3.9
- * `LearnerHandler.syncFollower`). P is where the learner's history ends, U where the leader's
- * committed one does, [min, max] what of it the leader holds in memory:
+ * Plans how a learner gets its leader's history (ZooKeeper 3.9 `LearnerHandler.syncFollower`). P is
+ * the learner's last zxid, and U is the leader's last committed zxid. The leader has the txns from
+ * `min` on in memory.
  *
- *   told to send snapshots always        SNAP
- *   P = U                                DIFF, with nothing
- *   P > U                                TRUNC to U: the learner logged what was never committed
- *   min <= P < U, P is known             DIFF, from memory
- *   min <= P < U, P is unknown           TRUNC to the one before, within its epoch; else SNAP
- *   P < min, the log reaches back to P,  the same as in memory, from the log
- *     and what it holds after P is only
- *     a part of the snapshot's size
- *   else                                 SNAP
+ *   forceSnapshotSync is set             SNAP
+ *   P = U                                an empty DIFF
+ *   P > U                                TRUNC to U; the learner has uncommitted txns
+ *   min <= P < U, the leader has P       DIFF from memory
+ *   min <= P < U, the leader lacks P     TRUNC within P's epoch if possible, else SNAP
+ *   P < min, the log reaches back to P   as in the two rows above, but from the log files,
+ *                                        if they are small compared with a snapshot
+ *   otherwise                            SNAP
  *
- * P may be the zero of an epoch, which no txn has: ZooKeeper's servers say so where they took over
- * the history of an epoch, which a quorum did, and no txn of it. It counts as known. Beyond U it
- * means the very history that ends with U, for ours continues that one; where ZooKeeper sends SNAP,
- * a DIFF with nothing is enough.
+ * P may have counter 0, which no txn has. A ZooKeeper server reports such a zxid if it has the
+ * initial history of an epoch but none of its txns. The leader treats that zxid as known. If it is
+ * above U, the learner has exactly the history up to U, so an empty DIFF is enough, although
+ * ZooKeeper sends SNAP.
  *
- * Where a TRUNC would go below what the learner can cut back to, since a snapshot of an earlier
- * leader brought it more, SNAP is sent instead (a learner of Java's does not say, and gives up).
+ * A learner cannot truncate below a snapshot that it received from an earlier leader. A Baton
+ * learner reports this limit in eight extra bytes of ACKEPOCH, which Java ignores, and gets SNAP
+ * instead. A Java learner does not report it, and fails.
  *
- * P > U is cut back across epochs too, as ZooKeeper does. The learner has U: it took over an epoch
- * not smaller than that of P, whose history our own continues, and all we have after that beginning
- * is of its epoch or later ones; as we end before P, we end with what it began with, or with what
- * the learner too logged of that epoch. A snapshot instead would be wrong for a learner of Java's:
- * it keeps its old log, and its next start replays P over a snapshot that is older. Where P lies
- * between what we have, and an epoch lies between P and its successor, SNAP is newer than P.
+ * If P > U, the learner truncates even across epochs, as in ZooKeeper. It is sure to have U: the
+ * leader's history continues the history that P's epoch began with, and since it ends before P, it
+ * ends either at that beginning or at a txn of that epoch that the learner logged too. SNAP would
+ * be wrong for a Java learner, which keeps its old log and would replay P on top of the older
+ * snapshot at its next start. If P < U and the next txn is in a later epoch, SNAP is safe because
+ * it is newer than P.
  *
- * Where our learner can be cut back to, ACKEPOCH says in eight more bytes, which Java's passes over.
- * A learner refuses a TRUNC or SNAP that drops txns of epoch 0: only a server that stood alone makes
- * them, and it acknowledged each. For a TRUNC to a zxid that it never logged it asks for the whole
- * tree, since ZooKeeper would keep one txn too many.
+ * A learner refuses a TRUNC or SNAP that drops txns of epoch 0, because a standalone server wrote
+ * and acknowledged them. If TRUNC names a zxid that the learner never logged, it asks for a
+ * snapshot; ZooKeeper would keep one txn too many in that case.
  */
 import { counterOf, epochOf } from '../tree/zxid.ts'
 
-/** Zxids of the txns in memory (`CommittedLog`). */
+/** The zxids of the recent txns that the leader has in memory (`CommittedLog`). */
 export interface RecentTxns {
   readonly minZxid: number | undefined
-  /** The largest that is not larger. */
+  /** Returns the largest zxid that is at most `zxid`. */
   floorOf(zxid: number): number | undefined
-  /** The smallest that is larger. */
+  /** Returns the smallest zxid that is above `zxid`. */
   nextOf(zxid: number): number | undefined
 }
 
-/** Where a zxid stands in the log on disk (`FileTxnSnapLog.locate`). */
+/** The position of a zxid in the txn log on disk (`FileTxnSnapLog.locate`). */
 export interface LogPlace {
-  /** The history has exactly this zxid. */
+  /** True if the history contains exactly this zxid. */
   readonly known: boolean
-  /** The largest zxid of the history that is not larger. */
+  /** The largest zxid in the history that is at most this zxid. */
   readonly floorZxid: number
-  /** The smallest that is larger, where there is one. */
+  /** The smallest zxid in the history above this zxid, if there is one. */
   readonly nextZxid: number | undefined
 }
 
 export interface SyncView {
-  /** U: a txn, or where a snapshot was taken over. */
+  /** U, the leader's last committed zxid. It may be the zxid of a received snapshot. */
   readonly upToZxid: number
-  /** Of the learner: `AckEpoch`. */
+  /** The lowest zxid that the learner can truncate to (see `AckEpoch`). */
   readonly peerBaseZxid: number
-  /** May hold more than is committed; what is beyond U is not looked at. */
+  /** This may include uncommitted txns. Txns after U are ignored. */
   readonly recent: RecentTxns
-  /** Only where `needsLog`; undefined where the log does not reach back, or must not be used. */
+  /** Set only if `needsLog` is true and the log reaches back to the learner's zxid. */
   readonly log: LogPlace | undefined
-  /** Size of the log after P. */
+  /** The size of the log after the learner's zxid. */
   readonly logBytes: number | undefined
-  /** Of the newest snapshot. */
+  /** The size of the newest snapshot. */
   readonly snapshotBytes: number
-  /** The log is used up to this part of the snapshot's size; negative: never. */
+  /** The log is used up to this fraction of the snapshot's size. A negative value means never. */
   readonly snapshotSizeFactor: number
   readonly forceSnapshotSync: boolean
 }
 
 /**
- * `packetZxid` is what DIFF, TRUNC or SNAP carries. Behind DIFF and TRUNC come the txns after
- * `fromZxid` up to U, each as PROPOSAL and COMMIT (or INFORM): from memory, or from the log. SNAP
- * carries the zxid of the tree when its writing begins, and what is missing then comes behind it.
+ * `packetZxid` is the zxid in the DIFF or TRUNC packet. The txns after `fromZxid` up to U follow
+ * it, each as PROPOSAL and COMMIT. SNAP carries the zxid of the tree when the transfer begins, and
+ * any later txns follow the snapshot.
  */
 export type SyncPlan =
   | { readonly kind: 'diff'; readonly packetZxid: number; readonly fromZxid: number }
@@ -84,7 +83,7 @@ export type SyncPlan =
   | { readonly kind: 'trunc+diff-from-log'; readonly packetZxid: number; readonly fromZxid: number }
   | { readonly kind: 'snap'; readonly reason: string }
 
-/** Whether the plan rests on `log` and `logBytes`: P is older than what is in memory. */
+/** True if the txns that the learner lacks are not all in memory, so the plan needs the log. */
 export function needsLog(
   peerZxid: number,
   view: Pick<SyncView, 'upToZxid' | 'recent' | 'forceSnapshotSync' | 'snapshotSizeFactor'>,
@@ -105,7 +104,7 @@ export function planSync(peerZxid: number, view: SyncView): SyncPlan {
   if (!reachesBackTo(peerZxid, view)) return planFromLog(peerZxid, view, isEpochZero)
   const floorZxid = recent.floorOf(peerZxid)
   const nextZxid = recent.nextOf(peerZxid)
-  // Zxids of one epoch are given out without a gap, so the one before the oldest is known too.
+  // The zxids of an epoch have no gaps, so the zxid just before the oldest one is known too.
   const known = floorZxid === peerZxid || isEpochZero || nextZxid === peerZxid + 1
   if (known) return { kind: 'diff', packetZxid: upToZxid, fromZxid: peerZxid }
   return isOfEpoch(nextZxid, peerZxid) && floorZxid !== undefined
@@ -113,7 +112,7 @@ export function planSync(peerZxid: number, view: SyncView): SyncPlan {
     : snap('it logged what was never committed, and later epochs followed')
 }
 
-/** Whether every txn after P up to U is in memory. */
+/** True if every txn after `peerZxid`, up to `upToZxid`, is in memory. */
 function reachesBackTo(
   peerZxid: number,
   { upToZxid, recent }: Pick<SyncView, 'upToZxid' | 'recent'>,

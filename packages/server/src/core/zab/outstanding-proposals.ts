@@ -1,9 +1,9 @@
 /**
- * The leader's proposals on their way to a quorum (ZooKeeper 3.9 `Leader.tryToCommit`).
+ * The leader's proposals that wait for a quorum (ZooKeeper 3.9 `Leader.tryToCommit`).
  *
- * A server acknowledges in the order of its log, so its newest ACK stands for all before it. A
- * proposal is committed when a quorum has logged it and every smaller one is committed; this server
- * counts itself as far as its own log is synced.
+ * A server acknowledges proposals in log order, so its latest ACK covers all earlier ones. A
+ * proposal is committed when a quorum has logged it and all earlier proposals are committed. The
+ * leader counts itself only as far as its own log is synced.
  */
 import { ConfigActivation, encode, PacketType } from '@baton/jute'
 import { assert, sameAddress } from '@baton/runtime'
@@ -39,7 +39,9 @@ export class OutstandingProposals {
     this.#send(state.followers, { type: PacketType.proposal, zxid, data })
   }
 
-  /** After an ACK or a sync of the own log: commits from the oldest on, as far as a quorum is. */
+  /**
+   * Commits, oldest first, the proposals that a quorum has logged. Call it after an ACK or a sync.
+   */
   commit(): void {
     const state = this.#state
     const { proposals } = state
@@ -52,7 +54,7 @@ export class OutstandingProposals {
       count++
       state.committedZxid = proposal.zxid
       this.#sendCommit(proposal)
-      // Last: what waited for it may be answered to a learner, behind the COMMIT.
+      // Deliver last, so that any reply to a learner that waited for this txn follows the COMMIT.
       this.#effects.emit({ kind: 'deliver', zxid: proposal.zxid })
       if (proposal.zxid === state.change?.zxid) break
     }
@@ -63,8 +65,9 @@ export class OutstandingProposals {
   }
 
   /**
-   * A change of the list takes a quorum of the old and of the new one, and so does what comes behind it
-   * until it is committed (ZooKeeper 3.9 `Proposal.hasAllQuorums`).
+   * Returns the highest zxid that can be committed. A `reconfig`, and every proposal after it,
+   * needs a quorum of both configurations until it is committed (ZooKeeper 3.9
+   * `Proposal.hasAllQuorums`).
    */
   #loggedByQuorum(from: number): number {
     const state = this.#state
@@ -78,7 +81,7 @@ export class OutstandingProposals {
     return Math.max(change.zxid - 1, Math.min(byOld, loggedByQuorum(logged, change.list, from)))
   }
 
-  /** Followers have the txn already, observers get it with the commit. */
+  /** Followers already have the txn. Observers receive it together with the commit. */
   #sendCommit({ zxid, data }: Proposal): void {
     const { followers, observers, change } = this.#state
     if (change?.zxid !== zxid) {
@@ -97,7 +100,10 @@ export class OutstandingProposals {
     if (to.length > 0) this.#effects.emit({ kind: 'send', to, packet })
   }
 
-  /** This server if it votes in the new list, else who has most of those that do. */
+  /**
+   * Picks the leader for the new configuration. This server stays if it still votes and keeps its
+   * quorum address. Otherwise it picks the voter that has acknowledged the most proposals.
+   */
   #leaderOf({ list }: ListChange): number {
     const { sid } = this.#options
     const own = list.servers.get(sid)
@@ -113,7 +119,7 @@ export class OutstandingProposals {
     return best?.sid ?? sid
   }
 
-  /** The new list alone counts from here on. */
+  /** Switches to the new configuration, and steps down if another server is to lead it. */
   #activate(change: ListChange): void {
     const state = this.#state
     const leader = this.#leaderOf(change)
@@ -126,13 +132,13 @@ export class OutstandingProposals {
   }
 }
 
-/** How far a server's log is durable. */
+/** The zxid up to which a server's log is durable. */
 interface Logged {
   readonly sid: number
   readonly zxid: number
 }
 
-/** The commit rule: the newest zxid that a quorum has logged, 0 where none from `from` on is. */
+/** Returns the highest zxid that a quorum has logged, or 0 if that zxid is below `from`. */
 export function loggedByQuorum(
   logged: readonly Logged[],
   verifier: Pick<QuorumVerifier, 'containsQuorum'>,

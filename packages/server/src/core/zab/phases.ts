@@ -1,6 +1,6 @@
 import { assert } from '@baton/runtime'
 
-/** Changes a phase. `table` says which phases may follow each. */
+/** Moves to `phase`, and asserts that `table` allows this transition. */
 export function enterPhase<P extends string>(
   table: Readonly<Record<P, { readonly next: readonly P[] }>>,
   state: { phase: P },
