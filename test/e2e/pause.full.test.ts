@@ -77,5 +77,5 @@ test('one that is set while no NameNode is active says so', async () => {
   const { exitCode, stdout } = await rig.baton(['pause', '--reason', 'new disks'])
   expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^BUT NO NAMENODE IS ACTIVE NOW/m)])
   const status = await rig.baton(['status'])
-  expect(status.stdout).toMatch(/end the pause, and one becomes active: baton resume/)
+  expect(status.stdout).toMatch(/end the pause, so that a NameNode becomes active: baton resume/)
 })

@@ -43,7 +43,7 @@ test('the page shows a failover as it happens, and then what it was', async () =
   const old = await rig.untilSettled()
   const next = otherThan(old)
   await page.locator('.part.active', { hasText: `${old} active` }).waitFor()
-  await page.getByText('There has been none yet.').waitFor()
+  await page.getByText('There has been no failover yet.').waitFor()
 
   await rig.nameNode(old).kill()
   await rig.untilActive(next)

@@ -67,7 +67,7 @@ describe.skipIf(!hasKdc())('haadmin with Kerberos', () => {
     )
     expect(told.exitCode).toBe(1)
     const untold = await run(status, { env: { KRB5CCNAME: '/no/such/cache' } })
-    expect(untold.stdout).toMatch(/^mycluster: nobody can tell whether HDFS serves/)
+    expect(untold.stdout).toMatch(/^mycluster: it is unknown whether HDFS is available/)
     expect(untold.exitCode).toBe(3)
   })
 

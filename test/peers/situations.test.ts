@@ -28,7 +28,7 @@ afterAll(() => teardown.run())
 /** `explain --why-not`, `history` and the page say the same. */
 async function onShown({ text, advice }: Shown): Promise<void> {
   const [, newest = ''] = (await stage.desk.baton('history')).stdout.split('\n')
-  const isOutage = text.includes('was active last') && newest.includes('-> none known')
+  const isOutage = text.includes('was the last active') && newest.includes('-> none known')
   if (isOutage) expect(newest).toContain(' so far')
   // Details may still be settling, so both are asked again until they agree.
   await vi.waitFor(

@@ -32,7 +32,7 @@ test('without fuser there it is done by hand', async () => {
   await host.startSshd([`SetEnv PATH=${tools}`])
   const listening = await host.startListener()
   const attempt = await host.fence(listening.port)
-  expect(attempt.cause).toContain('were killed and are gone')
+  expect(attempt.cause).toContain('were killed and have exited')
   expect(attempt.ok).toBe(true)
 })
 

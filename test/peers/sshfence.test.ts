@@ -15,7 +15,7 @@ test('the process on the port is killed, and gone before it is called fenced', a
   await host.startSshd()
   const { child, port } = await host.startListener()
   const attempt = await host.fence(port)
-  expect(attempt.cause).toContain(`were killed and are gone (${child.pid}:`)
+  expect(attempt.cause).toContain(`were killed and have exited (${child.pid}:`)
   expect(attempt.ok).toBe(true)
   expect(await child.exited).toBe(BY_SIGNAL)
   const again = await host.fence(port)

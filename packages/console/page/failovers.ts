@@ -5,11 +5,11 @@ import { drawing, element, type Child } from './dom.ts'
 import { capital, dayOf, sentence, timeOfDay } from './words.ts'
 
 const PHASES: Readonly<Record<Phase['name'], string>> = {
-  seen: 'failure seen',
-  locked: 'lock won',
-  steppedDown: 'old one stepped down',
-  fenced: 'old one fenced',
-  activated: 'new one active',
+  seen: 'failure detected',
+  locked: 'lock acquired',
+  steppedDown: 'old active stepped down',
+  fenced: 'old active fenced',
+  activated: 'standby became active',
 }
 
 /** The scale is at least this long, so that a short outage does not fill the whole width. */
@@ -55,9 +55,10 @@ export function failovers({ failovers: all, problems, open, outageMs }: Shown): 
 
 /** The text for a list without failovers. It is more cautious if the history is incomplete. */
 function noneYet(problems: readonly string[]): Element {
-  const known = problems.length === 0 ? 'There has been none yet.' : 'None is known here.'
+  const known =
+    problems.length === 0 ? 'There has been no failover yet.' : 'No failover is known here.'
   const more =
-    'When the active NameNode dies, hangs or hands over, a line here says who took over, why, and' +
+    'When the active NameNode dies, hangs or hands over, a line here says which NameNode took over, why, and' +
     ' how long no NameNode was active.'
   return element('p', { class: 'none' }, `${known} ${more}`)
 }
@@ -99,7 +100,7 @@ function failover(
           element('time', { datetime: new Date(atMs).toISOString() }, time),
         ),
         element('p', { class: 'why' }, whyText(one)),
-        element('span', { class: 'outage' }, outage?.text ?? (one.isOver ? '' : 'not over')),
+        element('span', { class: 'outage' }, outage?.text ?? (one.isOver ? '' : 'in progress')),
         outage === null ? undefined : bar(one.phases, outage, longestMs),
         element('span', { class: 'phases' }, phasesText(one.phases)),
       ),
@@ -116,7 +117,7 @@ function moveText({ from, to, isOver }: Failover): string {
 function whyText({ why, from, fencedBy, failedCount }: Failover): string {
   const more = [
     fencedBy === null ? '' : `${from} was fenced by ${fencedBy}`,
-    failedCount === 0 ? '' : `${failedCount} ${failedCount === 1 ? 'try' : 'tries'} failed`,
+    failedCount === 0 ? '' : `${failedCount} ${failedCount === 1 ? 'attempt' : 'attempts'} failed`,
   ]
   return [why, ...more]
     .filter(text => text !== '')
@@ -125,11 +126,11 @@ function whyText({ why, from, fencedBy, failedCount }: Failover): string {
 }
 
 function phasesText(phases: readonly Phase[]): string {
-  const told = phases
+  const texts = phases
     .filter(({ durationMs }) => durationMs > 0)
     // No-break spaces keep each phase on one line.
     .map(({ name, text }) => `${PHASES[name]} ${text}`.replaceAll(' ', '\u00A0'))
-  return told.length === 0 ? '' : `Time until: ${told.join(' · ')}`
+  return texts.length === 0 ? '' : `Time until: ${texts.join(' · ')}`
 }
 
 /** Renders an outage. The unobserved part is pale: the outage began somewhere within it. */

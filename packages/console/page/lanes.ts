@@ -23,7 +23,7 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
   const { atMs, nameNodes, lastActive } = status
   // Without automatic failover, nothing records when a NameNode became active.
   const isKnown = periods.length > 0 || nameNodes.some(({ controller: one }) => one?.lock)
-  const [ms, begin] = spanOf(status, periods)
+  const [ms, begin] = pickTimeSpan(status, periods)
   const span = { fromMs: atMs - ms, untilMs: atMs }
   const rows = nameNodes.map(({ id, state, controller }) => {
     const own = periods.filter(({ namenode }) => namenode === id)
@@ -44,7 +44,7 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
   return element(
     'section',
     { class: 'lanes' },
-    element('h2', {}, 'Who was active when'),
+    element('h2', {}, 'Active NameNode over time'),
     isKnown
       ? [element('ul', {}, rows), element('p', { class: 'axis', 'aria-hidden': 'true' }, ends)]
       : element(
@@ -56,7 +56,7 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
 }
 
 /** Picks the shortest time span that shows the last few role changes, or as many as fit. */
-function spanOf(
+function pickTimeSpan(
   { atMs }: NameserviceStatus,
   periods: readonly ActivePeriod[],
 ): (typeof SPANS)[number] {

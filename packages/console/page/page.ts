@@ -6,7 +6,14 @@ import { element, update, type Child } from './dom.ts'
 import { failovers } from './failovers.ts'
 import { lanes } from './lanes.ts'
 import { topology } from './topology.ts'
-import { byLoudness, findings, gistOf, gistOfHeard, verdict, type Gist } from './verdict.ts'
+import {
+  sortByUrgency,
+  findings,
+  summarize,
+  summarizeOtherCluster,
+  verdict,
+  type Summary,
+} from './verdict.ts'
 import { dayOf, sentence, timeOfDay } from './words.ts'
 
 /** Updates come once a second, but hung components can delay one by a few seconds. */
@@ -14,7 +21,7 @@ const SILENT_AFTER_MS = 6_000
 /** A hidden tab polls rarely: only its title is visible, and browsers limit open connections. */
 const BACKGROUND_EVERY_MS = 30_000
 
-interface Told {
+interface Update {
   readonly nameservices?: readonly NameserviceStatus[]
   readonly history?: ConsoleHistory
 }
@@ -41,10 +48,10 @@ function connect(): void {
   stream.addEventListener('error', onBroken)
 }
 
-function take(told: Told): void {
-  history = told.history ?? history
-  if (told.nameservices !== undefined) {
-    nameservices = told.nameservices
+function take(received: Update): void {
+  history = received.history ?? history
+  if (received.nameservices !== undefined) {
+    nameservices = received.nameservices
     heardAt = performance.now()
     isBroken = false
   }
@@ -74,7 +81,7 @@ setInterval(() => {
 setInterval(() => {
   if (!document.hidden) return
   fetch('status.json')
-    .then(async answer => take((await answer.json()) as Told))
+    .then(async answer => take((await answer.json()) as Update))
     .catch(onBroken)
 }, BACKGROUND_EVERY_MS)
 
@@ -88,13 +95,13 @@ page.addEventListener('click', event => {
 })
 
 /** One nameservice on the page. */
-interface Part extends Gist {
+interface Part extends Summary {
   readonly content: () => Child
 }
 
-function partsOf(): readonly Part[] {
+function buildParts(): readonly Part[] {
   const asked = nameservices.map(status => {
-    const { failovers: past, turns } = pastOf(status.nameservice)
+    const { failovers: past, turns } = historyFor(status.nameservice)
     const { atMs, lastActive } = status
     const outageMs = lastActive === null ? undefined : atMs - lastActive.untilMs
     const content = (): Child => [
@@ -105,17 +112,17 @@ function partsOf(): readonly Part[] {
         failovers({ failovers: past, problems: history.problems, open: toggled, outageMs }),
       ],
     ]
-    return { ...gistOf(status), content }
+    return { ...summarize(status), content }
   })
   const heard = (history?.heard ?? []).map(one => {
     const content = (): Child => [
       findings(one.nameNodes.map(heardFinding)),
       failovers({
-        ...{ failovers: pastOf(one.nameservice).failovers, problems: [] },
+        ...{ failovers: historyFor(one.nameservice).failovers, problems: [] },
         ...{ open: toggled, outageMs: undefined },
       }),
     ]
-    return { ...gistOfHeard(one), content }
+    return { ...summarizeOtherCluster(one), content }
   })
   return [...asked, ...heard]
 }
@@ -128,7 +135,7 @@ function heardFinding(
   return { severity, about: id, why: reason, remedy: advice }
 }
 
-function pastOf(name: string): Pick<ConsoleHistory, 'failovers' | 'turns'> {
+function historyFor(name: string): Pick<ConsoleHistory, 'failovers' | 'turns'> {
   const isOwn = ({ nameservice }: { readonly nameservice: string }): boolean => nameservice === name
   const { failovers: all = [], turns = [] } = history ?? {}
   return { failovers: all.filter(isOwn), turns: turns.filter(isOwn) }
@@ -136,7 +143,7 @@ function pastOf(name: string): Pick<ConsoleHistory, 'failovers' | 'turns'> {
 
 function show(): void {
   if (nameservices.length === 0 && !isLost()) return
-  const parts = partsOf()
+  const parts = buildParts()
   const [only, another] = parts
   const [first] = nameservices
   const wanted = element(
@@ -144,18 +151,22 @@ function show(): void {
     { id: 'page', class: isLost() ? 'lost' : undefined },
     isLost() ? lost() : undefined,
     first === undefined ? undefined : [clock(first.atMs), verdict(parts)],
-    only !== undefined && another === undefined ? only.content() : byLoudness(parts).map(oneOfMany),
+    only !== undefined && another === undefined
+      ? only.content()
+      : sortByUrgency(parts).map(oneOfMany),
   )
   update(page, wanted)
-  const text = isLost() ? 'The console does not answer' : visibleText(textOf(parts))
+  const text = isLost() ? 'The console does not answer' : visibleText(titleText(parts))
   // Screen readers announce this element on every write, so write it only if the text changed.
   if (news.textContent !== text) news.textContent = text
   document.title = text
 }
 
-function textOf(parts: readonly Gist[]): string {
-  const loud = parts.filter(({ tone }) => parts.length === 1 || tone !== 'calm')
-  return loud.map(({ name, says }) => `${name}: ${says}`).join('; ') || 'All is well'
+function titleText(parts: readonly Summary[]): string {
+  const urgent = parts.filter(({ tone }) => parts.length === 1 || tone !== 'calm')
+  return (
+    urgent.map(({ name, says }) => `${name}: ${says}`).join('; ') || 'All nameservices are healthy'
+  )
 }
 
 function lost(): Element {

@@ -39,7 +39,7 @@ export function topology(status: NameserviceStatus): Element {
   }
   const controllers: Column = {
     title: 'Controllers',
-    task: 'decide who is active',
+    task: 'elect the active NameNode',
     parts: status.nameNodes.flatMap(node => controller(node, status.atMs) ?? []),
   }
   const servers: Column = {
@@ -50,7 +50,7 @@ export function topology(status: NameserviceStatus): Element {
   return element(
     'section',
     { class: 'topology' },
-    element('h2', {}, 'What runs where, and who talks to whom'),
+    element('h2', {}, 'Components and their connections'),
     element(
       'div',
       { class: 'picture' },
@@ -127,7 +127,7 @@ function nameNode(node: NameNodeStatus): Part {
   if (state === null) {
     return { grade: 'missing', name, state: 'no answer', address, facts: [silence] }
   }
-  const isWell = isHealthy !== false && isInSafeMode !== true
+  const isServing = isHealthy !== false && isInSafeMode !== true
   const { lastTxid, behindTxns } = node
   const facts = [
     isHealthy === false ? 'not healthy' : undefined,
@@ -135,7 +135,7 @@ function nameNode(node: NameNodeStatus): Part {
     lastTxid === null ? undefined : `txid ${txidText(lastTxid, behindTxns ?? 0)}`,
     fencingText(node),
   ]
-  const grade = state === 'active' ? 'active' : isWell ? 'well' : 'missing'
+  const grade = state === 'active' ? 'active' : isServing ? 'well' : 'missing'
   return { grade, name, state, address, facts }
 }
 
@@ -158,8 +158,8 @@ function controller({ id, controller: own }: NameNodeStatus, atMs: number): Part
   const { address, isAlive, lock } = own
   const name = `of ${id}`
   const grade = isAlive ? (lock === null ? 'well' : 'active') : 'missing'
-  const held = lock === null ? undefined : `has the lock for ${ageText(atMs - lock.sinceMs)}`
-  return { grade, name, state: isAlive ? 'runs' : 'no answer', address, facts: [held] }
+  const held = lock === null ? undefined : `has held the lock for ${ageText(atMs - lock.sinceMs)}`
+  return { grade, name, state: isAlive ? 'running' : 'no answer', address, facts: [held] }
 }
 
 function coordinationServers({ coordinationServers: all }: NameserviceStatus): readonly Part[] {

@@ -6,10 +6,10 @@ import { sentence } from './words.ts'
 
 /** `alarm` is an outage or a danger. `wary` means that HDFS is available but needs attention. */
 export type Tone = 'alarm' | 'wary' | 'calm'
-const LOUDEST_FIRST: readonly Tone[] = ['alarm', 'wary', 'calm']
+const MOST_URGENT_FIRST: readonly Tone[] = ['alarm', 'wary', 'calm']
 
 /** The summary of one nameservice. */
-export interface Gist {
+export interface Summary {
   readonly name: string
   readonly tone: Tone
   /** Says whether HDFS is available. */
@@ -20,7 +20,7 @@ export interface Gist {
   readonly hostLoss?: string | undefined
 }
 
-export function gistOf(status: NameserviceStatus): Gist {
+export function summarize(status: NameserviceStatus): Summary {
   const { nameservice: name, verdict: judged, hostLoss, nameNodes } = status
   const { outcome, severity, serving, survival } = judged
   const tone = severity === 'critical' ? 'alarm' : outcome === 'ready' ? 'calm' : 'wary'
@@ -31,31 +31,32 @@ export function gistOf(status: NameserviceStatus): Gist {
 }
 
 /** Summarizes another cluster. Its events do not show whether a failover is possible. */
-export function gistOfHeard({ nameservice: name, active }: HeardNameservice): Gist {
+export function summarizeOtherCluster({ nameservice: name, active }: HeardNameservice): Summary {
   const more = 'According to the events of its controllers.'
   if (active === null) return { name, tone: 'alarm', says: 'NO NameNode is active', more }
   return { name, tone: 'calm', says: `${active} is active`, more }
 }
 
-export function byLoudness<T extends Gist>(all: readonly T[]): readonly T[] {
-  return LOUDEST_FIRST.flatMap(tone => all.filter(one => one.tone === tone))
+export function sortByUrgency<T extends Summary>(all: readonly T[]): readonly T[] {
+  return MOST_URGENT_FIRST.flatMap(tone => all.filter(one => one.tone === tone))
 }
 
 /** Renders the verdict of a single nameservice, or how many of several need attention. */
-export function verdict(all: readonly Gist[]): Element {
-  const [first, second] = byLoudness(all)
+export function verdict(all: readonly Summary[]): Element {
+  const [first, second] = sortByUrgency(all)
   if (first === undefined) return header(NONE)
   if (second === undefined) return header(first)
   const name = `${all.length} nameservices`
-  const loud = byLoudness(all).filter(({ tone }) => tone !== 'calm')
-  if (loud.length === 0) return header({ name, tone: 'calm', says: 'all is well', more: undefined })
-  const says = `${loud.length} ${loud.length === 1 ? 'needs' : 'need'} you`
-  return header({ name, tone: first.tone, says, more: loud.map(one => one.name).join(', ') })
+  const urgent = sortByUrgency(all).filter(({ tone }) => tone !== 'calm')
+  if (urgent.length === 0)
+    return header({ name, tone: 'calm', says: 'all are healthy', more: undefined })
+  const says = `${urgent.length} ${urgent.length === 1 ? 'needs' : 'need'} attention`
+  return header({ name, tone: first.tone, says, more: urgent.map(one => one.name).join(', ') })
 }
 
-const NONE: Gist = { name: '', tone: 'wary', says: 'there is no nameservice', more: undefined }
+const NONE: Summary = { name: '', tone: 'wary', says: 'there is no nameservice', more: undefined }
 
-function header({ name, tone, says, more, hostLoss }: Gist): Element {
+function header({ name, tone, says, more, hostLoss }: Summary): Element {
   // In "NO NameNode is active: nothing runs", only the text before the colon is the heading.
   const [news = '', reason] = says.split(/: (.*)/)
   return element(

@@ -63,7 +63,7 @@ test('on an address that others reach it serves nobody, unless it is told who ma
 test.each([
   ['', /no line name:password/],
   ['ops:secret\nsecret', /line 2 is not name:password/],
-  ['ops:$apr1$x$y', /line 1 has a hash/],
+  ['ops:$apr1$x$y', /line 1 has an htpasswd hash/],
 ])('a password file "%s" is refused, and none of it shown', async (text, message) => {
   const error = await open(await passwords(text)).catch(caught => caught)
   expect(error.message).toMatch(message)

@@ -54,7 +54,7 @@ function ask(
   })
 }
 
-test('the page may load nothing from elsewhere, and nobody may frame it', async () => {
+test('the security policy forbids external resources and framing', async () => {
   const { status, headers, text } = await ask('/')
   expect([status, text]).toEqual([200, 'index.html'])
   const policy = headers['content-security-policy']
@@ -63,7 +63,7 @@ test('the page may load nothing from elsewhere, and nobody may frame it', async 
   expect(policy).not.toContain('unsafe')
 })
 
-test('all of it is there as data, once and as a stream', async () => {
+test('serves the status as JSON and as an event stream', async () => {
   const now = { nameservices, history }
   expect(JSON.parse((await ask('/status.json')).text)).toEqual(now)
   const stream = await ask('/events', { until: 'event: status' })
@@ -71,7 +71,7 @@ test('all of it is there as data, once and as a stream', async () => {
   expect((await ask('/health/live')).text).toBe('ok\n')
 })
 
-test('the metrics have the verdict and the findings', async () => {
+test('the metrics contain the verdict and the findings', async () => {
   const lines = (await ask('/metrics')).text.split('\n')
   expect(lines.filter(line => /^baton.* [^0]$/.test(line))).toEqual([
     'baton_status_outcome{nameservice="ns",outcome="not_ready"} 1',
@@ -90,12 +90,12 @@ test.each([
   expect((await ask('/status.json', { host })).status).toBe(status)
 })
 
-test('it only reads', async () => {
+test('rejects POST requests and paths outside the page', async () => {
   expect((await ask('/status.json', { method: 'POST' })).status).toBe(405)
   expect((await ask('/../package.json')).status).toBe(404)
 })
 
-test('who asks for the head of the stream alone is done with it', async () => {
+test('a HEAD request for the event stream ends and leaves the connection usable', async () => {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
   const head = await ask('/events', { method: 'HEAD', agent })
   expect([head.status, head.headers['content-type']]).toEqual([200, 'text/event-stream'])

@@ -50,7 +50,7 @@ const FILES: Readonly<Record<string, readonly [file: string, type: string]>> = {
 }
 
 /** `X-Accel-Buffering` tells a reverse proxy to forward each event at once. */
-const OF_EVENTS = { 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' }
+const EVENT_STREAM_HEADERS = { 'Content-Type': 'text/event-stream', 'X-Accel-Buffering': 'no' }
 
 type Route = () => HttpAnswer | Promise<HttpAnswer>
 
@@ -65,7 +65,7 @@ export async function serveConsole(
     [
       '/events',
       () => ({
-        ...{ status: 200, headers: OF_EVENTS },
+        ...{ status: 200, headers: EVENT_STREAM_HEADERS },
         body: reader => feed.join(new EventStream(reader)),
       }),
     ],
@@ -78,7 +78,7 @@ export async function serveConsole(
     ...(await filesIn(directory)),
   ])
   const answer = async (target: string, request: HttpRequest): Promise<HttpAnswer> => {
-    const refusal = refusalOf(request, address)
+    const refusal = refuseForeignHost(request, address)
     if (refusal !== undefined) return refusal
     const [path = '/'] = target.split('?')
     // The liveness route needs no login: load balancers cannot log in, and it reveals nothing.
@@ -104,17 +104,17 @@ async function filesIn(directory: string): Promise<readonly (readonly [string, R
 }
 
 const notFound: Route = () =>
-  textAnswer(404, 'There is / for people, /status.json, /metrics and /health/live\n')
+  textAnswer(404, 'Not found. The available paths are /, /status.json, /metrics and /health/live\n')
 
 /**
  * Protects against DNS rebinding. Any website could resolve its own name to a loopback address and
  * read the console, so a server on loopback accepts only local names in the Host header.
  */
-function refusalOf(request: HttpRequest, { host, port }: Address): HttpAnswer | undefined {
+function refuseForeignHost(request: HttpRequest, { host, port }: Address): HttpAnswer | undefined {
   const asked = (request.header('host') ?? '').replace(/:\d*$/, '').toLowerCase()
   if (!isLoopback(host) || isLoopback(asked) || asked === host.toLowerCase()) return undefined
   const known = formatAddress({ host: 'localhost', port })
-  return textAnswer(421, `This host is not called that here. Ask for http://${known}/\n`)
+  return textAnswer(421, `This server does not accept that host name. Use http://${known}/\n`)
 }
 
 export function isLoopback(name: string): boolean {

@@ -25,7 +25,7 @@ export class PasswordLogIn {
       const [, name = '', password = ''] = /^([^:]*):(.*)$/.exec(line) ?? []
       if (name.trim() === '' || password === '') return `line ${at + 1} is not name:password`
       if (HASHED.test(password)) {
-        return `line ${at + 1} has a hash, as htpasswd writes it: write the password itself`
+        return `line ${at + 1} has an htpasswd hash, which is not supported: write the password as plain text`
       }
       known.add(`${name.trim()}:${password}`)
     }
@@ -38,7 +38,7 @@ export class PasswordLogIn {
     // Compare with every entry, so that the response time reveals nothing.
     const hits = [...this.#known].filter(one => timingSafeEqual(digest(one), said))
     if (hits.length > 0) return { headers: {} }
-    const answer = textAnswer(401, 'A name and a password are needed\n')
+    const answer = textAnswer(401, 'A user name and a password are required\n')
     const asked = { 'WWW-Authenticate': 'Basic realm="Baton", charset="UTF-8"' }
     return { ...answer, headers: { ...answer.headers, ...asked } }
   }

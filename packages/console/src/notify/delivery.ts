@@ -6,7 +6,7 @@ const WITHIN_MS = 30_000
 const HTTP_WITHIN_MS = 10_000
 /** The URL is usually on the internet, so Node's default certificate authorities are used. */
 const ANY_AUTHORITY = {}
-const SAID_LENGTH_MAX = 300
+const STDERR_LENGTH_MAX = 300
 
 /** Resolves with undefined on success, or with the reason why the delivery failed. */
 export type Deliver = (notification: Notification) => Promise<string | undefined>
@@ -26,9 +26,9 @@ export function byProgram(
       env: { ...environment, BATON_NEWS: notification.text, BATON_NEWS_KIND: notification.kind },
       stdin: `${JSON.stringify(notification)}\n`,
     })
-    if (timedOut) return `baton.zkfc.notify did not end in ${WITHIN_MS / 1_000} s`
+    if (timedOut) return `baton.zkfc.notify did not finish within ${WITHIN_MS / 1_000} s`
     if (exitCode === 0) return undefined
-    return `baton.zkfc.notify ended with ${exitCode}: ${stderr.trim().slice(-SAID_LENGTH_MAX)}`
+    return `baton.zkfc.notify exited with code ${exitCode}: ${stderr.trim().slice(-STDERR_LENGTH_MAX)}`
   }
 }
 
@@ -43,7 +43,9 @@ export function byHttp({ clock, network }: Pick<Runtime, 'clock' | 'network'>, u
     const question = { method: 'POST', json: notification, withinMs: HTTP_WITHIN_MS } as const
     try {
       const status = await requestHttp(access, url.href, question, async reply => reply.status)
-      return status >= 200 && status < 300 ? undefined : `${whom} answers ${status}`
+      return status >= 200 && status < 300
+        ? undefined
+        : `${whom} answers with HTTP status ${status}`
     } catch (error) {
       if (!(error instanceof HttpError)) throw error
       const why = error.fault ?? error.code

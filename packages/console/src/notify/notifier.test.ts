@@ -57,7 +57,7 @@ const judged = (outcome, text, rule) => ({
 const WELL = judged('ready', 'nn2 is active. nn1 can take over')
 const ALONE = judged('notReady', 'nn2 is active. No standby can take over: nn1 is down', 'down')
 
-test('a fence that fails again and again is told once, and then the failover', async () => {
+test('reports repeated fencing failures once, and then the failover', async () => {
   const { sent, tell } = start({})
   for (let tries = 0; tries < 3; tries += 1) await tell(CANNOT_FENCE)
   expect(sent).toEqual([
@@ -69,7 +69,7 @@ test('a fence that fails again and again is told once, and then the failover', a
   expect(sent.slice(1)).toEqual([expect.stringMatching(/^failover: ns: nn2 took over from nn1/)])
 })
 
-test('the loss of protection is told once it was seen twice, and again after it was mended', async () => {
+test('reports that no standby is ready after two polls, and again if the problem returns', async () => {
   const looks = [ALONE, ALONE, ALONE, undefined, WELL, ALONE, WELL, ALONE, ALONE]
   const { sim, sent, tell } = start({ looks })
   await tell(TAKES_OVER)
@@ -79,7 +79,7 @@ test('the loss of protection is told once it was seen twice, and again after it 
   expect(sent.slice(1)).toEqual([lost, lost])
 })
 
-test('what does not arrive is sent again, then given up, and holds nobody up', async () => {
+test('retries a failed delivery three times, then logs it and continues', async () => {
   let count = 0
   const { sim, lines, tell } = start({ send: async () => `no (${(count += 1)})` })
   await tell(TAKES_OVER)
@@ -97,7 +97,7 @@ const NEWS = {
   text: 'ns: nn2 took over',
 }
 
-test('a program gets it on standard input, and its failure is told', async () => {
+test('a program receives the notification on stdin, and its failure is reported', async () => {
   const runs = []
   const exec = {
     run: async (command, options) => {
@@ -108,10 +108,10 @@ test('a program gets it on standard input, and its failure is told', async () =>
   const deliver = byProgram(exec, 'mail admins', {})
   expect(await deliver(NEWS)).toBeUndefined()
   expect(runs).toEqual([['bash', '-c', 'mail admins', `${JSON.stringify(NEWS)}\n`, NEWS.text]])
-  expect(await deliver(NEWS)).toBe('baton.zkfc.notify ended with 1: no mail')
+  expect(await deliver(NEWS)).toBe('baton.zkfc.notify exited with code 1: no mail')
 })
 
-test('an address gets it as JSON; what is told of a failure has no secret of the URL', async () => {
+test('a URL receives the notification as JSON, and errors omit the secret part of the URL', async () => {
   const bodies: string[] = []
   const server = createServer(async (request, response) => {
     let body = ''
@@ -127,7 +127,9 @@ test('an address gets it as JSON; what is told of a failure has no secret of the
   )
   expect(await deliver(NEWS)).toBeUndefined()
   expect(JSON.parse(bodies[0] ?? '')).toEqual(NEWS)
-  expect(await deliver(NEWS)).toBe(`127.0.0.1:${port} (baton.zkfc.notify) answers 403`)
+  expect(await deliver(NEWS)).toBe(
+    `127.0.0.1:${port} (baton.zkfc.notify) answers with HTTP status 403`,
+  )
   await new Promise(done => server.close(done))
   expect(await deliver(NEWS)).toMatch(/^127\.0\.0\.1:\d+ \(baton\.zkfc\.notify\) does not answer/)
 })

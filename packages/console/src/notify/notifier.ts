@@ -55,12 +55,15 @@ export class Notifier {
     } catch (error) {
       this.close()
       const why = error instanceof Error ? (error.stack ?? error.message) : String(error)
-      this.#options.runtime.logger.error({}, `no more notifications are sent: ${why}`)
+      this.#options.runtime.logger.error(
+        {},
+        `notifications have stopped because of an internal error: ${why}`,
+      )
     }
   }
 
   #carryOut(effect: NotificationEffect): void {
-    if (effect.kind === 'look') return void this.#look()
+    if (effect.kind === 'poll') return void this.#look()
     this.#waiting.push(effect.notification)
     if (this.#waiting.length > WAITING_MAX) this.#waiting.shift()
     if (!this.#isSending) void this.#sendAll()
@@ -68,7 +71,7 @@ export class Notifier {
 
   async #look(): Promise<void> {
     const status = await this.#options.look()
-    this.#step({ kind: 'looked', status })
+    this.#step({ kind: 'polled', status })
   }
 
   async #sendAll(): Promise<void> {

@@ -44,7 +44,7 @@ export class EventQueue {
     this.#waiting.push(queued)
     if (this.#waiting.length <= this.#lengthMax) return
     const gone = this.#waiting.shift()
-    assert(gone !== undefined, 'something was dropped')
+    assert(gone !== undefined, 'a full queue has an event to drop')
     this.#dropped = { last: gone.event, count: (this.#dropped?.count ?? 0) + 1 }
     this.droppedTotal += 1
     if (this.#takenCount === 0) return

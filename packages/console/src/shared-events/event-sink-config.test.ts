@@ -12,7 +12,7 @@ test('without the URL there is no sink', () => {
   expect(create({ 'baton.events.redis.url': '' })).toBeUndefined()
 })
 
-test('all problems are named at once, and the password is not', () => {
+test('reports all configuration errors at once without the password', () => {
   const wrong = {
     'baton.events.redis.url': 'http://user:hidden@host',
     'baton.events.redis.queue-max': '0',

@@ -51,7 +51,7 @@ test('after an outage everything is written in order, with one line in the log',
   expect(lines.at(-1)).toMatch(/works again/)
 })
 
-test('a store that hangs in the middle is left after the time-out and tried anew', async () => {
+test('reconnects after the timeout if the store hangs during a write', async () => {
   const store = new FakeStore()
   const sink = makeSink(store)
   sink.listener(decision(1))
@@ -65,7 +65,7 @@ test('a store that hangs in the middle is left after the time-out and tried anew
   await sink.close()
 })
 
-test('a full queue drops the oldest, and the stream says how many in their place', async () => {
+test('a full queue drops the oldest events and writes their count to the stream', async () => {
   const store = new FakeStore()
   store.mood = 'down'
   const sink = makeSink(store, { queueLengthMax: 5 })
@@ -80,7 +80,7 @@ test('a full queue drops the oldest, and the stream says how many in their place
   await sink.close()
 })
 
-test('what hangs in the store counts for the bound of the queue', async () => {
+test('events in a hung write count toward the queue limit', async () => {
   const store = new FakeStore()
   const sink = makeSink(store, { queueLengthMax: 5, commandTimeoutMs: 60_000 })
   sink.listener(decision(1))
@@ -101,7 +101,7 @@ test('what hangs in the store counts for the bound of the queue', async () => {
   await sink.close()
 })
 
-test('close gives a hanging connect up, and waits for it no longer', async () => {
+test('close aborts a hung connection attempt', async () => {
   const store = new FakeStore()
   store.mood = 'hung'
   const sink = makeSink(store, { commandTimeoutMs: 60_000 })
@@ -110,7 +110,7 @@ test('close gives a hanging connect up, and waits for it no longer', async () =>
   expect(store.abortedCount).toBe(1)
 })
 
-test('close writes what is queued if the store takes it', async () => {
+test('close writes the queued events if the store is available', async () => {
   const store = new FakeStore()
   const sink = makeSink(store)
   sink.listener(decision(1))
@@ -119,7 +119,7 @@ test('close writes what is queued if the store takes it', async () => {
   await sink.close()
 })
 
-test('close against a hung store ends, and says what was not written', async () => {
+test('close returns despite a hung store and logs the unwritten events', async () => {
   const store = new FakeStore()
   store.mood = 'hung'
   const sink = makeSink(store, { commandTimeoutMs: 60_000 })

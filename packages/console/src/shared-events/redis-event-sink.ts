@@ -103,7 +103,7 @@ export class RedisEventSink {
     if (this.queuedCount === 0) return
     this.#runtime.logger.warn(
       { store: this.#store.name, count: this.queuedCount },
-      `${this.queuedCount} events were not written to ${this.#store.name} before the end`,
+      `${this.queuedCount} events were not written to ${this.#store.name} before the controller stopped`,
     )
   }
 
@@ -198,12 +198,12 @@ export class RedisEventSink {
     this.#runtime.logger.warn(
       { store: this.#store.name },
       `events cannot be written to ${this.#store.name} (${reason}): they are kept in memory, ` +
-        `${this.#options.queueLengthMax} at most, and tried again. Failover does not depend on it`,
+        `${this.#options.queueLengthMax} at most, and written later. Failovers are not affected`,
     )
   }
 
   #backOff(): Promise<void> {
-    assert(this.#failureCount > 0, 'only a failure is waited after')
+    assert(this.#failureCount > 0, 'a back-off follows only a failure')
     const ceiling = Math.min(BACK_OFF_MS_MAX, BACK_OFF_MS_MIN * 2 ** (this.#failureCount - 1))
     const waitMs = ceiling / 2 + this.#runtime.random.int(Math.ceil(ceiling / 2))
     this.#waiting = new AbortController()

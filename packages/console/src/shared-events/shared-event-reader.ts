@@ -88,8 +88,8 @@ export class SharedEventReader {
   #take(key: string, rows: readonly [id: string, words: readonly string[]][]): void {
     const stream = this.#streams.get(key)
     if (stream === undefined) return
-    const told = rows.flatMap(([, words]) => eventOf(fieldOf(words, 'event') ?? '') ?? [])
+    const events = rows.flatMap(([, words]) => eventOf(fieldOf(words, 'event') ?? '') ?? [])
     stream.id = rows.at(-1)?.[0] ?? stream.id
-    if (told.length > 0) stream.events = [...stream.events, ...told].slice(-EVENTS_MAX)
+    if (events.length > 0) stream.events = [...stream.events, ...events].slice(-EVENTS_MAX)
   }
 }

@@ -2,7 +2,7 @@ import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { adviceOnRights } from './advice-on-rights.ts'
 
-test('with Kerberos another ticket gives more rights, and no other user', () => {
+test('advises kinit with Kerberos, and sudo without it', () => {
   const conf = Configuration.fromEntries([
     ['dfs.namenode.keytab.file', '/etc/nn.keytab'],
     ['dfs.namenode.kerberos.principal', 'nn/_HOST@EXAMPLE.COM'],

@@ -1,6 +1,6 @@
 import type { Configuration, LogIn } from '@baton/hadoop'
 
-export interface Asker {
+export interface CurrentUser {
   readonly conf: Configuration
   readonly user: string
   /** Undefined if Kerberos is off. */
@@ -11,14 +11,14 @@ export interface Asker {
  * Returns the remedy for a user who lacks the permission for a query. With Kerberos, permissions
  * depend on the ticket and not on the operating system's user.
  */
-export function adviceOnRights({ conf, logIn, user }: Asker): string {
+export function adviceOnRights({ conf, logIn, user }: CurrentUser): string {
   if (logIn === undefined) {
-    return `ask as the NameNodes' user, not as ${user}: sudo -u hdfs baton status`
+    return `run the command as the NameNodes' user, not as ${user}: sudo -u hdfs baton status`
   }
   const keytab = conf.getTrimmed('dfs.namenode.keytab.file')
   const principal = conf.getTrimmed('dfs.namenode.kerberos.principal')
   if (keytab === undefined || principal === undefined)
     return 'get another ticket: klist, then kinit'
   const own = principal.replace('_HOST', '$(hostname -f)')
-  return `log in as a NameNode does, as its user and on its host: kinit -k -t ${keytab} ${own}`
+  return `on a NameNode's host and as its user, log in with its keytab: kinit -k -t ${keytab} ${own}`
 }

@@ -22,11 +22,11 @@ const IPC_WORDS: Readonly<Record<IpcErrorCode, string>> = {
 }
 
 /** Turns the result or error of a query into an `Answer`. Unexpected errors are rethrown. */
-export async function answerOf<T>(asked: Promise<T>): Promise<Answer<T>> {
+export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
   try {
     return { kind: 'told', value: await asked }
   } catch (error) {
-    if (error instanceof IpcError) return answerOfCall(error)
+    if (error instanceof IpcError) return ipcErrorToAnswer(error)
     if (error instanceof NotWorking) return { kind: 'silent', why: error.message }
     if (error instanceof RemoteException) return { kind: 'withheld', why: error.shortMessage }
     if (error instanceof NotInAnswer || error instanceof ProtocolError) {
@@ -36,7 +36,7 @@ export async function answerOf<T>(asked: Promise<T>): Promise<Answer<T>> {
     if (error instanceof HttpError) {
       return { kind: 'withheld', why: 'its web port does not answer' }
     }
-    if (error instanceof ZooKeeperError) return answerOfZooKeeper(error)
+    if (error instanceof ZooKeeperError) return zooKeeperErrorToAnswer(error)
     throw error
   }
 }
@@ -45,16 +45,16 @@ export async function answerOf<T>(asked: Promise<T>): Promise<Answer<T>> {
  * Turns a controller's reply into an `Answer`. The value is null if the controller is running but
  * gives no report: Hadoop's controller has no such call, and Kerberos may have refused the login.
  */
-export async function answerOfController<T>(
+export async function toControllerAnswer<T>(
   asked: Promise<ControllerAnswer<T>>,
 ): Promise<Answer<T | null>> {
   const answer = await asked
   if (answer.kind === 'told') return answer
-  const silence = answer.kind === 'silent' ? answerOfCall(answer.error) : undefined
+  const silence = answer.kind === 'silent' ? ipcErrorToAnswer(answer.error) : undefined
   return silence?.kind === 'silent' ? silence : { kind: 'told', value: null }
 }
 
-function answerOfCall({ code, message }: IpcError): Answer<never> {
+function ipcErrorToAnswer({ code, message }: IpcError): Answer<never> {
   if (code === 'login') return { kind: 'withheld', why: message }
   return { kind: 'silent', why: IPC_WORDS[code] }
 }
@@ -71,7 +71,7 @@ export class NotInAnswer extends Error {
 
 const REFUSALS: ReadonlySet<string> = new Set(['noAuth', 'authFailed'])
 
-function answerOfZooKeeper({ codeName, message }: ZooKeeperError): Answer<never> {
+function zooKeeperErrorToAnswer({ codeName, message }: ZooKeeperError): Answer<never> {
   if (REFUSALS.has(codeName)) return { kind: 'withheld', why: message }
-  return { kind: 'silent', why: 'no server grants a session' }
+  return { kind: 'silent', why: 'no server accepts a session' }
 }

@@ -14,7 +14,7 @@ export async function askBean(
   query: string,
 ): Promise<Readonly<Record<string, unknown>>> {
   const { status, text } = await askHttp(access, `${web}/jmx?${query}`, LIMITS)
-  if (status !== 200) throw new NotInAnswer(`its web port answers ${status}`)
+  if (status !== 200) throw new NotInAnswer(`its web port answers with HTTP status ${status}`)
   const [bean] = beansIn(text)
   if (bean === undefined) throw new NotInAnswer('another program answers at its web port')
   return bean

@@ -18,7 +18,7 @@ export async function askCoordinationServer(
   const answer = await askWord(runtime, address, 'srvr')
   switch (answer.kind) {
     case 'unreached':
-      if (answer.fault !== undefined) return silent(`no TLS with it: ${answer.fault}`)
+      if (answer.fault !== undefined) return silent(`the TLS connection failed: ${answer.fault}`)
       return silent(UNREACHED[answer.code] ?? `its host cannot be reached (${answer.code})`)
     case 'silent':
       return silent('no answer')

@@ -5,9 +5,9 @@
 import { QJournalProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import { wholeManifest, type JournalPeers } from '@baton/journal'
 import { formatAddress, sleep, type Address, type Clock } from '@baton/runtime'
-import { answerOf, CALL_LIMITS, NotWorking } from './answer-of.ts'
+import { toAnswer, CALL_LIMITS, NotWorking } from './answer-of.ts'
 import type { JournalFacts, JournalNodeFacts } from '../core/status/facts.ts'
-import { told } from '../core/status/answers.ts'
+import { valueOf } from '../core/status/answers.ts'
 
 export interface JournalTools {
   readonly client: IpcClient
@@ -24,9 +24,9 @@ export async function askJournalNodes(
   peers: JournalPeers,
 ): Promise<readonly JournalNodeFacts[]> {
   const first = await Promise.all(peers.all.map(address => askOne(tools, address, peers)))
-  const newest = Math.max(...first.map(({ answer }) => told(answer)?.lastTxid ?? 0))
+  const newest = Math.max(...first.map(({ answer }) => valueOf(answer)?.lastTxid ?? 0))
   const isLess = ({ answer }: JournalNodeFacts): boolean =>
-    (told(answer)?.lastTxid ?? newest) < newest
+    (valueOf(answer)?.lastTxid ?? newest) < newest
   if (!first.some(isLess)) return first
   // The replies are from slightly different times, so query the lagging JournalNodes again.
   await sleep(tools.clock, CATCH_UP_MS)
@@ -35,7 +35,7 @@ export async function askJournalNodes(
       const address = peers.all[at]
       if (!isLess(one) || address === undefined) return one
       const again = await askOne(tools, address, peers)
-      const held = told(again.answer) ?? null
+      const held = valueOf(again.answer) ?? null
       if (held === null) return again
       const value = { ...held, isBehind: isLess(again) }
       return { ...again, answer: { kind: 'told', value } }
@@ -48,11 +48,11 @@ async function askOne(
   address: Address,
   peers: JournalPeers,
 ): Promise<JournalNodeFacts> {
-  const answer = await answerOf(askJournal(client, address, peers).catch(blankOrOutOfUse))
+  const answer = await toAnswer(askJournal(client, address, peers).catch(nullIfUnformatted))
   return { address: formatAddress(address), answer }
 }
 
-function blankOrOutOfUse(error: unknown): null {
+function nullIfUnformatted(error: unknown): null {
   const { className = '', shortMessage = '' } = error instanceof RemoteException ? error : {}
   if (className === NOT_FORMATTED) return null
   // The JournalNode answers but accepts no edits, for example because its disk has failed.

@@ -2,7 +2,7 @@
 import { HAServiceProtocol, RemoteException, type IpcClient } from '@baton/hadoop'
 import type { HttpAccess } from '@baton/runtime'
 import type { HaServiceTarget } from '@baton/zkfc'
-import { answerOf, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
+import { toAnswer, CALL_LIMITS, NotInAnswer } from './answer-of.ts'
 import { askBean } from './ask-bean.ts'
 import type { NameNodeFacts } from '../core/status/facts.ts'
 import type { LastAnswers } from './last-answers.ts'
@@ -25,9 +25,9 @@ export async function askNameNode(
   const { namenodeId: id } = target.ref
   const [status, health, lastTxid, safeMode] = await Promise.all([
     lastAnswers.orLastSilence(`state of ${id}`, askState(tools, target)),
-    lastAnswers.orLastSilence(`health of ${id}`, answerOf(askHealth(tools, target))),
-    lastAnswers.orLastSilence(`txid of ${id}`, answerOf(askLastTxid(tools, target))),
-    lastAnswers.orLastSilence(`safe mode of ${id}`, answerOf(askInfo(tools, target, 'Safemode'))),
+    lastAnswers.orLastSilence(`health of ${id}`, toAnswer(askHealth(tools, target))),
+    lastAnswers.orLastSilence(`txid of ${id}`, toAnswer(askLastTxid(tools, target))),
+    lastAnswers.orLastSilence(`safe mode of ${id}`, toAnswer(askInfo(tools, target, 'Safemode'))),
   ])
   return { status, health, lastTxid, safeMode }
 }
@@ -36,7 +36,7 @@ export function askState(
   { client }: NameNodeTools,
   { address }: HaServiceTarget,
 ): Promise<NameNodeFacts['status']> {
-  return answerOf(client.call(address, HAServiceProtocol.getServiceStatus, {}, CALL_LIMITS))
+  return toAnswer(client.call(address, HAServiceProtocol.getServiceStatus, {}, CALL_LIMITS))
 }
 
 async function askHealth({ client }: NameNodeTools, target: HaServiceTarget): Promise<string> {
@@ -66,7 +66,7 @@ export async function askIsSaving(
   tools: NameNodeTools,
   target: HaServiceTarget,
 ): Promise<boolean | undefined> {
-  const answer = await answerOf(askInfo(tools, target, 'NameJournalStatus'))
+  const answer = await toAnswer(askInfo(tools, target, 'NameJournalStatus'))
   if (answer.kind !== 'told') return undefined
   const streams = [...answer.value.matchAll(/"stream":"([^"]*)/g)].map(([, stream]) => stream)
   const working = streams.filter(stream => stream !== 'Failed')

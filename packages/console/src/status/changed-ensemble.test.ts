@@ -8,22 +8,34 @@ const line = (id: number, clients = '') => `server.${id}=zk${id}:2888:3888:parti
 const THREE = 'zk1:2181,zk2:2181,zk3:2181'
 
 test.each([
-  ['one is replaced', THREE, [2, 3, 4].map(id => line(id, ';2181')), false, '-zk1:2181 +zk4:2181'],
   [
-    'the old lines name no port',
+    'a server was replaced',
+    THREE,
+    [2, 3, 4].map(id => line(id, ';2181')),
+    false,
+    '-zk1:2181 +zk4:2181',
+  ],
+  [
+    'the old server lines have no client port',
     THREE,
     [line(2), line(3), line(4, ';2181')],
     false,
     '-zk1:2181 +zk4:2181',
   ],
   [
-    'one has another port',
+    'a server has another port',
     THREE,
     [line(1), line(2), line(3, ';2182')],
     false,
     '-zk3:2181 +zk3:2182',
   ],
-  ['the files have IP addresses', '10.0.0.1:2181,10.0.0.2:2181', [line(1), line(2)], false, ''],
+  [
+    'the configuration uses IP addresses',
+    '10.0.0.1:2181,10.0.0.2:2181',
+    [line(1), line(2)],
+    false,
+    '',
+  ],
   [
     'clients use the port for TLS',
     'zk1:2281',
@@ -31,13 +43,16 @@ test.each([
     true,
     '+zk2:2281',
   ],
-])('%s', async (_, quorum, lines, isSecured, expected) => {
-  const configured = quorum.split(',').map(one => parseAddress(one, 2181))
-  const members = membersIn([...lines, 'version=100000003'].join('\n'), isSecured)
-  const { removed, added } = await changedEnsemble(network, configured, members)
-  const found = [
-    ...removed.map(one => `-${formatAddress(one)}`),
-    ...added.map(one => `+${formatAddress(one)}`),
-  ]
-  expect(found.join(' ')).toBe(expected)
-})
+])(
+  'compares the quorum setting with the members when %s',
+  async (_, quorum, lines, isSecured, expected) => {
+    const configured = quorum.split(',').map(one => parseAddress(one, 2181))
+    const members = membersIn([...lines, 'version=100000003'].join('\n'), isSecured)
+    const { removed, added } = await changedEnsemble(network, configured, members)
+    const found = [
+      ...removed.map(one => `-${formatAddress(one)}`),
+      ...added.map(one => `+${formatAddress(one)}`),
+    ]
+    expect(found.join(' ')).toBe(expected)
+  },
+)

@@ -5,7 +5,7 @@ import { PAUSES_ZNODE, pausesHolding, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig, ZooKeeperAccess } from '@baton/zkfc'
 import { ANSWER_WITHIN_MS } from '../core/status/facts.ts'
 import type { Answer, ElectionFacts, LockFacts } from '../core/status/facts.ts'
-import { answerOf } from './answer-of.ts'
+import { toAnswer } from './answer-of.ts'
 import { ANY_PORT } from './changed-ensemble.ts'
 
 const LIMITS = { timeoutMs: ANSWER_WITHIN_MS }
@@ -37,7 +37,7 @@ export class ElectionWatch {
   ask(): Promise<Answer<ElectionFacts>> {
     // Log in again, because the user may have obtained a Kerberos ticket since the last attempt.
     if (this.#zookeeper.state === 'authFailed') this.#zookeeper = this.#open()
-    return answerOf(this.#ask())
+    return toAnswer(this.#ask())
   }
 
   async #ask(): Promise<ElectionFacts> {

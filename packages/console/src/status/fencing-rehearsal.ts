@@ -3,7 +3,7 @@ import { silentLogger, type Runtime } from '@baton/runtime'
 import { BadFencingConfigurationError, FENCING_METHODS_KEY, NodeFencer } from '@baton/zkfc'
 import type { HaServiceTarget } from '@baton/zkfc'
 import type { FencingFacts } from '../core/status/facts.ts'
-import { spareOf } from '../core/status/answers.ts'
+import { describeSpareMethod } from '../core/status/answers.ts'
 import { atMostEvery } from './at-most-every.ts'
 
 /** The time limit of a rehearsal, which includes an ssh login. */
@@ -48,7 +48,8 @@ export class FencingRehearsal {
     } catch (error) {
       if (!(error instanceof BadFencingConfigurationError)) throw error
       const isJava = JAVA_CLASS.test(target.conf.get(FENCING_METHODS_KEY) ?? '')
-      if (isJava) this.#whyNever = "it is a Java class, which only Hadoop's controllers can run"
+      if (isJava)
+        this.#whyNever = "the method is a Java class, which only Hadoop's controllers can run"
       else this.#mistakes = [error.message]
     }
   }
@@ -57,7 +58,9 @@ export class FencingRehearsal {
   async ask(whyNot: string | undefined): Promise<FencingFacts> {
     const known = { mistakes: this.#mistakes, methods: this.#fencer?.methodNames ?? [] }
     const { isOurs } = this.#options
-    const elsewhere = isOurs ? undefined : 'only the host of another NameNode can try it'
+    const elsewhere = isOurs
+      ? undefined
+      : 'they can be tested only from the host of another NameNode'
     const why = this.#whyNever ?? elsewhere ?? whyNot
     if (why !== undefined) return { ...known, failures: { kind: 'withheld', why } }
     return { ...known, ...(await this.#rehearsed()) }
@@ -74,8 +77,9 @@ export class FencingRehearsal {
     const found = (await this.#fencer?.rehearse(target, signal)) ?? []
     const failed = found.filter(({ outcome }) => outcome === 'failed')
     const value = failed.map(({ method, text }) => `${method}: ${text}`)
-    if (!signal.aborted) return { failures: { kind: 'told', value }, spare: spareOf(found) }
-    const why = `it was not done in ${WITHIN_MS / 1_000} s`
+    if (!signal.aborted)
+      return { failures: { kind: 'told', value }, spare: describeSpareMethod(found) }
+    const why = `the test did not finish within ${WITHIN_MS / 1_000} s`
     return { failures: { kind: 'silent', why } }
   }
 }

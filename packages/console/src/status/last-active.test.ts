@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { lastActiveOf } from './last-active.ts'
+import { findLastActive } from './last-active.ts'
 
 const NODES = { ns: ['nn1', 'nn2'] }
 const event = (at, namenodeId, kind, more = {}) => ({
@@ -17,23 +17,28 @@ const seen = (namenodeId, activeAtMs) => ({
 })
 
 test.each([
-  ['nobody told anything', [], [], undefined],
-  ['one was killed with its controller', active(0, 'nn1'), [seen('nn1', 9_000)], ['nn1', 9_000]],
-  ['that controller kept no heartbeat', active(0, 'nn1'), [], ['nn1', 2]],
+  ['there are no events', [], [], undefined],
   [
-    'only the controller of another was heard, which watched its lock to the end',
+    'it was killed together with its controller',
+    active(0, 'nn1'),
+    [seen('nn1', 9_000)],
+    ['nn1', 9_000],
+  ],
+  ['its controller left no heartbeat', active(0, 'nn1'), [], ['nn1', 2]],
+  [
+    'only the standby has events, and it saw the lock until its last heartbeat',
     [event(5, 'nn2', 'lockHeldByOther', { holder: { namenodeId: 'nn1' } })],
     [{ nameserviceId: 'ns', namenodeId: 'nn2', aliveAtMs: 90_000 }],
     ['nn1', 90_000],
   ],
   [
-    'another took over since, and is heard by its events alone',
+    'a later failover is known only from events',
     [...active(0, 'nn1'), ...active(60_000, 'nn2')],
     [seen('nn1', 50_000)],
     ['nn2', 60_002],
   ],
   [
-    'its own controller saw its end',
+    'its own controller saw it exit',
     [
       ...active(0, 'nn1'),
       event(7_000, 'nn1', 'healthConnectionEnded', { how: 'end' }),
@@ -42,8 +47,8 @@ test.each([
     [seen('nn1', 6_500)],
     ['nn1', 7_000],
   ],
-])('who was active last, where %s', (_name, events, heartbeats, last) => {
+])('finds the last active NameNode when %s', (_name, events, heartbeats, last) => {
   const [namenodeId, untilMs] = last ?? []
   const expected = last === undefined ? undefined : { namenodeId, untilMs }
-  expect(lastActiveOf(events, heartbeats, NODES)).toEqual(expected)
+  expect(findLastActive(events, heartbeats, NODES)).toEqual(expected)
 })

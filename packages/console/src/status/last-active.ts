@@ -2,7 +2,7 @@
 import { DiskError, type Runtime } from '@baton/runtime'
 import { holderOf, mergeEvents, readEventFiles, readHeartbeats, roleChanges } from '@baton/zkfc'
 import type { ControllerEvent, HeartbeatRecord } from '@baton/zkfc'
-import { activePeriodsOf } from '../web/active-periods.ts'
+import { toActivePeriods } from '../web/active-periods.ts'
 import { atMostEvery } from './at-most-every.ts'
 import type { LastActive } from '../core/status/facts.ts'
 
@@ -24,21 +24,21 @@ export function lastActiveReader(
   const { runtime, nameservice, nodes, directories, askEvents } = options
   return atMostEvery(runtime.clock, ASKED_EVERY_MS, async () => {
     const { disk } = runtime
-    const [kept, told, heartbeats] = await Promise.all([
+    const [kept, fetched, heartbeats] = await Promise.all([
       Promise.all(directories.map(path => readEventFiles(disk, path).catch(notReadable))),
       Promise.all(nodes.map(askEvents)),
       Promise.all(directories.map(path => readHeartbeats(disk, path))),
     ])
-    const events = [...kept.flat(), ...told.flat()].filter(
+    const events = [...kept.flat(), ...fetched.flat()].filter(
       ({ nameserviceId }) => nameserviceId === nameservice,
     )
     const own = heartbeats.flat().filter(({ nameserviceId }) => nameserviceId === nameservice)
-    return lastActiveOf(events, own, { [nameservice]: nodes })
+    return findLastActive(events, own, { [nameservice]: nodes })
   })
 }
 
 /** `events` may be in any order and may contain duplicates. */
-export function lastActiveOf(
+export function findLastActive(
   events: readonly ControllerEvent[],
   heartbeats: readonly HeartbeatRecord[],
   nodes: Readonly<Record<string, readonly string[]>>,
@@ -47,30 +47,30 @@ export function lastActiveOf(
   const seen = heartbeats.flatMap(({ namenodeId, activeAtMs }) =>
     activeAtMs === undefined ? [] : [{ namenodeId, untilMs: activeAtMs }],
   )
-  const last = activePeriodsOf(roleChanges(all, nodes)).at(-1)
+  const last = toActivePeriods(roleChanges(all, nodes)).at(-1)
   if (last !== undefined) {
     const { namenode: namenodeId, fromMs, untilMs } = last
     // If the controller died with its NameNode, no event records the end. Use its last event.
     const lastEvent = all.findLast(event => event.namenodeId === namenodeId)
     seen.push({ namenodeId, untilMs: untilMs ?? lastEvent?.at ?? fromMs ?? 0 })
   }
-  return [...seen, ...watchedOf(all, heartbeats, nodes)]
+  return [...seen, ...findWatchedHolder(all, heartbeats, nodes)]
     .sort((one, other) => one.untilMs - other.untilMs)
     .at(-1)
 }
 
-const TELLS_HOLDER: ReadonlySet<string> = new Set(['lockHeldByOther', 'lockAcquired', 'lockLost'])
+const LOCK_EVENTS: ReadonlySet<string> = new Set(['lockHeldByOther', 'lockAcquired', 'lockLost'])
 
 /**
  * If the last lock event shows a local controller waiting for another's lock, the holder counts
  * as active until the local controller's last heartbeat.
  */
-function watchedOf(
+function findWatchedHolder(
   events: readonly ControllerEvent[],
   heartbeats: readonly HeartbeatRecord[],
   nodes: Readonly<Record<string, readonly string[]>>,
 ): readonly LastActive[] {
-  const last = events.findLast(({ kind }) => TELLS_HOLDER.has(kind))
+  const last = events.findLast(({ kind }) => LOCK_EVENTS.has(kind))
   const record = heartbeats.find(({ namenodeId }) => namenodeId === last?.namenodeId)
   if (last?.kind !== 'lockHeldByOther' || record === undefined) return []
   const namenodeId = holderOf(last, nodes)

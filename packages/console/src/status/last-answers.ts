@@ -28,8 +28,8 @@ export class LastAnswers {
       this.#last.set(key, { found, atMs: this.#clock.now() })
       return found
     })
-    const isYoung = last !== undefined && this.#clock.now() - last.atMs < LAST_AGE_MS_MAX
-    if (!isYoung || !mayStandIn(last.found as T)) return newest
+    const isFresh = last !== undefined && this.#clock.now() - last.atMs < LAST_AGE_MS_MAX
+    if (!isFresh || !mayStandIn(last.found as T)) return newest
     const short = new Promise<T>(resolve => {
       this.#clock.after(SHORT_MS, () => resolve(last.found as T))
     })

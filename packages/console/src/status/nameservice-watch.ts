@@ -23,7 +23,7 @@ import {
   withTicketLogin,
 } from '@baton/zkfc'
 import type { EventsPage, EventsRequest, HaServiceTarget } from '@baton/zkfc'
-import { answerOfController, CALL_LIMITS } from './answer-of.ts'
+import { toControllerAnswer, CALL_LIMITS } from './answer-of.ts'
 import { askCoordinationServer } from './ask-coordination-server.ts'
 import { askJournalNodes } from './ask-journal-nodes.ts'
 import { askIsSaving, askNameNode, askState, type NameNodeTools } from './ask-name-node.ts'
@@ -41,8 +41,8 @@ import { FencingRehearsal } from './fencing-rehearsal.ts'
 import { adviceOnRights } from './advice-on-rights.ts'
 import { lastActiveReader } from './last-active.ts'
 import { LastAnswers } from './last-answers.ts'
-import { statusOf, type NameserviceStatus } from '../core/status/status.ts'
-import { proofsOf, told } from '../core/status/answers.ts'
+import { buildStatus, type NameserviceStatus } from '../core/status/status.ts'
+import { collectProofs, valueOf } from '../core/status/answers.ts'
 
 export interface NameserviceWatchOptions {
   readonly runtime: Runtime
@@ -120,11 +120,11 @@ export class NameserviceWatch {
         createTarget(conf, { nameserviceId: nameservice, namenodeId }, runtime.network),
       ),
     )
-    const parts = await partsOf(options, targets)
+    const parts = await createParts(options, targets)
     const isAutomatic = isAutomaticFailoverEnabled(conf, nameservice)
-    const coordination = isAutomatic ? await coordinationOf(options, targets) : undefined
-    const journal = await journalOf(options)
-    const httpsNetwork = await httpsNetworkOf(options)
+    const coordination = isAutomatic ? await openCoordination(options, targets) : undefined
+    const journal = await findJournalPeers(options)
+    const httpsNetwork = await openHttpsNetwork(options)
     return new NameserviceWatch(options, parts, coordination, journal, httpsNetwork)
   }
 
@@ -151,7 +151,7 @@ export class NameserviceWatch {
       misconfigured: this.#coordination?.misconfigured ?? '',
       sessionTimeoutMs: this.#options.conf.read(CONTROLLER_KEYS.sessionTimeoutMs),
     }
-    return statusOf(facts)
+    return buildStatus(facts)
   }
 
   get nameNodeIds(): readonly string[] {
@@ -193,7 +193,11 @@ export class NameserviceWatch {
       lastAnswers.orLastSilence('election', askElection()),
       Promise.all(servers.map(ask)),
     ])
-    const changed = await changedEnsemble(runtime.network, servers, told(election)?.servers ?? [])
+    const changed = await changedEnsemble(
+      runtime.network,
+      servers,
+      valueOf(election)?.servers ?? [],
+    )
     const removed = changed.removed.map(formatAddress)
     const kept = configured.filter(({ address }) => !removed.includes(address))
     return {
@@ -208,16 +212,18 @@ export class NameserviceWatch {
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
     const found = active.length < 2 ? first : await this.#askActiveAgain(first, active)
     // Only the superuser may check health, so an answer means that this is the controllers' user.
-    const isControllers = found.some(({ health }) => health.kind === 'told')
+    const isControllerUser = found.some(({ health }) => health.kind === 'told')
     return Promise.all(
       this.#parts.map(async ({ fencing }, at) => {
         const node = found[at]
-        assert(node !== undefined, 'each was asked')
+        assert(node !== undefined, 'every NameNode was queried')
         // A rehearsal against a host that is down would only wait for its timeout.
         const silence = node.status.kind === 'silent' ? 'it does not answer' : undefined
-        const isRehearsed = proofsOf(found, node.id).length > 0
+        const isRehearsed = collectProofs(found, node.id).length > 0
         const whyNot = isRehearsed ? 'the controllers rehearse it' : silence
-        const asked = fencing.ask(isControllers ? whyNot : "only the controllers' user can test it")
+        const asked = fencing.ask(
+          isControllerUser ? whyNot : "only the controllers' user can test them",
+        )
         const { lastAnswers } = this.#tools
         return {
           ...node,
@@ -235,7 +241,7 @@ export class NameserviceWatch {
       this.#coordination &&
         lastAnswers.orLastSilence(
           `controller of ${id}`,
-          answerOfController(this.#control.getControllerStatus(target.zkfcAddress)),
+          toControllerAnswer(this.#control.getControllerStatus(target.zkfcAddress)),
         ),
     ])
     const address = formatAddress(target.zkfcAddress)
@@ -284,7 +290,7 @@ interface Coordination {
 }
 
 /** Resolves with undefined if plain HTTP is available, or if the key stores cannot be read. */
-async function httpsNetworkOf({
+async function openHttpsNetwork({
   conf,
   runtime,
 }: NameserviceWatchOptions): Promise<Network | undefined> {
@@ -297,7 +303,7 @@ async function httpsNetworkOf({
   }
 }
 
-async function coordinationOf(
+async function openCoordination(
   { conf, nameservice, runtime, logIn }: NameserviceWatchOptions,
   [target]: readonly HaServiceTarget[],
 ): Promise<Coordination> {
@@ -333,7 +339,7 @@ async function coordinationOf(
   }
 }
 
-async function journalOf({
+async function findJournalPeers({
   conf,
   nameservice,
   runtime,
@@ -350,7 +356,7 @@ async function journalOf({
   }
 }
 
-async function partsOf(
+async function createParts(
   { runtime, environment, localAddresses }: NameserviceWatchOptions,
   targets: readonly HaServiceTarget[],
 ): Promise<readonly Part[]> {

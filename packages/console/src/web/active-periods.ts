@@ -14,7 +14,7 @@ export interface ActivePeriod {
 }
 
 /** Turns role changes into active periods. Both lists are sorted with the oldest first. */
-export function activePeriodsOf(changes: readonly RoleChange[]): readonly ActivePeriod[] {
+export function toActivePeriods(changes: readonly RoleChange[]): readonly ActivePeriod[] {
   const byNameservice = new Map<string, ActivePeriod[]>()
   for (const change of changes) {
     const periods = byNameservice.get(change.nameserviceId) ?? []

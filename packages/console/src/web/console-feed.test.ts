@@ -32,7 +32,7 @@ function viewer(isBehind = false) {
 }
 const numbersIn = ({ shown }) => shown.flatMap(text => /"number":(\d+)/.exec(text)?.[1] ?? [])
 
-test('a hundred viewers cost one look a second, and none after they have left', () =>
+test('polls once a second for a hundred viewers, and stops when they leave', () =>
   withFeed(10, async ({ feed, looks, sleep }) => {
     await sleep(5_000)
     expect(looks).toHaveLength(0)
@@ -46,7 +46,7 @@ test('a hundred viewers cost one look a second, and none after they have left', 
     expect(looks).toHaveLength(10)
   }))
 
-test('whoever comes gets the history, and a status that is not of before he came', () =>
+test('a new viewer gets the history but no outdated status', () =>
   withFeed(10, async ({ feed, sleep }) => {
     const leave = feed.join(viewer())
     await sleep(100)
@@ -61,7 +61,7 @@ test('whoever comes gets the history, and a status that is not of before he came
     )
   }))
 
-test('nobody is asked for viewers that take nothing', () =>
+test('does not poll while all viewers are behind', () =>
   withFeed(10, async ({ feed, looks, sleep }) => {
     const slow = viewer(true)
     feed.join(slow)
@@ -72,7 +72,7 @@ test('nobody is asked for viewers that take nothing', () =>
     expect(looks).toHaveLength(1)
   }))
 
-test('a look that hangs delays no later one, and does not undo what that has shown', () =>
+test('a hung poll neither delays nor overwrites later polls', () =>
   withFeed(
     number => (number === 2 ? 2_500 : 10),
     async ({ feed, sleep }) => {
@@ -83,7 +83,7 @@ test('a look that hangs delays no later one, and does not undo what that has sho
     },
   ))
 
-test('while a role moves it looks more often, and then again once a second', () =>
+test('polls faster during a failover, and then once a second again', () =>
   withFeed(
     10,
     async ({ feed, looks, sleep }) => {

@@ -2,12 +2,12 @@ import type { Cancel, Clock } from '@baton/runtime'
 import type { NameserviceStatus } from '../status/index.ts'
 import type { ConsoleHistory } from './failovers.ts'
 
-const LOOK_EVERY_MS = 1_000
+const POLL_EVERY_MS = 1_000
 /** The poll interval during and shortly after a failover, so that its end is shown at once. */
-const LOOK_SOON_MS = 250
+const FAST_POLL_MS = 250
 const MOVING_MS = 5_000
 /** Polls may overlap, because a hung component makes a poll take 2 s. */
-const LOOKS_MAX = 3
+const POLLS_MAX = 3
 
 export type Message = 'status' | 'history'
 
@@ -35,12 +35,12 @@ export class ConsoleFeed {
   readonly #viewers = new Set<Viewer>()
   readonly #shown = new Map<Message, string>()
   #cancel: Cancel | undefined
-  #lookedAt = -Infinity
+  #polledAt = -Infinity
   #statuses: readonly NameserviceStatus[] = []
   #roles = ''
   #movedAt = -Infinity
   #begun = 0
-  #shownLook = 0
+  #shownPoll = 0
   #underWay = 0
   #isReadingHistory = false
   #current: Promise<void> = Promise.resolve()
@@ -56,8 +56,8 @@ export class ConsoleFeed {
     if (history !== undefined) viewer.show('history', history)
     const status = this.#shown.get('status')
     // An old status could show a NameNode as active that has died since.
-    if (status !== undefined && this.#isYoung) viewer.show('status', status)
-    this.#cancel ??= this.#clock.every(LOOK_SOON_MS, () => this.#onTick())
+    if (status !== undefined && this.#isFresh) viewer.show('status', status)
+    this.#cancel ??= this.#clock.every(FAST_POLL_MS, () => this.#onTick())
     this.#onTick()
     return () => {
       this.#viewers.delete(viewer)
@@ -69,7 +69,7 @@ export class ConsoleFeed {
 
   /** Returns the current statuses. A poll from the last second is reused. */
   async statuses(): Promise<readonly NameserviceStatus[]> {
-    if (!this.#isYoung) this.#current = this.#lookNow()
+    if (!this.#isFresh) this.#current = this.#pollNow()
     await this.#current
     return this.#statuses
   }
@@ -81,20 +81,20 @@ export class ConsoleFeed {
     return `${status.slice(0, -1)},"history":${history}}`
   }
 
-  get #isYoung(): boolean {
+  get #isFresh(): boolean {
     const now = this.#clock.now()
     const isMoving = now - this.#movedAt < MOVING_MS
-    return now - this.#lookedAt < (isMoving ? LOOK_SOON_MS : LOOK_EVERY_MS)
+    return now - this.#polledAt < (isMoving ? FAST_POLL_MS : POLL_EVERY_MS)
   }
 
   #onTick(): void {
-    if (this.#isYoung || this.#underWay >= LOOKS_MAX) return
+    if (this.#isFresh || this.#underWay >= POLLS_MAX) return
     if ([...this.#viewers].every(({ isBehind }) => isBehind)) return
-    this.#current = this.#lookNow()
+    this.#current = this.#pollNow()
   }
 
-  async #lookNow(): Promise<void> {
-    this.#lookedAt = this.#clock.now()
+  async #pollNow(): Promise<void> {
+    this.#polledAt = this.#clock.now()
     await Promise.all([this.#look(), this.#readHistory()])
   }
 
@@ -104,8 +104,8 @@ export class ConsoleFeed {
     try {
       const nameservices = await this.#source.look()
       // A slow poll must not overwrite the result of a later one.
-      if (number < this.#shownLook) return
-      this.#shownLook = number
+      if (number < this.#shownPoll) return
+      this.#shownPoll = number
       const roles = JSON.stringify(nameservices.map(one => one.nameNodes.map(({ state }) => state)))
       if (this.#roles !== '' && roles !== this.#roles) this.#movedAt = this.#clock.now()
       this.#roles = roles

@@ -9,7 +9,7 @@ import {
   withoutActiveText,
 } from '@baton/zkfc'
 import type { ControllerEvent, NameNodeIds, RoleChange } from '@baton/zkfc'
-import { activePeriodsOf, type ActivePeriod } from './active-periods.ts'
+import { toActivePeriods, type ActivePeriod } from './active-periods.ts'
 
 /** How many failovers are shown per nameservice. `baton history` lists the older ones. */
 const FAILOVERS_MAX = 30
@@ -108,13 +108,13 @@ export function historyOf(
     counts.set(nameserviceId, count)
     return count <= FAILOVERS_MAX
   })
-  const periods = activePeriodsOf(changes)
+  const periods = toActivePeriods(changes)
   const others = events.filter(({ nameserviceId }) => !Object.hasOwn(nodes, nameserviceId))
-  const failovers = newest.map(failoverOf)
-  return { problems, failovers, turns: periods, heard: heardOf(others, periods) }
+  const failovers = newest.map(toFailover)
+  return { problems, failovers, turns: periods, heard: summarizeOtherClusters(others, periods) }
 }
 
-function heardOf(
+function summarizeOtherClusters(
   events: readonly ControllerEvent[],
   periods: readonly ActivePeriod[],
 ): readonly HeardNameservice[] {
@@ -134,10 +134,10 @@ function heardOf(
   }))
 }
 
-function failoverOf(change: RoleChange): Failover {
+function toFailover(change: RoleChange): Failover {
   const { nameserviceId, at, from = null, to = null, endedAt, events } = change
   const { why, fencedBy = null, failedCount } = change
-  const told = events.length <= STEPS_MAX ? events : endsOf(events)
+  const shown = events.length <= STEPS_MAX ? events : keepFirstAndLast(events)
   return {
     nameservice: nameserviceId,
     atMs: at,
@@ -145,32 +145,32 @@ function failoverOf(change: RoleChange): Failover {
     text: describeChange(change),
     ...{ why, fencedBy, failedCount },
     isOver: to !== null || endedAt !== undefined,
-    outage: outageOf(change),
-    phases: phasesOf(change),
-    steps: told.map(event => ({
+    outage: toOutage(change),
+    phases: splitIntoPhases(change),
+    steps: shown.map(event => ({
       atMs: event.at,
       who: event.namenodeId,
       what: describeDeed(event),
       output: fencingOutput(event),
     })),
-    omittedCount: events.length - told.length,
+    omittedCount: events.length - shown.length,
   }
 }
 
-function outageOf({ withoutActive }: RoleChange): Outage | null {
+function toOutage({ withoutActive }: RoleChange): Outage | null {
   if (withoutActive === undefined) return null
   const { durationMs, leastMs: seenMs } = withoutActive
   return { durationMs, seenMs, text: withoutActiveText(withoutActive) }
 }
 
-function endsOf(events: readonly ControllerEvent[]): readonly ControllerEvent[] {
+function keepFirstAndLast(events: readonly ControllerEvent[]): readonly ControllerEvent[] {
   return [...events.slice(0, STEPS_MAX / 2), ...events.slice(-STEPS_MAX / 2)]
 }
 
 type Mark = readonly [name: Phase['name'], isIt: (event: ControllerEvent) => boolean]
 
 /** Returns a predicate for the event that ends each phase. */
-function marksOf({ from, to }: RoleChange): readonly Mark[] {
+function listPhaseEnds({ from, to }: RoleChange): readonly Mark[] {
   const isNext = (event: ControllerEvent): boolean => event.namenodeId === to
   return [
     ['seen', e => e.kind === 'healthChanged' && e.namenodeId === from && e.to !== 'healthy'],
@@ -182,9 +182,9 @@ function marksOf({ from, to }: RoleChange): readonly Mark[] {
 }
 
 /** Splits an outage into phases. Durations are clamped at zero, because host clocks may differ. */
-function phasesOf(change: RoleChange): readonly Phase[] {
+function splitIntoPhases(change: RoleChange): readonly Phase[] {
   const { withoutActive, events } = change
-  const found = marksOf(change).flatMap(([name, isIt]) => {
+  const found = listPhaseEnds(change).flatMap(([name, isIt]) => {
     const event = name === 'seen' ? events.find(isIt) : events.findLast(isIt)
     return event === undefined ? [] : [{ name, at: event.at }]
   })

@@ -58,7 +58,7 @@ function signalOf(exec: FakeExec, at: number): ExecOptions['signal'] {
   return exec.runs[at]?.options.signal
 }
 
-test('methods of a new fence begin only when the one called off has ended', async () => {
+test('a new fence starts its methods only after the canceled fence has finished', async () => {
   const { io, exec, inputs, endFirst } = bench()
   io.methods(1, NN2)
   await turns()
@@ -80,7 +80,7 @@ test('methods of a new fence begin only when the one called off has ended', asyn
   ])
 })
 
-test('one called off while it waited runs nothing', async () => {
+test('a fence that is canceled while it waits runs no method', async () => {
   const { io, exec, inputs, endFirst } = bench()
   io.methods(1, NN2)
   await turns()

@@ -64,19 +64,19 @@ function answering(...answers: readonly Promise<readonly string[]>[]): Resolve {
   return () => left.shift() ?? never()
 }
 
-test('nobody is fenced whom our own NameNode could not replace', () => {
+test('does not fence if the controller cannot log in to its own NameNode', () => {
   const b = bench(never, 'the tickets ended')
   b.io.methods(1, NN2)
-  const text = 'the tickets ended, so that no NameNode could take over: nn2 is left alone'
+  const text = 'the tickets ended, so no NameNode could take over. nn2 is not fenced'
   expect(b.inputs).toEqual([{ kind: 'fenced', id: 1, ok: false, text }])
   expect(b.exec.runs).toEqual([])
 })
 
-describe('the address that methods may print', () => {
+describe('the IP address of the target', () => {
   const addressOf = ({ exec }: Bench): string | undefined =>
     exec.runs[0]?.options.env?.['target_address']
 
-  test('a name server that does not answer holds the first method up for 200 ms', async () => {
+  test('delays the first method by only 200 ms if DNS does not answer', async () => {
     const b = bench(never)
     b.io.methods(1, NN2)
     await turns()
@@ -106,7 +106,7 @@ describe('the address that methods may print', () => {
     expect(await lateFence(b, 2)).toBe('nn2.example/10.0.0.2:8020')
   })
 
-  test('is known from the start, and asked for anew every minute', async () => {
+  test('is resolved at startup and then every minute', async () => {
     const b = bench(answering(Promise.resolve(['10.0.0.2']), Promise.resolve(['10.0.0.3'])))
     b.io.start()
     await turns()
@@ -118,7 +118,7 @@ describe('the address that methods may print', () => {
     expect(b.timers.size).toBe(0)
   })
 
-  test('is not waited for once the fence was called off', async () => {
+  test('is not awaited once the fence is canceled', async () => {
     const b = bench(never)
     b.io.methods(1, NN2)
     await turns()
@@ -132,7 +132,7 @@ describe('the address that methods may print', () => {
   test.each([
     ['known', () => Promise.resolve(['10.0.0.2'])],
     ['unknown', () => Promise.reject(new Error('ENOTFOUND'))],
-  ])('of a name that is %s costs no wait, and leaves no timer', async (_what, resolve) => {
+  ])('causes no delay and leaves no timer if the host name is %s', async (_what, resolve) => {
     const b = bench(resolve)
     b.io.methods(1, NN2)
     await turns()

@@ -5,7 +5,7 @@ import type { Cancel, Runtime } from '@baton/runtime'
 import type { InputBody, NodeRef } from '../core/inputs-and-effects.ts'
 import { nodeName } from '../core/active-breadcrumb.ts'
 import type { EventSender } from '../drivers/event-sender.ts'
-import { summaryOf } from './index.ts'
+import { summarizeAttempts } from './index.ts'
 import type { FenceTarget } from './index.ts'
 import type { LeaseFence } from './lease-fence.ts'
 import { addressOf } from '../ha-service-target.ts'
@@ -54,7 +54,7 @@ export class FenceIo {
       intervalMs: options.rehearsalIntervalMs,
       others: options.others,
       fencers: options.fencers,
-      targetOf: (node, signal) => this.#targetOf(node, signal),
+      resolveTarget: (node, signal) => this.#resolveTarget(node, signal),
       events: options.events,
     })
   }
@@ -100,7 +100,7 @@ export class FenceIo {
     const { step, whyLockedOut, fencers } = this.#options
     const why = whyLockedOut()
     if (why !== undefined) {
-      const text = `${why}, so that no NameNode could take over: ${node.namenodeId} is left alone`
+      const text = `${why}, so no NameNode could take over. ${node.namenodeId} is not fenced`
       return step({ kind: 'fenced', id, ok: false, text })
     }
     if (fencers.get(node.namenodeId) === undefined) {
@@ -143,12 +143,12 @@ export class FenceIo {
   async #run(node: NodeRef, signal: AbortSignal): Promise<{ ok: boolean; text: string }> {
     const { events, fencers, lease } = this.#options
     const fencer = fencers.get(node.namenodeId)
-    assert(fencer !== undefined, 'no method is taken away, only replaced')
+    assert(fencer !== undefined, 'a reload replaces fencers but never removes one')
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
     const { methodCount } = fencer
     const target = nodeName(node)
     events.send({ kind: 'fencingStarted', target, methodCount })
-    const fenceTarget = await this.#targetOf(node, signal)
+    const fenceTarget = await this.#resolveTarget(node, signal)
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
     const { ok, attempts } = await fencer.fence(fenceTarget, {
       signal,
@@ -158,10 +158,10 @@ export class FenceIo {
         events.send({ kind: 'fencingAttempt', target, attempt, number, methodCount: count })
       },
     })
-    return { ok, text: summaryOf(ok ? attempts.slice(-1) : attempts) }
+    return { ok, text: summarizeAttempts(ok ? attempts.slice(-1) : attempts) }
   }
 
-  async #targetOf(node: NodeRef, signal: AbortSignal): Promise<FenceTarget> {
+  async #resolveTarget(node: NodeRef, signal: AbortSignal): Promise<FenceTarget> {
     const ip = await this.#ips.find(addressOf(node, this.#options.targets).host, signal)
     const { nameserviceId, namenodeId, host, port } = node
     const addressText = javaAddressText(host, ip, port)

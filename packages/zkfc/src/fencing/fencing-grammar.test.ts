@@ -41,7 +41,7 @@ const accepted: readonly (readonly [string, string, ReturnType<typeof parsed>])[
   ['only comments', '# none\n  # yet', []],
 ]
 
-test.each(accepted)('the grammar takes %s', (_what, value, expected) => {
+test.each(accepted)('the parser accepts %s', (_what, value, expected) => {
   expect(parsed(value)).toEqual(expected)
 })
 
@@ -62,17 +62,17 @@ const refused: readonly (readonly [string, string, RegExp])[] = [
   ],
 ]
 
-test.each(refused)('the grammar refuses %s and says why', (_what, value, message) => {
+test.each(refused)('the parser rejects %s with a reason', (_what, value, message) => {
   expect(() => parseFencingMethods(value)).toThrow(BadFencingConfigurationError)
   expect(() => parseFencingMethods(value)).toThrow(message)
 })
 
-test('all wrong lines are named at once', () => {
+test('reports all invalid lines at once', () => {
   expect(() => parseFencingMethods('shell()\nsshfence\nnope')).toThrow(/line 1.*line 3/)
 })
 
-describe('any text', () => {
-  test('is taken or refused with the one error, and taken lines keep their order', () => {
+describe('random text', () => {
+  test('is either parsed in order or rejected with BadFencingConfigurationError', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary-ascii', maxLength: 200 }), value => {
         try {
@@ -85,7 +85,7 @@ describe('any text', () => {
     )
   })
 
-  test('made of methods is read as those methods', () => {
+  test('that consists of valid methods is parsed as those methods', () => {
     const argument = fc.stringMatching(/^[a-z0-9 ,()/$]{0,20}[a-z]$/)
     fc.assert(
       fc.property(fc.array(argument, { maxLength: 5 }), commands => {

@@ -20,43 +20,48 @@ const lease = ok => ({
   calls: 0,
   tryFence() {
     this.calls += 1
-    return Promise.resolve({ ok, cause: ok ? 'frozen' : 'no promise', output: '', timedOut: false })
+    return Promise.resolve({
+      ok,
+      cause: ok ? 'frozen' : 'no lease',
+      output: '',
+      timedOut: false,
+    })
   },
 })
 
-async function fence(methods, promise) {
+async function fence(methods, fenceByLease) {
   const conf = configuration({ 'dfs.ha.fencing.methods': methods })
   const fencer = NodeFencer.create(conf, fencingRuntime(deadHost))
-  const { ok, attempts } = await fencer.fence(NN1, { signal: never(), lease: promise })
+  const { ok, attempts } = await fencer.fence(NN1, { signal: never(), lease: fenceByLease })
   return [ok, attempts.map(({ method }) => method)]
 }
 
 test.each([
   [
-    'it counts in place of sshfence, which waits for the host',
+    'the lease replaces an sshfence that is waiting for a dead host',
     'sshfence',
     true,
     ['sshfence', 'lease'],
   ],
   [
-    'a script behind sshfence still runs',
+    'a script after sshfence still runs before the lease counts',
     'sshfence\nshell(x)',
     true,
     ['sshfence', 'shell(x)', 'lease'],
   ],
-  ['a script alone has failed first', 'shell(x)', true, ['shell(x)', 'lease']],
-  ['no method at all is enough', '', true, ['lease']],
+  ['the lease counts after the only script has failed', 'shell(x)', true, ['shell(x)', 'lease']],
+  ['the lease is enough without any method', '', true, ['lease']],
 ])('%s', async (_, methods, ok, order) => {
   expect(await fence(methods, lease(true))).toEqual([ok, order])
 })
 
-test('without a promise all is as before', async () => {
+test('fencing fails if all methods fail and there is no lease', async () => {
   expect(await fence('shell(x)', lease(false))).toEqual([false, ['shell(x)', 'lease']])
 })
 
-test('always-fail.sh leaves it to people', async () => {
-  const promise = lease(true)
+test('the lease is not used if always-fail.sh is configured', async () => {
+  const fenceByLease = lease(true)
   const path = '/usr/lib/baton/always-fail.sh'
-  expect(await fence(`shell(${path})`, promise)).toEqual([false, [`shell(${path})`]])
-  expect(promise.calls).toBe(0)
+  expect(await fence(`shell(${path})`, fenceByLease)).toEqual([false, [`shell(${path})`]])
+  expect(fenceByLease.calls).toBe(0)
 })

@@ -20,6 +20,6 @@ test.each([
   ['sshfence(hdfs)', 'ssh'],
   ['sshfence 2', 'ssh'],
   ['org.apache.hadoop.ha.SshFenceByTcpPort(hdfs)', 'ssh'],
-])('what %s is worth: %s', (method, kind) => {
+])('classifies %s as %s', (method, kind) => {
   expect(kindOf(method)).toBe(kind)
 })

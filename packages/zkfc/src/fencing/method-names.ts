@@ -7,15 +7,15 @@
 export const LEASE_METHOD = 'lease'
 
 /** Matches commands that succeed without doing anything. A duplicate's name ends in a number. */
-const IDLE = /^shell\(\s*(?:(?:\/usr)?\/bin\/)?(?:true|:|exit( .*)?)\s*\)(?: \d+)?$/
-const FOR_PEOPLE = /^shell\((?:.*\/)?always-fail\.sh\b/
+const NO_OP = /^shell\(\s*(?:(?:\/usr)?\/bin\/)?(?:true|:|exit( .*)?)\s*\)(?: \d+)?$/
+const ALWAYS_FAIL = /^shell\((?:.*\/)?always-fail\.sh\b/
 
 /** True for a method that succeeds without fencing, such as `shell(/bin/true)`. */
 export function fencesNothing(method: string): boolean {
-  return IDLE.test(method)
+  return NO_OP.test(method)
 }
 
 /** True for `always-fail.sh`, which means that a person decides and the lease is not used. */
 export function isLeftToPeople(method: string): boolean {
-  return FOR_PEOPLE.test(method)
+  return ALWAYS_FAIL.test(method)
 }

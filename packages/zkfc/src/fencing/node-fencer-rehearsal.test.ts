@@ -27,7 +27,7 @@ describe('sshfence', () => {
       return answers[command.at(-1)] ?? answers[command[0]] ?? { stdout: 'baton-login\n' }
     })
 
-  test('unasked it logs in and runs nothing there, which an account may answer by fencing', async () => {
+  test('by default only logs in, because a forced command might fence', async () => {
     const exec = answering({})
     const [found] = await rehearse({ [METHODS]: 'sshfence' }, exec)
     expect(found).toMatchObject({ method: 'sshfence', outcome: 'partly' })
@@ -49,15 +49,18 @@ describe('sshfence', () => {
     ['unseen', 'failed', 'cannot see which'],
     ['denied 7', 'failed', 'may not kill'],
     ['fenced 7:9', 'failed', ''],
-  ])('where commands are allowed, "%s" is %s', async (said, outcome, text) => {
-    const exec = answering({ ssh: { stdout: `baton-fence ${said}\n` } })
-    const entries = { [METHODS]: 'sshfence', 'baton.fencing.ssh.rehearsal': 'commands' }
-    const [found] = await rehearse(entries, exec)
-    expect(found).toMatchObject({ outcome, text: expect.stringContaining(text) })
-    expect(exec.runs[0].options.stdin).not.toMatch(/fuser -k|kill -9 "/)
-  })
+  ])(
+    'with rehearsal=commands, the verdict "%s" gives the outcome %s',
+    async (said, outcome, text) => {
+      const exec = answering({ ssh: { stdout: `baton-fence ${said}\n` } })
+      const entries = { [METHODS]: 'sshfence', 'baton.fencing.ssh.rehearsal': 'commands' }
+      const [found] = await rehearse(entries, exec)
+      expect(found).toMatchObject({ outcome, text: expect.stringContaining(text) })
+      expect(exec.runs[0].options.stdin).not.toMatch(/fuser -k|kill -9 "/)
+    },
+  )
 
-  test('a key file that ssh cannot use is named, and one that others may read', async () => {
+  test('reports key files that are unusable or readable by other users', async () => {
     const files = '/k/gone, /k/open,/k/typed,/k/text,/k/good,~/.ssh/id,/k/%u'
     const exec = answering({
       '/k/gone': { exitCode: 255, stderr: '/k/gone: No such file or directory' },
@@ -68,9 +71,9 @@ describe('sshfence', () => {
     const [found] = await rehearse({ [METHODS]: 'sshfence', [KEYS]: files }, exec)
     expect(found.text.split('; ').slice(2)).toEqual([
       `${KEYS} names /k/gone, which does not exist`,
-      `${KEYS} names /k/open, which others may read: it is used all the same, but anybody there can log in with it`,
-      `${KEYS} names /k/typed, which has a passphrase, which nobody can type here`,
-      `${KEYS} names /k/text, which is no private key that ssh can read`,
+      `${KEYS} names /k/open, which other users can read: it is still used, but they can log in with it too`,
+      `${KEYS} names /k/typed, which has a passphrase that the controller cannot enter`,
+      `${KEYS} names /k/text, which is not a private key that ssh can read`,
     ])
   })
 })
@@ -99,7 +102,7 @@ describe('shell', () => {
   })
   afterAll(() => rmSync(directory, { recursive: true }))
 
-  test('a script that reads the variable is called with it, and says whether it could', async () => {
+  test('runs a script that uses the rehearsal variable, and reports its result', async () => {
     const aware = script('aware.sh', AWARE)
     expect(await outcomeOf(aware)).toMatchObject({ outcome: 'proven', text: 'looks at host1' })
     expect(await outcomeOf(`${aware} 3`)).toMatchObject({
@@ -116,7 +119,7 @@ describe('shell', () => {
     expect(found.map(({ limitMs }) => limitMs)).toEqual([25_000, 300_000, 300_000, 300_000])
   })
 
-  test('whatever may not know of rehearsals is never run', async () => {
+  test('never runs a command that may not support rehearsals', async () => {
     const aware = script('aware.sh', AWARE)
     const unaware = script(
       'unaware.sh',
@@ -139,7 +142,7 @@ describe('shell', () => {
     expect(() => rmSync(join(directory, 'fenced'))).toThrow(/ENOENT/)
   })
 
-  test('a program that is not there, or may not be executed, would fail', async () => {
+  test('fails for a program that is missing or not executable', async () => {
     const plain = script('plain.txt', '', 0o644)
     expect(await outcomeOf(`${directory}/gone.sh nn1`)).toMatchObject({
       outcome: 'failed',
@@ -148,11 +151,11 @@ describe('shell', () => {
     // A controller runs the second of two commands.
     expect(await outcomeOf(`/bin/true, ${plain}; exit 0`)).toMatchObject({
       outcome: 'failed',
-      text: `${plain} is no file that this account may execute`,
+      text: `${plain} is not a file that this account may execute`,
     })
   })
 
-  test('what is told of a method leaves out its arguments, which may hold a password', async () => {
+  test('results omit the arguments of a command, which may hold a password', async () => {
     const commands = ['ipmitool -P hidden', 'ipmitool -P hidden2', 'P=hidden off', '"$X" hidden']
     const methods = [...commands.map(command => `shell(${command})`), 'shell(/bin/true)']
     const found = await rehearse({ [METHODS]: methods.join('\n') }, new FakeExec())
@@ -171,7 +174,7 @@ describe('shell', () => {
     expect(JSON.stringify([found, fenced])).not.toContain('hidden')
   })
 
-  test('a fence is never taken for a rehearsal, whatever the environment holds', async () => {
+  test('a real fence never inherits the rehearsal variable', async () => {
     const aware = script('aware.sh', AWARE)
     const environment = { ...process.env, BATON_FENCING_REHEARSAL: 'true' }
     const conf = configuration({ [METHODS]: `shell(${aware})`, BATON_FENCING_REHEARSAL: 'true' })

@@ -21,7 +21,7 @@ const make = (methods: string | undefined, exec = new FakeExec(), lines: LogLine
 const goodOrBad = (): FakeExec =>
   new FakeExec(({ command }) => ({ exitCode: command.join(' ').includes('good') ? 0 : 1 }))
 
-test('methods run in their order, one after the other, until one says fenced', async () => {
+test('methods run one at a time in order until one succeeds', async () => {
   let running = 0
   const exec = new FakeExec(async ({ command }) => {
     running += 1
@@ -43,7 +43,7 @@ test('methods run in their order, one after the other, until one says fenced', a
   ])
 })
 
-test('the log has the lines of Hadoop', async () => {
+test('logs the same lines as Hadoop', async () => {
   const lines: LogLine[] = []
   await make('shell(good)', goodOrBad(), lines).fence(NN1, { signal: never() })
   expect(lines.map(line => line.message)).toEqual([
@@ -54,7 +54,7 @@ test('the log has the lines of Hadoop', async () => {
   ])
 })
 
-test('all methods failing is a failed fence with every try recorded', async () => {
+test('the fence fails if all methods fail, and records every attempt', async () => {
   const lines: LogLine[] = []
   const fencer = make('shell(bad)\nshell(worse)', goodOrBad(), lines)
   const result = await fencer.fence(NN1, { signal: never() })
@@ -77,7 +77,7 @@ test.each(['', '  \n', '# later'])(
   },
 )
 
-test('the warning of an empty list names the NameNode where it is known', () => {
+test('the warning about an empty list names the NameNode if it is known', () => {
   const lines: LogLine[] = []
   const conf = configuration({ 'dfs.ha.fencing.methods': '' })
   for (const namenodeId of ['nn1', 'nn2']) {
@@ -89,7 +89,7 @@ test('the warning of an empty list names the NameNode where it is known', () => 
   ])
 })
 
-test('an absent key is refused at start', () => {
+test('a missing dfs.ha.fencing.methods is rejected at startup', () => {
   expect(() => make(undefined)).toThrow(/No fencer configured: dfs\.ha\.fencing\.methods/)
 })
 
@@ -114,7 +114,7 @@ describe('an abort', () => {
     expect(result.attempts[0]?.cause).toContain('called off')
   })
 
-  test('makes a success that comes afterwards count as none', async () => {
+  test('turns a later success into a failure', async () => {
     const controller = new AbortController()
     const exec = new FakeExec(() => {
       controller.abort()

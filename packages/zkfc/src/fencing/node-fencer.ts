@@ -67,7 +67,7 @@ export class NodeFencer {
     if (value === undefined) {
       throw new BadFencingConfigurationError(
         `No fencer configured: ${FENCING_METHODS_KEY} is not set. Set it to sshfence, ` +
-          'shell(...) or several of them, one a line',
+          'shell(...) or several of them, one per line',
       )
     }
     const methods = parseFencingMethods(value).map(line =>
@@ -173,7 +173,7 @@ export class NodeFencer {
         return { ok: true, attempts }
       }
     }
-    const why = options.signal.aborted ? 'Fencing was called off' : summaryOf(attempts)
+    const why = options.signal.aborted ? 'Fencing was called off' : summarizeAttempts(attempts)
     logger.error(logFields(targets), `Unable to fence service by any configured method. ${why}`)
     return { ok: false, attempts }
   }
@@ -181,8 +181,8 @@ export class NodeFencer {
   /** Returns undefined if the lease must not or cannot be used for this fence. */
   #leaseAttempt([task]: readonly Task[], options: FenceOptions): LeaseAttempt | undefined {
     const { lease, signal } = options
-    const isForPeople = this.#methods.some(method => method.leasePolicy === 'leavesToPeople')
-    if (lease === undefined || task === undefined || isForPeople) return undefined
+    const needsPerson = this.#methods.some(method => method.leasePolicy === 'leavesToPeople')
+    if (lease === undefined || task === undefined || needsPerson) return undefined
     const method = { text: LEASE_METHOD, tryFence: lease.tryFence.bind(lease) }
     return new LeaseAttempt(stop => this.#tryMethod(method, task, stop), signal)
   }
@@ -209,7 +209,7 @@ export class NodeFencer {
 }
 
 /** Lists each attempted method with its result. */
-export function summaryOf(attempts: readonly FenceAttempt[]): string {
+export function summarizeAttempts(attempts: readonly FenceAttempt[]): string {
   if (attempts.length === 0) return 'no fencing method was run'
   return attempts.map(({ method, cause }) => `${method}: ${cause}`).join('; ')
 }

@@ -26,7 +26,7 @@ export interface RehearserOptions {
   /** The NameNodes that this controller may have to fence. */
   readonly others: readonly NodeRef[]
   readonly fencers: Pick<ReloadedFencers, 'get' | 'refresh'>
-  readonly targetOf: (node: NodeRef, signal: AbortSignal) => Promise<FenceTarget>
+  readonly resolveTarget: (node: NodeRef, signal: AbortSignal) => Promise<FenceTarget>
   readonly events: Pick<EventSender, 'send'>
 }
 
@@ -87,13 +87,13 @@ export class Rehearser {
   }
 
   async #rehearse(): Promise<void> {
-    const { others, fencers, targetOf } = this.#options
+    const { others, fencers, resolveTarget } = this.#options
     this.#abort = new AbortController()
     const { signal } = this.#abort
     await fencers.refresh()
     const found = await Promise.all(
       others.map(async (node): Promise<readonly NodeRehearsal[]> => {
-        const target = await targetOf(node, signal)
+        const target = await resolveTarget(node, signal)
         const said = (await fencers.get(node.namenodeId)?.rehearse(target, signal)) ?? []
         return said.map(one => ({ namenodeId: node.namenodeId, ...one }))
       }),

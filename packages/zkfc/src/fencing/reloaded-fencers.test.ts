@@ -42,7 +42,7 @@ test('a changed method is in use from the next fence on', async () => {
   expect(reloaded.problems).toEqual([])
 })
 
-test('what is broken changes nothing, and is told until it is mended', async () => {
+test('an invalid configuration is ignored and reported until it is fixed', async () => {
   const broken = [
     () => confOf('no such method'),
     () => confOf(''),
@@ -54,7 +54,9 @@ test('what is broken changes nothing, and is told until it is mended', async () 
   const { reloaded } = started(() => conf())
   for (conf of broken) {
     await reloaded.refresh()
-    expect(reloaded.problems).toEqual([expect.stringMatching(/fencing goes by the one before: ./)])
+    expect(reloaded.problems).toEqual([
+      expect.stringMatching(/fencing keeps its previous settings: ./),
+    ])
   }
   expect(reloaded.get('nn2')).toBe(FIRST)
   conf = () => confOf('shell(mended)\nshell(too)')
@@ -63,16 +65,16 @@ test('what is broken changes nothing, and is told until it is mended', async () 
   expect(reloaded.problems).toEqual([])
 })
 
-test('other keys wait for a restart, which is said of those that the controller reads', async () => {
+test('reports changed controller keys that need a restart', async () => {
   const more = { 'ha.zookeeper.session-timeout.ms': '5000', 'dfs.replication': '2' }
   const { reloaded } = started(() => confOf('shell(first)', more))
   await reloaded.refresh()
   expect(reloaded.problems).toEqual([
-    'changed in the files, and used only after a restart of the controller: ha.zookeeper.session-timeout.ms',
+    'these keys have changed in the configuration, but are used only after a restart of the controller: ha.zookeeper.session-timeout.ms',
   ])
 })
 
-test('a disk that hangs holds a fence up for 200 ms at most', async () => {
+test('a hung disk delays a fence by at most 200 ms', async () => {
   const { reloaded, timers } = started(() => new Promise(() => {}))
   const refreshed = reloaded.refresh()
   expect(timers.map(({ ms }) => ms)).toEqual([200])
@@ -80,7 +82,7 @@ test('a disk that hangs holds a fence up for 200 ms at most', async () => {
   await refreshed
 })
 
-test('a file that is away for a moment takes no key with it', async () => {
+test('a briefly missing file does not reset its fencing keys', async () => {
   const entry = (value, source) => ({ value, source })
   const site = [METHODS, entry('sshfence', 'hdfs-site.xml')]
   const core = ['dfs.ha.fencing.ssh.private-key-files', entry('/key', 'core-site.xml')]
@@ -93,7 +95,7 @@ test('a file that is away for a moment takes no key with it', async () => {
   files = [site]
   await reloaded.refresh()
   expect(reloaded.get('nn2')).toBe(whole)
-  expect(reloaded.problems).toContainEqual(expect.stringMatching(/all of core-site.xml/))
+  expect(reloaded.problems).toContainEqual(expect.stringMatching(/all other keys of core-site.xml/))
   files = [site, core]
   await reloaded.refresh()
   expect(reloaded.problems.join()).not.toMatch(/core-site.xml/)

@@ -76,7 +76,9 @@ export class ReloadedFencers {
       keys.slice(0, 3).join(', ') + (keys.length > 3 ? ` and ${keys.length - 3} more` : '')
     return [
       ...(this.#broken === '' ? [] : [this.#broken]),
-      ...(keys.length === 0 ? [] : [`changed in the files, and ${AFTER_RESTART}: ${shown}`]),
+      ...(keys.length === 0
+        ? []
+        : [`these keys have changed in the configuration, but are ${AFTER_RESTART}: ${shown}`]),
     ]
   }
 
@@ -101,25 +103,25 @@ export class ReloadedFencers {
       this.#seen = conf
       const changed = changedKeys(this.#used, conf)
       if (changed.length > 0) {
-        refuseHalf(this.#used, conf, changed.filter(isOfFencing))
-        this.#fencers = this.#fencersOf(conf)
+        refuseMissingFile(this.#used, conf, changed.filter(isFencingKey))
+        this.#fencers = this.#createFencers(conf)
         this.#used = conf
-        this.#tellFencing(changed)
+        this.#logChangedKeys(changed)
       }
       this.#waiting = changedKeys(this.#options.conf, conf).filter(key => READ_AT_START.test(key))
       this.#broken = ''
     } catch (error) {
-      const isOfFiles = error instanceof ConfigurationError || error instanceof DiskError
-      if (isOfFiles) this.#seen = undefined
+      const isFileError = error instanceof ConfigurationError || error instanceof DiskError
+      if (isFileError) this.#seen = undefined
       else if (!(error instanceof BadFencingConfigurationError)) throw error
-      const text = `the configuration as it is now cannot be used, fencing goes by the one before: ${error.message}`
+      const text = `the current configuration files are invalid, so fencing keeps its previous settings: ${error.message}`
       if (text !== this.#broken) this.#options.runtime.logger.warn({}, text)
       this.#broken = text
     }
   }
 
   /** Creates all fencers or throws, so that a half-written file cannot remove a method. */
-  #fencersOf(conf: Configuration): ReadonlyMap<string, NodeFencer> {
+  #createFencers(conf: Configuration): ReadonlyMap<string, NodeFencer> {
     const { nameserviceId, runtime, environment } = this.#options
     return new Map(
       [...this.#fencers.keys()].map(namenodeId => {
@@ -131,28 +133,34 @@ export class ReloadedFencers {
     )
   }
 
-  #tellFencing(changed: readonly string[]): void {
-    const keys = changed.filter(isOfFencing)
+  #logChangedKeys(changed: readonly string[]): void {
+    const keys = changed.filter(isFencingKey)
     if (keys.length === 0) return
     this.#options.runtime.logger.info(
       { keys },
-      `changed, and in use from now on: ${keys.join(', ')}`,
+      `these changed fencing keys are now in use: ${keys.join(', ')}`,
     )
   }
 }
 
-const isOfFencing = (key: string): boolean => /^(?:dfs\.ha|baton)\.fencing\./.test(key)
+const isFencingKey = (key: string): boolean => /^(?:dfs\.ha|baton)\.fencing\./.test(key)
 
 /**
  * Throws if a fencing key has vanished together with its whole file. A file that is being replaced
  * may be missing for a moment, and that must not reset the ssh keys or a time limit.
  */
-function refuseHalf(before: Configuration, after: Configuration, changed: readonly string[]): void {
+function refuseMissingFile(
+  before: Configuration,
+  after: Configuration,
+  changed: readonly string[],
+): void {
   const sources = new Set([...after.keys()].map(key => after.sourceOf(key)))
   for (const key of changed) {
     const source = before.sourceOf(key)
     if (after.has(key) || sources.has(source)) continue
-    throw new BadFencingConfigurationError(`${key} is gone, and with it all of ${source}`)
+    throw new BadFencingConfigurationError(
+      `${key} is missing, together with all other keys of ${source}`,
+    )
   }
 }
 

@@ -61,7 +61,7 @@ describe.each(shells)('in %s', shell => {
     expect(status).toBe(0)
   })
 
-  test('without fuser the kernel tables are read by hand', async () => {
+  test('finds the process through /proc if fuser is missing', async () => {
     // The script adds /sbin and /usr/sbin to PATH, and some systems have fuser there.
     const { child, port } = await listenElsewhere('127.0.0.1')
     const [status, last] = run(shell, port, toolDirectory)
@@ -69,7 +69,7 @@ describe.each(shells)('in %s', shell => {
     expect(status).toBe(0)
   })
 
-  test('a port nobody holds is idle', async () => {
+  test('reports idle if no process holds the port', async () => {
     const { child, port } = await listenElsewhere('127.0.0.1')
     child.kill('SIGKILL')
     await child

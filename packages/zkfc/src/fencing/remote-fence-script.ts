@@ -21,7 +21,7 @@ export const VERDICT_MARK = 'baton-fence'
 
 /** The script's verdicts. `fenced` and `idle` mean success. Only a rehearsal reports `able`. */
 export const VERDICTS = {
-  fenced: { ok: true, text: 'the processes on the port were killed and are gone' },
+  fenced: { ok: true, text: 'the processes on the port were killed and have exited' },
   idle: { ok: true, text: 'logged in, and no process holds the port' },
   unseen: {
     ok: false,
@@ -31,7 +31,7 @@ export const VERDICTS = {
   },
   denied: { ok: false, text: 'this account may not kill the process on the port' },
   listening: { ok: false, text: 'after the kill something still listens on the port' },
-  survived: { ok: false, text: 'the killed process has not ended (is it waiting for a disk?)' },
+  survived: { ok: false, text: 'the killed process has not exited (is it waiting for a disk?)' },
   unverifiable: {
     ok: false,
     text: '/proc/net/tcp cannot be read there, so the result cannot be verified',
@@ -104,7 +104,7 @@ holders() {
 `
 
 /** Collects the port's holders as `<pid>:<start time>` in `$found`, and exits if there are none. */
-const LOOK = `
+const FIND_HOLDERS = `
   port=$1
   limit=$2
   PATH=$PATH:/sbin:/usr/sbin
@@ -154,7 +154,7 @@ alive() {
 
 pause() { sleep 0.1 2>/dev/null || sleep 1; }
 
-main() {${LOOK}  kill_holders
+main() {${FIND_HOLDERS}  kill_holders
   rounds=50
   while [ "$rounds" -gt 0 ]; do
     left=$(alive)
@@ -174,7 +174,7 @@ main "$@" </dev/null
 
 /** Searches like the fencing script, but only checks the permission to kill (signal 0). */
 export const REMOTE_REHEARSAL = `${FUNCTIONS}
-main() {${LOOK}
+main() {${FIND_HOLDERS}
   names=
   for one in $found; do
     pid=\${one%%:*}

@@ -14,14 +14,14 @@ test.each([
   expect(splitShellArgument(argument)).toEqual({ commands: [argument] })
 })
 
-test('one separating comma makes two commands and is warned of', () => {
+test('one separating comma makes two commands and causes a warning', () => {
   const { commands, warning } = splitShellArgument('/bin/prepare.sh x, /bin/fence.sh $source_host')
   expect(commands).toEqual(['/bin/prepare.sh x', '/bin/fence.sh $source_host'])
   expect(warning).toContain('put the comma in quotes')
-  expect(warning).toContain("'/bin/fence.sh …' for the one")
+  expect(warning).toContain("'/bin/fence.sh …' for the node")
 })
 
-test('more than one comma cannot be two commands: the whole is one, with a warning', () => {
+test('several commas make one command and cause a warning', () => {
   const { commands, warning } = splitShellArgument('fence --hosts a,b,c')
   expect(commands).toEqual(['fence --hosts a,b,c'])
   expect(warning).toContain('one command')

@@ -28,7 +28,7 @@ export function splitShellArgument(argument: string): ShellCommands {
   const warning =
     `the comma makes this two commands: '${shownCommand(first)}' for a node that becomes active, ` +
     `'${shownCommand(second)}' ` +
-    'for the one that must stop being active (a controller runs only this one). ' +
+    'for the node that must stop being active (a controller runs only the second). ' +
     'If it is one command, put the comma in quotes'
   return { commands: [first, second], warning }
 }

@@ -43,8 +43,8 @@ test.each([
   [{ exitCode: 127 }, /not found/],
   [{ exitCode: 126 }, /may not be executed/],
   [{ exitCode: 137 }, /signal 9/],
-  [{ exitCode: 0, timedOut: true }, /killed after 300000 ms.*fenced or not/],
-])('an end with %o is a failure and says why', async (ended, cause) => {
+  [{ exitCode: 0, timedOut: true }, /killed after 300000 ms.*unknown whether/],
+])('a command that ends with %o fails with a cause', async (ended, cause) => {
   const result = await fencer('fence', () => ended).fence()
   expect(result.ok).toBe(false)
   expect(result.attempts[0]?.cause).toMatch(cause)
@@ -120,7 +120,7 @@ test.each(['0', '-1', '1s', '99999999999'])('a time limit of %s is refused at st
   expect(create).toThrow(`baton.fencing.shell.timeout.ms is "${text}"`)
 })
 
-test('a switch that is neither on nor off is refused at start', () => {
+test('an invalid boolean setting is rejected at startup', () => {
   const keys = { 'baton.fencing.shell.pass-secrets': 'yes' }
   expect(() => fencer('x', () => ({}), keys)).toThrow(
     /pass-secrets is "yes": expected true or false/,
@@ -163,7 +163,7 @@ describe('with a real bash', () => {
     expect(await readFile(file, 'utf8')).toMatch(/^dfs_namenode_rpc-address=h:1$/m)
   })
 
-  test('at the limit the whole process group is killed and the try has failed', async () => {
+  test('kills the whole process group at the time limit, and fails the attempt', async () => {
     const file = join(directory, 'late')
     const { fence } = fencer(
       `trap '' TERM; (sleep 0.6; touch ${file}) & wait; exit 0`,
@@ -177,7 +177,7 @@ describe('with a real bash', () => {
     expect(survivor.ok).toBe(true)
   })
 
-  test('a command that takes long is warned of', async () => {
+  test('warns about a command that runs for long', async () => {
     const lines: LogLine[] = []
     const keys = { 'baton.fencing.shell.warn-after.ms': '20' }
     await fencer('sleep 0.2', new NodeExec(), keys, lines).fence()

@@ -50,20 +50,20 @@ const SIMPLE_COMMAND = /^[^;&|<>()`\n]*$/
  * Examines a script without running it. Prints the time limit that the script declares, if any, and
  * exits with 0 if the script uses the rehearsal variable outside of its comments.
  */
-const LOOK = `
+const EXAMINE_SCRIPT = `
 [ -e "$1" ] || exit 3
 [ -f "$1" ] && [ -x "$1" ] || exit 4
 head -c 1000000 "$1" | sed -nE 's/^BATON_FENCING_LIMIT_SECONDS=([0-9]+)$/\\1/p' | tail -n 1
 head -c 1000000 "$1" | sed -E 's/(^|[[:space:];])#.*//' | grep -aq ${REHEARSAL_VARIABLE} || exit 5`
-const LOOK_TIMEOUT_MS = 5000
-const LOOKED: Readonly<Record<number, string>> = {
+const EXAMINE_TIMEOUT_MS = 5000
+const SCRIPT_PROBLEMS: Readonly<Record<number, string>> = {
   3: 'does not exist',
-  4: 'is no file that this account may execute',
+  4: 'is not a file that this account may execute',
 }
 const TAKES_REHEARSAL = 0
-const SAID_LENGTH_MAX = 300
+const LAST_LINE_LENGTH_MAX = 300
 
-const NOT_CALLED = 'it does not say that it can be rehearsed without fencing'
+const NOT_CALLED = 'it does not support rehearsals'
 
 /** Matches the shipped `always-fail.sh` in any directory. */
 const NEVER_FENCES = /(^|\/)always-fail\.sh(\s|$)/
@@ -134,7 +134,7 @@ export class ShellCommandFencer implements FenceMethod {
       })
       const { exitCode, timedOut } = result
       const ok = exitCode === 0 && !timedOut && !signal.aborted
-      return verdictOn(result, { ok, cause: this.#causeOf(result, signal) })
+      return verdictOn(result, { ok, cause: this.#describeExit(result, signal) })
     } finally {
       cancelWarning()
     }
@@ -149,21 +149,24 @@ export class ShellCommandFencer implements FenceMethod {
     const command = this.#commandFor('zkfc')
     const file = PROGRAM.exec(command)?.[1]
     if (file === undefined) {
-      const text = `nothing was tried: ${NOT_CALLED}`
+      const text = `the command was not tested: ${NOT_CALLED}`
       return { outcome: 'partly', text, limitMs: this.#timeoutMs }
     }
-    const { exitCode, stdout } = await this.#runtime.exec.run(['bash', '-c', LOOK, 'bash', file], {
-      timeoutMs: LOOK_TIMEOUT_MS,
-      env: FALLBACK_ENVIRONMENT,
-      signal,
-    })
+    const { exitCode, stdout } = await this.#runtime.exec.run(
+      ['bash', '-c', EXAMINE_SCRIPT, 'bash', file],
+      {
+        timeoutMs: EXAMINE_TIMEOUT_MS,
+        env: FALLBACK_ENVIRONMENT,
+        signal,
+      },
+    )
     const isSimple = SIMPLE_COMMAND.test(command)
     const declaredMs = isSimple && /^\d+\n?$/.test(stdout) ? Number(stdout) * 1000 : Infinity
     const limitMs = Math.min(declaredMs, this.#timeoutMs)
-    const problem = LOOKED[exitCode]
+    const problem = SCRIPT_PROBLEMS[exitCode]
     if (problem !== undefined) return { outcome: 'failed', text: `${file} ${problem}`, limitMs }
     if (exitCode !== TAKES_REHEARSAL || !isSimple) {
-      const text = `${file} is there, and was not called: ${NOT_CALLED}`
+      const text = `${file} exists but was not run: ${NOT_CALLED}`
       return { outcome: 'partly', text, limitMs }
     }
     return { ...(await this.#runRehearsal(file, target, signal)), limitMs }
@@ -184,15 +187,15 @@ export class ShellCommandFencer implements FenceMethod {
     })
     if (result.timedOut || signal.aborted) {
       const limit = `${REHEARSAL_LIMIT_MS / 1000} s`
-      return { outcome: 'failed', text: `${file} did not end its rehearsal within ${limit}` }
+      return { outcome: 'failed', text: `${file} did not finish its rehearsal within ${limit}` }
     }
     const output = boundedOutput(result.stdout, result.stderr)
-    const said = (output.split('\n').at(-1) ?? '').slice(0, SAID_LENGTH_MAX)
+    const lastLine = (output.split('\n').at(-1) ?? '').slice(0, LAST_LINE_LENGTH_MAX)
     if (result.exitCode === 0) {
-      return { outcome: 'proven', text: said || `${file} says that it could fence` }
+      return { outcome: 'proven', text: lastLine || `${file} says that it could fence` }
     }
-    const why = this.#causeOf(result, signal)
-    return { outcome: 'failed', text: said === '' ? why : `${said} (${why})` }
+    const why = this.#describeExit(result, signal)
+    return { outcome: 'failed', text: lastLine === '' ? why : `${lastLine} (${why})` }
   }
 
   /** With two commands, the first is for the new active NameNode and the second for the old one. */
@@ -201,9 +204,9 @@ export class ShellCommandFencer implements FenceMethod {
     return role === 'becomingActive' ? first : (second ?? first)
   }
 
-  #causeOf({ exitCode, timedOut }: ExecResult, signal: AbortSignal): string {
+  #describeExit({ exitCode, timedOut }: ExecResult, signal: AbortSignal): string {
     if (timedOut) {
-      return `killed after ${this.#timeoutMs} ms (${SHELL_KEYS.timeoutMs.key}): it may have fenced or not`
+      return `killed after ${this.#timeoutMs} ms (${SHELL_KEYS.timeoutMs.key}): it is unknown whether the NameNode was fenced`
     }
     if (signal.aborted) return 'killed because the failover was called off'
     if (exitCode === 0) return 'the command ended with exit code 0'

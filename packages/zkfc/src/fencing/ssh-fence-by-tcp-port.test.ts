@@ -34,7 +34,7 @@ async function fence(
 
 const FENCED = { stdout: '8020/tcp: 7\nbaton-fence fenced  7:99\n' }
 
-test('ssh may ask nothing, uses no agent, and is told the connect time-out', async () => {
+test('runs ssh without prompts or an agent, and with the connect timeout', async () => {
   const { attempt, exec } = await fence('sshfence', FENCED)
   expect(attempt.ok).toBe(true)
   const { command, options } = exec.runs[0] ?? {}
@@ -79,7 +79,7 @@ test.each([
   expect(exec.runs[0]?.command.join(' ')).toContain(`-o ${option}`)
 })
 
-test('who names a file of known hosts wants it looked at', async () => {
+test('a configured known_hosts file turns host key checking on', async () => {
   const { exec } = await fence('sshfence', FENCED, { 'baton.fencing.ssh.known-hosts-file': '/k' })
   expect(exec.runs[0]?.command.join(' ')).toMatch(/=accept-new .*-o UserKnownHostsFile="\/k"/)
 })
@@ -102,7 +102,7 @@ const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
   [
     'a verdict of success with another exit code',
     { ...FENCED, exitCode: 1 },
-    /killed and are gone/,
+    /killed and have exited/,
   ],
   ['a verdict nobody knows', { stdout: 'baton-fence toString\n' }, /did not run/],
   ['a missing ssh', { exitCode: 127 }, /ssh is not installed/],
@@ -111,7 +111,7 @@ const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
   [
     'a process that survives',
     { exitCode: 1, stdout: 'baton-fence survived 7' },
-    /not ended.*\(7\)/,
+    /not exited.*\(7\)/,
   ],
   ['an unseen owner', { exitCode: 1, stdout: 'baton-fence unseen\n' }, /cannot see which/],
   [
@@ -132,7 +132,7 @@ const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
       exitCode: 255,
       stderr: 'Warning: Identity file /k not accessible: No such file.\nConnection refused',
     },
-    /^no ssh session with host1: nothing listens on its ssh port .*; besides, a key of /,
+    /^no ssh session with host1: nothing listens on its ssh port .*; in addition, a key of /,
   ],
   [
     'an unusable key and a refused login',
@@ -150,7 +150,7 @@ test.each(failures)('%s is a failure with a plain cause', async (_what, ended, c
   expect(attempt.cause).toMatch(cause)
 })
 
-test('nothing on the port after a login is fenced, and says so', async () => {
+test('succeeds if the login works and no process holds the port', async () => {
   const { attempt } = await fence('sshfence', { stdout: 'baton-fence idle \n' })
   expect(attempt.ok).toBe(true)
   expect(attempt.cause).toBe('host1 port 8020: logged in, and no process holds the port')
@@ -158,22 +158,28 @@ test('nothing on the port after a login is fenced, and says so', async () => {
 
 test.each([
   ['idle', /no process holds the port; but the port still accepts/],
-  ['fenced 7:99', /are gone \(7:99\); but the port still accepts .* forwarded, to a container/],
-])('a port that accepts refutes "%s": the NameNode is elsewhere', async (verdict, cause) => {
-  const network = new NodeNetwork()
-  const listener = await network.listen({ host: '127.0.0.1', port: 0 }, link => link.destroy())
-  const target = { ...NN1, ...listener.address }
-  const runtime = fencingRuntime(
-    new FakeExec(() => ({ stdout: `baton-fence ${verdict}\n` })),
-    [],
-    network,
-  )
-  const fencer = NodeFencer.create(configuration({ 'dfs.ha.fencing.methods': 'sshfence' }), runtime)
-  const forwarded = await fencer.fence(target, { signal: never() })
-  await listener.close()
-  expect(forwarded).toMatchObject({
-    ok: false,
-    attempts: [{ cause: expect.stringMatching(cause) }],
-  })
-  expect(await fencer.fence(target, { signal: never() })).toMatchObject({ ok: true })
-})
+  ['fenced 7:99', /have exited \(7:99\); but the port still accepts .* forwarded, to a container/],
+])(
+  'fails despite the verdict "%s" if the port still accepts connections',
+  async (verdict, cause) => {
+    const network = new NodeNetwork()
+    const listener = await network.listen({ host: '127.0.0.1', port: 0 }, link => link.destroy())
+    const target = { ...NN1, ...listener.address }
+    const runtime = fencingRuntime(
+      new FakeExec(() => ({ stdout: `baton-fence ${verdict}\n` })),
+      [],
+      network,
+    )
+    const fencer = NodeFencer.create(
+      configuration({ 'dfs.ha.fencing.methods': 'sshfence' }),
+      runtime,
+    )
+    const forwarded = await fencer.fence(target, { signal: never() })
+    await listener.close()
+    expect(forwarded).toMatchObject({
+      ok: false,
+      attempts: [{ cause: expect.stringMatching(cause) }],
+    })
+    expect(await fencer.fence(target, { signal: never() })).toMatchObject({ ok: true })
+  },
+)

@@ -73,13 +73,13 @@ const SSH_OWN_EXIT_CODE = 255
 const MISSING_PROGRAM = 127
 /** Matches an absolute path without characters that ssh would expand. */
 const LITERAL_PATH = /^\/[^%$~]*$/
-const NO_KEY = 'is no private key that ssh can read'
+const NO_KEY = 'is not a private key that ssh can read'
 /** Maps the error output of ssh-keygen to a description of the key file's problem. */
 const KEY_PROBLEMS: readonly (readonly [RegExp, string])[] = [
-  [/UNPROTECTED/, 'others may read: it is used all the same, but anybody there can log in with it'],
+  [/UNPROTECTED/, 'other users can read: it is still used, but they can log in with it too'],
   [/No such file/, 'does not exist'],
   [/Permission denied/, 'this account may not read'],
-  [/passphrase/, 'has a passphrase, which nobody can type here'],
+  [/passphrase/, 'has a passphrase that the controller cannot enter'],
 ]
 /** The timeout of the final connect. It allows one lost SYN, which is sent again after 1 s. */
 const LAST_CONNECT_TIMEOUT_MS = 2000
@@ -149,7 +149,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     const fields = logFields([target])
     logger.info(
       fields,
-      `Connecting to ${target.host} by ssh, to kill what holds port ${target.port}`,
+      `Connecting to ${target.host} by ssh to kill the process on port ${target.port}`,
     )
     const remoteLimitMs = commandTimeoutMs - REMOTE_MARGIN_MS
     const last = ['--', target.host, remoteCommand(target.port, Math.floor(remoteLimitMs / 1000))]
@@ -168,7 +168,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     const options = { timeoutMs: LAST_CONNECT_TIMEOUT_MS, signal }
     try {
       const connection = await this.#runtime.network.connect({ host, port }, options)
-      connection.destroy('it was accepted, that is all')
+      connection.destroy('the probe connection was accepted')
       return true
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
@@ -218,7 +218,7 @@ export class SshFenceByTcpPort implements FenceMethod {
     const options = { timeoutMs: REHEARSAL_LIMIT_MS, signal }
     const result = await this.#ssh(login, options, silentLogger)
     if (result.stdout.includes(LOGGED_IN)) {
-      const more = `what the account may do there was not tried (${SSH_FENCE_KEYS.rehearsal.key})`
+      const more = `the permission to kill the NameNode was not tested (${SSH_FENCE_KEYS.rehearsal.key})`
       return { outcome: 'partly', text: `the login to ${target.host} works; ${more}` }
     }
     return { outcome: 'failed', text: loginCause(result, target) }
@@ -232,7 +232,7 @@ export class SshFenceByTcpPort implements FenceMethod {
       { timeoutMs: REHEARSAL_LIMIT_MS, stdin: REMOTE_REHEARSAL, signal },
       silentLogger,
     )
-    const { name, cause } = verdictOf(result, target) ?? {}
+    const { name, cause } = parseVerdict(result, target) ?? {}
     if (name === 'able' && cause !== undefined) return { outcome: 'proven', text: cause }
     if (name !== 'idle' || cause === undefined) {
       return { outcome: 'failed', text: cause ?? loginCause(result, target) }
@@ -258,7 +258,7 @@ export class SshFenceByTcpPort implements FenceMethod {
       result.exitCode === SSH_OWN_EXIT_CODE && KEY_OPEN_TO_OTHERS.test(result.stderr)
     if (!isIgnored || options.signal?.aborted === true) return result
     const key = SSH_KEYS.keyFiles.key
-    const text = `ssh ignores a key file that others may read (${key}): an agent hands it over`
+    const text = `ssh ignores a key file that other users can read (${key}), so an ssh agent supplies it`
     logger.warn({ key, files: keyFiles }, `${text}. Set its mode to 0600`)
     const withAgent = ['ssh-agent', 'sh', '-c', WITH_AGENT, 'sh', String(keyFiles.length)]
     return run([...withAgent, ...keyFiles, ...this.#command(true), ...last])
@@ -322,13 +322,13 @@ function judge(
   }
   if (signal.aborted) return { ok: false, cause: 'killed because the failover was called off' }
   if (result.exitCode === SSH_OWN_EXIT_CODE) return { ok: false, cause: sshCause(result, target) }
-  const said = verdictOf(result, target)
+  const said = parseVerdict(result, target)
   if (said === undefined) return { ok: false, cause: noVerdictCause(result.exitCode, target) }
   return { ok: VERDICTS[said.name].ok && result.exitCode === 0, cause: said.cause }
 }
 
 /** Parses the remote script's verdict. Returns undefined if the script did not finish. */
-function verdictOf(
+function parseVerdict(
   { stdout }: ExecResult,
   target: FenceTarget,
 ): { readonly name: VerdictName; readonly cause: string } | undefined {
@@ -395,7 +395,7 @@ function sshCause({ stderr }: ExecResult, target: FenceTarget): string {
   const last = stderr.trim().split('\n').at(-1) ?? ''
   const said = last === '' ? '' : ` (ssh says: ${last.trim()})`
   const why = cause ?? 'the connection failed or was lost'
-  const also = KEY_UNUSABLE.test(stderr) && why !== KEY_CAUSE ? `; besides, ${KEY_CAUSE}` : ''
+  const also = KEY_UNUSABLE.test(stderr) && why !== KEY_CAUSE ? `; in addition, ${KEY_CAUSE}` : ''
   return `no ssh session with ${target.host}: ${why}${said}${also}`
 }
 

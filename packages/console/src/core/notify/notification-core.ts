@@ -25,23 +25,23 @@ export type NotificationInput =
   | { readonly kind: 'event'; readonly event: ControllerEvent }
   | { readonly kind: 'tick' }
   /** The result of a status poll. `status` is undefined if the poll failed. */
-  | { readonly kind: 'looked'; readonly status: NameserviceStatus | undefined }
+  | { readonly kind: 'polled'; readonly status: NameserviceStatus | undefined }
 
 export type NotificationEffect =
   | { readonly kind: 'send'; readonly notification: Notification }
   /** Requests a status poll. The result comes back as the input `polled`. */
-  | { readonly kind: 'look' }
+  | { readonly kind: 'poll' }
 
 /** The first poll waits, so that the old active NameNode has time to restart after a failover. */
-const FIRST_LOOK_MS = 60_000
-const LOOK_EVERY_MS = 60_000
+const FIRST_POLL_MS = 60_000
+const POLL_EVERY_MS = 60_000
 /** A finding may be transient, so it is reported only if a second poll confirms it. */
-const SECOND_LOOK_MS = 15_000
+const CONFIRM_POLL_MS = 15_000
 
 export class NotificationCore implements Core<NotificationInput, NotificationEffect> {
   readonly #effects = new Effects<NotificationEffect>()
   readonly #story: ControllerStory
-  #lookDueMs = Infinity
+  #pollDueMs = Infinity
   #isFailing = false
   /** The most severe finding of the last poll, and the last finding that was reported. */
   #found = ''
@@ -52,7 +52,7 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
   }
 
   get wakeAt(): number {
-    return this.#lookDueMs
+    return this.#pollDueMs
   }
 
   step(input: NotificationInput, now: number): readonly NotificationEffect[] {
@@ -66,11 +66,11 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
       case 'event':
         return this.#onEvent(input.event, now)
       case 'tick':
-        if (now < this.#lookDueMs) return
-        this.#lookDueMs = now + LOOK_EVERY_MS
-        return this.#effects.emit({ kind: 'look' })
-      case 'looked':
-        return this.#onLooked(input.status, now)
+        if (now < this.#pollDueMs) return
+        this.#pollDueMs = now + POLL_EVERY_MS
+        return this.#effects.emit({ kind: 'poll' })
+      case 'polled':
+        return this.#onPolled(input.status, now)
     }
   }
 
@@ -78,8 +78,8 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     const change = this.#story.take(event)
     const { failure, role } = this.#story.view ?? {}
     // Only the controller of the active NameNode polls, so that a problem is reported once.
-    if (role !== 'active') this.#lookDueMs = Infinity
-    else if (this.#lookDueMs === Infinity) this.#lookDueMs = now + FIRST_LOOK_MS
+    if (role !== 'active') this.#pollDueMs = Infinity
+    else if (this.#pollDueMs === Infinity) this.#pollDueMs = now + FIRST_POLL_MS
     const wasFailing = this.#isFailing
     this.#isFailing = failure !== undefined
     if (change !== undefined) return this.#send('failover', event, describeChange(change))
@@ -88,7 +88,7 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     this.#send('failoverFailed', event, text)
   }
 
-  #onLooked(status: NameserviceStatus | undefined, now: number): void {
+  #onPolled(status: NameserviceStatus | undefined, now: number): void {
     if (status === undefined || status.verdict.outcome === 'cannotTell') return
     const { verdict, findings, nameservice, atMs, nameNodes } = status
     const [worst] = findings
@@ -98,14 +98,14 @@ export class NotificationCore implements Core<NotificationInput, NotificationEff
     if (found === '') this.#sent = ''
     if (found === this.#sent) return
     if (!isSure) {
-      this.#lookDueMs = Math.min(this.#lookDueMs, now + SECOND_LOOK_MS)
+      this.#pollDueMs = Math.min(this.#pollDueMs, now + CONFIRM_POLL_MS)
       return
     }
     this.#sent = found
     const namenodeId = nameNodes.find(({ state }) => state === 'active')?.id ?? ''
     const remedy = worst === undefined ? '' : `. Do this: ${worst.remedy}`
-    const told = { at: atMs, nameserviceId: nameservice, namenodeId }
-    this.#send('protectionLost', told, verdict.text + remedy)
+    const origin = { at: atMs, nameserviceId: nameservice, namenodeId }
+    this.#send('protectionLost', origin, verdict.text + remedy)
   }
 
   #send(

@@ -4,11 +4,11 @@ import type { ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, NameNodeFacts } from './facts.ts'
 
 export function reportOf(controller: NameNodeFacts['controller']): ControllerReport | undefined {
-  return (controller && told(controller.answer)) ?? undefined
+  return (controller && valueOf(controller.answer)) ?? undefined
 }
 
 /** The result of a fencing rehearsal, together with the controller that ran it. */
-export interface FoundProof extends FencingProof {
+export interface ReportedProof extends FencingProof {
   /** The id of the NameNode whose controller ran the rehearsal. */
   readonly by: string
   readonly ageMs: number
@@ -17,7 +17,7 @@ export interface FoundProof extends FencingProof {
 const BEST_FIRST = ['proven', 'partly', 'failed'] as const
 
 /** Returns the best result. One working method is enough, because all are tried in turn. */
-export function bestOf<T extends Pick<FencingProof, 'outcome'>>(
+export function pickBestProof<T extends Pick<FencingProof, 'outcome'>>(
   proofs: readonly T[],
 ): T | undefined {
   const found = BEST_FIRST.map(outcome => proofs.find(proof => proof.outcome === outcome))
@@ -29,30 +29,30 @@ interface Rehearsed extends Pick<FencingProof, 'outcome' | 'method'> {
 }
 
 /** Describes the method that can still fence if others fail. Undefined if there is none. */
-export function spareOf(proofs: readonly Rehearsed[]): string | undefined {
+export function describeSpareMethod(proofs: readonly Rehearsed[]): string | undefined {
   const mayFence = ({ outcome, isOld, method }: Rehearsed): boolean =>
     outcome !== 'failed' && isOld !== true && !isLeftToPeople(method)
-  const best = bestOf(proofs.filter(mayFence))
+  const best = pickBestProof(proofs.filter(mayFence))
   if (best === undefined) return undefined
   const { method, outcome } = best
   return outcome === 'proven'
     ? `${method} would succeed`
-    : `${method} is left, which can be tested only in part`
+    : `${method} is still available, but can be tested only in part`
 }
 
 /** Collects the results of all controllers' fencing rehearsals against the NameNode `id`. */
-export function proofsOf(
+export function collectProofs(
   nameNodes: readonly Pick<NameNodeFacts, 'id' | 'controller'>[],
   id: string,
-): readonly FoundProof[] {
+): readonly ReportedProof[] {
   return nameNodes.flatMap(({ id: by, controller }) => {
-    const report = controller && told(controller.answer)
+    const report = controller && valueOf(controller.answer)
     const proofs = report?.fencingProofs.filter(({ namenodeId }) => namenodeId === id) ?? []
     return proofs.map(one => ({ ...one, by, ageMs: (report?.atMs ?? 0) - one.atMs }))
   })
 }
 
-export function told<T>(answer: Answer<T>): T | undefined {
+export function valueOf<T>(answer: Answer<T>): T | undefined {
   return answer.kind === 'told' ? answer.value : undefined
 }
 
@@ -60,7 +60,7 @@ export function whyNot(answer: Answer<unknown>): string {
   return answer.kind === 'told' ? '' : answer.why
 }
 
-export function idsOf(nodes: readonly Pick<NameNodeFacts, 'id'>[]): string {
+export function joinIds(nodes: readonly Pick<NameNodeFacts, 'id'>[]): string {
   return nodes.map(({ id }) => id).join(', ')
 }
 

@@ -71,7 +71,7 @@ export interface NameNodeFacts {
   readonly fencing: FencingFacts
 }
 
-export function toStart({ startCommand }: Pick<NameNodeFacts, 'startCommand'>): string {
+export function startCommandFor({ startCommand }: Pick<NameNodeFacts, 'startCommand'>): string {
   return startCommand ?? 'hdfs --daemon start namenode'
 }
 

@@ -2,7 +2,7 @@
 import { whyNot } from './answers.ts'
 import { RULES, SEVERITIES, type Found, type Severity } from './rules/index.ts'
 import { isEverythingDown } from './rules/outage.ts'
-import { answersOf, toBeTold, type View } from './view.ts'
+import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
 export interface Finding extends Found {
   /** The name of the rule that found it. */
@@ -10,11 +10,11 @@ export interface Finding extends Found {
   readonly severity: Severity
 }
 
-export function findingsOf(view: View): readonly Finding[] {
+export function collectFindings(view: View): readonly Finding[] {
   // A total outage is one finding, not one for each component.
   if (isEverythingDown(view)) return judge(view).filter(({ rule }) => rule === 'everything-down')
   if (isCutOff(view)) return [CUT_OFF]
-  return nobodyTells(view) ?? judge(view)
+  return findAllRefusing(view) ?? judge(view)
 }
 
 function judge(view: View): readonly Finding[] {
@@ -29,7 +29,7 @@ export const CUT_OFF: Finding = {
   rule: 'nothing-answers',
   severity: 'unclear',
   about: 'this host',
-  why: 'no part of the cluster answers it: it is cut off, or its configuration belongs to another cluster',
+  why: 'no component of the cluster answers. This host is cut off, or its configuration belongs to another cluster',
   remedy:
     'run this on the host of a NameNode. If everything really is down, start the coordination service and the' +
     ' JournalNodes, then the NameNodes, then the controllers',
@@ -38,19 +38,19 @@ export const CUT_OFF: Finding = {
 
 /** If no component answers at all, this host is more likely cut off than the cluster down. */
 function isCutOff(view: View): boolean {
-  return answersOf(view).every(({ kind }) => kind === 'silent')
+  return listAnswers(view).every(({ kind }) => kind === 'silent')
 }
 
 /**
  * Returns a single finding if all NameNodes refuse to report their state, for example to a user
  * without a Kerberos ticket. No other rule can give a reliable result then.
  */
-function nobodyTells(view: View): readonly Finding[] | undefined {
+function findAllRefusing(view: View): readonly Finding[] | undefined {
   const { nameNodes } = view
   const [first] = nameNodes
   if (first === undefined || nameNodes.some(({ status }) => status.kind !== 'withheld')) return
-  const why = `they answer, and say: ${whyNot(first.status)}`
-  const remedy = toBeTold(view, first.status)
+  const why = `they refuse to report their state: ${whyNot(first.status)}`
+  const remedy = adviseOnRefusal(view, first.status)
   const gist = 'no NameNode reports its state'
   return [{ rule: 'not-let-in', severity: 'unclear', about: 'NameNodes', why, remedy, gist }]
 }

@@ -9,7 +9,7 @@
  */
 import { fencesNothing, isLeftToPeople, needsHost } from '@baton/zkfc'
 import type { FencingProof, LeaseReport } from '@baton/zkfc'
-import { proofsOf, reportOf } from './answers.ts'
+import { collectProofs, reportOf } from './answers.ts'
 import type { NameNodeFacts, NameserviceFacts } from './facts.ts'
 
 export interface HostLoss {
@@ -22,42 +22,42 @@ export interface HostLoss {
 const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
 /** The timeout of the request to step down, plus the margin for clock drift. */
-const AROUND_LEASE_MS = 6_000
+const LEASE_OVERHEAD_MS = 6_000
 
-export function hostLossOf(
+export function predictHostLoss(
   facts: NameserviceFacts,
   [active, second]: readonly NameNodeFacts[],
   candidates: readonly NameNodeFacts[],
 ): HostLoss | undefined {
   if (facts.election === undefined || active === undefined || second !== undefined) return undefined
-  const all = candidates.map(candidate => takenOver(facts, active, candidate))
+  const all = candidates.map(candidate => predictTakeover(facts, active, candidate))
   return BEST_FIRST.flatMap(outcome => all.filter(one => one.outcome === outcome))[0]
 }
 
-function takenOver(
+function predictTakeover(
   facts: NameserviceFacts,
   active: NameNodeFacts,
   { id, controller }: NameNodeFacts,
 ): HostLoss {
-  const rehearsed = proofsOf(facts.nameNodes, active.id).filter(({ by }) => by === id)
+  const rehearsed = collectProofs(facts.nameNodes, active.id).filter(({ by }) => by === id)
   const methods =
     rehearsed.length === 0 ? active.fencing.methods : rehearsed.map(({ method }) => method)
   const people = methods.find(isLeftToPeople)
   if (people !== undefined) {
     return {
       outcome: 'nobody',
-      text: `nobody takes over: ${people} leaves the decision to a person`,
+      text: `no standby takes over: ${people} leaves the decision to a person`,
     }
   }
   // The lease is awaited while `sshfence` runs. Without it, a script's success counts at once.
   const idle = methods.findIndex(fencesNothing)
   if (idle >= 0 && !methods.slice(0, idle).some(needsHost)) {
-    const text = `${id} takes over, and nothing makes sure that ${active.id} is gone: ${methods[idle]} fences nothing`
+    const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
     return { outcome: 'unfenced', text }
   }
-  const why = whyNoPromise(facts, active, reportOf(controller)?.lease, id)
+  const why = leaseMsOrReason(facts, active, reportOf(controller)?.lease, id)
   if (typeof why === 'number') {
-    const seconds = Math.round((facts.sessionTimeoutMs + why + AROUND_LEASE_MS) / 1_000)
+    const seconds = Math.round((facts.sessionTimeoutMs + why + LEASE_OVERHEAD_MS) / 1_000)
     const tried = idle < 0 ? methods : methods.slice(0, idle)
     const text = `${id} takes over in about ${seconds} s${describeScriptDelay(tried, rehearsed)}`
     return { outcome: 'covered', text }
@@ -65,9 +65,9 @@ function takenOver(
   const able = methods.filter(method => !needsHost(method))
   if (able.length === 0) {
     const ssh = methods.length === 0 ? 'no fencing method is known' : 'sshfence needs that host'
-    return { outcome: 'nobody', text: `nobody takes over: ${ssh}, and ${why}` }
+    return { outcome: 'nobody', text: `no standby takes over: ${ssh}, and ${why}` }
   }
-  const text = `${id} takes over only if ${able.join(' or ')} can fence without it: ${why}`
+  const text = `${id} takes over only if ${able.join(' or ')} can fence a host that is down: ${why}`
   return { outcome: 'perhaps', text }
 }
 
@@ -82,7 +82,7 @@ function describeScriptDelay(methods: readonly string[], proofs: readonly Fencin
 }
 
 /** Returns the lease time in ms if the failover can rely on the lease, or else the reason. */
-function whyNoPromise(
+function leaseMsOrReason(
   { journalNodes }: NameserviceFacts,
   active: NameNodeFacts,
   takers: LeaseReport | null | undefined,
@@ -107,5 +107,5 @@ function whyNoPromise(
   if (own.problem === null) return `the controller of ${active.id} has no lease yet`
   if (own.problem !== '') return `the controller of ${active.id} cannot use a lease: ${own.problem}`
   if (own.quorum === takers.quorum) return own.leaseMs
-  return `${active.id} and ${taker} have different JournalNodes in their files (${own.quorum}; ${takers.quorum})`
+  return `${active.id} and ${taker} are configured with different JournalNodes (${own.quorum}; ${takers.quorum})`
 }

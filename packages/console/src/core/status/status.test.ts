@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { NO_ANSWER } from './facts.ts'
 import type { ControllerReport } from '@baton/zkfc'
 import type { Answer, NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { statusOf } from './status.ts'
+import { buildStatus } from './status.ts'
 
 const tell = <T>(value: T): Answer<T> => ({ kind: 'told', value })
 const silent: Answer<never> = { kind: 'silent', why: 'nothing listens there' }
@@ -64,8 +64,8 @@ const well: NameserviceFacts = {
   sessionTimeoutMs: 10_000,
 }
 
-test('where all is well, a failover would work, and nothing is found', () => {
-  const { verdict, findings, nameNodes } = statusOf(well)
+test('a healthy cluster is ready for a failover and has no findings', () => {
+  const { verdict, findings, nameNodes } = buildStatus(well)
   expect(verdict).toEqual({
     outcome: 'ready',
     text: 'nn1 is active. nn2 can take over',
@@ -109,16 +109,16 @@ const pause = {
 }
 const knows = (id: string, ...pauses: object[]) => told(id, { pauses })
 
-test('JournalNodes that run and hold nothing are not to be started', () => {
+test('does not advise starting JournalNodes that are running but have no data', () => {
   const blank = [1, 2, 3].map(id => journalNode(id, tell(null)))
-  const { findings } = statusOf({ ...well, nameNodes: [], journalNodes: blank })
+  const { findings } = buildStatus({ ...well, nameNodes: [], journalNodes: blank })
   const found = findings.find(({ about }) => about === 'JournalNodes')
   expect(found?.remedy).toMatch(/hdfs namenode -format.* do not format$/)
 })
 
-test('a coordination service that lost its data is to be formatted, and no name is misspelt', () => {
+test('advises -formatZK if the coordination service has lost its data', () => {
   const waiting = told('nn2', { task: 'awaitParent' })
-  const { findings } = statusOf({
+  const { findings } = buildStatus({
     ...well,
     nameNodes: [nn1, nameNode('nn2', 'standby', waiting)],
     election: tell({ ...election, isFormatted: false, lock: undefined, breadcrumb: undefined }),
@@ -141,7 +141,7 @@ interface Situation {
 
 const SERVES = 'nn1 is active. nn2 can take over'
 const nobody = (why: string): string => `nn1 is active. No standby can take over: ${why}`
-const FORCE = /--forcemanual.*fences nobody/
+const FORCE = /--forcemanual.*skip fencing/
 const down = (id: string, why = 'nothing listens there') =>
   nameNode(id, 'standby', { status: { kind: 'silent', why } })
 const noLease = { lease: null }
@@ -174,7 +174,7 @@ const askedInVain = {
 
 const SITUATIONS: Readonly<Record<string, Situation>> = {
   // Critical: HDFS is unavailable, or its data is in danger.
-  'two are active': {
+  'two NameNodes are active': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'active')] },
     outcome: 'twoActive',
     says: 'TWO NameNodes are active: nn1, nn2',
@@ -190,7 +190,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       lastActive: { namenodeId: 'nn1', untilMs: SINCE - 300_000 },
     },
     outcome: 'noneActive',
-    says: 'NO NameNode is active: nothing runs. nn1 was active last, until 02:55:00 UTC, 5 min ago',
+    says: 'NO NameNode is active: nothing runs. nn1 was the last active NameNode, until 02:55:00 UTC, 5 min ago',
     finding: 'critical everything-down mycluster',
     advice: /baton-server \(on zk1.*baton-journalnode.*start namenode \(on nn1.*baton-zkfc \(on/,
     never: /-format/,
@@ -203,15 +203,16 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /^nn1 holds the lock and takes over/,
     never: FORCE,
   },
-  'the old active cannot be fenced': {
+  'the old active NameNode cannot be fenced': {
     differs: { nameNodes: [down('nn1', NO_ANSWER), failing(FAILURE)] },
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active: nn1 cannot be fenced',
     finding: 'critical fencing-failed fencing of nn1',
-    advice: /^on nn1\.example\.com: end its process \(kill -9\), then hdfs --daemon start namenode/,
+    advice:
+      /^on nn1\.example\.com: kill its process \(kill -9\), then hdfs --daemon start namenode/,
     never: FORCE,
   },
-  'it is being fenced': {
+  'the old active NameNode is being fenced': {
     differs: { nameNodes: [down('nn1', NO_ANSWER), fencing(5_000)] },
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active: nn1 is being fenced',
@@ -219,15 +220,15 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /^wait: nn2 takes over/,
     never: FORCE,
   },
-  'the next one is catching up': {
+  'the new active NameNode is catching up on edits': {
     differs: { nameNodes: [inTransition('active'), down('nn2')] },
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active: nn1 is catching up',
     finding: 'critical transition-runs nn1',
-    advice: /^wait\. Its controller waits as long as it works/,
+    advice: /^wait\. Its controller waits as long as the NameNode makes progress/,
     never: FORCE,
   },
-  'the active one is slow to step down': {
+  'the active NameNode is slow to step down': {
     differs: { nameNodes: [inTransition('standby'), nn2] },
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active: nn1 is stepping down',
@@ -241,10 +242,10 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'NO NameNode says that it is active: nn1 is being fenced',
     finding: 'critical fencing-runs fencing of nn1',
     advice:
-      /^on nn1\.example\.com: end its process .* Then, on nn2\.example\.com: systemctl restart baton-zkfc/,
+      /^on nn1\.example\.com: kill its process .* Then, on nn2\.example\.com: systemctl restart baton-zkfc/,
     never: FORCE,
   },
-  'nor one that has ended': {
+  'fencing fails for a NameNode that has exited': {
     differs: { nameNodes: [down('nn1'), failing(FAILURE)] },
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active: nn1 cannot be fenced',
@@ -252,7 +253,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /^on nn1\.example\.com: hdfs --daemon start namenode\./,
     never: FORCE,
   },
-  'the next one cannot become active': {
+  'the standby cannot become active': {
     differs: {
       nameNodes: [
         down('nn1'),
@@ -277,7 +278,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /^correct the problems below/,
     never: FORCE,
   },
-  'the active one hangs': {
+  'the active NameNode hangs': {
     differs: { nameNodes: [down('nn1', NO_ANSWER), nn2] },
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active: nn1 does not answer',
@@ -285,7 +286,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /^wait: nn2 takes over by itself/,
     never: FORCE,
   },
-  'the active one hangs, and no other can take over': {
+  'the active NameNode hangs and no standby can take over': {
     differs: {
       nameNodes: [
         {
@@ -301,7 +302,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /On nn1\.example\.com: kill -9 4711, then hdfs --daemon start namenode$/,
     never: FORCE,
   },
-  'the active one says that it is well, and requests wait for ever': {
+  'the active NameNode reports healthy while its requests are stuck': {
     differs: {
       nameNodes: [
         nameNode(
@@ -313,12 +314,12 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       ],
     },
     outcome: 'notReady',
-    says: 'nn1 is active, and hangs. nn2 is about to take over',
+    says: 'nn1 is active, but hangs. nn2 is about to take over',
     finding: 'critical active-hangs nn1',
     advice: /^wait: nn2 takes over by itself/,
     never: FORCE,
   },
-  'the host of the active one is cut off, and so are we': {
+  'the active NameNode is frozen and this host is cut off with it': {
     differs: {
       nameNodes: [
         { ...down('nn1', NO_ANSWER), ...told('nn1', { lease: { ...LEASE, isFrozen: true } }) },
@@ -333,7 +334,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     advice: /^restore the network of nn1\.example\.com/,
     never: /kill -CONT/,
   },
-  'people move the role, and the old active does not answer': {
+  'automatic failover is off and the old active NameNode does not answer': {
     differs: {
       ...{ election: undefined, coordinationServers: [] },
       nameNodes: [down('nn1', NO_ANSWER), nn2].map(node => ({ ...node, controller: undefined })),
@@ -347,7 +348,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   'two of three JournalNodes are down': {
     differs: { journalNodes: [1, 2, 3].map(id => journalNode(id, id === 1 ? tell(held) : silent)) },
     outcome: 'notReady',
-    says: `nn1 is active, and cannot write. No standby can take over: 1 of 3 JournalNodes keep the edit log`,
+    says: `nn1 is active, but cannot write. No standby can take over: 1 of 3 JournalNodes are available`,
     finding: 'critical journal-majority JournalNodes',
     advice: /^start them: systemctl start baton-journalnode on jn2/,
     never: /haadmin -failover before that: .* both would shut down/,
@@ -374,7 +375,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'error controller-down controller of nn2',
     advice: /^on nn2\.example\.com: systemctl start baton-zkfc/,
   },
-  'no controller runs': {
+  'no controller is running': {
     differs: {
       nameNodes: [
         nameNode('nn1', 'active', noController),
@@ -382,12 +383,12 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       ],
     },
     outcome: 'notReady',
-    says: nobody('no controller runs'),
+    says: nobody('no controller is running'),
     // The first controller to start makes its NameNode active.
     finding: 'error active-without-controller controller of nn1',
     advice: /^on nn1\.example\.com: systemctl start baton-zkfc/,
   },
-  'the standby is not well': {
+  'the standby is unhealthy': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'standby', { health: tell('no resources') })] },
     outcome: 'notReady',
     says: nobody('nn2 is not healthy'),
@@ -399,10 +400,10 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: nobody('nn2 is not ready'),
     finding: 'error not-ready nn2',
   },
-  'all others are observers': {
+  'all other NameNodes are observers': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'observer' as 'standby')] },
     outcome: 'notReady',
-    says: nobody('all others are observers'),
+    says: nobody('all other NameNodes are observers'),
     finding: 'error no-standby nn1',
     advice: /baton haadmin -transitionToStandby --forcemanual nn2$/,
   },
@@ -411,7 +412,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'notReady',
     says: nobody('the coordination service is down'),
     finding: 'error coordination-down coordination service',
-    advice: /^start what is missing: systemctl start baton-server on zk1/,
+    advice: /^start the missing servers: systemctl start baton-server on zk1/,
     never: /restart the active NameNode/,
   },
   'the coordination service was never formatted': {
@@ -434,7 +435,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'error paused mycluster',
     advice: /baton resume$/,
   },
-  'they are paused, and no controller runs': {
+  'failovers are paused and no controller is running': {
     differs: {
       nameNodes: [
         nameNode('nn1', 'active', noController),
@@ -458,7 +459,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: nobody('no controller holds the lock'),
     finding: 'error no-lock controllers',
   },
-  'the breadcrumb names another': {
+  'the breadcrumb names another NameNode': {
     differs: { election: tell({ ...election, breadcrumb: 'nn2' }) },
     outcome: 'notReady',
     says: nobody('nn2 would be fenced in place of nn1'),
@@ -473,7 +474,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'error breadcrumb-of-other nn1',
     never: /restart a controller/,
   },
-  "Hadoop's own controller would miss one that may be active": {
+  "Hadoop's controller would not fence a NameNode that may be active": {
     differs: {
       nameNodes: [
         nameNode(
@@ -501,7 +502,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'nn1 is active. If it hangs, no standby can take over: nn1 could not be fenced',
     finding: 'error fencing-would-fail fencing of nn1',
   },
-  'the fencing method would fail, and nothing is promised': {
+  'the fencing method would fail and there is no lease': {
     differs: {
       nameNodes: [
         nameNode('nn1', 'active', { fencing: wouldNotFence, ...told('nn1', noLease) }),
@@ -512,7 +513,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'nn1 is active. If it hangs, no standby can take over: nn1 could not be fenced',
     finding: 'error fencing-would-fail fencing of nn1',
   },
-  'so the controller of the standby has found out': {
+  'a rehearsal by the controller of the standby failed and there is no lease': {
     differs: {
       nameNodes: [
         nameNode('nn1', 'active', told('nn1', noLease)),
@@ -523,7 +524,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'nn1 is active. If it hangs, no standby can take over: nn1 could not be fenced',
     finding: 'error fencing-would-fail fencing of nn1',
   },
-  'it has not tried for long': {
+  'the last fencing rehearsal is too old and there is no lease': {
     differs: {
       nameNodes: [
         nameNode('nn1', 'active', told('nn1', noLease)),
@@ -534,7 +535,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'nn1 is active. If it hangs, no standby can take over: nn1 could not be fenced',
     finding: 'error fencing-would-fail fencing of nn1',
   },
-  'nothing is fenced, and no JournalNode keeps the old one from writing': {
+  'the fencing method does nothing and the edits are not on JournalNodes': {
     differs: {
       journalNodes: undefined,
       nameNodes: [
@@ -549,16 +550,16 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
 
   // The state cannot be determined.
-  'the coordination service does not let us in': {
+  'the coordination service denies access': {
     differs: { election: withheld },
     outcome: 'cannotTell',
-    says: 'nn1 is active. Nobody can tell whether nn2 could take over: the coordination service does not say who holds the lock',
+    says: 'nn1 is active. It is unknown whether nn2 could take over: the coordination service does not say who holds the lock',
     finding: 'unclear election-not-told coordination service',
   },
-  'the files of this host are wrong': {
+  'the configuration of this host is invalid': {
     differs: { election: withheld, misconfigured: 'no quorum' },
     outcome: 'cannotTell',
-    says: 'nn1 is active. Nobody can tell whether nn2 could take over: the settings of this host for the coordination service cannot be used',
+    says: 'nn1 is active. It is unknown whether nn2 could take over: the settings of this host for the coordination service cannot be used',
     finding: 'unclear controllers-misconfigured configuration',
   },
 
@@ -577,7 +578,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'nn1 is active. nn3 can take over',
     finding: 'warning paused nn2',
   },
-  'one controller of two standbys is down': {
+  'the controller of one of two standbys is down': {
     differs: {
       nameNodes: [nn1, nameNode('nn2', 'standby', noController), nameNode('nn3', 'standby')],
     },
@@ -585,7 +586,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: 'nn1 is active. nn3 can take over',
     finding: 'warning controller-down controller of nn2',
   },
-  'the controller of the active one is down': {
+  'the controller of the active NameNode is down': {
     differs: {
       nameNodes: [nameNode('nn1', 'active', noController), nn2],
       election: tell({ ...election, lock: { ...lock, controllerAddress: 'nn2.example.com:8019' } }),
@@ -595,7 +596,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning active-without-controller controller of nn1',
     advice: /systemctl start baton-zkfc/,
   },
-  'this host looks for it at another port': {
+  'this host has a wrong port for the controller of the active NameNode': {
     differs: {
       nameNodes: [nameNode('nn1', 'active', noController), nn2],
       election: tell({ ...election, lock: { ...lock, controllerAddress: 'nn1.example.com:9019' } }),
@@ -605,7 +606,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning active-without-controller controller of nn1',
     advice: /^compare dfs\.ha\.zkfc\.port\.mycluster\.nn1 [^;]*correct the wrong one$/,
   },
-  'this host looks for the coordination service in a wrong place': {
+  'this host has a wrong address for the coordination service': {
     differs: {
       nameNodes: [nn1, nameNode('nn2', 'standby', told('nn2', MEETS))],
       election: silent,
@@ -616,7 +617,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning wrong-coordination coordination service',
     advice: /^do not start or format anything\. Correct ha\.zookeeper\.quorum/,
   },
-  'this host looks there under a wrong name': {
+  'this host has a wrong parent znode': {
     differs: {
       nameNodes: [nn1, nameNode('nn2', 'standby', told('nn2', MEETS))],
       election: tell({ ...election, isFormatted: false, lock: undefined, breadcrumb: undefined }),
@@ -626,7 +627,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning wrong-coordination coordination service',
     advice: /ha\.zookeeper\.parent-znode in core-site\.xml of this host/,
   },
-  'this host looks for the active NameNode at a wrong port': {
+  'this host has a wrong port for the active NameNode': {
     differs: { nameNodes: [nameNode('nn1', 'active', askedInVain), nn2] },
     outcome: 'ready',
     says: SERVES,
@@ -639,7 +640,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning fencing-of-standby fencing of nn2',
   },
-  'one fencing method fails, and another would do it': {
+  'one fencing method fails but another would succeed': {
     differs: {
       nameNodes: [nn1, nameNode('nn2', 'standby', provenBy({ outcome: 'failed' }, HOST_OFF))],
     },
@@ -647,7 +648,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning fencing-method-fails fencing of nn1',
   },
-  'so this host has found out': {
+  'a rehearsal on this host fails for one method but passes for another': {
     differs: {
       nameNodes: [
         nameNode('nn1', 'active', { fencing: { ...wouldNotFence, spare: 'x would do it' } }),
@@ -658,13 +659,13 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning fencing-method-fails fencing of nn1',
   },
-  'every method fails, and its own controller would freeze it': {
+  'every fencing method fails but the lease is enough': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'standby', provenBy({ outcome: 'failed' }))] },
     outcome: 'ready',
     says: SERVES,
     finding: 'warning fencing-method-fails fencing of nn1',
   },
-  'nothing is fenced': {
+  'the fencing method does nothing': {
     differs: {
       nameNodes: [
         nn1,
@@ -676,7 +677,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     finding: 'warning fences-nothing fencing of nn1',
     advice: /^put sshfence on a line before it/,
   },
-  'fencing is left to people': {
+  'always-fail.sh leaves the failover to a person': {
     differs: {
       nameNodes: [
         nn1,
@@ -687,13 +688,13 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning fencing-by-people fencing of nn1',
   },
-  'nobody could take over from a host without power': {
+  'no standby could take over from a host without power': {
     differs: { nameNodes: [nameNode('nn1', 'active', told('nn1', noLease)), nn2] },
     outcome: 'ready',
     says: SERVES,
     finding: 'warning host-loss nn1',
   },
-  'the active one is in safe mode': {
+  'the active NameNode is in safe mode': {
     differs: { nameNodes: [nameNode('nn1', 'active', { safeMode: tell('is ON') }), nn2] },
     outcome: 'ready',
     says: 'nn1 is active and in safe mode, so clients cannot write. nn2 can take over',
@@ -719,7 +720,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning coordination-server-down zk1.example.com:2181',
   },
-  'one coordination server finds no others': {
+  'one coordination server cannot reach the others': {
     differs: { coordinationServers: [...serving.slice(1), server(1, tell(null))] },
     outcome: 'ready',
     says: SERVES,
@@ -731,7 +732,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     says: SERVES,
     finding: 'warning journalnode-down jn1.example.com:8485',
   },
-  'one JournalNode holds nothing': {
+  'one JournalNode has no data': {
     differs: { journalNodes: [...journalNodes.slice(1), journalNode(1, tell(null))] },
     outcome: 'ready',
     says: SERVES,
@@ -747,25 +748,25 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
 
   // Notices.
-  'the health of one is not told': {
+  'a NameNode refuses to report its health': {
     differs: { nameNodes: [nn1, nameNode('nn2', 'standby', { health: withheld })] },
     outcome: 'ready',
     says: SERVES,
     finding: 'notice not-told nn2',
   },
-  'nobody tried the fencing': {
+  'fencing has not been rehearsed': {
     differs: { nameNodes: [nameNode('nn1', 'active', { fencing: notTried }), nn2] },
     outcome: 'ready',
     says: SERVES,
     finding: 'notice fencing-not-tried fencing of nn1',
   },
-  'a JournalNode does not let us in': {
+  'a JournalNode denies access': {
     differs: { journalNodes: [...journalNodes.slice(1), journalNode(1, withheld)] },
     outcome: 'ready',
     says: SERVES,
     finding: 'notice service-not-told jn1.example.com:8485',
   },
-  'people move the role': {
+  'automatic failover is off': {
     differs: {
       election: undefined,
       coordinationServers: [],
@@ -779,9 +780,9 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
 }
 
 test.each(Object.entries(SITUATIONS))(
-  '%s',
+  'gives the right verdict and advice when %s',
   (_name, { differs, outcome, says, finding, advice = /./, never }) => {
-    const { verdict, findings } = statusOf({ ...well, ...differs })
+    const { verdict, findings } = buildStatus({ ...well, ...differs })
     const [first] = findings
     expect(verdict).toMatchObject({ outcome, text: says })
     expect(`${first?.severity} ${first?.rule} ${first?.about}`).toBe(finding)
@@ -792,8 +793,8 @@ test.each(Object.entries(SITUATIONS))(
   },
 )
 
-test('while another takes over, nothing else is advised for the old one', () => {
-  const { findings } = statusOf({
+test('gives no advice for the old active NameNode while another one takes over', () => {
+  const { findings } = buildStatus({
     ...well,
     nameNodes: [down('nn1', NO_ANSWER), nn2],
     election: tell({ ...election, lock: { ...lock, namenodeId: 'nn2' } }),
@@ -827,18 +828,15 @@ const withHung: readonly (readonly [string, Partial<NameserviceFacts>])[] = [
     { journalNodes: [1, 2, 3].map(id => journalNode(id, id === 1 ? hung : silent)) },
   ],
 ]
-test.each(withHung)(
-  'a %s that hangs is to be restarted: to start it would do nothing',
-  (unit, differs) => {
-    const [first] = statusOf({ ...well, ...differs }).findings
-    expect(first?.remedy).toContain(`systemctl restart ${unit}`)
-  },
-)
+test.each(withHung)('advises a restart, not a start, for a hung %s', (unit, differs) => {
+  const [first] = buildStatus({ ...well, ...differs }).findings
+  expect(first?.remedy).toContain(`systemctl restart ${unit}`)
+})
 
 test('a standby that its controller cannot freeze is reported with cause and remedy', () => {
   const freezeProblem = { cause: 'it runs as user hdfs', remedy: 'run the controller as hdfs' }
   const standby = told('nn2', { lease: { ...LEASE, problem: null, freezeProblem } })
-  const status = statusOf({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })
+  const status = buildStatus({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })
   const why = expect.stringContaining(freezeProblem.cause)
   expect(status.findings).toMatchObject([
     { rule: 'cannot-freeze', about: 'nn2', why, remedy: freezeProblem.remedy },
@@ -859,24 +857,24 @@ test.each([
   ],
 ])('the estimate for a lost host includes the scripts that run: "20 s%s"', (delay, scripts) => {
   const standby = nameNode('nn2', 'standby', provenBy({}, ...scripts))
-  const { hostLoss } = statusOf({ ...well, nameNodes: [nn1, standby] })
+  const { hostLoss } = buildStatus({ ...well, nameNodes: [nn1, standby] })
   expect(hostLoss).toEqual({ outcome: 'covered', text: `nn2 takes over in about 20 s${delay}` })
 })
 
-test('a proof of another host counts, and stands with its age', () => {
+test('shows a fencing rehearsal from another host together with its age', () => {
   const nameNodes = [
     nameNode('nn1', 'active', { fencing: notTried }),
     nameNode('nn2', 'standby', provenBy({})),
   ]
-  const status = statusOf({ ...well, nameNodes })
+  const status = buildStatus({ ...well, nameNodes })
   expect(status.findings).toEqual([])
   expect(status.nameNodes[0]?.fencing).toEqual({ outcome: 'proven', ageMs: 120_000 })
 })
 
-test('where nothing at all answers, and not all hosts say that nothing runs, nobody can tell', () => {
+test('the verdict is unknown if nothing answers and some queries time out', () => {
   const late = { kind: 'silent', why: NO_ANSWER }
   const more = { status: late, controller: { address: 'nn:8019', answer: late } }
-  const { verdict, findings } = statusOf({
+  const { verdict, findings } = buildStatus({
     ...well,
     election: silent,
     nameNodes: [nameNode('nn1', 'active', more), nameNode('nn2', 'active', more)],
@@ -887,44 +885,44 @@ test('where nothing at all answers, and not all hosts say that nothing runs, nob
   expect(findings.map(({ rule }) => rule)).toEqual(['nothing-answers'])
 })
 
-test('without the services, what becomes of the active is said only where there is one', () => {
+test('findings about lost services mention the active NameNode only if there is one', () => {
   const noJournal = [1, 2, 3].map(id => journalNode(id, silent))
   const without = { ...well, election: silent, journalNodes: noJournal }
-  const [journal, service] = statusOf(without).findings
+  const [journal, service] = buildStatus(without).findings
   expect(service?.why).toContain('The active NameNode keeps working')
   expect(journal?.why).toContain('the active NameNode shuts down')
   const nameNodes = [nameNode('nn1', 'standby'), nn2]
-  const [none, ...missing] = statusOf({ ...without, nameNodes }).findings
+  const [none, ...missing] = buildStatus({ ...without, nameNodes }).findings
   expect(none?.remedy).toContain('correct the problems below')
   expect(none?.rule).toBe('no-active')
   for (const { why } of missing.slice(0, 2)) expect(why).toContain('no NameNode becomes active')
 })
 
-test('where no NameNode lets us in, nobody can tell', () => {
+test('the verdict is unknown if every NameNode denies access', () => {
   const more = { status: withheld, health: withheld }
   const nameNodes = [nameNode('nn1', 'active', more), nameNode('nn2', 'standby', more)]
-  const { verdict, findings } = statusOf({ ...well, nameNodes })
+  const { verdict, findings } = buildStatus({ ...well, nameNodes })
   expect(verdict.outcome).toBe('cannotTell')
   expect(findings.map(({ rule }) => rule)).toEqual(['not-let-in'])
 })
 
-test('where Kerberos is on in the cluster and off on this host, its files are to be replaced', () => {
+test('advises copying the configuration if only this host has Kerberos off', () => {
   const why = 'SIMPLE authentication is not enabled.  Available:[TOKEN, KERBEROS]'
   const more = { status: { kind: 'withheld', why } }
   for (const nameNodes of [
     [nn1, nameNode('nn2', 'standby', more)],
     [nameNode('nn1', 'active', more), nameNode('nn2', 'standby', more)],
   ]) {
-    const { findings } = statusOf({ ...well, nameNodes })
+    const { findings } = buildStatus({ ...well, nameNodes })
     expect(findings[0].remedy).toContain('copy the files of a NameNode')
   }
 })
 
 test.each([
   ['that has fallen behind', 101, 'nn1'],
-  ['without the lock, where both hold the same', 100, 'nn2'],
-])('of two that are active, the one is to be stopped %s', (_, lastTxid, stopped) => {
+  ['without the lock if their txids are equal', 100, 'nn2'],
+])('with two active NameNodes, advises stopping the one %s', (_, lastTxid, stopped) => {
   const nameNodes = [nn1, nameNode('nn2', 'active', { lastTxid: tell(lastTxid) })]
-  const [finding] = statusOf({ ...well, nameNodes }).findings
+  const [finding] = buildStatus({ ...well, nameNodes }).findings
   expect(finding?.remedy).toMatch(`stop the NameNode process of ${stopped};`)
 })

@@ -3,11 +3,11 @@ import type { ServiceState } from '@baton/hadoop'
 import { fencesNothing } from '@baton/zkfc'
 import type { ControllerReport, FencingProof } from '@baton/zkfc'
 import type { Answer, LastActive, NameNodeFacts, NameserviceFacts } from './facts.ts'
-import { bestOf, proofsOf, told, whyNot } from './answers.ts'
-import { findingsOf, type Finding } from './findings.ts'
+import { pickBestProof, collectProofs, valueOf, whyNot } from './answers.ts'
+import { collectFindings, type Finding } from './findings.ts'
 import type { HostLoss } from './host-loss.ts'
-import { verdictOf, type Verdict } from './verdict.ts'
-import { viewOf, type View } from './view.ts'
+import { decideVerdict, type Verdict } from './verdict.ts'
+import { buildView, type View } from './view.ts'
 
 export interface NameserviceStatus {
   readonly nameservice: string
@@ -75,23 +75,23 @@ export interface JournalNodeStatus {
   readonly silence?: string
 }
 
-export function statusOf(facts: NameserviceFacts): NameserviceStatus {
-  const view = viewOf(facts)
-  const findings = findingsOf(view)
+export function buildStatus(facts: NameserviceFacts): NameserviceStatus {
+  const view = buildView(facts)
+  const findings = collectFindings(view)
   return {
     nameservice: facts.nameservice,
     atMs: facts.atMs,
-    verdict: verdictOf(view, findings),
+    verdict: decideVerdict(view, findings),
     findings,
     hostLoss: view.hostLoss ?? null,
     lastActive: view.lastActive ?? null,
     nameNodes: view.nameNodes.map(node => nameNodeStatus(view, node)),
     coordinationServers: facts.coordinationServers.map(({ address, answer }) => {
-      const { mode, zxid } = told(answer) ?? { mode: null, zxid: null }
-      return { address, mode, zxid, ...silenceOf(answer) }
+      const { mode, zxid } = valueOf(answer) ?? { mode: null, zxid: null }
+      return { address, mode, zxid, ...silenceField(answer) }
     }),
     journalNodes: (facts.journalNodes ?? []).map(({ address, answer }) => {
-      return { address, ...(told(answer) ?? NO_JOURNAL), ...silenceOf(answer) }
+      return { address, ...(valueOf(answer) ?? NO_JOURNAL), ...silenceField(answer) }
     }),
   }
 }
@@ -100,15 +100,16 @@ const NO_JOURNAL = { lastTxid: null, epoch: null, isBehind: null }
 
 function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
   const { id, address, status, health, safeMode, lastTxid, controller } = node
-  const newest = view.active.length === 1 ? told(view.active[0]?.lastTxid ?? lastTxid) : undefined
-  const txid = told(lastTxid)
-  const lock = view.told?.lock
+  const newest =
+    view.active.length === 1 ? valueOf(view.active[0]?.lastTxid ?? lastTxid) : undefined
+  const txid = valueOf(lastTxid)
+  const lock = view.electionState?.lock
   const isOwner = lock?.namenodeId === id
   return {
     id,
     address,
-    state: told(status)?.state ?? null,
-    isReady: told(status)?.readyToBecomeActive ?? null,
+    state: valueOf(status)?.state ?? null,
+    isReady: valueOf(status)?.readyToBecomeActive ?? null,
     isHealthy: isNone(health),
     isInSafeMode: not(isNone(safeMode)),
     lastTxid: txid ?? null,
@@ -120,18 +121,20 @@ function nameNodeStatus(view: View, node: NameNodeFacts): NameNodeStatus {
         : {
             address: controller.address,
             isAlive: controller.answer.kind === 'told',
-            report: told(controller.answer) ?? null,
+            report: valueOf(controller.answer) ?? null,
             lock: isOwner ? { session: lock.session, sinceMs: lock.sinceMs } : null,
           },
     fencing: fencingStatus(view, id),
-    ...silenceOf(status),
+    ...silenceField(status),
   }
 }
 
 function fencingStatus({ nameNodes }: View, id: string): FencingStatus | null {
-  const proofs = proofsOf(nameNodes, id)
+  const proofs = collectProofs(nameNodes, id)
   const controllers = [...new Set(proofs.map(({ by }) => by))]
-  const best = controllers.flatMap(by => bestOf(proofs.filter(proof => proof.by === by)) ?? [])
+  const best = controllers.flatMap(
+    by => pickBestProof(proofs.filter(proof => proof.by === by)) ?? [],
+  )
   const outcome = best.some(({ method }) => fencesNothing(method))
     ? 'nothing'
     : (['failed', 'partly', 'proven'] as const).find(one =>
@@ -149,6 +152,6 @@ function not(value: boolean | null): boolean | null {
   return value === null ? null : !value
 }
 
-function silenceOf(answer: Answer<unknown>): { readonly silence?: string } {
+function silenceField(answer: Answer<unknown>): { readonly silence?: string } {
   return answer.kind === 'told' ? {} : { silence: whyNot(answer) }
 }

@@ -1,7 +1,7 @@
 /** The verdict answers two questions: is HDFS available, and would it survive a failure? */
 import { ageText } from '@baton/runtime'
 import { timeOfDay } from '@baton/zkfc'
-import { idsOf, reportOf, told } from './answers.ts'
+import { joinIds, reportOf, valueOf } from './answers.ts'
 import type { Finding } from './findings.ts'
 import type { Severity } from './rules/index.ts'
 import type { View } from './view.ts'
@@ -28,9 +28,9 @@ export interface Verdict {
 }
 
 /** These rules affect clients, but do not prevent a failover. */
-const NOT_OF_FAILOVERS: ReadonlySet<string> = new Set(['active-in-safe-mode'])
+const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set(['active-in-safe-mode'])
 
-export function verdictOf(view: View, findings: readonly Finding[]): Verdict {
+export function decideVerdict(view: View, findings: readonly Finding[]): Verdict {
   const [worst] = findings
   const [active, second] = view.active
   const severity = worst?.severity ?? null
@@ -38,25 +38,25 @@ export function verdictOf(view: View, findings: readonly Finding[]): Verdict {
     const text = [serving, survival].filter(part => part !== '').join('. ')
     return { outcome, text, serving, survival, severity }
   }
-  if (worst !== undefined && BLIND.has(worst.rule)) {
-    return judged('cannotTell', `nobody can tell whether HDFS serves: ${worst.gist}`)
+  if (worst !== undefined && NO_VERDICT_RULES.has(worst.rule)) {
+    return judged('cannotTell', `it is unknown whether HDFS is available: ${worst.gist}`)
   }
   if (second !== undefined) {
-    return judged('twoActive', `TWO NameNodes are active: ${idsOf(view.active)}`)
+    return judged('twoActive', `TWO NameNodes are active: ${joinIds(view.active)}`)
   }
   if (active === undefined) {
     return judged('noneActive', noneActiveText(view, findings), lastActiveText(view))
   }
-  const serving = `${active.id} is active${hindrance(view)}`
-  const blocking = findings.filter(({ rule }) => !NOT_OF_FAILOVERS.has(rule))
-  const [gravest] = blocking
+  const serving = `${active.id} is active${describeWriteProblem(view)}`
+  const blocking = findings.filter(({ rule }) => !NOT_BLOCKING_FAILOVER.has(rule))
+  const [mostSevere] = blocking
   const [candidate] = view.candidates
-  const isBlocked = gravest?.severity === 'critical' || gravest?.severity === 'error'
+  const isBlocked = mostSevere?.severity === 'critical' || mostSevere?.severity === 'error'
   if (isBlocked || candidate === undefined) {
-    return judged('notReady', serving, whyNobody(blocking, candidate?.id))
+    return judged('notReady', serving, explainNoFailover(blocking, candidate?.id))
   }
-  if (gravest?.severity === 'unclear') {
-    const survival = `Nobody can tell whether ${candidate.id} could take over: ${gravest.gist}`
+  if (mostSevere?.severity === 'unclear') {
+    const survival = `It is unknown whether ${candidate.id} could take over: ${mostSevere.gist}`
     return judged('cannotTell', serving, survival)
   }
   const how = view.election === undefined ? ', by hand' : ''
@@ -64,7 +64,7 @@ export function verdictOf(view: View, findings: readonly Finding[]): Verdict {
 }
 
 /** These rules mean that too few components answered for any verdict. */
-const BLIND: ReadonlySet<string> = new Set(['nothing-answers', 'not-let-in'])
+const NO_VERDICT_RULES: ReadonlySet<string> = new Set(['nothing-answers', 'not-let-in'])
 
 const REASONS_MAX = 3
 
@@ -85,33 +85,33 @@ function noneActiveText({ nameNodes }: View, findings: readonly Finding[]): stri
 function lastActiveText({ lastActive, atMs }: View): string {
   if (lastActive === undefined) return ''
   const { namenodeId, untilMs } = lastActive
-  return `${namenodeId} was active last, until ${timeOfDay(untilMs)}, ${ageText(atMs - untilMs)} ago`
+  return `${namenodeId} was the last active NameNode, until ${timeOfDay(untilMs)}, ${ageText(atMs - untilMs)} ago`
 }
 
 /** Returns a clause that says why clients cannot write to the active NameNode, or no text. */
-function hindrance({ active, isJournalLost }: View): string {
-  if (isJournalLost) return ', and cannot write'
+function describeWriteProblem({ active, isJournalLost }: View): string {
+  if (isJournalLost) return ', but cannot write'
   const isStuck = active.some(one => reportOf(one.controller)?.silence?.isProven === true)
-  if (isStuck) return ', and hangs'
-  const isReadOnly = active.some(({ safeMode }) => (told(safeMode) ?? '') !== '')
+  if (isStuck) return ', but hangs'
+  const isReadOnly = active.some(({ safeMode }) => (valueOf(safeMode) ?? '') !== '')
   return isReadOnly ? ' and in safe mode, so clients cannot write' : ''
 }
 
 const NOBODY = 'No standby can take over: '
 
 /** The opening words for rules whose effect is not simply that no standby can take over. */
-const COMES_TO: Readonly<Record<string, string>> = {
+const CONSEQUENCES: Readonly<Record<string, string>> = {
   'fencing-would-fail': 'If it hangs, no standby can take over: ',
   'fences-nothing': 'A failover could damage the file system: ',
 }
 
 /** Lists every finding of the most severe rule, because several NameNodes may be down. */
-function whyNobody(findings: readonly Finding[], candidate: string | undefined): string {
+function explainNoFailover(findings: readonly Finding[], candidate: string | undefined): string {
   const [worst] = findings.filter(({ gist }) => gist !== undefined)
   if (worst?.rule === 'active-hangs' && candidate !== undefined) {
     return `${candidate} is about to take over`
   }
   if (worst === undefined) return 'No standby can take over'
   const same = findings.filter(({ rule }) => rule === worst.rule).flatMap(({ gist = [] }) => gist)
-  return (COMES_TO[worst.rule] ?? NOBODY) + [...new Set(same)].join(', ')
+  return (CONSEQUENCES[worst.rule] ?? NOBODY) + [...new Set(same)].join(', ')
 }

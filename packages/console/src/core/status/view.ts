@@ -1,6 +1,6 @@
 import { majorityOf } from '@baton/journal'
 import type { Pause, PlaceReport } from '@baton/zkfc'
-import { reportOf, told, whyNot } from './answers.ts'
+import { reportOf, valueOf, whyNot } from './answers.ts'
 import type {
   Answer,
   ElectionFacts,
@@ -8,7 +8,7 @@ import type {
   NameNodeFacts,
   NameserviceFacts,
 } from './facts.ts'
-import { hostLossOf, type HostLoss } from './host-loss.ts'
+import { predictHostLoss, type HostLoss } from './host-loss.ts'
 
 /** The facts, plus derived values that several rules need. */
 export interface View extends NameserviceFacts {
@@ -20,7 +20,7 @@ export interface View extends NameserviceFacts {
   /** The current pauses, merged from the reports of all controllers. */
   readonly pauses: readonly Pause[]
   /** The value of `election`. Undefined if ZooKeeper did not answer or is not used. */
-  readonly told: ElectionFacts | undefined
+  readonly electionState: ElectionFacts | undefined
   /** True if the JournalNodes have no majority. A NameNode that tries to write then exits. */
   readonly isJournalLost: boolean
   /** The NameNodes whose address in this host's configuration differs from the real one. */
@@ -36,20 +36,22 @@ export interface WrongAddress {
   readonly rightAddress: string
 }
 
-export function viewOf(facts: NameserviceFacts): View {
-  const wrongAddresses = facts.nameNodes.flatMap(node => wrongAddressOf(node) ?? [])
+export function buildView(facts: NameserviceFacts): View {
+  const wrongAddresses = facts.nameNodes.flatMap(node => findWrongAddress(node) ?? [])
   const nameNodes = facts.nameNodes.map(node =>
-    wrongAddresses.some(({ id }) => id === node.id) ? asItsControllerSays(node) : node,
+    wrongAddresses.some(({ id }) => id === node.id) ? withStateFromController(node) : node,
   )
   const { journalNodes = [] } = facts
-  const election = facts.election && told(facts.election)
+  const election = facts.election && valueOf(facts.election)
   const pauses = pausesIn(nameNodes, election)
   const isPaused = ({ id }: NameNodeFacts): boolean =>
     pauses.some(({ namenodeId = id }) => namenodeId === id)
-  const isIn = (state: string) => (node: NameNodeFacts) => told(node.status)?.state === state
+  const isIn = (state: string) => (node: NameNodeFacts) => valueOf(node.status)?.state === state
   const active = nameNodes.filter(isIn('active'))
   const isFree = (node: NameNodeFacts): boolean => !active.some(isPaused) && !isPaused(node)
-  const candidates = nameNodes.filter(node => isIn('standby')(node) && isFit(node) && isFree(node))
+  const candidates = nameNodes.filter(
+    node => isIn('standby')(node) && canTakeOver(node) && isFree(node),
+  )
   const missingCount = journalNodes.filter(isMissing).length
   const isJournalLost =
     missingCount > 0 && journalNodes.length - missingCount < majorityOf(journalNodes.length)
@@ -57,18 +59,18 @@ export function viewOf(facts: NameserviceFacts): View {
     ...facts,
     ...{ nameNodes, active, pauses, candidates, wrongAddresses },
     others: nameNodes.filter(node => !isIn('active')(node) && !isIn('observer')(node)),
-    told: election,
+    electionState: election,
     isJournalLost,
     // No failover is possible without JournalNodes and ZooKeeper, so there is nothing to predict.
     hostLoss:
       isJournalLost || election === undefined
         ? undefined
-        : hostLossOf({ ...facts, nameNodes }, active, candidates),
+        : predictHostLoss({ ...facts, nameNodes }, active, candidates),
   }
 }
 
 /** Returns the answers of all NameNodes, controllers, ZooKeeper servers and JournalNodes. */
-export function answersOf(view: View): readonly Answer<unknown>[] {
+export function listAnswers(view: View): readonly Answer<unknown>[] {
   const { nameNodes, coordinationServers, journalNodes = [] } = view
   return [
     ...nameNodes.flatMap(({ status, controller }) => [status, controller?.answer ?? status]),
@@ -82,14 +84,17 @@ export function isMissing({ answer }: JournalNodeFacts): boolean {
 }
 
 /** Returns a NameNode's addresses as its own controller, or else another one, reports them. */
-export function placeOf(nameNodes: readonly NameNodeFacts[], id: string): PlaceReport | undefined {
+export function findAddresses(
+  nameNodes: readonly NameNodeFacts[],
+  id: string,
+): PlaceReport | undefined {
   const own = nameNodes.filter(node => node.id === id)
   const others = nameNodes.filter(node => node.id !== id)
   const places = [...own, ...others].flatMap(({ controller }) => reportOf(controller)?.places ?? [])
   return places.find(({ namenodeId }) => namenodeId === id)
 }
 
-function wrongAddressOf({
+function findWrongAddress({
   id,
   address,
   status,
@@ -102,7 +107,7 @@ function wrongAddressOf({
   return { id, address, rightAddress }
 }
 
-function asItsControllerSays(node: NameNodeFacts): NameNodeFacts {
+function withStateFromController(node: NameNodeFacts): NameNodeFacts {
   const state = reportOf(node.controller)?.nameNode.reported
   if (state !== 'active' && state !== 'standby' && state !== 'observer') return node
   const value = { state, readyToBecomeActive: state === 'standby' }
@@ -122,16 +127,16 @@ function pausesIn(
   return [...byScope.values()]
 }
 
-function isFit({ status, health, controller }: NameNodeFacts): boolean {
-  const isReady = told(status)?.readyToBecomeActive === true
-  const isWell = (told(health) ?? '') === ''
-  return isReady && isWell && (controller === undefined || controller.answer.kind === 'told')
+function canTakeOver({ status, health, controller }: NameNodeFacts): boolean {
+  const isReady = valueOf(status)?.readyToBecomeActive === true
+  const isHealthy = (valueOf(health) ?? '') === ''
+  return isReady && isHealthy && (controller === undefined || controller.answer.kind === 'told')
 }
 
 const KERBEROS_ALONE = 'SIMPLE authentication is not enabled'
 
 /** Returns the remedy for a component that answers but refuses a query. */
-export function toBeTold({ adviceOnRights }: View, answer: Answer<unknown>): string {
+export function adviseOnRefusal({ adviceOnRights }: View, answer: Answer<unknown>): string {
   return whyNot(answer).startsWith(KERBEROS_ALONE)
     ? 'the cluster uses Kerberos, but the configuration of this host does not: copy the files of a NameNode'
     : adviceOnRights

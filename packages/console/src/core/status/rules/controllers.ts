@@ -1,14 +1,14 @@
 import { AFTER_RESTART } from '@baton/zkfc'
 import { reportOf, whyNot } from '../answers.ts'
 import { NO_ANSWER, type NameNodeFacts } from '../facts.ts'
-import { placeOf, type View } from '../view.ts'
-import { whereNoOther, type Found, type Rule } from './rule.ts'
+import { findAddresses, type View } from '../view.ts'
+import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 export const CONTROLLER_RULES: readonly Rule[] = [
   {
     // This rule comes first. If no controller runs, the first to start makes its NameNode active.
     name: 'active-without-controller',
-    severity: view => (isNoneThere(view) ? 'error' : 'warning'),
+    severity: view => (isNoControllerRunning(view) ? 'error' : 'warning'),
     find: view =>
       view.active.flatMap(node =>
         withoutController(
@@ -20,7 +20,7 @@ export const CONTROLLER_RULES: readonly Rule[] = [
   },
   {
     name: 'controller-down',
-    severity: whereNoOther,
+    severity: errorIfNoCandidate,
     find: view =>
       view.others.flatMap(node =>
         withoutController(view, node, `nothing would make ${node.id} active in a failover`),
@@ -35,14 +35,14 @@ export const CONTROLLER_RULES: readonly Rule[] = [
           about: `controller of ${id}`,
           why,
           remedy: why.includes(AFTER_RESTART)
-            ? `undo the change in the files of ${host}. If it is intended: systemctl restart baton-zkfc there`
+            ? `undo the change in the configuration of ${host}. If it is intended: systemctl restart baton-zkfc there`
             : `correct this on ${host}`,
         })),
       ),
   },
 ]
 
-function isNoneThere({ nameNodes }: View): boolean {
+function isNoControllerRunning({ nameNodes }: View): boolean {
   return nameNodes.every(({ controller }) => controller?.answer.kind !== 'told')
 }
 
@@ -52,12 +52,13 @@ function withoutController(
   so: string,
 ): readonly Found[] {
   if (controller === undefined || controller.answer.kind === 'told') return []
-  const { nameNodes, told, nameservice } = view
+  const { nameNodes, electionState, nameservice } = view
   const { address, answer } = controller
   const about = `controller of ${id}`
-  const asked = `it cannot be asked at ${address} (${whyNot(answer)})`
-  const lock = told?.lock?.namenodeId === id ? told.lock : undefined
-  const elsewhere = lock?.controllerAddress ?? placeOf(nameNodes, id)?.controllerAddress ?? address
+  const asked = `it cannot be reached at ${address} (${whyNot(answer)})`
+  const lock = electionState?.lock?.namenodeId === id ? electionState.lock : undefined
+  const elsewhere =
+    lock?.controllerAddress ?? findAddresses(nameNodes, id)?.controllerAddress ?? address
   if (elsewhere !== address && !isSamePort(elsewhere, address)) {
     const by =
       lock === undefined ? 'The other controllers expect it' : 'It holds the lock, and runs'
@@ -78,7 +79,9 @@ function withoutController(
   return [
     {
       ...{ about, why: `${asked}: ${so}`, remedy: `on ${host}: ${remedy}` },
-      gist: isNoneThere(view) ? 'no controller runs' : `the controller of ${id} is down`,
+      gist: isNoControllerRunning(view)
+        ? 'no controller is running'
+        : `the controller of ${id} is down`,
     },
   ]
 }

@@ -1,7 +1,13 @@
 /** Rules that check whether the old active NameNode could be fenced in a failover. */
 import { ageText } from '@baton/runtime'
 import { fencesNothing, isLeftToPeople } from '@baton/zkfc'
-import { proofsOf, reportOf, spareOf, told, type FoundProof } from '../answers.ts'
+import {
+  collectProofs,
+  reportOf,
+  describeSpareMethod,
+  valueOf,
+  type ReportedProof,
+} from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
@@ -41,7 +47,7 @@ export const FENCING_RULES: readonly Rule[] = [
     severity: 'warning',
     find: view =>
       view.active.flatMap(({ id, ...node }) => {
-        const method = methodsOf(view, { id, ...node }).find(isLeftToPeople)
+        const method = listMethods(view, { id, ...node }).find(isLeftToPeople)
         if (method === undefined) return []
         const why = `${method} never fences: if ${id} does not step down by itself, a person has to end the outage`
         const remedy =
@@ -56,7 +62,7 @@ export const FENCING_RULES: readonly Rule[] = [
       nameNodes.flatMap(({ id, status, controller }) => {
         const problem = reportOf(controller)?.lease?.freezeProblem
         if (problem === undefined || status.kind === 'silent') return []
-        const why = `its controller cannot freeze it, and so offers no lease: ${problem.cause}`
+        const why = `its controller cannot freeze it and therefore offers no lease: ${problem.cause}`
         return [{ about: id, why, remedy: problem.remedy }]
       }),
   },
@@ -80,31 +86,31 @@ export const FENCING_RULES: readonly Rule[] = [
 ]
 
 /** Returns the methods in order. The controllers' reports win over this host's configuration. */
-function methodsOf(
+function listMethods(
   { nameNodes }: View,
   { id, fencing: { methods } }: NameNodeFacts,
 ): readonly string[] {
-  const rehearsed = proofsOf(nameNodes, id).map(({ method }) => method)
+  const rehearsed = collectProofs(nameNodes, id).map(({ method }) => method)
   return rehearsed.length > 0 ? rehearsed : methods
 }
 
 function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
-  const methods = methodsOf(view, node)
+  const methods = listMethods(view, node)
   const method = methods.find(fencesNothing)
   if (method === undefined) return []
   const { id } = node
   const so =
     view.journalNodes === undefined
-      ? 'both may then write, which damages the file system'
-      : 'it can no longer write, but may keep answering clients with old data'
-  const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off, another becomes active beside it: ${so}`
+      ? 'Both may then write, which damages the file system'
+      : 'The old one can no longer write, but may keep answering clients with old data'
+  const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off, a second NameNode becomes active. ${so}`
   // Removing the method is not always safe: a controller needs at least one method to start,
   // and without a lease, this method is the only way to replace a lost host.
   const remedy = methods.every(fencesNothing)
-    ? 'put sshfence on a line before it in dfs.ha.fencing.methods, and keep it as the last'
+    ? 'put sshfence on a line before it in dfs.ha.fencing.methods, and keep it as the last method'
     : view.hostLoss?.outcome === 'covered'
       ? 'remove it from dfs.ha.fencing.methods: the other methods and the lease of its controller are enough'
-      : 'keep it as the last until another method can fence a host that is gone: deploy/fencing.md'
+      : 'keep it as the last method until another method can fence a host that is gone: deploy/fencing.md'
   return [{ about: `fencing of ${id}`, why, remedy, gist: `${method} fences nothing` }]
 }
 
@@ -119,18 +125,21 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   const { id, fencing: asked } = node
   const about = `fencing of ${id}`
   const remedy =
-    'correct dfs.ha.fencing.methods or the file that it names (no restart is needed). Otherwise nobody' +
+    'correct dfs.ha.fencing.methods or the file that it names (no restart is needed). Otherwise no standby' +
     ` takes over from ${id} if it hangs`
-  const proofs = proofsOf(nameNodes, id)
+  const proofs = collectProofs(nameNodes, id)
   // With a lease, the NameNode's own controller freezes it in time even if all methods fail.
-  const isPromised = hostLoss?.outcome === 'covered' && active.some(one => one.id === id)
-  const promised = isPromised ? `the lease of its own controller is enough` : undefined
+  const hasLease = hostLoss?.outcome === 'covered' && active.some(one => one.id === id)
+  const leaseSpare = hasLease ? `the lease of its own controller is enough` : undefined
   const rehearsed = proofs.flatMap(proof => {
-    const why = faultOf(proof)
-    const spare = spareOf(proofs.filter(({ by }) => by === proof.by)) ?? promised
+    const why = describeFault(proof)
+    const spare = describeSpareMethod(proofs.filter(({ by }) => by === proof.by)) ?? leaseSpare
     return why === undefined ? [] : [{ why, spare }]
   })
-  const tried = (told(asked.failures) ?? []).map(why => ({ why, spare: asked.spare ?? promised }))
+  const tried = (valueOf(asked.failures) ?? []).map(why => ({
+    why,
+    spare: asked.spare ?? leaseSpare,
+  }))
   const mistakes = asked.mistakes.map(why => ({ why, spare: undefined }))
   const all = [...mistakes, ...tried, ...rehearsed]
   return {
@@ -149,7 +158,14 @@ function fencing(view: View, node: NameNodeFacts): FencingFaults {
   }
 }
 
-function faultOf({ by, method, outcome, text, ageMs, isOld }: FoundProof): string | undefined {
+function describeFault({
+  by,
+  method,
+  outcome,
+  text,
+  ageMs,
+  isOld,
+}: ReportedProof): string | undefined {
   const ago = `${ageText(ageMs)} ago`
   if (outcome === 'failed') return `${method}: ${text} (tried by the controller of ${by}, ${ago})`
   if (!isOld) return undefined

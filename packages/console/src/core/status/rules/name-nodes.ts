@@ -1,29 +1,29 @@
-import { told, whyNot } from '../answers.ts'
-import { NO_ANSWER, REFUSED, toStart, type NameNodeFacts } from '../facts.ts'
-import { placeOf, toBeTold, type View } from '../view.ts'
+import { valueOf, whyNot } from '../answers.ts'
+import { NO_ANSWER, REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { findAddresses, adviseOnRefusal, type View } from '../view.ts'
 import { isExplained } from './outage.ts'
-import { whereNoOther, type Rule } from './rule.ts'
+import { errorIfNoCandidate, type Rule } from './rule.ts'
 
 export const NAMENODE_RULES: readonly Rule[] = [
   {
     name: 'namenode-down',
-    severity: whereNoOther,
+    severity: errorIfNoCandidate,
     find: view =>
       view.others
         .filter(({ id, status }) => status.kind !== 'told' && !isExplained(view, id))
         .map(node => ({
           about: node.id,
-          why: `the NameNode at ${node.address} cannot be asked: ${whyNot(node.status)}`,
-          remedy: toGetBack(view, node),
+          why: `the NameNode at ${node.address} does not report its state: ${whyNot(node.status)}`,
+          remedy: adviseRecovery(view, node),
           gist: `${node.id} ${whyNot(node.status) === REFUSED ? 'is down' : 'does not answer'}`,
         })),
   },
   {
     name: 'unhealthy',
-    severity: whereNoOther,
+    severity: errorIfNoCandidate,
     find: ({ nameNodes }) =>
       nameNodes.flatMap(({ id, host, health }) => {
-        const problem = told(health) ?? ''
+        const problem = valueOf(health) ?? ''
         if (problem === '') return []
         const remedy = `correct this on ${host}. Until then, its controller takes no part in the election`
         const why = `it reports that it is not healthy: ${problem}`
@@ -32,15 +32,15 @@ export const NAMENODE_RULES: readonly Rule[] = [
   },
   {
     name: 'not-ready',
-    severity: whereNoOther,
+    severity: errorIfNoCandidate,
     find: ({ others }) =>
       others.flatMap(({ id, status, safeMode }) => {
-        const answer = told(status)
+        const answer = valueOf(status)
         if (answer === undefined || answer.readyToBecomeActive) return []
         const reason = answer.notReadyReason ?? `it is ${answer.state}`
         const remedy =
-          (told(safeMode) ?? '') === ''
-            ? 'wait: it becomes ready by itself. If not, its log says why'
+          (valueOf(safeMode) ?? '') === ''
+            ? 'wait until it is ready. If that does not happen, check its log'
             : 'wait: it leaves safe mode once enough DataNodes have reported their blocks. If somebody' +
               ' put it there by hand: hdfs dfsadmin -safemode leave'
         const why = `it is not ready to become active: ${reason}`
@@ -65,7 +65,7 @@ export const SAFE_MODE_RULES: readonly Rule[] = [
     severity: 'warning',
     find: ({ active }) =>
       active.flatMap(({ id, safeMode }) => {
-        const why = told(safeMode) ?? ''
+        const why = valueOf(safeMode) ?? ''
         if (why === '') return []
         const remedy =
           'wait: after a start it leaves safe mode once enough DataNodes have reported their blocks.' +
@@ -75,19 +75,19 @@ export const SAFE_MODE_RULES: readonly Rule[] = [
   },
 ]
 
-function toGetBack(view: View, node: NameNodeFacts): string {
+function adviseRecovery(view: View, node: NameNodeFacts): string {
   const { id, host, address, status } = node
-  const start = toStart(node)
-  if (status.kind === 'withheld') return toBeTold(view, status)
-  const elsewhere = placeOf(view.nameNodes, id)?.address ?? address
+  const start = startCommandFor(node)
+  if (status.kind === 'withheld') return adviseOnRefusal(view, status)
+  const elsewhere = findAddresses(view.nameNodes, id)?.address ?? address
   if (elsewhere !== address) {
     return `the controllers expect it at ${elsewhere}. If that is right, correct hdfs-site.xml of this host. Otherwise, on ${host}: ${start}`
   }
   if (whyNot(status) === REFUSED) {
-    return `on ${host}: ${start}. If it ends again, its log says why`
+    return `on ${host}: ${start}. If it exits again, check its log`
   }
   if (whyNot(status) === NO_ANSWER) {
-    return `if its host is up, it hangs. On ${host}: end its process (kill -9), then ${start}`
+    return `if its host is up, the NameNode hangs. On ${host}: kill its process (kill -9), then ${start}`
   }
   return `first check ${host}, its name and its network; then ${start} there`
 }

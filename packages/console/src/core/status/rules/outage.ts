@@ -2,14 +2,14 @@
 import { ageText } from '@baton/runtime'
 import { adviceOn } from '@baton/zkfc'
 import type { FailureReport, FencingReport, TransitionReport } from '@baton/zkfc'
-import { hostOf, idsOf, reportOf, told as valueOf, whyNot } from '../answers.ts'
-import { NO_ANSWER, REFUSED, toStart, type NameNodeFacts } from '../facts.ts'
-import { answersOf, type View } from '../view.ts'
+import { hostOf, joinIds, reportOf, valueOf, whyNot } from '../answers.ts'
+import { NO_ANSWER, REFUSED, startCommandFor, type NameNodeFacts } from '../facts.ts'
+import { listAnswers, type View } from '../view.ts'
 import type { Found, Rule } from './rule.ts'
 
 export const FORCED =
   'use haadmin -transitionToActive with --forcemanual or --forceactive, or -failover with --forceactive:' +
-  ' that fences nobody, and two NameNodes could be active'
+  ' these skip fencing, and two NameNodes could be active'
 
 export const OUTAGE_RULES: readonly Rule[] = [
   {
@@ -17,10 +17,10 @@ export const OUTAGE_RULES: readonly Rule[] = [
     severity: 'critical',
     find: view => {
       if (!isEverythingDown(view)) return []
-      const why = 'nothing is running: the ports of all parts refuse connections'
+      const why = 'nothing is running: the ports of all components refuse connections'
       const never =
         'use -format or -formatZK: the file system and the znodes of the controllers are still on the disks'
-      return [{ about: view.nameservice, why, remedy: toStartAll(view), never }]
+      return [{ about: view.nameservice, why, remedy: adviseStartOrder(view), never }]
     },
   },
   {
@@ -50,7 +50,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
       frozen(view).map(({ id, host }) => ({
         about: id,
         why: 'its own controller has frozen it, because it reaches neither the JournalNodes nor the coordination service, and another NameNode may be active by now',
-        remedy: `restore the network of ${host}, or start the missing parts below. The NameNode then continues, or is killed if another one has taken over`,
+        remedy: `restore the network of ${host}, or start the missing components listed below. The NameNode then continues, or is killed if another one has taken over`,
         never: 'resume it by hand (kill -CONT): clients could read old data from it',
         gist: `${id} is frozen`,
       })),
@@ -69,9 +69,9 @@ export const OUTAGE_RULES: readonly Rule[] = [
         failuresIn(view).some(({ failure }) => failure.unfenced !== null)
       if (active.length > 0 || isNamed) return []
       const silent = nameNodes.filter(({ status }) => status.kind !== 'told')
-      const hidden = silent.length === 0 ? '' : ` (${idsOf(silent)} cannot be asked)`
+      const hidden = silent.length === 0 ? '' : ` (${joinIds(silent)} did not report a state)`
       const why = `no NameNode says that it is active, so clients cannot write${hidden}`
-      return [{ about: nameservice, why, remedy: toGetAnActive(view), never: FORCED }]
+      return [{ about: nameservice, why, remedy: adviseOnOutage(view), never: FORCED }]
     },
   },
 ]
@@ -86,19 +86,19 @@ export function isExplained(view: View, id: string): boolean {
 }
 
 /** True if another NameNode holds the lock and is about to replace the NameNode `id`. */
-function isBeingReplaced({ active, told, nameNodes }: View, id: string): boolean {
-  const owner = nameNodes.find(node => node.id === told?.lock?.namenodeId)
+function isBeingReplaced({ active, electionState, nameNodes }: View, id: string): boolean {
+  const owner = nameNodes.find(node => node.id === electionState?.lock?.namenodeId)
   const isUnderWay = active.length === 0 && owner?.status.kind === 'told' && owner.id !== id
-  return isUnderWay && told?.breadcrumb === id
+  return isUnderWay && electionState?.breadcrumb === id
 }
 
 /** True if all components refuse connections: the hosts are up, but no program is running. */
 export function isEverythingDown(view: View): boolean {
-  return view.nameNodes.length > 0 && answersOf(view).every(answer => whyNot(answer) === REFUSED)
+  return view.nameNodes.length > 0 && listAnswers(view).every(answer => whyNot(answer) === REFUSED)
 }
 
 /** Lists the start commands so that each component starts after those that it depends on. */
-function toStartAll({ nameNodes, coordinationServers, journalNodes = [] }: View): string {
+function adviseStartOrder({ nameNodes, coordinationServers, journalNodes = [] }: View): string {
   const hostsOf = (parts: readonly { readonly address: string }[]): string =>
     [...new Set(parts.map(({ address }) => hostOf(address)))].join(', ')
   const steps = [
@@ -109,7 +109,7 @@ function toStartAll({ nameNodes, coordinationServers, journalNodes = [] }: View)
   ] as const
   const needed = steps.filter(([, parts]) => parts.length > 0)
   const list = needed.map(([command, parts]) => `${command} (on ${hostsOf(parts)})`)
-  return `start the parts in this order: ${list.join('; ')}`
+  return `start the components in this order: ${list.join('; ')}`
 }
 
 interface Failing {
@@ -134,16 +134,16 @@ function unfenced(view: View, { node, failure, retryInMs }: Failing): readonly F
   const times = triedCount === 1 ? 'once' : `${triedCount} times`
   const since = `in ${ageText(view.atMs - sinceMs)}`
   const next = retryInMs === undefined ? '' : `. Next try in ${ageText(Math.max(0, retryInMs))}`
-  const said = output === '' ? '' : `, and wrote "${output}"`
+  const said = output === '' ? '' : `, with the output "${output}"`
   const so = view.active.some(one => one.id === node.id)
     ? `${node.id} is active, and ${id} may still answer clients`
     : `${node.id} does not become active`
-  const why = `it was tried ${times} ${since}, and failed: ${reason}${said}. Until it works ${so}${next}`
+  const why = `fencing failed ${times} ${since}: ${reason}${said}. Until it succeeds, ${so}${next}`
   return [
     {
       about: `fencing of ${id}`,
       why,
-      remedy: toFreeOf(old),
+      remedy: adviseOnFailedFence(old),
       never: FORCED,
       gist: `${id} cannot be fenced`,
     },
@@ -181,7 +181,7 @@ function beingFenced(view: View, { by, fencing, forMs }: Fence): Found {
       ? `wait: ${by.id} takes over as soon as one of them has fenced ${id}`
       : old.status.kind === 'told'
         ? `${id} answers again, as ${old.status.value.state}. So, ${again}`
-        : `on ${old.host}: ${toStartAnew(old)}. Then, ${again}`
+        : `on ${old.host}: ${adviseRestart(old)}. Then, ${again}`
   return { about: `fencing of ${id}`, why, remedy, never: FORCED, gist: `${id} is being fenced` }
 }
 
@@ -204,10 +204,10 @@ function inTransition(view: View, { node, transition }: Transition): Found {
   const { to, runningMs, leftMs, isLimitFixed } = transition
   const limit = isLimitFixed
     ? `Its controller gives up in ${ageText(leftMs)}, because ha.failover-controller.new-active.rpc-timeout.ms is set`
-    : `Its controller waits as long as it works, and otherwise gives up in ${ageText(leftMs)}`
+    : `Its controller waits as long as the NameNode makes progress, and otherwise gives up in ${ageText(leftMs)}`
   const progress = progressText(view, transition)
   if (to === 'active') {
-    const why = `it has been becoming active for ${ageText(runningMs)}, and reads the edits that it lacks. ${progress}`
+    const why = `it has been becoming active for ${ageText(runningMs)} and is still reading edits. ${progress}`
     return { about: id, why, remedy: `wait. ${limit}`, never: FORCED, gist: `${id} is catching up` }
   }
   const why = `it has been stepping down for a switchover for ${ageText(runningMs)}, and has to finish other work first, such as saveNamespace. ${progress}`
@@ -221,25 +221,25 @@ function progressText(
   { to, txid, fileCount, idleMs }: TransitionReport,
 ): string {
   if (txid === null) return 'Its web port has reported no progress yet'
-  const worked = `was last seen to work ${ageText(idleMs)} ago`
+  const worked = `last made progress ${ageText(idleMs)} ago`
   if (to === 'standby') return `It ${worked}`
   const lastTxid = Math.max(0, ...journalNodes.map(({ answer }) => valueOf(answer)?.lastTxid ?? 0))
   const total = lastTxid >= txid ? ` of ${lastTxid}` : ''
   return `It has finished the segments up to txid ${txid}${total}, has ${fileCount} files and directories, and ${worked}`
 }
 
-function toStartAnew(node: NameNodeFacts): string {
-  const start = toStart(node)
-  return whyNot(node.status) === REFUSED ? start : `end its process (kill -9), then ${start}`
+function adviseRestart(node: NameNodeFacts): string {
+  const start = startCommandFor(node)
+  return whyNot(node.status) === REFUSED ? start : `kill its process (kill -9), then ${start}`
 }
 
 /** A restarted NameNode is a standby and confirms that when asked, so it needs no fencing. */
-function toFreeOf(node: NameNodeFacts): string {
+function adviseOnFailedFence(node: NameNodeFacts): string {
   const { id, host, status } = node
   if (status.kind === 'told')
     return 'it answers again, so the next try will work. To try at once: baton retry'
   return (
-    `on ${host}: ${toStartAnew(node)}. It starts as standby, and the failover continues by itself, or at once with baton retry.` +
+    `on ${host}: ${adviseRestart(node)}. It starts as standby, and the failover continues by itself, or at once with baton retry.` +
     ` If that host is gone for good, make sure that ${id} is off, and follow` +
     ` "When every method fails" in deploy/fencing.md`
   )
@@ -254,12 +254,16 @@ function frozen({ nameNodes }: View): readonly NameNodeFacts[] {
  * their controller has proven that client requests are stuck.
  */
 function hanging(view: View): readonly NameNodeFacts[] {
-  const { active, told, nameNodes, pauses } = view
+  const { active, electionState, nameNodes, pauses } = view
   const stuck = active.filter(({ controller }) => reportOf(controller)?.silence?.isProven === true)
   if (active.length > 0 || pauses.length > 0) return stuck
   return nameNodes.filter(node => {
     const isSilent = whyNot(node.status) === NO_ANSWER && !frozen(view).includes(node)
-    return node.id === told?.lock?.namenodeId && isSilent && !reportOf(node.controller)?.transition
+    return (
+      node.id === electionState?.lock?.namenodeId &&
+      isSilent &&
+      !reportOf(node.controller)?.transition
+    )
   })
 }
 
@@ -267,23 +271,23 @@ function hangs({ candidates, isJournalLost }: View, node: NameNodeFacts): Found 
   const [candidate] = candidates
   const report = reportOf(node.controller)
   const seen = report?.silence?.text ?? 'its process hangs, or its host is gone'
-  const why = `it has the active role and does not answer, so clients cannot write: ${seen}`
+  const why = `it has the active role but does not answer, so clients cannot write: ${seen}`
   const until =
     node.controller?.answer.kind === 'silent'
       ? `the lock of ${node.id} expires (ha.zookeeper.session-timeout.ms, 10 s unless set)`
       : `${node.id} is proven to hang, or has not answered for too long (ha.health-monitor.rpc-timeout.ms, 45 s unless set)`
   const pid = report?.silence?.pid
-  const end = pid === undefined ? 'end its process (kill -9)' : `kill -9 ${pid}`
+  const end = pid === undefined ? 'kill its process (kill -9)' : `kill -9 ${pid}`
   const remedy =
     candidate === undefined || isJournalLost
-      ? `no other NameNode can take over. On ${node.host}: ${end}, then ${toStart(node)}`
+      ? `no other NameNode can take over. On ${node.host}: ${end}, then ${startCommandFor(node)}`
       : `wait: ${candidate.id} takes over by itself, as soon as ${until}`
   return { about: node.id, why, remedy, never: FORCED, gist: `${node.id} does not answer` }
 }
 
 /** Returns the remedy for an outage. The first case that applies wins. */
-function toGetAnActive(view: View): string {
-  const { pauses, election, told: asked, candidates, nameNodes, isJournalLost } = view
+function adviseOnOutage(view: View): string {
+  const { pauses, election, electionState: asked, candidates, nameNodes, isJournalLost } = view
   const [candidate] = candidates
   const [failing] = failuresIn(view)
   const log =
@@ -291,7 +295,7 @@ function toGetAnActive(view: View): string {
   if (pauses.length > 0) {
     const isThere = nameNodes.some(({ status }) => status.kind === 'told')
     const first = isThere ? '' : 'start a NameNode as described below. Then '
-    return `${first}end the pause, and one becomes active: baton resume`
+    return `${first}end the pause, so that a NameNode becomes active: baton resume`
   }
   if (election?.kind === 'silent' || isJournalLost || asked?.isFormatted === false) return NEXT
   if (failing !== undefined) {
@@ -302,7 +306,7 @@ function toGetAnActive(view: View): string {
     return `${owner.id} holds the lock and takes over: ${log}${owner.host}`
   }
   if (candidate === undefined) return NEXT
-  if (election === undefined) return byHand(view, candidate)
+  if (election === undefined) return adviseManualFailover(view, candidate)
   if (owner === undefined) return log + candidate.host
   const limit = 'ha.zookeeper.session-timeout.ms, 10 s unless set'
   return `${candidate.id} takes over once the lock of ${owner.id} expires (${limit}). Check again then`
@@ -311,7 +315,7 @@ function toGetAnActive(view: View): string {
 const NEXT = 'correct the problems below; a controller then acts by itself'
 
 /** A silent NameNode may still be active. `-failover` fences it; `-transitionToActive` does not. */
-function byHand({ nameNodes }: View, { id }: NameNodeFacts): string {
+function adviseManualFailover({ nameNodes }: View, { id }: NameNodeFacts): string {
   const silent = nameNodes.find(({ status }) => status.kind !== 'told')
   return silent === undefined
     ? `baton haadmin -transitionToActive ${id}`

@@ -1,11 +1,11 @@
 import { pausedUntil } from '@baton/zkfc'
 import { reportOf } from '../answers.ts'
-import { whereNoOther, type Rule } from './rule.ts'
+import { errorIfNoCandidate, type Rule } from './rule.ts'
 
 export const PAUSE_RULES: readonly Rule[] = [
   {
     name: 'paused',
-    severity: whereNoOther,
+    severity: errorIfNoCandidate,
     find: ({ pauses, nameservice }) =>
       pauses.map(pause => ({
         about: pause.namenodeId ?? nameservice,
@@ -26,7 +26,7 @@ export const PAUSE_RULES: readonly Rule[] = [
             const known = reportOf(controller)?.pauses ?? []
             if (!isAlive || known.length === pauses.length) return []
             const why =
-              'it lives and does not say that it knows of the pause: it may cause a failover'
+              'it is running but has not confirmed the pause, so it may still start a failover'
             const remedy = `repeat baton pause. If it is Hadoop's own, which does not support pauses, stop it on ${host} until the pause is over`
             return [{ about: `controller of ${id}`, why, remedy }]
           }),

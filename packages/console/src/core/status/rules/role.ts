@@ -1,29 +1,29 @@
 /** Rules that compare the NameNodes' reported states with the lock and the breadcrumb. */
-import { idsOf, reportOf, told } from '../answers.ts'
+import { joinIds, reportOf, valueOf } from '../answers.ts'
 import type { Rule } from './rule.ts'
 
 export const DANGER_RULES: readonly Rule[] = [
   {
     name: 'two-active',
     severity: 'critical',
-    find: ({ active, told: election, journalNodes }) => {
+    find: ({ active, electionState: election, journalNodes }) => {
       if (active.length < 2) return []
       // The NameNode that became active last has the highest txid, because it began a new segment.
       // It may not hold the lock if an operator forced the transition.
-      const newest = Math.max(...active.map(({ lastTxid }) => told(lastTxid) ?? 0))
-      const writing = active.filter(({ lastTxid }) => told(lastTxid) === newest)
+      const newest = Math.max(...active.map(({ lastTxid }) => valueOf(lastTxid) ?? 0))
+      const writing = active.filter(({ lastTxid }) => valueOf(lastTxid) === newest)
       const isPlain = journalNodes !== undefined && writing.length === 1
       const kept = isPlain ? writing[0]?.id : election?.lock?.namenodeId
       const stopped = active.filter(({ id }) => id !== kept)
       const isKnown = stopped.length < active.length
-      const which = isKnown ? idsOf(stopped) : 'all but the one whose log shows new edits'
+      const which = isKnown ? joinIds(stopped) : 'all but the one whose log shows new edits'
       const where = isKnown ? `on ${stopped.map(({ host }) => host).join(', ')}: ` : ''
       const remedy = `${where}stop the NameNode process of ${which}; when started again, it is a standby`
       const writes =
         journalNodes === undefined
           ? 'both may write, which damages the file system'
           : 'the JournalNodes let only the newer one write, but clients may read old data'
-      return [{ about: idsOf(active), why: `each says that it is active: ${writes}`, remedy }]
+      return [{ about: joinIds(active), why: `each says that it is active: ${writes}`, remedy }]
     },
   },
 ]
@@ -34,16 +34,16 @@ export const ROLE_RULES: readonly Rule[] = [
     severity: 'error',
     find: ({ others, active, nameNodes, election }) => {
       if (others.length > 0 || active.length !== 1) return []
-      const observer = nameNodes.find(({ status }) => told(status)?.state === 'observer')
+      const observer = nameNodes.find(({ status }) => valueOf(status)?.state === 'observer')
       // With automatic failover, haadmin needs --forcemanual. That is safe for an observer.
       const byForce = election === undefined ? '' : ' --forcemanual'
       return [
         {
-          about: idsOf(active),
-          why: 'all others are observers, which never take over',
+          about: joinIds(active),
+          why: 'all other NameNodes are observers, which never take over',
           remedy:
-            `make one a standby: baton haadmin -transitionToStandby${byForce} ${observer?.id ?? ''}`.trim(),
-          gist: 'all others are observers',
+            `make one of them a standby: baton haadmin -transitionToStandby${byForce} ${observer?.id ?? ''}`.trim(),
+          gist: 'all other NameNodes are observers',
         },
       ]
     },
@@ -51,7 +51,7 @@ export const ROLE_RULES: readonly Rule[] = [
   {
     name: 'lock-of-other',
     severity: 'error',
-    find: ({ told: election, active: [active, second], nameNodes }) => {
+    find: ({ electionState: election, active: [active, second], nameNodes }) => {
       const owner = election?.lock?.namenodeId
       if (active === undefined || second !== undefined) return []
       if (owner === undefined || owner === active.id) return []
@@ -66,20 +66,20 @@ export const ROLE_RULES: readonly Rule[] = [
     name: 'no-lock',
     severity: 'error',
     find: view => {
-      const { told: election, active, candidates } = view
+      const { electionState: election, active, candidates } = view
       if (election?.isFormatted !== true || election.lock !== undefined) return []
       // If a controller is down, another rule reports that as the cause.
       if (active.length !== 1 || candidates.length === 0) return []
-      const why = 'no controller holds the lock, though one lives: none takes part in the election'
+      const why = 'a controller is running, but none holds the lock or takes part in the election'
       const hosts = view.nameNodes.map(({ host }) => host).join(', ')
-      const remedy = `the controllers say why: journalctl -u baton-zkfc -n 50 on ${hosts}`
+      const remedy = `check the controllers' logs: journalctl -u baton-zkfc -n 50 on ${hosts}`
       return [{ about: 'controllers', why, remedy, gist: 'no controller holds the lock' }]
     },
   },
   {
     name: 'breadcrumb-of-other',
     severity: 'error',
-    find: ({ told: election, active: [active, second] }) => {
+    find: ({ electionState: election, active: [active, second] }) => {
       const isSettled = election?.lock !== undefined && election.lock.namenodeId === active?.id
       if (active === undefined || second !== undefined || !isSettled) return []
       const named = election.breadcrumb
@@ -103,7 +103,7 @@ export const ROLE_RULES: readonly Rule[] = [
           if (misses.length === 0) return []
           const what = isForeign ? "is Hadoop's own" : "does not answer, and may be Hadoop's own"
           const missed = misses.join(' and ')
-          const why = `${names.join(' and ')} may be active (says the controller of ${by}), and it ${what}, which would fence only ${names[0]}`
+          const why = `${names.join(' and ')} may be active (according to the controller of ${by}). This controller ${what}, which would fence only ${names[0]}`
           const remedy = `stop the NameNode process of ${missed} before it takes over; when started again, it is a standby`
           const about = `controller of ${namenodeId}`
           return [{ about, why, remedy, gist: `it would not fence ${missed}` }]

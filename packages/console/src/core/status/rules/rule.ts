@@ -29,6 +29,6 @@ export interface Rule {
 }
 
 /** A problem with one standby is an error only if no other standby can take over. */
-export function whereNoOther({ candidates }: View): Severity {
+export function errorIfNoCandidate({ candidates }: View): Severity {
   return candidates.length === 0 ? 'error' : 'warning'
 }

@@ -1,11 +1,12 @@
 /** Rules for the coordination service and the JournalNodes. */
-import { hostOf, reportOf, told, whyNot } from '../answers.ts'
+import { hostOf, reportOf, valueOf, whyNot } from '../answers.ts'
 import { REFUSED, type Answer, type NameNodeFacts } from '../facts.ts'
 import { isMissing, type View } from '../view.ts'
 import type { Rule } from './rule.ts'
 
 const BLANK = 'it has no data yet'
-const NOTHING_MOVES = 'restart the active NameNode before that: nothing could make one active again'
+const NEVER_RESTART_ACTIVE =
+  'restart the active NameNode before the service is back: no NameNode could become active again'
 
 interface Member {
   readonly address: string
@@ -18,7 +19,7 @@ function verbFor({ answer }: Member): 'start' | 'restart' {
 }
 
 /** Returns the systemctl commands that bring the members back, each with its hosts. */
-function toHaveRun(unit: string, members: readonly Member[]): string {
+function listStartCommands(unit: string, members: readonly Member[]): string {
   return (['start', 'restart'] as const)
     .flatMap(verb => {
       const list = members.filter(member => verbFor(member) === verb)
@@ -28,14 +29,14 @@ function toHaveRun(unit: string, members: readonly Member[]): string {
     .join('; ')
 }
 
-function toGetBack(unit: string, member: Member): string {
+function adviseRecovery(unit: string, member: Member): string {
   const verb = verbFor(member)
-  const more = verb === 'start' ? 'if it ends again' : 'if it does not answer then'
+  const more = verb === 'start' ? 'if it exits again' : 'if it still does not answer'
   return `on ${hostOf(member.address)}: systemctl ${verb} ${unit}; ${more}, see its log`
 }
 
 /** Returns the NameNodes whose controllers report that they take part in the election. */
-function meeting({ nameNodes }: View): readonly NameNodeFacts[] {
+function listParticipants({ nameNodes }: View): readonly NameNodeFacts[] {
   return nameNodes.filter(({ controller }) => {
     const report = reportOf(controller)
     const isIn = report?.role === 'active' || report?.role === 'standby'
@@ -44,13 +45,13 @@ function meeting({ nameNodes }: View): readonly NameNodeFacts[] {
 }
 
 /** True if the controllers use other servers or another znode than this host's configuration. */
-function isElsewhere(view: View): boolean {
-  const { election, told: asked, coordinationServers } = view
+function usesOtherEnsemble(view: View): boolean {
+  const { election, electionState: asked, coordinationServers } = view
   const isMissed =
     election?.kind === 'silent'
       ? coordinationServers.every(({ answer }) => answer.kind === 'silent')
       : asked?.isFormatted === false
-  return isMissed && meeting(view).length > 0
+  return isMissed && listParticipants(view).length > 0
 }
 
 export const LOST_SERVICE_RULES: readonly Rule[] = [
@@ -66,17 +67,17 @@ export const LOST_SERVICE_RULES: readonly Rule[] = [
         active === undefined
           ? 'without it no NameNode becomes active'
           : 'the active NameNode shuts down at its next write, and no other can take over'
-      const why = `${answering} of ${journalNodes.length} keep the edit log, and a majority is needed: ${so}`
+      const why = `${answering} of ${journalNodes.length} are available, but a majority is needed: ${so}`
       const remedy = missing.every(({ answer }) => whyNot(answer) === '')
-        ? `they run, but have no data. In a new cluster: hdfs namenode -format. Otherwise their disks` +
+        ? `they are running, but have no data. In a new cluster: hdfs namenode -format. Otherwise their disks` +
           ` were lost, or dfs.journalnode.edits.dir names another directory: do not format`
-        : `start them: ${toHaveRun('baton-journalnode', missing)}`
+        : `start them: ${listStartCommands('baton-journalnode', missing)}`
       const never = {
         never:
-          'use haadmin -failover before that: the one that steps down and the one that takes over both' +
+          'use haadmin -failover before that: the old and the new active NameNode both' +
           ' need that majority, and both would shut down',
       }
-      const gist = `${answering} of ${journalNodes.length} JournalNodes keep the edit log`
+      const gist = `${answering} of ${journalNodes.length} JournalNodes are available`
       return [{ about: 'JournalNodes', why, remedy, gist, ...(active && never) }]
     },
   },
@@ -85,24 +86,24 @@ export const LOST_SERVICE_RULES: readonly Rule[] = [
     severity: 'error',
     find: view => {
       const { active, election, coordinationServers: servers } = view
-      if (election?.kind !== 'silent' || isElsewhere(view)) return []
-      const serving = servers.filter(({ answer }) => (told(answer) ?? null) !== null)
+      if (election?.kind !== 'silent' || usesOtherEnsemble(view)) return []
+      const serving = servers.filter(({ answer }) => (valueOf(answer) ?? null) !== null)
       const missing = servers.filter(({ answer }) => answer.kind === 'silent')
-      const count = `${serving.length} of ${servers.length} servers serve`
+      const count = `${serving.length} of ${servers.length} servers are serving`
       const so =
         active.length > 0
           ? 'The active NameNode keeps working, but cannot be replaced'
-          : 'Until they do, no NameNode becomes active'
+          : 'Until a majority is serving, no NameNode becomes active'
       const why = `${election.why}; ${count}. ${so}`
       const remedy =
         missing.length === 0
           ? 'their logs say which servers they cannot reach: journalctl -u baton-server -n 50'
-          : `start what is missing: ${toHaveRun('baton-server', missing)}`
+          : `start the missing servers: ${listStartCommands('baton-server', missing)}`
       return [
         {
           ...{ about: 'coordination service', why, remedy },
           gist: 'the coordination service is down',
-          ...(active.length > 0 && { never: NOTHING_MOVES }),
+          ...(active.length > 0 && { never: NEVER_RESTART_ACTIVE }),
         },
       ]
     },
@@ -111,8 +112,8 @@ export const LOST_SERVICE_RULES: readonly Rule[] = [
     name: 'not-formatted',
     severity: 'error',
     find: view => {
-      const { told: election, nameservice, nameNodes } = view
-      if (election?.isFormatted !== false || isElsewhere(view)) return []
+      const { electionState: election, nameservice, nameNodes } = view
+      if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
       const about = 'coordination service'
       const gist = 'the znode of the controllers is missing'
       // A controller that is waiting for the znode has used it before, so the name is correct.
@@ -135,14 +136,17 @@ export const MISSING_MEMBER_RULES: readonly Rule[] = [
     name: 'wrong-coordination',
     severity: 'warning',
     find: view => {
-      if (!isElsewhere(view)) return []
-      const [met] = meeting(view)
+      if (!usesOtherEnsemble(view)) return []
+      const [participant] = listParticipants(view)
       const servers = view.coordinationServers.map(({ address }) => address).join(', ')
-      const what = view.told === undefined ? 'nobody answers' : 'their znode does not exist'
+      const what =
+        view.electionState === undefined
+          ? 'no server answers'
+          : "the controllers' znode does not exist"
       const why = `the configuration of this host names ${servers}, where ${what}. The controllers are working, with other settings`
       const remedy =
         'do not start or format anything. Correct ha.zookeeper.quorum or ha.zookeeper.parent-znode in' +
-        ` core-site.xml of this host: the file of ${met?.host} is correct`
+        ` core-site.xml of this host: the file of ${participant?.host} is correct`
       return [{ about: 'coordination service', why, remedy }]
     },
   },
@@ -155,10 +159,10 @@ export const MISSING_MEMBER_RULES: readonly Rule[] = [
         const { address, answer } = member
         if (answer.kind === 'silent') {
           const why = `this coordination server is missing: ${answer.why}`
-          return [{ about: address, why, remedy: toGetBack('baton-server', member) }]
+          return [{ about: address, why, remedy: adviseRecovery('baton-server', member) }]
         }
-        if (told(answer) !== null) return []
-        const why = 'this coordination server runs, but cannot reach the others'
+        if (valueOf(answer) !== null) return []
+        const why = 'this coordination server is running, but cannot reach the others'
         const remedy = `its log names them: journalctl -u baton-server -n 50 on ${hostOf(address)}`
         return [{ about: address, why, remedy }]
       })
@@ -193,7 +197,7 @@ export const MISSING_MEMBER_RULES: readonly Rule[] = [
           why: `this JournalNode is missing: ${isBlank ? BLANK : whyNot(answer)}`,
           remedy: isBlank
             ? 'do not format it: it copies everything from the others. baton journal ls says what it waits for'
-            : toGetBack('baton-journalnode', member),
+            : adviseRecovery('baton-journalnode', member),
         }
       }),
   },
@@ -202,12 +206,12 @@ export const MISSING_MEMBER_RULES: readonly Rule[] = [
     severity: 'warning',
     find: ({ journalNodes = [] }) =>
       journalNodes
-        .filter(({ answer }) => told(answer)?.isBehind === true)
+        .filter(({ answer }) => valueOf(answer)?.isBehind === true)
         .map(({ address }) => ({
           about: address,
           why: 'this JournalNode lacks edits that the others have',
           remedy:
-            'the NameNode writes to it again from the next segment on, within two minutes. If not, its log says why',
+            'the NameNode writes to it again from the next segment on, within two minutes. If it stays behind, check its log',
         })),
   },
 ]

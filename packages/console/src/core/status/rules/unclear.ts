@@ -1,5 +1,5 @@
 /** Rules for information that could not be obtained, and notices. */
-import { proofsOf, whyNot } from '../answers.ts'
+import { collectProofs, whyNot } from '../answers.ts'
 import type { NameNodeFacts } from '../facts.ts'
 import type { Rule } from './rule.ts'
 
@@ -59,7 +59,7 @@ export const NOTICE_RULES: readonly Rule[] = [
             ? adviceOnRights
             : 'nothing: the verdict does not depend on it'
           const names = missing.map(([, name]) => name).join(', ')
-          return [{ about: node.id, why: `not known: ${names} (${why})`, remedy }]
+          return [{ about: node.id, why: `could not get its ${names} (${why})`, remedy }]
         }),
   },
   {
@@ -67,9 +67,9 @@ export const NOTICE_RULES: readonly Rule[] = [
     severity: 'notice',
     find: ({ active, nameNodes, adviceOnRights }) =>
       active.flatMap(({ id, fencing: { mistakes, failures } }) => {
-        const isTried = failures.kind === 'told' || proofsOf(nameNodes, id).length > 0
+        const isTried = failures.kind === 'told' || collectProofs(nameNodes, id).length > 0
         if (isTried || mistakes.length > 0) return []
-        const why = `nobody has tested whether it would work: ${failures.why}`
+        const why = `the fencing methods have not been tested: ${failures.why}`
         const remedy = `on the host of the standby: ${adviceOnRights}`
         return [{ about: `fencing of ${id}`, why, remedy }]
       }),
@@ -84,7 +84,7 @@ export const NOTICE_RULES: readonly Rule[] = [
           : [
               {
                 about: address,
-                why: `it runs, but does not report its state: ${answer.why}`,
+                why: `it is running, but does not report its state: ${answer.why}`,
                 remedy: 'nothing: the verdict does not depend on it',
               },
             ],
