@@ -2,7 +2,7 @@ import type { ExecOptions } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { inWorld, type MakeWorld } from './world.ts'
 
-/** The scripts of this suite. A simulated world answers each as a shell would. */
+/** The shell scripts of this suite. The simulation imitates the result of each. */
 export const scripts = {
   speak: 'echo out; echo err >&2; exit 3',
   copy: 'cat',

@@ -11,7 +11,7 @@ interface Pair {
   readonly server: Connection
 }
 
-/** A link over loopback; the handlers of its ends are not yet set. */
+/** Opens a connection over loopback. Neither end has handlers yet. */
 async function makePair(runtime: Runtime): Promise<Pair> {
   let accepted: (connection: Connection) => void
   const server = new Promise<Connection>(resolve => {
@@ -26,7 +26,10 @@ function numbers(count: number): Uint8Array {
   return Uint8Array.from({ length: count }, (_, at) => at % 251)
 }
 
-/** With TLS a reset right behind the handshake may look like an end. */
+/**
+ * `resets` lists how a reset may be reported: right after a TLS handshake, it can look like a
+ * normal end.
+ */
 export function networkAcceptance(make: MakeWorld, resets: readonly string[] = ['reset']): void {
   dataAcceptance(make)
   closeAcceptance(make, resets)

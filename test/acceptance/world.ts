@@ -1,11 +1,11 @@
 /**
- * One world of a kind, real or simulated: an acceptance suite runs its bodies in it. A simulated
- * world moves its time while a body waits; in the real one time moves by itself.
+ * A real or simulated environment in which the acceptance tests run. A simulated world advances its
+ * clock while the test waits.
  */
 import type { CloseCause, Connection, Runtime } from '@baton/runtime'
 
 export interface World {
-  /** Runs a body as a program of this world; rejects with what the body throws. */
+  /** Runs `body` as a process of this world. Rejects if `body` throws. */
   run(body: (runtime: Runtime) => Promise<void>): Promise<void>
   /** An empty directory for this test. */
   readonly directory: string
@@ -14,7 +14,7 @@ export interface World {
 
 export type MakeWorld = () => Promise<World>
 
-/** Makes a world for one body and clears it away. */
+/** Creates a world, runs `body` in it, and disposes of the world. */
 export async function inWorld(
   make: MakeWorld,
   body: (runtime: Runtime, world: World) => Promise<void>,
@@ -33,7 +33,7 @@ export function elapse(runtime: Runtime, delayMs: number): Promise<void> {
   })
 }
 
-/** What came over a connection, and promises for what is still to come. */
+/** Records the data and events of a connection, and lets a test wait for them. */
 export class Recorder {
   readonly connection: Connection
   readonly closed: Promise<CloseCause>
@@ -59,7 +59,7 @@ export class Recorder {
     })
   }
 
-  /** The bytes so far, once there are so many. */
+  /** Waits until at least `count` bytes have arrived, and returns all bytes so far. */
   async until(count: number): Promise<readonly number[]> {
     if (this.bytes.length < count) {
       await new Promise<void>(resolve => {

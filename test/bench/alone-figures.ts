@@ -1,4 +1,4 @@
-/** Figures of one server that serves alone: a large tree, and many sessions. */
+/** Benchmarks of a standalone server: a large tree, and many sessions. */
 import { Xid } from '@baton/jute'
 import { until } from '../harness/child.ts'
 import { getDataFrame, pingFrame, setDataFrame } from '../harness/load/frames.ts'
@@ -9,7 +9,7 @@ import type { EnsembleRig } from './ensemble-rig.ts'
 import { median } from './statistics.ts'
 
 const ZNODES = 1_000_000
-/** On each connection. */
+/** The number of outstanding creates on each connection. */
 const FILLING_MAX = 256
 const READ_EVERY_MS = 1
 const SESSIONS = 10_000
@@ -17,7 +17,7 @@ const CONNECTING_MAX = 200
 const CHANGES = 5
 const SESSION_TIMEOUT_MS = 40_000
 const PING_EVERY_MS = 10_000
-/** Every server has it. */
+/** This znode exists on every server. */
 const WATCHED = '/zookeeper'
 
 export const ALONE_FIGURES: Readonly<Record<string, Figure>> = {
@@ -58,7 +58,7 @@ async function million(rig: EnsembleRig): Promise<readonly number[]> {
   return [memoryMb, waitMs, await newSessionMs(server.client, 300_000)]
 }
 
-/** One request at a time, with little in between. */
+/** Sends one read at a time, with a short pause in between, to find the longest wait. */
 class Reader {
   readonly #link: RawConnection
   #sentAt = 0
@@ -83,7 +83,7 @@ class Reader {
     this.#link.write(getDataFrame(WATCHED, 1))
   }
 
-  /** The longest time that it waited for an answer. */
+  /** Stops reading, and returns the longest wait for an answer. */
   stop(): number {
     clearTimeout(this.#timer)
     if (this.#link.isClosed) throw new Error('the reader lost its connection')
@@ -122,7 +122,10 @@ async function watches(rig: EnsembleRig): Promise<readonly number[]> {
   }
 }
 
-/** Each session sets its watch; then one more writes the znode. */
+/**
+ * Sets a watch in every session, writes the znode, and returns the time until the last event
+ * arrives.
+ */
 async function toldMs(rig: EnsembleRig, links: readonly RawConnection[]): Promise<number> {
   let [armed, told] = [0, 0]
   let toldAt = 0

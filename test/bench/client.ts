@@ -18,10 +18,10 @@ interface Figure {
   readonly name: string
   readonly unit: Measured['unit']
   readonly goal: string
-  /** What `client-speed.mjs` is told; the count comes last. */
+  /** The arguments for `client-speed.mjs`: the kind of work, and its count. */
   readonly work: readonly [kind: string, count: number]
   readonly beside: 'java' | 'other' | undefined
-  /** Not how many a second, but what each costs. */
+  /** Whether to report the processor time per operation instead of the throughput. */
   readonly isCost?: boolean
 }
 
@@ -54,7 +54,7 @@ const FIGURES: Readonly<Record<string, Figure>> = {
 
 export const CLIENT_FIGURES: readonly string[] = Object.keys(FIGURES)
 
-/** Clients take turns, run by run, on one Apache ZooKeeper; gives a table in Markdown. */
+/** Runs the clients alternately against one Apache ZooKeeper, and returns a Markdown table. */
 export async function benchClient(options: {
   readonly runs: number
   readonly only: readonly string[]
@@ -101,7 +101,7 @@ async function take(figure: Figure, server: string, runs: number): Promise<Measu
   return { name, unit, goal, java, baton }
 }
 
-/** Where the other client for Node is installed; fetched once. */
+/** Returns the folder of the npm package node-zookeeper-client, and installs it on first use. */
 function packageFolder(): string {
   const folder = join(peersCache(), OTHER)
   if (existsSync(join(folder, 'node_modules'))) return folder

@@ -19,19 +19,20 @@ export interface Row {
 export interface Figure {
   readonly rows: readonly Row[]
   /**
-   * `shared`: on a running ensemble of three that earlier figures have used. `fresh`: on servers of
-   * its own that were not started yet. `alone`: the same with one server.
+   * Where the benchmark runs. `shared` is a running ensemble of three that earlier benchmarks have
+   * used. `fresh` is a new ensemble that has not been started, and `alone` is a new standalone
+   * server.
    */
   readonly on: 'shared' | 'fresh' | 'alone'
-  /** Samples for each run that was asked for. */
+  /** The number of samples in each run. */
   readonly perRun?: number
-  /** Only ours has what is measured. */
+  /** Whether the measured feature exists only in Baton. */
   readonly batonOnly?: boolean
   /** More lines for the zoo.cfg of Baton's servers. */
   readonly batonLines?: readonly string[]
-  /** Flags for Java where 1 GB is not enough. */
+  /** JVM flags, for benchmarks that need more than 1 GB of heap. */
   readonly java?: readonly string[]
-  /** A value for each row. */
+  /** Returns one value for each row. */
   readonly measure: (rig: EnsembleRig) => Promise<readonly number[]>
 }
 
@@ -198,7 +199,10 @@ async function pauseAfter(
   return [Math.max(...pauses), (100 * kept) / clients.length, broken.length]
 }
 
-/** Each has had two answers more than `before`, which is after the fault: one may have been out. */
+/**
+ * Waits until each client has more than two new answers, because the first may be from before the
+ * fault.
+ */
 async function allWriteAgain(
   clients: readonly PauseClient[],
   before: readonly number[],
@@ -210,7 +214,7 @@ async function allWriteAgain(
 async function followerBack(rig: EnsembleRig): Promise<readonly number[]> {
   const { ensemble } = rig
   await startAll(rig)
-  // As much for either kind: the follower reads it at its start.
+  // Both kinds get the same amount of data, because the follower loads it when it starts.
   await rig.fill(KNOWN_WRITES, 100)
   const leader = await ensemble.leader()
   const follower = ensemble.others(leader.sid)[0]
@@ -235,7 +239,8 @@ async function snapWhileWriting(rig: EnsembleRig): Promise<readonly number[]> {
   const leader = await ensemble.leader()
   const clients = await rig.pauseClients(`snap-${rig.word}`, leader.sid, 40_000)
   await leader.kill()
-  // The clients live in this process, and deleting so much would hold them up.
+  // The directory is renamed, because deleting so much data would stall the clients in this
+  // process.
   await rename(join(leader.dataDirectory, 'version-2'), join(leader.directory, 'lost'))
   const from = performance.now()
   leader.start()

@@ -2,12 +2,15 @@ import type { CoordinationKind } from '../harness/zookeeper.ts'
 import { EnsembleRig } from './ensemble-rig.ts'
 import { median } from './statistics.ts'
 
-/** What an ensemble of one size does and what it takes. */
+/** The throughput and resource use of an ensemble of one size. */
 interface Sample {
   readonly write: number
   readonly read: number
   readonly single: number
-  /** Processors in use under the write load: of the leader, of each other server, of the load. */
+  /**
+   * The processor cores that the leader, each other server and the load generator use under the
+   * write load.
+   */
   readonly leaderCores: number
   readonly otherCores: number
   readonly loadCores: number
@@ -28,7 +31,7 @@ const HEAD: readonly string[] = [
 const MANY = { connections: 9, inFlight: 32, forMs: 4_000, warmMs: 2_000 }
 const ONE = { connections: 1, inFlight: 1, forMs: 2_000, warmMs: 500 }
 
-/** Cost as the ensemble grows; the processors in use show what limits each size. */
+/** Measures ensembles of growing size. The use of processor cores shows what limits each size. */
 export async function benchGrowth(options: {
   readonly runs: number
   readonly kinds: readonly CoordinationKind[]

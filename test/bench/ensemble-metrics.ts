@@ -13,14 +13,11 @@ const KINDS = ['read', 'write', 'mixed'] as const
 
 interface Sample {
   readonly perSecond: number
-  /** Of all servers, for a thousand requests. */
+  /** The processor time of all servers for 1,000 requests. */
   readonly cpuMs: number
 }
 
-/**
- * What it costs our servers to measure their requests and to count them for quotas. Processor time
- * tells it best.
- */
+/** Measures what metrics and quota counting cost Baton's servers. Processor time shows it best. */
 export async function benchMetrics(options: {
   readonly runs: number
   readonly batonLines: readonly string[]
@@ -35,7 +32,7 @@ export async function benchMetrics(options: {
     }
     for (let run = 0; run < options.runs; run++) {
       for (const kind of KINDS) {
-        // By turns the first, which finds the machine cooler.
+        // The two sides alternate in going first, because the first one finds the machine cooler.
         const both = run % 2 === 0 ? [...rigs] : [...rigs].toReversed()
         for (const [side, rig] of both) {
           const found = await sample(rig, kind)
@@ -59,7 +56,7 @@ export async function benchMetrics(options: {
   return [head, '| --- | --- | --- | --- |', ...rows].join('\n')
 }
 
-/** Each znode that the load writes has a quota with much room. */
+/** Gives each znode that the load writes a generous quota. */
 async function limit(rig: EnsembleRig): Promise<void> {
   const { connectString } = rig.ensemble
   const zk = new ZooKeeper({ runtime: createNodeRuntime(), connectString })
@@ -81,7 +78,10 @@ async function sample(rig: EnsembleRig, kind: (typeof KINDS)[number]): Promise<S
   return { perSecond, cpuMs: ((total() - before) * 1_000_000) / operations }
 }
 
-/** What else goes on here only adds to processor time: the least of it is nearest to the truth. */
+/**
+ * Takes the median throughput and the minimum processor time, because noise only adds processor
+ * time.
+ */
 function middle(samples: readonly Sample[]): Sample {
   return {
     perSecond: median(samples.map(({ perSecond }) => perSecond)),

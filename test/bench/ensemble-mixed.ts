@@ -10,12 +10,15 @@ interface Sample {
   readonly value: number
 }
 
-/** In each the two largest ids are of different kinds: they lead in turn as leaders are killed. */
+/**
+ * In each ensemble the two largest ids are of different kinds, so they alternate as leader after
+ * each kill.
+ */
 const WORDS: readonly string[] = ['bbj', 'jjb']
 const KINDS: readonly CoordinationKind[] = ['baton', 'apache']
 const FIGURES = [KILL, PAUSE]
 
-/** What the death of the leader costs where one ensemble has servers of both kinds. */
+/** Measures the cost of a leader's death in an ensemble of both Baton and Apache ZooKeeper. */
 export async function benchMixed(options: {
   readonly runs: number
   readonly batonLines: readonly string[]

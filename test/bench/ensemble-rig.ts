@@ -9,7 +9,7 @@ import type { LoadKind, LoadResult } from '../harness/load/load.ts'
 import { PauseClient } from '../harness/load/pause-client.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 
-/** As for the anchors: 1 GB of heap, the default collector, no logging. */
+/** Java runs with 1 GB of heap and the default garbage collector. */
 const JAVA_FLAGS: readonly string[] = ['-Xmx1g']
 const HOST = '127.0.0.1'
 const CLOCK_TICKS_PER_SECOND = 100
@@ -18,16 +18,16 @@ export interface RigOptions {
   /** Lines for the zoo.cfg of Baton's servers. */
   readonly batonLines: readonly string[]
   readonly java?: readonly string[]
-  /** Lines for every zoo.cfg of servers that have a port for TLS, too. Absent: none has. */
+  /** If this is set, each server also has a TLS port, and these lines are added to its zoo.cfg. */
   readonly secured?: readonly string[]
 }
 
-/** An ensemble in a directory of its own, with the loads and faults of the figures. */
+/** An ensemble in a temporary directory, with the loads and faults that the benchmarks need. */
 export class EnsembleRig {
-  /** `bbj`: ours, ours, Java's; a capital is an observer. */
+  /** One letter for each server, as `serversOf` reads them. */
   readonly word: string
   readonly ensemble: Ensemble
-  /** The servers' ports for TLS, where they have any. */
+  /** The servers' TLS ports, if they have any. */
   readonly secureClients: readonly Address[]
   readonly #teardown: Teardown
 
@@ -43,7 +43,7 @@ export class EnsembleRig {
     this.#teardown = teardown
   }
 
-  /** Configured; nothing runs yet. */
+  /** Writes the configuration, but starts no server. */
   static async create(word: string, options: RigOptions): Promise<EnsembleRig> {
     const teardown = new Teardown()
     const directory = temporaryDirectory(`bench-ensemble-${word}`)
@@ -78,7 +78,10 @@ export class EnsembleRig {
     }
   }
 
-  /** One connection alone is on a follower, where there is one: the same way for both kinds. */
+  /**
+   * Runs a load. A single connection goes to a follower, so that both kinds are measured on the
+   * same path.
+   */
   async load(
     kind: LoadKind,
     shape: { connections: number; inFlight: number; forMs: number; warmMs?: number },
@@ -90,7 +93,7 @@ export class EnsembleRig {
     return checked(await runLoad({ servers, kind, ...shape }))
   }
 
-  /** The same on the ports for TLS. */
+  /** Runs a load on the TLS ports. */
   async secureLoad(
     kind: LoadKind,
     shape: { connections: number; inFlight: number; forMs: number; warmMs?: number },
@@ -99,7 +102,7 @@ export class EnsembleRig {
     return checked(await runLoad({ servers, kind, tls: CLIENT_TLS, ...shape }))
   }
 
-  /** Adds `count` znodes of so many bytes, as fast as the ensemble takes them. */
+  /** Creates `count` znodes of `valueBytes` each, as fast as the ensemble accepts them. */
   fill(count: number, valueBytes: number, inFlight = 32): Promise<LoadResult> {
     const servers = this.ensemble.servers.filter(s => s.isRunning).map(s => s.client)
     const shape = { connections: 3 * servers.length, inFlight, forMs: 600_000 }
@@ -108,7 +111,10 @@ export class EnsembleRig {
     )
   }
 
-  /** On each survivor one client that writes without pause and some that write now and then. */
+  /**
+   * Starts writers on every server except `avoid`: one that writes continuously, and some that
+   * pause.
+   */
   async pauseClients(
     name: string,
     avoid: number,
@@ -131,7 +137,7 @@ export class EnsembleRig {
     return clients
   }
 
-  /** Starts a server that was killed and waits until the whole serves again. */
+  /** Restarts a server, and waits until the whole ensemble serves again. */
   async mend(sid: number): Promise<void> {
     const server = this.ensemble.server(sid)
     if (server.isRunning) await server.kill()
@@ -140,7 +146,7 @@ export class EnsembleRig {
     await sleep(500)
   }
 
-  /** Of each server, in MB. */
+  /** Returns the resident memory of each server in MB. */
   memoryMb(): readonly number[] {
     return this.ensemble.servers.map(server => server.child.residentBytes() / 1_000_000)
   }
@@ -155,10 +161,10 @@ export class EnsembleRig {
   }
 }
 
-/** The first of each server's clients never rests; the others are between two writes mostly. */
+/** Each server's first client writes continuously. The others are idle most of the time. */
 const THINK_MS: readonly number[] = [1, 50, 50, 50, 50]
 
-/** For clients with TLS. Of Java's servers only those on Netty have it. */
+/** Returns the zoo.cfg lines for a TLS client port. Apache ZooKeeper needs Netty for it. */
 function securePort(port: number): readonly string[] {
   return [
     `secureClientPort=${port}`,

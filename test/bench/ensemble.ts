@@ -11,12 +11,12 @@ import type { Measured } from './statistics.ts'
 
 export interface EnsembleBenchOptions {
   readonly runs: number
-  /** Empty: all. */
+  /** The benchmarks to run. An empty list means all. */
   readonly only: readonly string[]
   readonly kinds: readonly CoordinationKind[]
   /** Lines for the zoo.cfg of Baton's servers. */
   readonly batonLines: readonly string[]
-  /** As `RigOptions` has it. */
+  /** See `RigOptions.secured`. */
   readonly secured?: readonly string[]
 }
 
@@ -32,7 +32,7 @@ export const ENSEMBLE_FIGURES: readonly string[] = [
 const WORDS = { apache: 'jjj', baton: 'bbb' } as const
 const ALONE = { apache: 'j', baton: 'b' } as const
 
-/** Both kinds take turns, run by run, on the same machine; gives tables in Markdown. */
+/** Runs both kinds of server alternately on the same machine, and returns Markdown tables. */
 export async function benchEnsemble(options: EnsembleBenchOptions): Promise<string> {
   const names = options.only.length === 0 ? ENSEMBLE_FIGURES : options.only
   const tables: string[] = []
@@ -44,7 +44,7 @@ export async function benchEnsemble(options: EnsembleBenchOptions): Promise<stri
   return tables.join('\n\n')
 }
 
-/** Those of `figures` that `only` names. */
+/** Measures those of `figures` that `options.only` names. */
 export async function measureEnsembles(
   figures: Readonly<Record<string, Figure>>,
   options: EnsembleBenchOptions,

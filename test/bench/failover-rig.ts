@@ -17,7 +17,9 @@ export { otherThan }
 
 const POLL_EVERY_MS = 50
 
-/** One real cluster on one Apache ZooKeeper; the controllers beside it are changed between runs. */
+/**
+ * A real Hadoop cluster with one Apache ZooKeeper. Only the controllers are replaced between runs.
+ */
 export class FailoverRig {
   readonly cluster: HadoopCluster
   readonly probe: NameNodeProbe
@@ -33,7 +35,7 @@ export class FailoverRig {
   static async start(
     teardown: Teardown,
     core: Readonly<Record<string, string | undefined>>,
-    /** With Kerberos on every port, and privacy. */
+    /** If a realm is given, every port uses Kerberos with privacy. */
     realm?: Realm,
   ): Promise<FailoverRig> {
     const options = { teardown, core, coordination: 'apache', javaFlags: [] } as const
@@ -50,7 +52,7 @@ export class FailoverRig {
     return rig
   }
 
-  /** Ends what stands beside the NameNodes and starts controllers of one kind; one is active. */
+  /** Replaces both controllers with new ones of this kind, and returns the active NameNode. */
   async controllers(kind: ControllerKind): Promise<NameNodeId> {
     for (const id of IDS) await this.cluster.controllers.get(id)?.kill()
     await until('the old lock is gone', async () => (await this.lock.read()) === undefined)
@@ -71,7 +73,7 @@ export class FailoverRig {
     await until(`${id} active`, async () => (await this.probe.active()).join() === id)
   }
 
-  /** The controller has told its NameNode to be standby, so it watches the lock. */
+  /** Waits until the controller of the standby watches the lock. */
   async standbyJoined(id: NameNodeId): Promise<void> {
     await until(
       `the controller of ${id} watches the lock`,
@@ -86,7 +88,10 @@ export class FailoverRig {
     return child
   }
 
-  /** Asks the controller of `to` for the role, as `haadmin -failover` does, without its checks. */
+  /**
+   * Asks the controller of `to` for a graceful failover, like `haadmin -failover` without its
+   * checks.
+   */
   async gracefulFailover(to: NameNodeId): Promise<void> {
     const address = { host: '127.0.0.1', port: this.cluster.ports[to].zkfc }
     const options = { rpcTimeoutMs: 60_000, connectTimeoutMs: 10_000 }
@@ -100,8 +105,8 @@ export class FailoverRig {
   }
 
   /**
-   * From the last `active` answer of any NameNode before the change to the first one of `to`,
-   * both asked every 50 ms; 0 where nobody ever stopped answering active for a whole look.
+   * Causes the fault, waits until `to` is active, and returns the longest time between two `active`
+   * answers. Both NameNodes are polled every 50 ms.
    */
   async noActiveMs(to: NameNodeId, fault: () => Promise<void> | void): Promise<number> {
     const watch = new ActiveWatch(this.probe)
@@ -112,7 +117,10 @@ export class FailoverRig {
     return watch.stop()
   }
 
-  /** The longest time without an active answer during `forMs` from the fault on. */
+  /**
+   * Causes the fault, and returns the longest time without an `active` answer during the next
+   * `forMs`.
+   */
   async longestGapMs(forMs: number, fault: () => Promise<void> | void): Promise<number> {
     const watch = new ActiveWatch(this.probe)
     await sleep(200)

@@ -7,7 +7,7 @@ import { FailoverRig, otherThan } from './failover-rig.ts'
 import { formatMeasured } from './statistics.ts'
 import type { Measured } from './statistics.ts'
 
-/** One figure: how it is taken once, and what it is held to. */
+/** One benchmark: how to measure it once, and its goal. */
 interface Figure {
   readonly name: string
   readonly unit: 'ms' | 'MB'
@@ -153,7 +153,7 @@ const ACTIVATIONS: Readonly<Record<ControllerKind, (log: string) => number[]>> =
     ),
 }
 
-/** When the controller sent transitionToActive, by its own log, in wall time. */
+/** Returns the wall time at which the controller sent transitionToActive, according to its log. */
 function activationSentAt(kind: ControllerKind, log: string, after: number): number {
   const sent = ACTIVATIONS[kind](log).find(time => time >= after)
   if (sent === undefined) throw new Error(`no activation after the fault:\n${log.slice(-2_000)}`)
@@ -163,13 +163,16 @@ function activationSentAt(kind: ControllerKind, log: string, after: number): num
 export interface FailoverBenchOptions {
   readonly runs: number
   readonly only: readonly string[]
-  /** Health calls may take 5,000 ms and the graceful fence 1,000, instead of the defaults. */
+  /**
+   * Whether to shorten the timeouts of health checks to 5,000 ms and of graceful fencing to 1,000
+   * ms.
+   */
   readonly short: boolean
-  /** Absent: without Kerberos. */
+  /** The Kerberos realm. By default the cluster does not use Kerberos. */
   readonly realm?: Realm
 }
 
-/** Both kinds alternate run by run on the same NameNodes and the same ZooKeeper. */
+/** Runs both kinds of controller alternately, with the same NameNodes and the same ZooKeeper. */
 export async function benchFailover(options: FailoverBenchOptions): Promise<string> {
   return formatMeasured(await measureFailovers(options))
 }
@@ -201,14 +204,14 @@ export async function measureFailovers(
   }
 }
 
-/** Hadoop's own values, whatever the shipped samples say. */
+/** Restores Hadoop's default timeouts, which the shipped samples override. */
 const DEFAULT_TIMES = {
   'ha.health-monitor.rpc-timeout.ms': undefined,
   'ha.failover-controller.graceful-fence.rpc-timeout.ms': undefined,
   'ha.zookeeper.session-timeout.ms': undefined,
 }
 
-/** Both NameNodes were active once, so that none is slow for being fresh. */
+/** Makes each NameNode active once, so that no measurement includes a cold JVM. */
 async function warm(rig: FailoverRig): Promise<void> {
   const active = await rig.controllers('baton')
   const to = otherThan(active)

@@ -1,4 +1,4 @@
-/** Edits as the figures write them: ops whose frames are right, and whose bodies mean nothing. */
+/** Builds the edits for the benchmarks. The operations have valid frames and meaningless bodies. */
 import { crc32 } from 'node:zlib'
 import { httpFetch, QuorumJournal } from '@baton/journal'
 import { silentLogger } from '@baton/runtime'
@@ -19,10 +19,10 @@ const OP_MKDIR = 3
 const OP_START_LOG_SEGMENT = 24
 const FRAME_BYTES = 17
 const OPS_PER_BATCH = 5_000
-/** Nothing is dropped while one JournalNode is slower than the others. */
+/** The queue is large enough that a slow JournalNode never drops out of the quorum. */
 const QUEUED_BYTES_MAX = 1024 ** 3
 
-/** A writer or reader of ours, whatever the JournalNodes are. */
+/** Opens Baton's quorum writer, which is used for both kinds of JournalNode. */
 export function openJournal(journalNodes: readonly Address[]): QuorumJournal {
   const runtime = { ...createNodeRuntime(), logger: silentLogger }
   return new QuorumJournal({
@@ -36,7 +36,7 @@ export function openJournal(journalNodes: readonly Address[]): QuorumJournal {
   })
 }
 
-/** Begins a segment as a NameNode does: its first op is sent alone. */
+/** Starts a segment as a NameNode does, which sends the first operation on its own. */
 export async function beginSegment(journal: QuorumJournal, firstTxid: number): Promise<void> {
   await journal.startLogSegment(firstTxid, LAYOUT_VERSION)
   const bytes = Buffer.alloc(FRAME_BYTES)
@@ -44,7 +44,7 @@ export async function beginSegment(journal: QuorumJournal, firstTxid: number): P
   await journal.journal(firstTxid, 1, bytes)
 }
 
-/** So many bytes of ops; the last txid, once all are acknowledged. */
+/** Writes about `bytes` of operations, and returns the last txid once all are acknowledged. */
 export async function fillSegment(
   journal: QuorumJournal,
   firstTxid: number,
@@ -62,7 +62,7 @@ export async function fillSegment(
   return endTxid - 1
 }
 
-/** `count` ops of so many bytes each. */
+/** Encodes `count` operations of `opBytes` each. */
 export function ops(firstTxid: number, count: number, opBytes: number): Buffer {
   const bytes = Buffer.alloc(count * opBytes)
   for (let at = 0; at < count; at += 1) {

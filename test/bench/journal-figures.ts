@@ -19,7 +19,7 @@ export type JournalFigure =
 /** One line of the table. */
 export type JournalRow = Omit<Measured, 'java' | 'baton'>
 
-/** For each figure a value for each of its rows. */
+/** The results of each benchmark, with one value for each of its rows. */
 export type JournalValues = Readonly<Partial<Record<JournalFigure, readonly number[]>>>
 
 export interface MeasureOptions {
@@ -27,7 +27,7 @@ export interface MeasureOptions {
   readonly segmentMb: number
 }
 
-/** Figures that are taken together, each time from processes of their own. */
+/** Benchmarks that are measured together. Each run starts new processes. */
 export interface JournalGroup {
   readonly figures: readonly JournalFigure[]
   readonly measure: (kind: JournalNodeKind, options: MeasureOptions) => Promise<JournalValues>
@@ -98,7 +98,7 @@ export const GROUPS: readonly JournalGroup[] = [
   },
 ]
 
-/** Memory is that of a process that bore the loads, so they are run for it too. */
+/** Memory is measured after the loads, so asking for `memory` also runs them. */
 async function measureOne(kind: JournalNodeKind, { only }: MeasureOptions): Promise<JournalValues> {
   const rig = await JournalRig.start(kind)
   try {
@@ -113,7 +113,7 @@ async function measureOne(kind: JournalNodeKind, { only }: MeasureOptions): Prom
   }
 }
 
-/** A value for each row of `raw`. */
+/** Returns one value for each row of the benchmark `raw`. */
 export async function measureRaw(rig: JournalRig): Promise<readonly number[]> {
   const one = { journals: 1, bytes: BATCH_BYTES, logIn: rig.logIn }
   await runRawLoad(rig.address, { ...one, forMs: WARM_MS })

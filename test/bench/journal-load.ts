@@ -7,20 +7,20 @@ import { median } from './statistics.ts'
 
 const CALL = { rpcTimeoutMs: 30_000 }
 
-/** Calls of writers that have one in flight each. */
+/** The throughput and latency of writers that have one call in flight each. */
 export interface RawLoad {
   readonly perSecond: number
   readonly medianMs: number
 }
 
-/** Several writers, each to a journal of its own, each with one call in flight. */
+/** Runs several writers, each with its own journal and one call in flight. */
 export async function runRawLoad(
   address: Address,
   shape: {
     readonly journals: number
     readonly bytes: number
     readonly forMs: number
-    /** Absent: without Kerberos. */
+    /** The Kerberos login. By default the writers do not use Kerberos. */
     readonly logIn?: LogIn | undefined
   },
 ): Promise<RawLoad> {

@@ -12,11 +12,11 @@ import { writeSite } from '../harness/site.ts'
 import { JournalRig, stopAll } from './journal-rig.ts'
 
 const NAME_NODE = 'org.apache.hadoop.hdfs.server.namenode.NameNode'
-/** Hadoop's own, from the tests jar of hadoop-hdfs. */
+/** Hadoop's own benchmark, from the tests jar of hadoop-hdfs. */
 const BENCHMARK = 'org.apache.hadoop.hdfs.server.namenode.NNThroughputBenchmark'
 const NAMESERVICE = 'mycluster'
 const THREADS = 64
-/** The first ones have the NameNode compile itself. */
+/** These first directories only warm up the NameNode's JIT compiler. */
 const WARM_COUNT = 40_000
 const COUNT = 40_000
 const TRANSITION = { rpcTimeoutMs: 60_000 }
@@ -30,13 +30,15 @@ log4j.appender.c.layout.ConversionPattern=%d{ISO8601} %p %c{2} %m%n
 
 export interface MkdirsLoad {
   readonly perSecond: number
-  /** Processors in use, the mean of the three JournalNodes. */
+  /** The processor cores that a JournalNode used, averaged over the three. */
   readonly cores: number
-  /** Afterwards, the same. */
+  /** The memory of a JournalNode after the load, averaged over the three. */
   readonly memoryMB: number
 }
 
-/** A real NameNode on three JournalNodes of one kind; clients of Hadoop's own benchmark. */
+/**
+ * Runs Hadoop's NNThroughputBenchmark against a real NameNode with three JournalNodes of one kind.
+ */
 export async function measureMkdirs(kind: JournalNodeKind): Promise<MkdirsLoad> {
   const rigs = await JournalRig.startAll(kind, 3)
   const teardown = new Teardown()
@@ -61,7 +63,7 @@ function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length
 }
 
-/** One NameNode of an HA pair whose other one never runs, active, without DataNodes. */
+/** An active NameNode without DataNodes. The other NameNode of its HA pair never runs. */
 class NameNode {
   readonly #directory: string
   readonly #address: { readonly host: string; readonly port: number }
@@ -90,7 +92,7 @@ class NameNode {
     return nameNode
   }
 
-  /** So many directories beneath `baseName`, made by 64 threads. */
+  /** Creates `count` directories below `baseName` with 64 threads. */
   async mkdirs(
     baseName: string,
     count: number,
@@ -146,7 +148,7 @@ class NameNode {
     }
   }
 
-  /** What it said; rejects with it where it failed. */
+  /** Runs a Java program and returns its output. Rejects with the output if the program fails. */
   async #run(main: string, args: readonly string[]): Promise<string> {
     const { exitCode, text } = await run(this.#command(main, args))
     if (exitCode !== 0) throw new Error(`${main}: exit ${exitCode}\n${text}`)

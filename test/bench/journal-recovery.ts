@@ -7,15 +7,15 @@ import { beginSegment, openJournal } from './journal-edits.ts'
 import { JournalRig, stopAll } from './journal-rig.ts'
 import type { WriterOrder } from './journal-writer.ts'
 
-/** Of the segment, in which the one that is behind has no part. */
+/** The share of the segment that the lagging JournalNode misses. */
 const PART_MISSED = 1 / 4
 
 /**
- * Milliseconds from the kill -9 of a writer to the first edit of the next one that a majority has.
- * One of three JournalNodes was away for the last part of the segment and is back.
+ * Returns the milliseconds from the `kill -9` of a writer until a majority has the next writer's
+ * first edit. One of the three JournalNodes has missed the end of the segment.
  *
- * `oneDown`: one of those who have it all dies with the writer, so that the one behind must get all
- * of the segment before anything is written.
+ * With `oneDown`, an up-to-date JournalNode dies with the writer. The lagging one must then fetch
+ * the whole segment before anything can be written.
  */
 export async function recoveryMs(
   kind: JournalNodeKind,
@@ -68,7 +68,10 @@ function startWriter(rigs: readonly JournalRig[], bytes: number, teardown: Teard
   })
 }
 
-/** What the first group of the pattern, or all of it, found in the writer's words. */
+/**
+ * Waits until the writer's output matches `pattern`, and returns the first group or the whole
+ * match.
+ */
 function said(writer: Child, pattern: RegExp): Promise<string> {
   const find = (): string | undefined => {
     const found = pattern.exec(writer.log)

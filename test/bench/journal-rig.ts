@@ -15,13 +15,13 @@ const MAIN = 'org.apache.hadoop.hdfs.qjournal.server.JournalNode'
 const HOST = '127.0.0.1'
 const CLOCK_TICKS_PER_SECOND = 100
 
-/** More properties of core-site.xml and hdfs-site.xml. */
+/** Additional properties for core-site.xml and hdfs-site.xml. */
 export interface Site {
   readonly core?: Readonly<Record<string, string>>
   readonly hdfs?: Readonly<Record<string, string>>
 }
 
-/** One JournalNode of one kind in a directory of its own. */
+/** One JournalNode, Baton's or Java's, in a temporary directory. */
 export class JournalRig {
   readonly kind: JournalNodeKind
   readonly address: Address
@@ -29,9 +29,9 @@ export class JournalRig {
   readonly directory: string
   readonly #teardown = new Teardown()
   #child: Child | undefined
-  /** From its last start until it listened. */
+  /** How long the last start took until the JournalNode listened. */
   startMs = Number.NaN
-  /** With Kerberos: how a writer logs in. */
+  /** The login for writers, if Kerberos is used. */
   readonly logIn: LogIn | undefined
 
   private constructor(
@@ -54,7 +54,8 @@ export class JournalRig {
         'dfs.journalnode.edits.dir': join(directory.path, 'edits'),
         'dfs.journalnode.rpc-address': `${HOST}:${port}`,
         'dfs.journalnode.http-address': `${HOST}:${httpPort}`,
-        // Java serves segments at 50 MB/s at most where this is not 0: measured is what it can do.
+        // By default Java limits transfers to 50 MB/s, but the benchmark measures the possible
+        // speed.
         'dfs.image.transfer.bandwidthPerSec': '0',
       },
     })
@@ -71,7 +72,7 @@ export class JournalRig {
     }
   }
 
-  /** Of one kind, all running. */
+  /** Starts `count` JournalNodes of one kind. */
   static async startAll(kind: JournalNodeKind, count: number): Promise<readonly JournalRig[]> {
     const rigs: JournalRig[] = []
     try {
@@ -83,7 +84,7 @@ export class JournalRig {
     }
   }
 
-  /** Again, on the files it has. Kills it where it runs. */
+  /** Starts the JournalNode on its existing files. Kills it first if it is running. */
   async restart(): Promise<void> {
     await this.kill()
     const java = { flags: ['-Xmx256m'], classPath: [this.#configuration] }
@@ -104,17 +105,17 @@ export class JournalRig {
     this.startMs = performance.now() - begunMs
   }
 
-  /** kill -9. */
+  /** Kills the JournalNode with SIGKILL. */
   async kill(): Promise<void> {
     await this.#child?.kill()
   }
 
-  /** Ends it and removes its files. */
+  /** Kills the JournalNode and removes its files. */
   async stop(): Promise<void> {
     await this.#teardown.run()
   }
 
-  /** Processor seconds that it used since its start. */
+  /** The processor seconds that the JournalNode has used since its start. */
   get cpuSeconds(): number {
     const text = readFileSync(`/proc/${this.#child?.pid}/stat`, 'utf8')
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
@@ -130,7 +131,7 @@ export class JournalRig {
   }
 }
 
-/** Every one of them, also where one does not stop. */
+/** Stops all JournalNodes, even if stopping one of them fails. */
 export async function stopAll(rigs: readonly JournalRig[]): Promise<void> {
   const outcomes = await Promise.allSettled(rigs.map(rig => rig.stop()))
   const failed = outcomes.find(outcome => outcome.status === 'rejected')

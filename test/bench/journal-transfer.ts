@@ -4,19 +4,19 @@ import type { JournalNodeKind } from '../harness/journal-node-process.ts'
 import { beginSegment, fillSegment, JOURNAL_ID, openJournal } from './journal-edits.ts'
 import { JournalRig } from './journal-rig.ts'
 
-/** Of the server's memory, while it sends. */
+/** How often the JournalNode's memory is sampled during a transfer. */
 const LOOK_EVERY_MS = 10
 const FETCH_WITHIN_MS = 300_000
 
 export interface Transfer {
   readonly mbPerSecond: number
-  /** The server's largest memory during two transfers, less what it had before them. */
+  /** The JournalNode's peak memory during two transfers, minus its memory before them. */
   readonly grownMB: number
 }
 
 /**
- * A finalized segment over HTTP, twice, by a process that was started for it and has served nothing
- * yet; the second time counts for speed.
+ * Fetches a finalized segment twice over HTTP from a freshly started JournalNode. The speed is that
+ * of the second transfer.
  */
 export async function measureTransfer(
   kind: JournalNodeKind,
@@ -57,7 +57,7 @@ async function writeSegment(rig: JournalRig, bytes: number): Promise<void> {
   }
 }
 
-/** How many bytes came; no fewer than the ops of the segment. */
+/** Returns the number of bytes received. Throws if there are fewer than `bytesMin`. */
 async function fetchSegment(httpUrl: string, bytesMin: number): Promise<number> {
   const url = `${httpUrl}/getJournal?jid=${JOURNAL_ID}&segmentTxId=1`
   const response = await new Promise<IncomingMessage>((resolve, reject) => {

@@ -1,7 +1,7 @@
 /**
- * A writer to be killed: a process of its own, so that a kill -9 is one. It writes a segment in two
- * parts, says `paused` between them and goes on at SIGUSR2, says `done <last txid>` and waits for
- * its end. Everything it has said is acknowledged.
+ * A writer in its own process, so that the benchmark can kill it with SIGKILL. It writes the first
+ * part of a segment, prints `paused`, and waits for SIGUSR2. Then it writes the rest, prints `done
+ * <last txid>`, and waits to be killed. It prints only after its edits are acknowledged.
  */
 import { once } from 'node:events'
 import type { Address } from '@baton/runtime'
@@ -13,7 +13,7 @@ export interface WriterOrder {
   readonly thenBytes: number
 }
 
-/** Where whoever started it is gone. */
+/** The writer exits after this time, in case the benchmark that started it is gone. */
 const LIFE_MS_MAX = 600_000
 
 const order = JSON.parse(process.argv[2] ?? '') as WriterOrder

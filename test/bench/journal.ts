@@ -6,9 +6,9 @@ import type { Measured } from './statistics.ts'
 
 export interface JournalBenchOptions {
   readonly runs: number
-  /** Empty: all. */
+  /** The benchmarks to run. An empty list means all. */
   readonly only: readonly string[]
-  /** Of the segment that is recovered, and fetched. */
+  /** The size of the segment that is recovered or fetched. */
   readonly segmentMb: number
 }
 
@@ -16,7 +16,9 @@ const KINDS: readonly JournalNodeKind[] = ['java', 'baton']
 
 export const JOURNAL_FIGURES = Object.keys(ROWS) as readonly JournalFigure[]
 
-/** JournalNodes of each kind in turn, run by run, with the same driver; a table in Markdown. */
+/**
+ * Runs both kinds of JournalNode alternately with the same writer, and returns a Markdown table.
+ */
 export async function benchJournal(options: JournalBenchOptions): Promise<string> {
   if (!(options.segmentMb >= 1)) {
     throw new RangeError('--segment-mb: a number of megabytes, 1 or more, was expected')

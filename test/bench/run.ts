@@ -10,7 +10,7 @@ const benches = program('bench').description(
   'Baton and the Java parts take turns on loopback, run by run. Prints medians, ranges and ratios.',
 )
 
-/** `measure` is given the options; it makes tables in Markdown. */
+/** Adds a subcommand. `measure` gets the parsed options and returns Markdown tables. */
 function bench(name, figures, measure, runs = 5) {
   return benches
     .command(name)

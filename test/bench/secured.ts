@@ -1,4 +1,6 @@
-/** What security costs: the same figure with it and without, ours beside the Java part's. */
+/**
+ * Measures the cost of security: each benchmark runs with and without it, for Baton and for Java.
+ */
 import { kerberosLogin, ZooKeeper } from '@baton/client'
 import type { SessionOptions } from '@baton/client'
 import type { Address } from '@baton/runtime'
@@ -47,7 +49,7 @@ export const SECURED_FIGURES: readonly string[] = [...Object.keys(ENSEMBLES), 'j
 
 export async function benchSecured(options: {
   readonly runs: number
-  /** Empty: all. */
+  /** The benchmarks to run. An empty list means all. */
   readonly only: readonly string[]
 }): Promise<string> {
   const { runs } = options
@@ -57,7 +59,7 @@ export async function benchSecured(options: {
   const hasFailover = only.includes('failover')
   const teardown = new Teardown()
   try {
-    // First: once there is a realm, Java's controllers log in wherever they connect.
+    // This runs first, because once a realm exists, Java's controllers always try to log in.
     const plain = hasFailover ? await measureFailovers(kill) : []
     const realm = await startRealm(teardown)
     const secured = realm.zooKeeperLines
@@ -90,7 +92,7 @@ function throughput(kind: LoadKind): Figure {
   }
 }
 
-/** The middle one of some, one after the other, after as many that nobody counts. */
+/** Returns the median time to open a session. The first half of the sessions is a warm-up. */
 async function sessionMs(servers: readonly Address[], options: SessionOptions): Promise<number> {
   const runtime = createNodeRuntime()
   const connectString = servers.map(({ port }) => `localhost:${port}`).join()

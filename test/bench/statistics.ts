@@ -1,4 +1,4 @@
-/** Middle value; for an even count the mean of the two in the middle. */
+/** Returns the median. For an even count, that is the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b)
   const middle = sorted.length >> 1
@@ -8,17 +8,17 @@ export function median(values: readonly number[]): number {
 
 export interface Measured {
   readonly name: string
-  /** '' for a count. */
+  /** The unit is '' for a plain number. */
   readonly unit: 'ms' | 'MB' | '/s' | '%' | ''
   readonly java: readonly number[]
   readonly baton: readonly number[]
-  /** What the figure is held to, in words. */
+  /** The goal for this result, as text. */
   readonly goal: string
 }
 
 /**
- * Medians with their ranges, and the ratio of the medians: below 1 is better than Java, but for
- * what is done in a second, where above 1 is.
+ * Formats a table of medians, ranges, and the ratio of Baton's median to Java's. For rates, a ratio
+ * above 1 is better than Java; for everything else, a ratio below 1 is.
  */
 export function formatMeasured(rows: readonly Measured[]): string {
   const cells = [
@@ -47,7 +47,7 @@ function show(value: number): string {
     : value.toFixed(2)
 }
 
-/** The median, then the range and how many there are. */
+/** Formats the median, the range and the number of the values. */
 export function spread(values: readonly number[], unit: Measured['unit']): string {
   if (values.length === 0) return '-'
   const range = `${show(Math.min(...values))}-${show(Math.max(...values))}`

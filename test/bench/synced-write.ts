@@ -5,8 +5,8 @@ import { median } from './statistics.ts'
 const FILE_BYTES = 1024 * 1024
 
 /**
- * What the disk costs at this moment, whoever asks: half of the writes of 200 bytes with their sync
- * take at most so long. The file has its length before, as logs do that grow in steps.
+ * Returns the median time of a 200-byte write with its sync, as a baseline of the disk's current
+ * speed. The file is preallocated, as the logs are.
  */
 export function syncedWriteMs(directory: string): number {
   const path = join(directory, 'bare-sync')

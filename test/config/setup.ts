@@ -1,8 +1,9 @@
 import fc from 'fast-check'
 
 /**
- * `npm test` asks the same of a property in every run. `npm run test:full` tries fresh values for some
- * seconds; a failure prints their seed and path, which go into the property to see it again.
+ * `npm test` gives each property test the same values in every run. `npm run test:full` tries fresh
+ * values for a few seconds. A failure prints a seed and a path; pass them to the property to repeat
+ * it.
  */
 fc.configureGlobal(
   import.meta.env.MODE === 'full'

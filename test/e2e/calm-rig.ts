@@ -1,10 +1,13 @@
 import { afterAll, beforeAll, expect } from 'vitest'
 import { Rig } from './rig.ts'
 
-/** Runs a case beside the cluster: roles, lock and breadcrumb stay, and no fencing method runs. */
+/**
+ * Runs a test case, and checks that it changes neither the roles, the lock nor the breadcrumb, and
+ * fences nothing.
+ */
 export type Undisturbed = <T>(run: (rig: Rig) => Promise<T>) => Promise<T>
 
-/** One cluster in peace for all cases of a file. */
+/** Starts one healthy cluster for all tests of a file. */
 export function calmRig(): Undisturbed {
   let rig: Rig
   beforeAll(async () => {

@@ -4,12 +4,16 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { until } from '../harness/child.ts'
 import { Rig } from './rig.ts'
 
-/* Fencing is mended while controllers run, on real processes. Each test goes on where the last ended. */
+/*
+ * Changes the fencing method while real controllers are running. Each test continues where the
+ * previous one ended.
+ */
 
 let rig
 beforeAll(async () => {
   rig = await Rig.start('changed-fencing', {
-    // Else a NameNode that is known to be dead, or whose lease runs out, needs no fencing method.
+    // With the defaults, a NameNode that is proven dead or whose lease has expired needs no fencing
+    // method.
     hdfs: { 'baton.zkfc.fence-dead-process': 'true', 'baton.zkfc.lease.ms': '0' },
   })
 })
@@ -41,7 +45,7 @@ test('after a method failed and was mended, baton retry makes a NameNode active 
   methodsAre('exit 1')
   const from = rig.events('nn1').length
   await rig.nameNode('nn2').kill()
-  // By now it waits some seconds after each try.
+  // After four failures, the controller waits several seconds between attempts.
   const tries = () =>
     rig
       .events('nn1')

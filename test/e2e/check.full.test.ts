@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Rig } from './rig.ts'
 
-/* `baton check` beside real processes, whose files it compares with what they say. */
+/* Runs `baton check` on a real cluster, whose files it compares with the running daemons. */
 
 let rig: Rig
 beforeAll(async () => {

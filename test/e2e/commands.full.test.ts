@@ -38,7 +38,7 @@ test('what nohup started outlives its terminal', async () => {
     const options = { watch: [child] }
     await until('it serves', () => child.log.includes('The ensemble serves'), options)
     child.signal('SIGHUP')
-    // By then a program that heeds it has said so.
+    // A program that obeyed the signal would have logged its stop by the time this command returns.
     const asked = await run([...BATON, 'zkcli', '-server', `127.0.0.1:${port}`, 'ls', '/'])
     expect(asked.exitCode, asked.text).toBe(0)
     expect(child.log).not.toContain('stopped')

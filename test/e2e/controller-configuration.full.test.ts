@@ -9,17 +9,17 @@ import type { Rig } from './rig.ts'
 const undisturbed = calmRig()
 
 /*
- * A controller that is given something wrong, beside a cluster that works. It has its own state
- * directory and its own port, so that nothing but what the case is about can stop it.
+ * Starts a misconfigured controller next to a working cluster. It has its own state directory and
+ * port, so only the mistake under test can stop it.
  */
 interface Row {
   readonly name: string
-  /** Keys set in front of the command, as `-D key=value`. */
+  /** Keys that are set with `-D key=value`. */
   readonly set?: Readonly<Record<string, string>>
-  /** Words behind `zkfc`. */
+  /** The arguments after `zkfc`. */
   readonly args?: readonly string[]
   readonly code: number
-  /** All of it is said. */
+  /** The output must contain all of these. */
   readonly says: readonly (string | RegExp)[]
 }
 
@@ -151,7 +151,7 @@ function expectSaid(text: string, says: Row['says']): void {
     if (typeof part === 'string') expect(text).toContain(part)
     else expect(text).toMatch(part)
   }
-  // A clear error, not the inside of the program.
+  // The error must not contain a stack trace.
   expect(text).not.toMatch(/^\s+at .*:\d+:\d+\)?$/m)
 }
 
@@ -175,7 +175,7 @@ describe.concurrent('a controller with a wrong configuration', () => {
   })
 })
 
-/** Files that no XML reader takes, each with what has to be said. */
+/** Site files that are not valid Hadoop XML. */
 const BROKEN_FILES = [
   ['cut off', '<configuration><property><name>a</name>'],
   ['another language', '{"dfs.nameservices": "mycluster"}'],

@@ -13,7 +13,9 @@ interface DemoResult {
   readonly broken: readonly string[]
 }
 
-/** The demo with a temporary directory of its own, so that what it leaves can be seen. */
+/**
+ * Starts the demo with its own temporary directory, so that the test can see what it leaves behind.
+ */
 function startDemo(command: readonly string[]) {
   const { path, remove } = temporaryDirectory('e2e-demo')
   const temporary = join(path, 'tmp')
@@ -22,13 +24,13 @@ function startDemo(command: readonly string[]) {
     name: 'demo',
     command,
     logFile: join(path, 'demo.log'),
-    // tsx would leave its cache there.
+    // Otherwise tsx would leave its cache in that directory.
     env: { TMPDIR: temporary, TSX_DISABLE_CACHE: '1' },
   })
   return { child, temporary, remove }
 }
 
-/** `baton demo --keep` with a tour that has no steps. */
+/** A script for `baton demo --keep` that skips the tour. */
 const KEPT_AT_ONCE = `
 import { runDemo } from '${ROOT}/packages/cli/src/demo/demo.ts'
 import { nodeIo } from '${ROOT}/packages/cli/src/node-io.ts'
@@ -39,12 +41,12 @@ process.exitCode = await runDemo(io, { keep: true, json: false, tour: [] })
 /** Three servers and three JournalNodes. */
 const DAEMONS_AT_START = 6
 
-/** What is left of the tour takes longer, also on a machine that does nothing else. */
-
-/** What `Child` says of it. */
+/** The exit code that `Child` reports for a process that a signal killed. */
 const ENDED_BY_SIGNAL = 128
 
-/** Processes whose environment names that directory: those the demo started, orphans too. */
+/**
+ * Returns the processes with this TMPDIR, which are those that the demo started, including orphans.
+ */
 function processesOf(temporary: string): number[] {
   return readdirSync('/proc')
     .map(Number)
@@ -55,7 +57,7 @@ function environmentOf(pid: number): string {
   try {
     return readFileSync(`/proc/${pid}/environ`, 'latin1')
   } catch (error) {
-    // It ended meanwhile, or belongs to another user.
+    // The process has exited meanwhile, or belongs to another user.
     const { code = '' } = error as NodeJS.ErrnoException
     if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(code)) return ''
     throw error
@@ -68,7 +70,7 @@ async function expectNothingLeft(temporary: string): Promise<void> {
   expect(readdirSync(temporary)).toEqual([])
 }
 
-/** The result, which names what was broken, or the error. */
+/** Returns the end of the log, which has the demo's result or its error. */
 function lastLines(log: string): string {
   return log.trimEnd().split('\n').slice(-30).join('\n')
 }
@@ -116,7 +118,7 @@ describe.concurrent('the demo', () => {
       const status = await run([...BATON, 'status'], { env })
       expect(status.text).toMatch(/^This is the demo that runs here: .*\ndemo: nn\d is active/)
       expect((await run([...BATON, 'check'], { env })).stdout).toContain('checked: this host')
-      // In the place of one of the demo's controllers.
+      // Replaces one of the demo's controllers with one that is started by hand.
       const args = ['-D', 'dfs.ha.namenode.id=nn2', 'zkfc']
       const isReplaced = (pid: number): boolean =>
         readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes(args.join('\0'))
@@ -144,7 +146,7 @@ describe.concurrent('the demo', () => {
       expect(readdirSync(temporary)).toHaveLength(1)
     } finally {
       await byHand?.kill()
-      // In order: killed, it would leave processes that go on writing.
+      // The demo is stopped cleanly, because a killed demo would leave processes that keep writing.
       child.signal('SIGINT')
       await child.exited
       remove()
@@ -164,7 +166,7 @@ describe.concurrent('the demo', () => {
       }
       const ended = (): boolean => child.exitCode !== undefined
       await until('the demo has ended', ended)
-      // A late second signal may meet a process that is past its last line: nothing heeds it there.
+      // A late second signal may kill the process after it has removed its signal handlers.
       const codes = signals.length > 1 ? [130, ENDED_BY_SIGNAL] : [130]
       expect(codes, child.log).toContain(child.exitCode)
       await expectNothingLeft(temporary)

@@ -15,7 +15,7 @@ import {
   readStatefulSets,
 } from './kubernetes.ts'
 
-/** The manifests for Kubernetes, read. `package-install.full.test.ts` runs them. */
+/** Checks the Kubernetes manifests statically. `package-install.full.test.ts` runs them. */
 
 const SCHEMA = readFileSync(new URL('gen/kubernetes-schema.json', import.meta.url), 'utf8')
 const zooCfg = parseZooCfg(readFileSync(join(MANIFESTS, 'zoo.cfg'), 'utf8'), 'zoo.cfg')
@@ -27,7 +27,7 @@ async function readSite(warn: (text: string) => void): Promise<Configuration> {
   return Configuration.load({ directory: MANIFESTS, disk, env, warn })
 }
 
-/** The names by which the pods of a StatefulSet are known, in its order. */
+/** Returns the DNS names of a StatefulSet's pods, in order. */
 function hostsOf(name: string): readonly string[] {
   const found = readStatefulSets().find(({ metadata }) => metadata.name === name)
   if (found === undefined) throw new Error(`there is no ${name}`)

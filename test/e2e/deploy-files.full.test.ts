@@ -9,7 +9,7 @@ import { execaSync } from 'execa'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { BATON } from '../harness/paths.ts'
 
-/** The files of deploy/, as a newcomer copies them. */
+/** Checks the sample files in deploy/, which new users copy. */
 
 const DEPLOY = new URL('../../deploy/', import.meta.url).pathname
 const runtime = createNodeRuntime()
@@ -56,7 +56,7 @@ test('a start that cannot succeed is not repeated, a missing service is waited f
     interval: seconds('StartLimitIntervalSec'),
     burst: seconds('StartLimitBurst'),
   }
-  // Exit code 6 comes after a session time-out, of at least 4 s here; 1 comes at once.
+  // Exit code 6 comes after a session timeout of at least 4 s. Exit code 1 comes at once.
   expect(interval / (4 + seconds('RestartSec'))).toBeLessThan(burst)
   expect(interval / (1 + seconds('RestartSec'))).toBeGreaterThan(burst)
 })
@@ -88,13 +88,13 @@ describe('the fencing examples', () => {
   })
   afterEach(() => rm(directory, { recursive: true }))
 
-  /** A program of that name, before all others, that runs `body`. */
+  /** Creates a fake program that runs `body` and comes first on the PATH. */
   async function program(name: string, body: string): Promise<void> {
     await writeFile(join(directory, name), `#!/bin/bash\n${body}\n`)
     await chmod(join(directory, name), 0o755)
   }
 
-  /** Its exit code, and `all` it said. */
+  /** Runs a fencing script. The result's `all` has its combined output. */
   function run(script: string, variables: Record<string, string>) {
     const env = { PATH: `${directory}:${process.env['PATH']}`, ...variables }
     const options = { env, extendEnv: false, stdin: 'ignore', all: true, reject: false }
@@ -127,7 +127,7 @@ describe('the fencing examples', () => {
       BATON_POWER_POLLS: '2',
     })
     const row = (host: string): string => `${host} bmc1.example.com admin /etc/secret\n`
-    /** A BMC whose power state is a file. */
+    /** A fake `ipmitool` that keeps the power state in a file. */
     const bmc = `
       state=${'$'}(dirname "${'$'}0")/power
       echo "${'$'}@" >> "${'$'}state.calls"

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Rig } from './rig.ts'
 
-/* `baton drill --cluster` on real processes. Each test goes on where the last one ended. */
+/* Runs `baton drill -ns` on real processes. Each test continues where the previous one ended. */
 
 let rig: Rig
 beforeAll(async () => {
@@ -33,7 +33,8 @@ test('a NameNode that hangs is replaced, while a writer measures', async () => {
   expect(result).toMatchObject({ rows: [row], lostCount: 0, twoActiveCount: 0, broken: [] })
   expect(result.rows[0].writeOutageMs).toBeGreaterThan(2_000)
   expect(text).toMatch(/nn1 is down\. Start it again/)
-  // Its own controller ends it. On a busy host the others may not hear of that in time.
+  // The NameNode's own controller kills it. On a busy host, the other controller may fence before
+  // it learns that.
   expect(['', 'nn1']).toContain(rig.fenced.join())
 })
 

@@ -10,7 +10,7 @@ import { servers } from '../peers/ensemble/kinds.ts'
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-/** bob's secret, as Java's `generateDigest` writes it. */
+/** The digest of `super:admin`, as Java's `generateDigest` writes it. */
 const SUPER = 'super:xQJmxLMiHGwaqBvst5y6rkB6HQs='
 
 test('a server is added, takes the place of another, and is removed, each after its checks', async () => {
@@ -25,7 +25,7 @@ test('a server is added, takes the place of another, and is removed, each after 
   const [first, second, third, fourth] = ensemble.servers
   const line = /^server\.4=.*$/m.exec(readFileSync(fourth.configurationFile, 'utf8'))?.[0] ?? ''
   const joining = `${line};${fourth.client.host}:${fourth.client.port}`
-  // All are on one host here, so that each line has to say where its clients are.
+  // All servers share one host, so each `server.N` line needs its client port.
   const clientsOf = (text: string) =>
     text.replaceAll(/^(server\.(\d)=.*)$/gm, (_, whole, sid) => {
       const { host, port } = ensemble.servers[Number(sid) - 1].client

@@ -7,17 +7,17 @@ import { canConnect, Child, freePorts, run, Teardown, until } from '../harness/c
 import type { Ended } from '../harness/child.ts'
 import { BATON, temporaryDirectory } from '../harness/paths.ts'
 
-/** A member of three, and what is wrong with it. */
+/** A misconfigured member of an ensemble of three. */
 interface Row {
   readonly name: string
-  /** Absent: there is no such file. */
+  /** The content of `myid`. If it is absent, the file is missing. */
   readonly myid?: string
-  /** The host of every server; loopback where absent. */
+  /** The host of every server. The default is 127.0.0.1. */
   readonly host?: string
   readonly servers?: readonly string[]
   readonly more?: readonly string[]
   readonly code: number
-  /** All of it is said. */
+  /** The output must contain all of these. */
   readonly says: readonly (string | RegExp)[]
 }
 
@@ -75,7 +75,7 @@ const ROWS: readonly Row[] = [
   },
 ]
 
-/** Writes the member's files and starts it; it is expected to end by itself. */
+/** Writes the member's files, starts it, and waits until it exits. */
 async function startWrong(row: Row, ports: readonly number[]): Promise<Ended> {
   const { path, remove } = temporaryDirectory('e2e-ensemble')
   try {
@@ -136,8 +136,8 @@ interface Serving {
 }
 
 /**
- * A free port whose neighbours, and those the peers get, are free as well: above all that
- * `freePorts` gives out.
+ * Returns a free client port whose neighbors and derived peer ports are also free. It is above the
+ * range of `freePorts`.
  */
 async function freeClientPort(serversCount: number): Promise<number> {
   for (let tries = 0; tries < 100; tries++) {

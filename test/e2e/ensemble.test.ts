@@ -24,7 +24,7 @@ test('the leader is killed: sessions live, writes go on, and it catches up once 
   const session = client.session?.id
   const leader = await ensemble.leader()
   await leader.kill()
-  // The connection to the dead leader may take a write with it.
+  // A write can fail if it was sent to the dead leader.
   const isWritten = (): Promise<boolean> =>
     client.setData('/a', Buffer.from('after')).then(
       () => true,

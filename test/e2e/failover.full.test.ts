@@ -12,7 +12,7 @@ const UNIT = 'baton-zkfc.service'
 const RESTART = unitSetting(UNIT, 'RestartKillSignal') as NodeJS.Signals
 const STOP = unitSetting(UNIT, 'KillSignal') as NodeJS.Signals
 
-/** One cluster; each test goes on where the last one ended. */
+/** All tests share one cluster, and each continues where the previous one ended. */
 describe.concurrent('a cluster as deploy/ starts it', () => {
   let rig: Rig
   beforeAll(async () => {
@@ -26,14 +26,14 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     return lock
   }
 
-  /** Starts the controller of `id` again; the lock must be the very same afterwards. */
+  /** Ends and restarts the controller of `id`, and checks that it still has the same lock. */
   async function restartKeepsRole(
     id: NameNodeId,
     end: (old: Child) => Promise<number>,
     extra: readonly string[] = [],
   ) {
     const before = await lockNow()
-    // Written as soon as the lock is taken, which may have been just now.
+    // The session is stored right after the lock is taken, which may have been just now.
     await until('its session is stored', () => isStored(id, before.owner))
     const told = rig.events(id).length
     const code = await end(rig.controller(id))
@@ -117,7 +117,8 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     const told = rig.events('nn1').length
     await rig.nameNode('nn1').kill()
     await rig.untilActive('nn2')
-    // Its own controller proves the process gone, unless the dying listener still took a connect.
+    // Its own controller proves that the process is gone, unless the dying process still accepted a
+    // connection.
     const proven = rig
       .events('nn1')
       .slice(told)
@@ -142,7 +143,7 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     await handsOver('nn2', STOP)
   })
 
-  /** Stops the controller of the active, and starts it again once the role has moved. */
+  /** Stops the controller of the active NameNode, and restarts it after the role has moved. */
   async function handsOver(id: NameNodeId, signal: NodeJS.Signals): Promise<void> {
     const { fenced } = rig
     const told = rig.events(id).length
@@ -181,10 +182,11 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     await until('the standby watches', () => inElection(otherThan(active)))
   })
 
-  /** False while it stands; meanwhile nn1 has to be active. */
+  /** Returns whether the old lock is gone. While it exists, nn1 must be active. */
   async function oldLockGone(czxid: number): Promise<boolean> {
     const state = await rig.probe.state('nn1')
-    // Read after the state: where the old lock still stands, it stood when the state was told.
+    // The lock is read after the state, so if it still exists, it also existed when the state was
+    // read.
     if ((await rig.lock.read())?.czxid !== czxid) return true
     expect(state).toBe('active')
     return false

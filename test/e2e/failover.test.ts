@@ -3,7 +3,7 @@ import { otherThan, Rig } from './rig.ts'
 
 let rig: Rig
 beforeAll(async () => {
-  // Nobody's session expires here, however busy the machine is.
+  // The session timeout is so long that no session expires, even on a busy machine.
   rig = await Rig.start('failover', { core: { 'ha.zookeeper.session-timeout.ms': '20000' } })
 })
 afterAll(() => rig.stop())
@@ -14,7 +14,7 @@ test('the standby replaces a killed NameNode, and `explain` says why on both hos
   const killedAt = Date.now()
   await rig.nameNode(old).kill()
   await rig.untilActive(next)
-  // Where its own controller has seen the process gone nobody needs to fence it.
+  // Fencing is skipped if the NameNode's own controller has proven that the process is gone.
   expect(['', old]).toContain(rig.fenced.join())
   await rig.untilHeard(next, 'failoverEnded')
   const outageMsMax = Date.now() - killedAt
@@ -32,7 +32,7 @@ test('the standby replaces a killed NameNode, and `explain` says why on both hos
   rig.startNameNode(old)
   expect(await rig.untilSettled()).toBe(next)
   await rig.controller(old).kill()
-  // Its own file tells why, and the controller on the other host who took over.
+  // The local event file has the cause, and the other controller reports who took over.
   expect((await explain(old)).stdout).toMatch(
     /^nn2 took over from nn1: nn1 did not respond: .*ECONNREFUSED/m,
   )
@@ -50,7 +50,7 @@ test('a stopped controller exits although a timer is left, so its restart is not
   expect(await controller.exited).toBe(0)
 })
 
-/** As the operator would on the host of `id`. */
+/** Runs `baton explain` as an operator on the host of `id` would. */
 function explain(id, ...args) {
   const state = `baton.zkfc.state-dir=${rig.stateDirectory(id)}/baton-zkfc`
   return rig.baton(['-D', state, 'explain', ...args])

@@ -20,8 +20,8 @@ function client(connectString: string): ZooKeeper {
 }
 
 /**
- * A command that runs another one to which `directory` is read-only, by a mount that nobody else
- * sees. Where no mount is allowed: by its modes, which root minds without the right to override.
+ * Returns a wrapper command under which `directory` is read-only. It uses a private mount if
+ * possible. Otherwise it removes the write permissions, and root's capability to override them.
  */
 function readOnlyFor(directory: string): readonly string[] {
   const script = 'mount --bind "$0" "$0" && mount -o remount,bind,ro "$0" && exec "$@"'
@@ -45,7 +45,7 @@ const isFoundActive = (event: ControllerEvent): boolean =>
   event.kind === 'decision' && event.text.endsWith('is active already: it is not told again')
 
 describe.concurrent('a disk or a znode that is not as it should be', () => {
-  /** The limit on a file's size binds root as well, and needs no right to mount. */
+  /** A file size limit also applies to root, and needs no right to mount. */
   test('a server that can write no more ends with 1 and keeps what it acknowledged', async () => {
     const { path, remove } = temporaryDirectory('e2e-full')
     const port = await freePort()
@@ -64,7 +64,7 @@ describe.concurrent('a disk or a znode that is not as it should be', () => {
       await until('it listens', () => canConnect('127.0.0.1', port), { watch: [full] })
       const made: string[] = []
       const data = new Uint8Array(100_000)
-      // The first writes may fail: the client has tried to connect before the server listened.
+      // The first writes may fail, because the client tried to connect before the server listened.
       let at = 0
       const writeOne = async (): Promise<boolean> => {
         const path = await zookeeper.create(`/n${at++}`, data).catch(() => undefined)
@@ -103,7 +103,7 @@ describe.concurrent('a disk or a znode that is not as it should be', () => {
       await other.create(`${PARENT}/ActiveBreadCrumb`, FOREIGN)
       const before = await rig.lock.read()
       rig.startNameNode('nn1')
-      // A path below a regular file can be written by nobody, not even by root.
+      // Not even root can write to a path below a regular file.
       mkdirSync(rig.stateDirectory('nn1'), { recursive: true })
       const file = join(rig.stateDirectory('nn1'), 'baton-zkfc')
       writeFileSync(file, '')
@@ -145,7 +145,7 @@ describe.concurrent('a disk or a znode that is not as it should be', () => {
         const node = { nameserviceId: NAMESERVICE, namenodeId: 'nn2', hostname: '127.0.0.1' }
         const data = encodeActiveNodeInfo({ ...node, port, zkfcPort, ...changed })
         await zookeeper.create(crumb, data)
-        // The one it would be taken for lives, so that a fence by mistake is seen.
+        // nn2 is running, so that fencing it by mistake would be noticed.
         rig.startNameNode('nn2')
         rig.startNameNode('nn1')
         const controller = rig.startController('nn1')

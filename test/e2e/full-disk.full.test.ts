@@ -15,19 +15,22 @@ import { Rig, sampleZooCfg } from './rig.ts'
 import type { NameNodeId } from './rig.ts'
 
 /*
- * A file system that is really full (ENOSPC), below each thing that Baton writes: the data of the
- * coordination server, the state file of a controller, a log, an answer on standard output.
+ * Puts everything that Baton writes on a file system that is really full (ENOSPC): the server's
+ * data, a controller's state file, a log, and standard output.
  */
 const MIB = 1024 * 1024
 const FULL = 'the disk of the txn log is full'
 const RESTART = unitSetting('baton-zkfc.service', 'RestartKillSignal') as NodeJS.Signals
-/** In a user namespace everybody is root; the NameNode knows us by the name we have outside. */
+/** In a user namespace every process is root, but the NameNode expects the real user's name. */
 const AS_ONESELF = ['env', `HADOOP_USER_NAME=${userInfo().username}`]
-/** As a shell redirects it: behind the program's name stands where its errors go. */
+/**
+ * Wrapper commands that redirect standard error or standard output to the file in their first
+ * argument.
+ */
 const ERRORS_TO = ['sh', '-c', 'log=$1; shift; exec "$@" 2>>"$log"', 'sh']
 const ANSWER_TO = ['sh', '-c', 'file=$1; shift; exec "$@" >"$file"', 'sh']
 
-/** A server whose directories the test chooses, on a disk that it can fill. */
+/** A coordination server on a disk that the test can fill. */
 class ServerOnSmallDisk {
   readonly disk: SmallDisk
   readonly port: number
@@ -74,12 +77,13 @@ class ServerOnSmallDisk {
 
   async startServing(name: string, prefix: readonly string[] = []): Promise<Child> {
     const child = this.start(name, prefix)
-    // Not a connect: the address is also tried for a moment before the data is recovered.
+    // An open port is not enough, because the server also binds it briefly before it recovers its
+    // data.
     await until(`${name} serves`, () => isOk(this.port), { watch: [child] })
     return child
   }
 
-  /** `baton zkfc -formatZK` with this server. */
+  /** Runs `baton zkfc -formatZK` against this server. */
   format(): Promise<Ended> {
     const conf = join(this.directory, 'conf')
     const core = {
@@ -103,7 +107,7 @@ class ServerOnSmallDisk {
   }
 }
 
-/** Whether it answers `ruok`. */
+/** Returns whether the server answers `ruok`. */
 function isOk(port: number): Promise<boolean> {
   return new Promise(resolve => {
     const socket = connect({ host: '127.0.0.1', port })
@@ -116,7 +120,10 @@ function isOk(port: number): Promise<boolean> {
   })
 }
 
-/** Creates znodes, many at a time, until one fails or `count` are there; the acknowledged ones. */
+/**
+ * Creates up to `count` znodes concurrently, until one fails. Returns the acknowledged ones with
+ * their sizes.
+ */
 async function createMany(zookeeper: ZooKeeper, count: number): Promise<Map<string, number>> {
   const made = new Map<string, number>()
   for (let at = 0; at < count; at += 20) {
@@ -132,7 +139,7 @@ async function createMany(zookeeper: ZooKeeper, count: number): Promise<Map<stri
   return made
 }
 
-/** The paths of `made` that the server has not, or not as they were written. */
+/** Returns the paths of `made` that are missing on the server, or have other data. */
 async function lost(zookeeper: ZooKeeper, made: ReadonlyMap<string, number>): Promise<string[]> {
   const missing: string[] = []
   for (const [path, size] of made) {
@@ -164,9 +171,10 @@ describe.concurrent('a disk without room', () => {
       const more = writer.create('/more', new Uint8Array(100_000)).catch(() => {})
       await until('it tells again', () => first.log.split(FULL).length > 2, { watch: [first] })
       await first.kill()
-      // Nor where it is started again before there is room: who comes first needs some.
+      // No write is lost either if the server restarts on the full disk. New sessions then have to
+      // wait.
       const full = await server.startServing('full')
-      // What the start cut off behind the last whole record is room again.
+      // The start has truncated an incomplete record, which freed some space.
       await server.disk.fill(0)
       const format = await server.format()
       expect(format.exitCode, format.text).toBe(6)
@@ -176,7 +184,7 @@ describe.concurrent('a disk without room', () => {
       await more
       expect(await lost(server.client(), made)).toEqual([])
       expect((await server.format()).exitCode).toBe(0)
-      // One that waits ends when it is asked to.
+      // A server that is waiting for space still stops on request.
       await server.disk.fill(0)
       void server
         .client()
@@ -235,7 +243,7 @@ describe.concurrent('a disk without room', () => {
       await rig.untilHeard('nn1', 'failoverEnded')
       await disk.fill(0)
       const lock = await rig.lock.read()
-      // What was stored before stays whole, however the controller ends.
+      // The state that was stored earlier stays intact, however the controller exits.
       for (const signal of ['SIGKILL', RESTART] as const) {
         const from = rig.events('nn1').length
         const old = rig.controller('nn1')
@@ -252,7 +260,7 @@ describe.concurrent('a disk without room', () => {
         /could not be written \(ENOSPC.*may not keep the role/,
       )
       expect(rig.fenced).toEqual([])
-      // One that could never store anything takes over as any other.
+      // A controller that could never store its state still takes over.
       rig.startNameNode('nn2')
       const second = start('nn2')
       await rig.untilHeard('nn2', 'lockHeldByOther')
@@ -290,7 +298,7 @@ describe.concurrent('a disk without room', () => {
       controller.signal(RESTART)
       expect(await controller.exited).toBe(0)
       expect(rig.fenced).toEqual([])
-      // An answer that could not be written is no success.
+      // A command whose output cannot be written must fail.
       await disk.fill(0)
       const args = [...BATON, 'haadmin', '-getAllServiceState']
       const answer = [...ANSWER_TO, join(directory, 'answer'), ...args]

@@ -11,13 +11,15 @@ import { temporaryDirectory } from '../harness/paths.ts'
 import { methodOf } from './journal-fuzz-calls.ts'
 
 /*
- * One journal, copied for each case: its files damaged before the JournalNode opens it, or asked
- * for what may not be. Each is refused by the class that Java's JournalNode names, in words that
- * say what is wrong, and not one byte of the journal changes.
+ * Each case gets a copy of one journal, and either damages its files or sends a forbidden request.
+ * The JournalNode must refuse with the exception class of Java's and a message that says what is
+ * wrong, and must not change any file.
  */
 const TEMPLATE = 'template'
 const CALL = { rpcTimeoutMs: 10_000 }
-/** After SIGTERM; then it is killed, which its exit code tells. */
+/**
+ * How long the JournalNode may take after SIGTERM. Then it is killed, which its exit code shows.
+ */
 const STOP_MS = 30_000
 const FINALIZED = 'edits_0000000000000000001-0000000000000000005'
 const OPEN = 'edits_inprogress_0000000000000000006'
@@ -50,7 +52,7 @@ function info(identifier: string, epoch: number, committedTxId = 8): RequestInfo
   return { journalId: { identifier }, epoch, ipcSerialNumber: serial++, committedTxId }
 }
 
-/** `class: first line`, or what it was answered. */
+/** Returns the answer as JSON, or `class: first line` of the exception. */
 async function wordsOf(work: Promise<object>): Promise<string> {
   try {
     return JSON.stringify(await work)
@@ -60,7 +62,10 @@ async function wordsOf(work: Promise<object>): Promise<string> {
   }
 }
 
-/** 1-5 finalized by epoch 1; 6-8 in progress, accepted as that by epoch 2. */
+/**
+ * Writes the template: txids 1 to 5 are finalized in epoch 1, and 6 to 8 are in progress. Epoch 2
+ * later accepts their recovery.
+ */
 async function writeTemplate(): Promise<void> {
   await call('format', { ...jidOf(TEMPLATE), nsInfo: NAMESPACE })
   await call('newEpoch', { ...jidOf(TEMPLATE), nsInfo: NAMESPACE, epoch: 1 })
@@ -97,7 +102,7 @@ beforeAll(async () => {
 
 afterAll(() => teardown.run())
 
-/** A copy that the JournalNode has not opened. */
+/** Copies the template to a new journal, which the JournalNode has not opened yet. */
 function copy(): string {
   copies += 1
   const name = `copy${copies}`
@@ -118,7 +123,7 @@ const cut =
   path =>
     truncateSync(path(name), bytes)
 
-/** One bit of one byte. */
+/** Flips one bit of the byte at `at`. */
 const flip =
   (name: string, at: number): Damage =>
   path => {
@@ -142,7 +147,7 @@ const both =
   path =>
     damages.forEach(damage => damage(path))
 
-/** In the header of the file, in its first op, in its second op. */
+/** Offsets in a segment: in its header, in its first operation, and in its second. */
 const [IN_HEADER, IN_OP, IN_LATER_OP] = [5, 20, 8 + 17 + 14] as const
 
 describe('damaged files', () => {

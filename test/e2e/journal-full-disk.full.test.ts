@@ -11,16 +11,19 @@ import { FileLimit } from '../harness/file-limit.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
 
 /*
- * JournalNodes on a file system that is really full; where none can be had, and once in any case,
- * in a process that may not make its files longer. Whoever writes is told; the process lives, and
- * serves again once there is room, without a restart; no acknowledged edit is lost.
+ * Runs JournalNodes on a full file system, and under a file size limit, which also replaces the
+ * first if mounting is not allowed. The writer must get an error and lose no acknowledged edit. The
+ * JournalNode must keep running, and serve again once there is space.
  */
 const MIB = 1024 * 1024
 const JOURNAL = 'ns1'
 const BODY_BYTES = 50_000
-/** More than the disk holds. */
+/** This many edits do not fit on the disk. */
 const EDITS_MAX = 200
-/** Of the first segment that three write: more than the small disk has room for. */
+/**
+ * The last txid of the first segment in the test with three JournalNodes. It does not fit on the
+ * small disk.
+ */
 const LAST = 60
 
 const teardown = new Teardown()
@@ -28,17 +31,17 @@ afterEach(() => teardown.run())
 
 interface Stage {
   readonly nodes: readonly JournalNodeProcess[]
-  /** Below the first of them. */
+  /** The disk of the first JournalNode. */
   readonly disk: Pick<SmallDisk, 'fill' | 'makeRoom'>
 }
 
 const KINDS = ['a full file system', 'a limit of files'] as const
 type Kind = (typeof KINDS)[number]
 
-/** Full: of the first kind the code of a disk, of the second that of a file. */
+/** A full file system gives ENOSPC, and a file size limit gives EFBIG. */
 const NO_ROOM = /ENOSPC|EFBIG/
 
-/** undefined where nothing may be mounted. */
+/** Returns undefined if mounting is not allowed. */
 function smallDisk(path: string): Promise<SmallDisk | undefined> {
   return SmallDisk.create(path, 8 * MIB).catch(() => undefined)
 }
@@ -76,7 +79,7 @@ function writerOf(
 
 const body = (txid: number): Buffer => Buffer.alloc(BODY_BYTES, `edit ${txid} `)
 
-/** One after the other, until one is refused; the last that was acknowledged, and the refusal. */
+/** Writes edits until one is refused. Returns the last acknowledged txid and the error. */
 async function fillUp(
   writer: QuorumJournal,
   firstTxid: number,
@@ -92,7 +95,10 @@ async function fillUp(
   throw new Error(`${EDITS_MAX} edits found room`)
 }
 
-/** Every edit from 2 on has the body it was acknowledged with; the last txid there is. */
+/**
+ * Checks that every edit from txid 2 to `lastTxid` has its acknowledged body. Returns the journal's
+ * last txid.
+ */
 async function expectEdits(writer: QuorumJournal, lastTxid: number): Promise<number> {
   const found: Buffer[] = []
   const options = { inProgressOk: true, onlyDurable: false }
@@ -147,8 +153,8 @@ test.each<Kind>(['a full file system', 'a limit of files'])(
     expect(error.message).toMatch(/java\.io\.IOException: append failed: /)
     expect(error.message).toMatch(NO_ROOM)
     expect(error.message).toContain(join(node.edits, JOURNAL, 'current', 'edits_inprogress'))
-    // Not even a promise finds room now: no writer may be told that it has one. What was just being
-    // written may give its room back, so it is filled up again where a promise found some.
+    // Now not even a new epoch can be stored, so the JournalNode must not promise one. The failed
+    // write may free some space, so the disk is filled again until the epoch is refused.
     await until('a promise finds no room', () => isRefusedAtFull(nodes, disk))
     expect(node.child.exitCode, node.child.log).toBeUndefined()
     expect((await node.get(`/getJournal?jid=${JOURNAL}&segmentTxId=1`)).status).toBe(200)
@@ -185,7 +191,7 @@ test.each(KINDS)('one of three, %s: writing goes on, and it is whole again', asy
   await writer.finalizeLogSegment(1, LAST)
   await writeSegment(writer, LAST + 1, 2)
   await until('it writes again', async () => (await state(node))['LastWrittenTxId'] === LAST + 2)
-  // With it one of the others may go.
+  // The JournalNode counts again, so one of the others may fail.
   await nodes[1]?.child.kill()
   await writer.journal(LAST + 3, 1, editOp(LAST + 3))
   await writer.finalizeLogSegment(LAST + 1, LAST + 3)

@@ -1,11 +1,11 @@
-/* Calls a JournalNode must live through: well-formed messages, values out of their wits. */
+/* Generates calls that a JournalNode must survive: well-formed messages with absurd values. */
 import { QJournalProtocol, InterQJournalProtocol } from '@baton/hadoop'
 import type { Method } from '@baton/hadoop'
 import fc from 'fast-check'
 import { editOps, startOp } from '../harness/edit-ops.ts'
 import { LAYOUT_VERSION, NAMESPACE } from '../harness/journal-node-process.ts'
 
-/** The journal that is fuzzed: what becomes of it is nobody's loss. */
+/** The id of the journal that is fuzzed. Its contents do not matter. */
 const TOY = 'toy'
 
 export interface FuzzedCall {
@@ -30,7 +30,7 @@ const number = fc.oneof(
     ),
   },
 )
-/** Mostly what is due behind the op that a segment begins with. */
+/** Usually 2, the txid that follows the first operation of a segment. */
 const next = fc.oneof({ weight: 3, arbitrary: fc.constant(2) }, { weight: 1, arbitrary: number })
 const identifier = fc.oneof(
   { weight: 19, arbitrary: fc.constant(TOY) },
@@ -150,14 +150,17 @@ export function fuzzedCall(): fc.Arbitrary<FuzzedCall> {
   )
 }
 
-/** A call of a writer that names no number of its own gets the next one. */
+/** Gives a writer's call the next serial number, unless it already has one. */
 export function withSerial(request: object, next: () => number): object {
   if (!('reqInfo' in request)) return request
   const reqInfo = { ipcSerialNumber: next(), ...(request.reqInfo as object) }
   return { ...request, reqInfo }
 }
 
-/** What a writer does first: with it most calls get past the first checks. */
+/**
+ * Returns the calls with which a writer starts. After them, most fuzzed calls pass the first
+ * checks.
+ */
 export function firstCalls(): readonly FuzzedCall[] {
   const own = { identifier: TOY }
   const reqInfo = { journalId: own, epoch: 1 }

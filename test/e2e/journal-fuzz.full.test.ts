@@ -19,17 +19,19 @@ import { temporaryDirectory } from '../harness/paths.ts'
 import { firstCalls, fuzzedCall, methodOf, withSerial } from './journal-fuzz-calls.ts'
 
 /*
- * What nobody should send to the two ports of a JournalNode. After each of it the same process
- * serves, and a journal that was not meant has the same files; at the end it is written on.
+ * Sends invalid input to both ports of a JournalNode. After each test the same process must still
+ * serve, and an unrelated journal must be unchanged. At the end, a writer continues that journal.
  */
 const PROTOCOL = QJournalProtocol.name
 const LEDGER = 'ledger'
 const CALL = { rpcTimeoutMs: 10_000 }
-/** After SIGTERM; then it is killed, which its exit code tells. */
+/**
+ * How long the JournalNode may take after SIGTERM. Then it is killed, which its exit code shows.
+ */
 const STOP_MS = 30_000
-/** Sockets that say too little; more than the web port has places. */
+/** The number of stalled connections. It exceeds the connection limit of the web port. */
 const LORIS_COUNT = 300
-/** More names of journals than are remembered. */
+/** This exceeds the number of unformatted journal ids that the JournalNode remembers. */
 const UNKNOWN_JOURNALS_COUNT = 150
 
 const teardown = new Teardown()
@@ -81,7 +83,7 @@ async function open(port: number): Promise<Socket> {
   return socket
 }
 
-/** A reset is one of the ways to be sent away. */
+/** Waits until the socket is closed, normally or by a reset. */
 function closed(socket: Socket): Promise<void> {
   return new Promise(resolve => {
     if (socket.closed) resolve()
@@ -89,7 +91,9 @@ function closed(socket: Socket): Promise<void> {
   })
 }
 
-/** Sends it, says that this is all, and gives up where the other does not close. */
+/**
+ * Sends the bytes, ends the output, and waits briefly for the JournalNode to close the connection.
+ */
 async function send(port: number, bytes: Uint8Array): Promise<void> {
   const socket = await open(port)
   socket.setTimeout(50, () => socket.destroy())
@@ -97,7 +101,7 @@ async function send(port: number, bytes: Uint8Array): Promise<void> {
   await closed(socket)
 }
 
-/** Several at a time. */
+/** Sends each input on its own connection, 20 at a time. */
 async function sendAll(port: number, all: readonly Uint8Array[]): Promise<void> {
   for (let at = 0; at < all.length; at += 20) {
     await Promise.all(all.slice(at, at + 20).map(bytes => send(port, bytes)))
@@ -106,7 +110,7 @@ async function sendAll(port: number, all: readonly Uint8Array[]): Promise<void> 
 
 const CLIENT_ID = new Uint8Array(16).fill(7)
 
-/** Header, context, and one recorded call, as a NameNode sends them. */
+/** Encodes the connection header, the context and one recorded call, as a NameNode sends them. */
 function frames(call: { readonly method: string; readonly request: string }): Buffer {
   const ids = { clientId: CLIENT_ID, callerContext: undefined, protocol: PROTOCOL }
   const parts = { ...ids, callId: 3, retryCount: 0 }
@@ -129,7 +133,7 @@ function flipped(bytes: Uint8Array, where: readonly (readonly [number, number])[
   return copy
 }
 
-/** A message as its bytes are. */
+/** Returns a method whose request and response are raw bytes. */
 function raw(method: string): Method<Uint8Array, Uint8Array> {
   const same = (bytes: Uint8Array): Uint8Array => bytes
   const protocol = methodOf(method).protocol
@@ -137,7 +141,7 @@ function raw(method: string): Method<Uint8Array, Uint8Array> {
   return { protocol, name: method, ...codec, encodeResponse: same, decodeResponse: same }
 }
 
-/** An answer, or a refusal by class; anything else fails the test. */
+/** Accepts an answer or a Java exception class. Any other failure fails the test. */
 async function answered(work: Promise<unknown>): Promise<void> {
   try {
     await work
@@ -229,7 +233,7 @@ describe('the RPC port', () => {
   })
 })
 
-/** The status that a request by hand is answered with; undefined: the connection was closed. */
+/** Sends a raw HTTP request and returns its status, or undefined if the connection was closed. */
 async function statusOf(request: Uint8Array | string): Promise<number | undefined> {
   const socket = await open(node.http.port)
   let answer = ''
@@ -298,7 +302,7 @@ describe('the web port', () => {
   })
 
   test('a name of a journal cannot speak for another in what dashboards read', async () => {
-    // Anew: more names than are remembered may have been asked for before.
+    // The restart clears the remembered journal ids, which earlier tests may have filled up.
     expect(await node.child.stop(STOP_MS), node.child.log.slice(-2_000)).toBe(0)
     await node.start()
     const jid = { identifier: 'x"} 1<b>' }
@@ -315,7 +319,7 @@ describe('the web port', () => {
       Array.from({ length: LORIS_COUNT }, () => open(node.http.port)),
     )
     for (const socket of sockets) socket.write('GET /getJournal?jid=ledger HTTP/1.1\r\nX: ')
-    // Over a connection of its own: one that was kept alive is silent too, and may have gone.
+    // This uses a new connection, because an idle keep-alive connection may have been closed.
     expect(await statusOf(get('/getJournal?jid=ledger&segmentTxId=1'))).toBe(200)
     for (const socket of sockets) socket.destroy()
   })

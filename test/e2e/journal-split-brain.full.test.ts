@@ -6,7 +6,7 @@ import { expectFinalizedAlike, JournalNodeProcess } from '../harness/journal-nod
 import { temporaryDirectory } from '../harness/paths.ts'
 import { SplitBrain } from '../harness/split-brain.ts'
 
-/* The minute-long drill, and that on Java's JournalNodes, is in test/peers. */
+/* The longer run, and the one with Java's JournalNodes, are in test/peers. */
 const FOR_MS = 10_000
 
 const teardown = new Teardown()

@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { parse, parseAllDocuments } from 'yaml'
 import { ROOT } from '../harness/paths.ts'
 
-/** The shipped manifests, and what of Kubernetes' objects the tests read. */
+/**
+ * The folder of the shipped Kubernetes manifests. The types below cover the fields that the tests
+ * read.
+ */
 
 export const MANIFESTS = join(ROOT, 'deploy/container/kubernetes')
 
@@ -101,7 +104,7 @@ export function readManifests(): readonly (StatefulSet | Other)[] {
 export const readStatefulSets = (): readonly StatefulSet[] =>
   readManifests().filter(object => object.kind === 'StatefulSet')
 
-/** `baton-server-1`, … */
+/** Returns the names of a StatefulSet's pods, such as `baton-server-1`. */
 export function podNames({ metadata, spec }: StatefulSet): readonly string[] {
   const start = spec.ordinals?.start ?? 0
   return Array.from({ length: spec.replicas }, (_, at) => `${metadata.name}-${start + at}`)

@@ -7,7 +7,7 @@ import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 const { path: folder, remove } = temporaryDirectory('package-bytes')
 afterAll(() => remove())
 
-/** Whoever doubts a package builds the same commit and compares the checksums. */
+/** Anybody can then verify a package by building the same commit and comparing checksums. */
 test('packages that two people make of one commit are the same bytes', async () => {
   const make = async (clone: string, umask: string) => {
     const script = `umask ${umask}

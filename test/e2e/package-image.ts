@@ -1,19 +1,20 @@
 import { readFileSync } from 'node:fs'
 import { mustRun, PATH, unpackDebian } from './package-root.ts'
 
-/** Docker's names of processors, by Node's. */
+/** Docker's names for processor architectures, by Node's names. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' }
 
 /**
- * What a Dockerfile makes, without Docker: its steps are done in a root that debootstrap made. Only
- * what the shipped Dockerfile uses is known; anything else is an error.
+ * Builds an image from a Dockerfile without Docker, by running its steps in a root from
+ * debootstrap. It supports only the instructions that the shipped Dockerfile uses, and throws for
+ * others.
  */
 export class Image {
   readonly root: string
   readonly entryPoint: readonly string[]
   readonly defaultArguments: readonly string[]
   readonly user: string
-  /** A command for the shell. */
+  /** The health check, as a shell command. */
   readonly healthCheck: string
 
   private constructor(root: string, steps: ReadonlyMap<string, string>) {
@@ -25,13 +26,13 @@ export class Image {
     this.healthCheck = one('HEALTHCHECK').replace(/^.*?\bCMD /, '')
   }
 
-  /** `context`: the folder that `docker build` is given. */
+  /** `context` is the folder that `docker build` would be given. */
   static async build(file: string, context: string, root: string): Promise<Image> {
     const steps = instructionsOf(readFileSync(file, 'utf8'))
     const [first, ...rest] = steps
     if (first?.join(' ') !== 'FROM debian:bookworm-slim') throw new Error(`FROM ${first?.[1]}?`)
     await unpackDebian(root)
-    // What the builder sets stands last, and so beats the file.
+    // Variables of the builder come last, so they override the Dockerfile's defaults.
     const variables = [`TARGETARCH=${ARCHITECTURES[process.arch]}`]
     for (const [name, text] of rest) {
       if (name === 'ARG') variables.unshift(text.includes('=') ? text : `${text}=`)
@@ -42,7 +43,7 @@ export class Image {
   }
 }
 
-/** Read when a container starts, or by people. */
+/** These instructions do not change the image's files. */
 const KEPT = new Set(['USER', 'VOLUME', 'EXPOSE', 'HEALTHCHECK', 'ENTRYPOINT', 'CMD'])
 
 function instructionsOf(text: string): [name: string, text: string][] {
@@ -61,7 +62,7 @@ interface Builder {
   readonly variables: readonly string[]
 }
 
-/** With the network of this machine, as a builder has it. */
+/** Runs a RUN step with this machine's network, as a builder does. */
 async function runStep(step: string, { context, root, variables }: Builder): Promise<void> {
   const [, target = ''] = MOUNT.exec(step) ?? []
   if (target === '') throw new Error(`RUN ${step}?`)

@@ -14,7 +14,7 @@ import { DebianRoot, mustRun, PATH } from './package-root.ts'
 import { StandInSystemd } from './package-systemd.ts'
 
 /*
- * The packages as an operator gets them, on systems that have neither Node nor npm. Needs root, and
+ * Installs the packages as an operator would, on systems without Node and npm. Needs root, and
  * Debian's `debootstrap`, `rpm` and `gnupg`.
  */
 
@@ -28,7 +28,7 @@ afterAll(async () => {
   for (const step of undo.reverse()) await step()
 })
 
-/** By a builder who has a key to sign with. */
+/** Builds the packages with a new signing key. */
 async function make(): Promise<void> {
   mkdirSync(keys, { mode: 0o700 })
   const env = { GNUPGHOME: keys }
@@ -40,7 +40,7 @@ async function make(): Promise<void> {
   }
 }
 
-/** A root of its own needs the right to mount and what makes it; elsewhere this is skipped. */
+/** The tests are skipped without root and these tools. */
 const canInstall =
   process.getuid?.() === 0 &&
   ['debootstrap', 'rpm', 'gpg'].every(
@@ -58,7 +58,7 @@ async function createRoot(name: string): Promise<DebianRoot> {
   return root
 }
 
-/** The same package under another version, as the release before or after this one. */
+/** Repackages the .deb under another version, to stand in for an older or newer release. */
 async function release(other: string): Promise<string> {
   const at = join(folder, other)
   const scripts = `sed -i "s/refuse_downgrade '.*'/refuse_downgrade '${other}'/" "$0/DEBIAN/preinst"`
@@ -76,7 +76,7 @@ async function unpackTar(name: string): Promise<string> {
   return at
 }
 
-/** An .rpm of the files in `tree`, under another version. */
+/** Builds an .rpm of the files in `tree` under another version. */
 async function rpmOf(tree: string, other: string): Promise<string> {
   const work = join(folder, `rpm-${other}`)
   mkdirSync(work)
@@ -135,12 +135,13 @@ testInstall('the deb: an upgrade and a downgrade restart what runs and move no r
   expect(installed.exitCode, installed.text).toBe(0)
   expect(systemd.running).toEqual([])
   expect((await root.run('command -v node')).exitCode).not.toBe(0)
-  // The native part for Kerberos loads; the system's library is not there.
+  // The native Kerberos binding loads, and reports that the system's library is missing.
   const secure = `baton haadmin -D hadoop.security.authentication=kerberos -D dfs.nameservices=ns \
     -D dfs.ha.namenodes.ns=nn1 -D dfs.namenode.rpc-address.ns.nn1=127.0.0.1:1 -getServiceState nn1`
   expect((await root.run(secure, 'nobody')).text).toContain('install libgssapi-krb5-2')
 
-  // Two NameNodes with their controllers on one host, by the shipped files as far as that goes.
+  // Runs two NameNodes and their controllers on one host, with the shipped files as far as
+  // possible.
   const journal = 'qjournal://127.0.0.1:8485/mycluster'
   writeSite(root.file('/etc/hadoop/conf'), {
     core: {},
@@ -206,7 +207,10 @@ testInstall('the deb: an upgrade and a downgrade restart what runs and move no r
   const held = await lock()
   expect(held).toBeDefined()
 
-  /** All are restarted, and nn1's controller still has the lock that it took at first. */
+  /**
+   * Installs a package, and checks that all services restart and that nn1's controller keeps its
+   * lock.
+   */
   const keepsRoles = async (file: string) => {
     const pids = services.map(name => systemd.pid(name))
     const { exitCode, text } = await install(file)
@@ -259,7 +263,7 @@ testInstall(
     root.write('/usr/local/bin/baton', '#!/bin/sh\n', 0o755)
     root.write('/usr/lib/node_modules/baton-ha/package.json', '{}')
     const file = join(made, `baton-ha-${version}-1.x86_64.rpm`)
-    // Debian's libraries are not in the lists of rpm.
+    // `--nodeps` is needed, because rpm's database does not know Debian's libraries.
     const rpm = (...args: string[]) => run(['rpm', '--root', root.path, '--nodeps', ...args])
     const installed = await rpm('-i', file)
     expect(installed.exitCode, installed.text).toBe(0)
@@ -288,7 +292,7 @@ testInstall(
     await until('the new one answers', answers, { everyMs: 500 })
     expect(await installedRelease()).toBe('baton-ha-99.0.0-1.x86_64\n')
 
-    // Nothing of it is unpacked, so it may be small.
+    // This package is never unpacked, so Node can be left out to save time.
     rmSync(join(tree, 'lib/baton-ha/node'), { recursive: true })
     const refused = await rpm('-U', '--oldpackage', await rpmOf(tree, '0.1.0'))
     expect(refused.exitCode).not.toBe(0)
@@ -354,7 +358,7 @@ testInstall(
       (await pods.pod('namenode-0').exec('controller', ['baton', 'status'])).text
     const patience = { timeout: 300_000, interval: 1000 }
     await expect.poll(() => pods.notReady(), patience).toEqual([])
-    // By the promise of its controller: there is no fencing method.
+    // The controller's lease covers the failover, because there is no fencing method.
     await expect.poll(status, patience).toContain('namenode-1 takes over in')
 
     pods.pod('namenode-0').signal('namenode', 'SIGKILL')

@@ -6,8 +6,8 @@ import { temporaryDirectory } from '../harness/paths.ts'
 import { installPacked, npm } from './packed.ts'
 
 /*
- * The package of npm on the first release of Node that it is for, and on the newest of each later
- * line: with the native parts for locks of files and for Kerberos.
+ * Runs the npm package on the oldest supported Node, and on the newest release of each later major
+ * version. This includes the native bindings for file locks and Kerberos.
  */
 
 const { path: folder, remove } = temporaryDirectory('package-nodes')

@@ -36,10 +36,10 @@ test('`baton --version` of an installed package names version and commit', async
 })
 
 const FOREIGN_PART = join(ROOT, 'node_modules/@koromix/koffi-linux-arm64')
-/** As the file format of Linux numbers them. */
+/** The ELF machine number of each architecture. */
 const MACHINES = { x64: 0x3e, arm64: 0xb7 }
 
-// It was fetched where `npm ci` had a network.
+// The arm64 binding exists only if `npm ci` could download it.
 test.runIf(existsSync(FOREIGN_PART))('it can use Kerberos on x64 and on arm64', () => {
   const parts = packed.files.filter(file => file.endsWith('.node') && file.includes('/koffi-'))
   const machines = parts.map(file =>

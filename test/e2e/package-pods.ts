@@ -9,23 +9,23 @@ import type { Container, PodSpec, Probe, StatefulSet, Volume } from './kubernete
 import type { Image } from './package-image.ts'
 import { PATH } from './package-root.ts'
 
-/** What runs in place of a container of an image that is not ours; undefined: nothing. */
+/** Returns the command that replaces a container with a foreign image, or undefined to skip it. */
 export type StandIn = (pod: string, container: Container) => readonly string[] | undefined
 
 interface Surroundings {
   readonly image: Image
   readonly folder: string
   readonly standIn: StandIn
-  /** A host of the cluster: all pods hang on its bridge. */
+  /** The Kubernetes node. All pods are attached to its network bridge. */
   readonly node: Namespace
 }
 
 const RESTART_MS = 1000
 
 /**
- * Stands in for Kubernetes with one node: starts the pods of StatefulSets as the manifests say, each
- * with an address, a host name and volumes of its own, restarts containers that end, and asks probes.
- * The names of pods are known as a headless service makes them known.
+ * A stand-in for a Kubernetes cluster with one node. It starts the pods of StatefulSets, each with
+ * its own address, host name and volumes, restarts containers that exit, and runs probes. Pod names
+ * resolve as with a headless service.
  */
 export class Pods {
   readonly #surroundings: Surroundings
@@ -55,7 +55,7 @@ export class Pods {
     return pod
   }
 
-  /** `kubectl delete pod`: the new one has the old one's volumes, and another address. */
+  /** Acts like `kubectl delete pod`. The new pod has the same volumes and a new address. */
   async replace(name: string): Promise<void> {
     const { set } = this.pod(name)
     await this.pod(name).stop()
@@ -137,7 +137,7 @@ class Pod {
     return this.set.spec.template.spec
   }
 
-  /** The containers that go on, sidecars included. */
+  /** The long-running containers, including sidecars. */
   get #lasting(): readonly Container[] {
     const { initContainers = [], containers } = this.#spec
     return [...initContainers.filter(({ restartPolicy }) => restartPolicy), ...containers]
@@ -180,19 +180,19 @@ class Pod {
     return join(this.#surroundings.folder, `${this.name}.${container}.log`)
   }
 
-  /** Sends it to the container's own process, as `kubectl exec … kill` would. */
+  /** Sends a signal to a container's main process. */
   signal(container: string, signal: NodeJS.Signals): void {
     this.#running.get(container)?.signal(signal)
   }
 
-  /** `kubectl exec`. */
+  /** Runs a command in a container, like `kubectl exec`. */
   async exec(container: string, command: readonly string[]): Promise<Ended> {
     const found = this.#lasting.find(({ name }) => name === container)
     if (found === undefined) throw new Error(`${this.name} has no container ${container}`)
     return run(this.#inside(found, command))
   }
 
-  /** SIGTERM to the containers, then to the sidecars. */
+  /** Sends SIGTERM to the containers, and then to the sidecars. */
   async stop(): Promise<void> {
     this.#isStopping = true
     const sidecars = new Set((this.#spec.initContainers ?? []).map(({ name }) => name))
@@ -214,7 +214,7 @@ class Pod {
     return (await Promise.all(asked)).flat()
   }
 
-  /** From the node, as the kubelet asks. */
+  /** Runs a probe from the node, as the kubelet does. */
   async #isWell({ ports = [] }: Container, { httpGet, tcpSocket }: Probe): Promise<boolean> {
     const wanted = httpGet?.port ?? tcpSocket?.port
     const port = ports.find(({ name }) => name === wanted)?.containerPort
@@ -236,7 +236,7 @@ class Pod {
     return this.#inside(container, [...command, ...args])
   }
 
-  /** With the volumes, the account and the environment that the manifest gives. */
+  /** Wraps a command so that it has the volumes, account and environment of the manifest. */
   #inside(container: Container, command: readonly string[]): readonly string[] {
     const { root } = this.#surroundings.image
     const { runAsUser, runAsGroup } = this.#spec.securityContext
@@ -282,7 +282,10 @@ class Pod {
     }
   }
 
-  /** The folder that is mounted; it stays for the next pod of this name, as what is claimed does. */
+  /**
+   * Returns the folder of a volume. Like a persistent volume, it stays for the next pod with this
+   * name.
+   */
   #volume(name: string): string {
     const path = join(this.#surroundings.folder, this.name, name)
     mkdirSync(path, { recursive: true })

@@ -6,7 +6,7 @@ import { Namespace } from '../harness/namespace.ts'
 import type { NamespaceKind } from '../harness/namespace.ts'
 import { ROOT } from '../harness/paths.ts'
 
-/** Made once, by debootstrap, and kept for the next root. */
+/** An archive of a fresh Debian. It is created once by debootstrap, and then reused. */
 const DEBIAN = join(ROOT, 'packages/cli/dist/debian-root.tar')
 
 export async function mustRun(command: readonly string[]): Promise<string> {
@@ -25,17 +25,17 @@ async function makeDebian(): Promise<void> {
   renameSync(`${folder}.tar`, DEBIAN)
 }
 
-/** A freshly installed Debian in the folder `path`, which must not exist. */
+/** Unpacks a fresh Debian into the folder `path`, which must not exist. */
 export async function unpackDebian(path: string): Promise<void> {
   if (!existsSync(DEBIAN)) await makeDebian()
   mkdirSync(path)
   await mustRun(['tar', '-C', path, '-xf', DEBIAN])
 }
 
-/** With a network of its own, in which all ports are free. */
+/** Each root has its own network, in which all ports are free. */
 const KIND: NamespaceKind = { make: ['-nm'], enter: ['-n', '-m'] }
 
-/** A freshly installed Debian, without a Node: a folder that commands see as their `/`. */
+/** A fresh Debian without Node, in a folder that commands see as `/`. */
 export class DebianRoot {
   readonly path: string
   readonly #namespace: Namespace
@@ -51,7 +51,7 @@ export class DebianRoot {
     return new DebianRoot(path, await Namespace.create(KIND, `ip link set lo up; ${mounts}`))
   }
 
-  /** The command line of a process that runs `command` there. */
+  /** Wraps a command so that it runs in this root. */
   inside(
     command: readonly string[],
     { user = 'root', env = [] }: { user?: string; env?: readonly string[] } = {},

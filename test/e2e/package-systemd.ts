@@ -11,7 +11,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Child } from '../harness/child.ts'
 import type { DebianRoot } from './package-root.ts'
 
-/** Puts what it is asked where the stand-in reads it, and waits for the answer. */
+/**
+ * A stand-in for systemctl. It writes its arguments to a file for `StandInSystemd`, and waits for
+ * the answer.
+ */
 const SYSTEMCTL = `#!/bin/sh
 request=/run/systemd/system/$$
 echo "$*" > "$request.part"
@@ -24,13 +27,13 @@ const PLACES = ['/etc/systemd/system', '/usr/lib/systemd/system']
 
 interface Service {
   child: Child
-  /** The next end is one that was asked for. */
+  /** Whether the next exit was requested, and so must not cause a restart. */
   isStopping: boolean
 }
 
 /**
- * Stands in for systemd in a root: does what the unit files there say, as far as packages and their
- * services rely on it. `knowsRestartKillSignal`: as systemd 244 and newer.
+ * A stand-in for systemd in a `DebianRoot`. It follows the unit files as far as the packages and
+ * services need. With `knowsRestartKillSignal`, it behaves like systemd 244 and newer.
  */
 export class StandInSystemd {
   knowsRestartKillSignal = true

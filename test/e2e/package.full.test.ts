@@ -67,7 +67,7 @@ test('a JournalNode whose program was taken away still looks up who may call it'
     'dfs.journalnode.http-address': `127.0.0.1:${http}`,
     'dfs.namenode.shared.edits.dir': `qjournal://127.0.0.1:${rpc}/mycluster`,
     'hadoop.security.authorization': 'true',
-    // A group, which the program `id` knows.
+    // The ACL names a group, so the JournalNode has to run the program `id`.
     'security.qjournal.service.protocol.acl': ' root',
   }
   const set = Object.entries(keys).flatMap(([key, value]) => ['-D', `${key}=${value}`])
@@ -76,7 +76,7 @@ test('a JournalNode whose program was taken away still looks up who may call it'
   const node = new Child({ name: 'journalnode', command, logFile: join(folder, 'log') })
   undo.push(() => node.kill())
   await until('it serves', () => canConnect('127.0.0.1', http), { watch: [node] })
-  // As dpkg does, some time before it restarts what runs.
+  // dpkg also removes the old files some time before it restarts the service.
   rmSync(join(folder, 'node_modules'), { recursive: true })
   const env = { HADOOP_USER_NAME: 'root' }
   const { stdout } = await run([...BATON, ...set, 'journal', 'ls'], { env })

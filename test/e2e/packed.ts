@@ -2,9 +2,9 @@ import { join } from 'node:path'
 import { run } from '../harness/child.ts'
 import { ROOT } from '../harness/paths.ts'
 
-/** The package that npm makes of this checkout, installed in `folder` as on a host without network. */
+/** Packs this checkout with npm, and installs the tarball into `folder` without a network. */
 export async function installPacked(folder: string): Promise<{ files: string[]; bytes: number }> {
-  // The program is built already, and must not be built anew while other tests run it.
+  // The program is already built, and must not be rebuilt while other tests run it.
   const pack = ['npm', 'pack', '--ignore-scripts', '--json', '--pack-destination', folder]
   const { files, filename, size } = firstOf(await npm(pack, ROOT))
   await npm(['npm', 'install', '--offline', '--prefix', folder, join(folder, filename)], folder)
@@ -17,14 +17,14 @@ interface Packed {
   readonly files: readonly { readonly path: string }[]
 }
 
-/** npm 12 names the packages, older ones list them. */
+/** npm 12 prints an object of packages, and older releases print an array. */
 function firstOf(output: string): Packed {
   const [packed] = Object.values(JSON.parse(output) as Record<string, Packed>)
   if (packed === undefined) throw new Error(`npm packed nothing: ${output}`)
   return packed
 }
 
-/** What it printed; rejects where it fails. */
+/** Runs a command and returns its output. Rejects if it fails. */
 export async function npm(command: readonly string[], cwd: string): Promise<string> {
   const { exitCode, stdout, text } = await run(command, { cwd, limitMs: 600_000 })
   if (exitCode !== 0) throw new Error(`${command.join(' ')}: ${text}`)

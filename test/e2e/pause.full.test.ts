@@ -2,7 +2,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { until } from '../harness/child.ts'
 import { IDS, Rig } from './rig.ts'
 
-/* `baton pause`, `resume` and `retry` beside real processes. Each test goes on where the last ended. */
+/*
+ * Runs `baton pause` and `resume` on real processes. Each test continues where the previous one
+ * ended.
+ */
 
 let rig
 beforeAll(async () => {
@@ -11,7 +14,7 @@ beforeAll(async () => {
 afterAll(() => rig.stop())
 
 const mark = id => rig.events(id).length
-/** What a controller did to roles since then. */
+/** Returns a controller's transitions and fencing attempts since the event with index `from`. */
 const movesSince = (id, from) =>
   rig
     .events(id)
@@ -42,7 +45,7 @@ test('meanwhile the coordination service and all controllers may go, and roles s
   await rig.untilServes()
   rig.startController('nn2')
   await rig.untilHeard('nn2', 'electionJoined', from.nn2)
-  // The lock of the killed controller goes with its session.
+  // The killed controller's lock disappears when its session expires.
   await until('nobody holds the lock', async () => (await rig.lock.read()) === undefined)
   rig.startController('nn1')
   await until(

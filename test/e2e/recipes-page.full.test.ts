@@ -1,4 +1,6 @@
-/** Every program on the page of the recipes does what the page says. */
+/**
+ * Runs every example program in the README of the recipes, and compares its output with the README.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -15,7 +17,7 @@ test("the page's programs print what it says", async () => {
   try {
     const runs = programs.map(async ([, program, text]) => {
       const source = program.replaceAll('127.0.0.1:2181', server.address)
-      // The package finds itself by its own name.
+      // Inside the repository, `baton-ha` resolves to the package itself.
       const command = [process.execPath, '--input-type=module', '-e', source]
       expect(await run(command, { cwd: ROOT })).toMatchObject({ exitCode: 0, text })
     })

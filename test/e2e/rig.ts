@@ -13,9 +13,9 @@ import { writeSite } from '../harness/site.ts'
 import { unitSetting } from '../harness/systemd-unit.ts'
 
 /*
- * The whole of Baton as real processes on loopback: a server, a JournalNode, two reference
- * NameNodes and two controllers, with the files and the command lines of deploy/. Only hosts,
- * ports, directories and time-outs are others. The fencing method really fences, and leaves a mark.
+ * Runs all of Baton as real processes on loopback: a server, a JournalNode, two reference NameNodes
+ * and two controllers. It uses the files and command lines of deploy/, with other hosts, ports,
+ * directories and timeouts. The fencing method really kills the NameNode, and records that it ran.
  */
 
 export type NameNodeId = 'nn1' | 'nn2'
@@ -26,7 +26,7 @@ export const otherThan = (id: NameNodeId): NameNodeId => (id === 'nn1' ? 'nn2' :
 
 type PortsOf = Readonly<Record<NameNodeId, { rpc: number; http: number; zkfc: number }>>
 
-/** What no bad input may change. */
+/** The state of the cluster that no invalid input may change. */
 export interface Snapshot {
   readonly states: readonly string[]
   readonly lock: LockState | undefined
@@ -75,7 +75,7 @@ export class Rig {
     this.#teardown.add(() => this.lock.close())
   }
 
-  /** Server and JournalNode run, election znode and journal are made; nothing else is started. */
+  /** Starts the server and the JournalNode, and formats the election znode and the journal. */
   static async create(name: string, options: RigOptions = {}): Promise<Rig> {
     const rig = new Rig(temporaryDirectory(name), await freePorts(9), options)
     rig.startServer()
@@ -88,7 +88,7 @@ export class Rig {
     return rig
   }
 
-  /** Everything runs, nn1 is active, nn2 standby. */
+  /** Starts all daemons, and waits until nn1 is active and nn2's controller watches the lock. */
   static async start(name: string, options: RigOptions = {}): Promise<Rig> {
     const rig = await Rig.create(name, options)
     for (const id of IDS) rig.startNameNode(id)
@@ -132,7 +132,7 @@ export class Rig {
     await until('the JournalNode listens', () => canConnect('127.0.0.1', rpc), { watch: [child] })
   }
 
-  /** `prefix`: a command that runs the NameNode, such as `setpriv …`. */
+  /** Starts a controller. `prefix` is a wrapper command, such as `env`. */
   startNameNode(id: NameNodeId, prefix: readonly string[] = []): Child {
     const args = ['--conf', this.conf, '--id', id]
     const child = this.#child(id, [...prefix, ...BATON, 'reference-namenode', ...args])
@@ -145,7 +145,10 @@ export class Rig {
     return join(this.directory, 'state', id)
   }
 
-  /** As the unit starts it; both stand on one host, so each is told which NameNode is its own. */
+  /**
+   * Returns the command of the systemd unit. Both controllers share one host, so each is given its
+   * NameNode's id.
+   */
   controllerCommand(id: NameNodeId, extra: readonly string[] = []): readonly string[] {
     const command = serviceCommand('baton-zkfc.service', { '%S': this.stateDirectory(id) })
     return [...command, '-D', `dfs.ha.namenode.id=${id}`, ...extra]
@@ -174,7 +177,10 @@ export class Rig {
     return child
   }
 
-  /** What the controllers beside `id` told so far, over all restarts, oldest first. */
+  /**
+   * Returns the events that the controller of `id` has logged across all its restarts, the oldest
+   * first.
+   */
   events(id: NameNodeId): readonly ControllerEvent[] {
     return eventsIn(readFileSync(this.#logFile(`zkfc-${id}`), 'utf8'))
   }
@@ -203,7 +209,10 @@ export class Rig {
     })
   }
 
-  /** One active, one standby, the lock with the active's controller, which is done with it. */
+  /**
+   * Waits until one NameNode is active and one is standby, and the active one's controller holds
+   * the lock and has finished the activation.
+   */
   async untilSettled(): Promise<NameNodeId> {
     return until('one active, one standby', () => this.#settled(), {
       watch: [...this.controllers.values()],
@@ -237,7 +246,7 @@ export class Rig {
     return { states, lock, breadcrumb, fenced: this.fenced }
   }
 
-  /** Runs one command to its end with the rig's configuration; `input` is typed. */
+  /** Runs a `baton` command with the rig's configuration. `input` is its standard input. */
   async baton(args: readonly string[], input = ''): Promise<Ended> {
     return run([...BATON, ...args], { env: { HADOOP_CONF_DIR: this.conf }, input })
   }
@@ -300,7 +309,7 @@ export class Rig {
   }
 }
 
-/** Kills the process whose number a file holds, waits until it is gone, and leaves a mark. */
+/** Records the call, kills the process whose id is in a file, and waits until it is gone. */
 const FENCE_SCRIPT = `#!/bin/sh
 echo "$2" >> "$1/fenced"
 pid=$(cat "$1/pids/$2") || exit 2
@@ -322,7 +331,7 @@ function serviceCommand(unit: string, places: Readonly<Record<string, string>>):
   return [...BATON, ...placed]
 }
 
-/** The shipped zoo.cfg with the given values in place of its own. */
+/** Returns the sample zoo.cfg with the given values replacing its own. */
 export function sampleZooCfg(values: Readonly<Record<string, string>>): string {
   const lines = readFileSync(join(ROOT, 'deploy/zoo.cfg'), 'utf8').split('\n')
   const replaced = lines.map(line => {

@@ -1,6 +1,7 @@
 /**
- * Real processes, secured by TLS and HTTPS, whose files hold secrets: none of them is told anywhere.
- * The same cluster shows `baton status`, `check` and `console` at work through TLS and HTTPS.
+ * Runs a real cluster with TLS and HTTPS whose files contain secrets, and checks that no output
+ * reveals one. The same cluster shows that `baton status`, `check` and `console` work over TLS and
+ * HTTPS.
  */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
@@ -34,7 +35,7 @@ let directory
 let ports
 let server
 let rig
-/** Everything that a program told, by where. */
+/** The output of every program and page, by its source. */
 const told = new Map()
 const at = name => join(directory, name)
 
@@ -120,7 +121,7 @@ function coreSite() {
     'ssl.server.keystore.password': SECRETS.keyStore,
     'ssl.client.truststore.location': at('authority.pem'),
     'ssl.client.truststore.password': SECRETS.trustStore,
-    // Nobody listens there, so that there is something to complain about.
+    // Nothing listens on this port, so the controller logs errors about the URL.
     'baton.events.redis.url': `redis://:${SECRETS.redis}@127.0.0.1:${ports.redis}`,
     'baton.log.level': 'debug',
     'baton.zkfc.fence-dead-process': 'true',
@@ -139,7 +140,7 @@ function hdfsSite() {
   }
 }
 
-/** In front of a stand-in NameNode, which has no HTTPS of its own. */
+/** Starts an HTTPS proxy for a reference NameNode, which has no HTTPS of its own. */
 async function serveByHttps(port, plainPort) {
   const { key, certificates: cert } = own
   const proxy = createServer({ key, cert }, (asked, answer) => {
@@ -160,7 +161,7 @@ async function serveByHttps(port, plainPort) {
 
 const BY_HTTPS = ['-D', 'dfs.http.policy=HTTPS_ONLY']
 
-/** Runs one command by TLS and HTTPS alone, and keeps what it says. */
+/** Runs a command with only TLS and HTTPS, and records its output. */
 async function ask(...args) {
   const ended = await rig.baton([...BY_HTTPS, ...args])
   told.set(args.join(' '), ended.text)
@@ -174,12 +175,12 @@ async function get(url) {
   return text
 }
 
-// On a busy machine one of all the answers may come too late.
+// The tests wait, because on a busy machine a single answer may come too late.
 test('status sees all of a cluster by TLS and HTTPS', async () => {
   await until('a failover would work', async () => {
     const { stdout } = await ask('status', '--json')
     const [{ verdict, nameNodes }] = JSON.parse(stdout).nameservices
-    // Their last txid comes from the web port.
+    // The NameNodes' last txid comes from their web ports.
     return verdict.outcome === 'ready' && nameNodes.every(({ lastTxid }) => lastTxid !== null)
   })
 })
@@ -205,7 +206,7 @@ test('the console does', async () => {
 })
 
 test('no secret is told: not in a log, an answer, or a complaint', async () => {
-  // A failover with fencing: the most that a controller has to say.
+  // A failover with fencing makes the controller log the most.
   const passwords = [sessionPasswordOf('nn1')]
   await rig.nameNode('nn1').kill()
   await rig.untilActive('nn2')
@@ -237,7 +238,10 @@ test('no secret is told: not in a log, an answer, or a complaint', async () => {
   expect(leaks).toEqual([])
 })
 
-/** Who has it can take over the session, and the lock with it. */
+/**
+ * Returns a controller's session password, with which anybody could take over the session and its
+ * lock.
+ */
 function sessionPasswordOf(id) {
   const directory = rig.stateDirectory(id)
   const names = readdirSync(directory, { recursive: true })
@@ -263,7 +267,10 @@ async function askController() {
   }
 }
 
-/** Each of these settings is wrong. What else a controller refuses has a quick test in `cli`. */
+/**
+ * Records the errors for wrong settings that contain secrets. `packages/cli` tests the other
+ * refusals.
+ */
 async function askWrongly() {
   const { digest, fencing, keyStore, redis, credentialStore } = SECRETS
   const methods = `dfs.ha.fencing.methods=shell(/bin/true --password=${fencing}`

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { IDS, Rig } from './rig.ts'
 
-/* `baton switchover` on real processes. Each test goes on where the last one ended. */
+/* Runs `baton switchover` on real processes. Each test continues where the previous one ended. */
 
 let rig: Rig
 beforeAll(async () => {

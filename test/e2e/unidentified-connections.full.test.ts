@@ -5,7 +5,7 @@ import type { Rig } from './rig.ts'
 
 const undisturbed = calmRig()
 
-/** What an unidentified connection may send, and whether the daemon has to end the link. */
+/** Invalid inputs. The daemon must close the connection after each of them. */
 const INPUTS: readonly (readonly [string, Buffer])[] = [
   ['an HTTP request', Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n')],
   ['a TLS hello', Buffer.from('16030100c8010000c40303deadbeefdeadbeef', 'hex')],
@@ -17,7 +17,7 @@ const INPUTS: readonly (readonly [string, Buffer])[] = [
   ['half a frame of Hadoop RPC', Buffer.from('6872706309000000001000', 'hex')],
 ]
 
-/** Sends, says that nothing more comes, and waits until the daemon has ended the link, too. */
+/** Sends the bytes, ends the output, and waits until the daemon has closed the connection too. */
 function send(port: number, bytes: Buffer): Promise<void> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: '127.0.0.1', port }, () => socket.end(bytes))
@@ -26,7 +26,7 @@ function send(port: number, bytes: Buffer): Promise<void> {
       socket.destroy()
     })
     socket.resume()
-    // A reset is an end as well; `close` follows it.
+    // A reset also ends the connection, and `close` follows it.
     socket.on('error', () => {})
     socket.on('close', () => resolve())
   })

@@ -12,13 +12,13 @@ import {
 export const PASSWORD = 'storepass'
 const OWNERS = { own, other, expired, foreign }
 
-/** PEM, which a key store's file may be as well. */
+/** Returns the owner's key and certificate chain as PEM, which also works as a key store file. */
 export function pemOf(owner: keyof typeof OWNERS): string {
   const { key, certificates: chain } = OWNERS[owner]
   return `${key}\n${chain}\n`
 }
 
-/** How a client of whoever has these stores connects, in the words of `node:tls`. */
+/** The `node:tls` options for a client of a server that uses the stores of `writeStores`. */
 export const CLIENT_TLS = {
   ca: authority,
   key: own.key,
@@ -27,12 +27,12 @@ export const CLIENT_TLS = {
 }
 
 export interface StoreFiles {
-  /** The key of who answers for localhost, as `keytool` has it. */
+  /** A JKS file with the server's key for `localhost`. */
   readonly keyStore: string
   readonly trustStore: string
 }
 
-/** Written by the tools of Java and OpenSSL. */
+/** Writes a key store and a trust store with OpenSSL and Java's `keytool`. */
 export function writeStores(directory: string): StoreFiles {
   const at = (name: string): string => join(directory, name)
   writeFileSync(at('own.pem'), pemOf('own'))
@@ -50,7 +50,10 @@ export function writeStores(directory: string): StoreFiles {
   return { keyStore, trustStore }
 }
 
-/** The text of ssl-server.xml or ssl-client.xml. `changed`: others, or undefined for none. */
+/**
+ * Returns the text of ssl-server.xml or ssl-client.xml. `changed` overrides properties; undefined
+ * removes one.
+ */
 export function sslSite(
   side: 'server' | 'client',
   { keyStore, trustStore }: StoreFiles,
@@ -70,7 +73,10 @@ export function sslSite(
   return `<configuration>${properties.join('')}</configuration>`
 }
 
-/** Lines of zoo.cfg, or properties of ZooKeeper's JVM. `prefix`: `ssl` or `ssl.quorum`. */
+/**
+ * Returns the lines for zoo.cfg, or system properties, that name the stores. `prefix` is `ssl` or
+ * `ssl.quorum`.
+ */
 export function storeLines(prefix: string, { keyStore, trustStore }: StoreFiles): string[] {
   return [
     `${prefix}.keyStore.location=${keyStore}`,

@@ -7,27 +7,27 @@ import { freePorts } from '../../packages/cli/src/demo/free-ports.ts'
 
 export { freePorts }
 
-/** What `Child` and `run` say of a process that a signal ended. */
+/** The exit code that `Child` and `run` report for a process that was killed by a signal. */
 export const BY_SIGNAL = 128
 
-/** How a command ended. */
+/** The exit code and output of a command. */
 export interface Ended {
   readonly exitCode: number
   readonly stdout: string
   readonly stderr: string
-  /** Both as they came, for messages. */
+  /** Standard output and standard error interleaved, for failure messages. */
   readonly text: string
 }
 
-/** Runs a command to its end. Rejects where there is no such program. */
+/** Runs a command until it exits. Rejects if the program does not exist. */
 export async function run(
   command: readonly string[],
   options: {
     readonly env?: Readonly<Record<string, string>>
     readonly cwd?: string
-    /** What it reads; absent: its standard input is at its end from the start. */
+    /** The command's standard input. The default is empty input. */
     readonly input?: string
-    /** Killed, and so ended by a signal, where it takes longer. Default two minutes. */
+    /** The command is killed after this time. The default is two minutes. */
     readonly limitMs?: number
   } = {},
 ): Promise<Ended> {
@@ -53,13 +53,13 @@ export interface ChildOptions {
   readonly logFile: string
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
-  /** For what `type` says; absent: it has nothing to read. */
+  /** Set this to use `Child.type`. By default the process has no standard input. */
   readonly stdin?: 'pipe'
 }
 
 /**
- * A real process under test, its output in a file. What it may leave is removed where the tests are
- * ended in the middle, too: see `clean-up.ts`.
+ * A real process under test, whose output goes to a log file. If the tests are interrupted,
+ * `clean-up.ts` kills the process.
  */
 export class Child {
   readonly name: string
@@ -79,7 +79,7 @@ export class Child {
       stdio: [stdin, log, log],
       buffer: false,
       reject: false,
-      // Ctrl-C is for the tests alone, and only they say how it ends.
+      // Ctrl-C must reach only the test runner, so that the tests decide how the process exits.
       detached: true,
       cleanup: false,
       forceKillAfterDelay: false,
@@ -103,7 +103,7 @@ export class Child {
     return readFileSync(this.logFile, 'utf8')
   }
 
-  /** A line for its standard input. */
+  /** Writes a line to the process's standard input. */
   type(line: string): void {
     this.#process.stdin?.write(`${line}\n`)
   }
@@ -117,7 +117,10 @@ export class Child {
     await this.exited
   }
 
-  /** TERM, then KILL where it does not end in time; its exit code tells which. */
+  /**
+   * Sends SIGTERM, and SIGKILL after `withinMs`. Returns the exit code, which shows which signal
+   * worked.
+   */
   async stop(withinMs = 60_000): Promise<number> {
     this.signal('SIGCONT')
     this.signal('SIGTERM')
@@ -126,25 +129,28 @@ export class Child {
     return this.exited
   }
 
-  /** Resident memory in bytes, from the kernel. */
+  /** Returns the resident memory in bytes, as the kernel reports it. */
   residentBytes(): number {
     const status = readFileSync(`/proc/${this.pid}/status`, 'utf8')
     return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024
   }
 }
 
-/** Longer than anything takes on a busy machine: it is only there to end what hangs. */
+/** The default time limit of `until`. Only a hang should reach it, even on a busy machine. */
 const PATIENCE_MS = 300_000
 
 export interface UntilOptions {
-  /** Only where the time itself was promised. */
+  /** Set this only if the time limit itself is what the test checks. */
   readonly withinMs?: number
   readonly everyMs?: number
-  /** None of these may end meanwhile; their logs are shown on failure. */
+  /** The wait fails if one of these processes exits. Every failure shows their logs. */
   readonly watch?: readonly Child[]
 }
 
-/** Waits until `check` gives something, or fails with `what` and the tails of the named logs. */
+/**
+ * Polls `check` until it returns a value other than undefined or false, and returns that value.
+ * `what` names the condition in the failure message.
+ */
 export async function until<T>(
   what: string,
   check: () => Promise<T | undefined | false> | T | undefined | false,
@@ -186,7 +192,7 @@ export async function freePort(): Promise<number> {
   return port
 }
 
-/** Undoes what a test started, last first, also when the test fails in the middle. */
+/** Runs a test's clean-up steps in reverse order, also if the test has failed. */
 export class Teardown {
   readonly #steps: (() => Promise<unknown> | unknown)[] = []
 
@@ -194,7 +200,7 @@ export class Teardown {
     this.#steps.push(step)
   }
 
-  /** Starts a process that ends with the test. */
+  /** Starts a process that is killed during the clean-up. */
   start(options: ChildOptions): Child {
     const child = new Child(options)
     this.add(async () => {
@@ -204,7 +210,7 @@ export class Teardown {
     return child
   }
 
-  /** All of it, also where a step fails. */
+  /** Runs all steps, even if one of them fails. */
   async run(): Promise<void> {
     const step = this.#steps.pop()
     if (step === undefined) return

@@ -6,7 +6,7 @@ const FLAGS = [
   ...['--disable-component-update', '--disable-sync'],
 ]
 
-/** The one that the system has. */
+/** Starts the Chromium that is installed on this system. */
 export async function startChromium(): Promise<Browser> {
   const { stdout } = await run(['sh', '-c', 'command -v chromium'])
   if (stdout === '') throw new Error('there is no chromium: apt-get install chromium')

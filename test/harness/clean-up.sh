@@ -1,6 +1,6 @@
-# clean-up.sh FOLDER...: once standard input ends, kills every process that has the first folder in
-# its environment or a file below it open, and removes the folders.
-# Mounts and network namespaces of the tests live only as long as a process in them.
+# clean-up.sh FOLDER...: waits for the end of standard input. Then it kills every process whose
+# TMPDIR is the first folder, or that has a file open below it, and removes all the folders. The
+# tests' mounts and network namespaces disappear with their last process.
 cat >/dev/null
 
 processes() {

@@ -6,15 +6,16 @@ import type { TestProject } from 'vitest/node'
 import { fetchPeers } from './java.ts'
 import { ROOT } from './paths.ts'
 
-/** Vitest's setup of a run; it keeps files of its own as well. */
+/** Vitest's global setup. Vitest's own temporary folder is removed at the end too. */
 export default function setup(project: TestProject): void {
   cleanUpAfterUs(project.tmpDir)
   if (project.vite.config.mode.startsWith('peers')) fetchPeers()
 }
 
 /**
- * From now on all temporary files are in one folder. A process beside this one waits for its end,
- * whatever it is, Ctrl-C and `kill -9` included, ends what was started, and removes the folder.
+ * Puts all later temporary files into one folder, and starts a watchdog process. When this process
+ * exits, even by Ctrl-C or `kill -9`, the watchdog kills what the tests started and removes the
+ * folder.
  */
 export function cleanUpAfterUs(...others: readonly string[]): void {
   const folder = mkdtempSync(join(tmpdir(), 'baton-test-'))

@@ -1,6 +1,6 @@
 import type { ControllerEvent } from '@baton/zkfc'
 
-/** What a Baton controller told so far, out of its log; oldest first. */
+/** Returns the events in the log of a Baton controller, the oldest first. */
 export function eventsIn(log: string): ControllerEvent[] {
   return log.split('\n').flatMap(line => {
     // The last line may be half written.

@@ -2,12 +2,14 @@ import type { Fabric } from './ensemble.ts'
 import { NamespaceFabric } from './namespace-fabric.ts'
 import { ProxyFabric } from './proxy-fabric.ts'
 
-/** A network between servers that can be hurt. Clients reach every server all the time. */
+/** A network between servers into which tests inject faults. Clients always reach every server. */
 export interface CuttableFabric extends Fabric {
   readonly name: 'namespaces' | 'proxy'
-  /** What `from` sends does not reach `to` any more; the other direction is as it was. */
+  /** Drops everything that `from` sends to `to`. The other direction is not affected. */
   cut(from: number, to: number): void
-  /** About this share (0 to 1) of what servers send each other is lost and has to be sent again. */
+  /**
+   * Loses about this share (0 to 1) of the packets between servers, so that TCP retransmits them.
+   */
   lose(share: number): void
   /** Ends all cuts, losses and delays. */
   heal(): void
@@ -15,8 +17,8 @@ export interface CuttableFabric extends Fabric {
 }
 
 /**
- * Network namespaces where the kernel gives them, else proxies that do the same to TCP connections.
- * BATON_PEERS_FABRIC=proxy asks for the latter.
+ * Uses network namespaces if the kernel allows them, and otherwise TCP proxies that imitate the
+ * same faults. BATON_PEERS_FABRIC=proxy forces the proxies.
  */
 export async function cuttableFabric(count: number): Promise<CuttableFabric> {
   const proxy = (): Promise<CuttableFabric> => ProxyFabric.create(count)

@@ -1,12 +1,12 @@
-/* Ops of an edit log, for tests that write one without a NameNode. */
+/* Builds edit log operations, for tests that write an edit log without a NameNode. */
 import { crc32 } from 'node:zlib'
 
 const OP_MKDIR = 3
 const OP_START_LOG_SEGMENT = 24
-/** Opcode, length, txid and checksum. */
+/** The size of an operation without its body: opcode, length, txid and checksum. */
 const FRAME_BYTES = 17
 
-/** Its body of no meaning to a NameNode. */
+/** Encodes one operation with a valid frame. A NameNode could not parse the default body. */
 export function editOp(
   txid: number,
   body: Uint8Array = new Uint8Array(3),
@@ -26,7 +26,7 @@ export function editOps(firstTxid: number, count: number): Uint8Array {
   return Buffer.concat(Array.from({ length: count }, (_, at) => editOp(firstTxid + at)))
 }
 
-/** What every segment begins with. */
+/** Encodes OP_START_LOG_SEGMENT, the first operation of every segment. */
 export function startOp(txid: number): Uint8Array {
   return editOp(txid, new Uint8Array(0), OP_START_LOG_SEGMENT)
 }

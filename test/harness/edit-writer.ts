@@ -2,22 +2,22 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from './child.ts'
 import type { NameNodeProbe } from './name-node-probe.ts'
 
-/** How many questions about paths are under way at once. */
+/** How many paths `missingOn` looks up concurrently. */
 const QUESTIONS = 32
 
 /** After this time without an answer, the writer tries the other NameNode. */
 const REQUEST_TIMEOUT_MS = 5_000
 
 export interface EditWriterOptions {
-  /** Threads that write side by side. Default 1. */
+  /** The number of concurrent writers. The default is 1. */
   readonly threads?: number
-  /** What each makes: a directory, or a file that is closed and then renamed. Default directory. */
+  /** The kind of edit: a new directory (the default), or a file that is closed and then renamed. */
   readonly edit?: 'makeDirectory' | 'createAndRename'
-  /** Of each thread after an acknowledged edit. Default 10. */
+  /** How long each writer pauses after an acknowledged edit. The default is 10 ms. */
   readonly pauseMs?: number
 }
 
-/** Writes edits without end to whichever NameNode takes them, and remembers each acknowledged. */
+/** Keeps writing edits to whichever NameNode accepts them, and records each acknowledged path. */
 export class EditWriter {
   readonly acknowledged: string[] = []
   readonly #probe: NameNodeProbe
@@ -33,7 +33,7 @@ export class EditWriter {
   #isReadOnly = false
   #pendingEdits = 0
 
-  /** Its paths are `/<prefix>-<thread>-<number>`. */
+  /** Starts writing paths of the form `/<prefix>-<thread>-<number>`. */
   constructor(
     probe: NameNodeProbe,
     ids: readonly string[],
@@ -59,7 +59,7 @@ export class EditWriter {
     return longest
   }
 
-  /** Edits so far that were refused, or not answered in time. */
+  /** The number of edits so far that were refused or timed out. */
   get refusedCount(): number {
     return this.#refusedCount
   }
@@ -113,7 +113,9 @@ export class EditWriter {
     await this.#done
   }
 
-  /** Of the paths acknowledged so far, but for the first `from`, those the NameNode lacks. */
+  /**
+   * Returns the acknowledged paths that the NameNode does not have. Skips the first `from` paths.
+   */
   async missingOn(id: string, from = 0): Promise<string[]> {
     const asked = this.acknowledged.slice(from)
     const missing: string[] = []

@@ -8,24 +8,24 @@ import { BATON } from './paths.ts'
 import { unitEnvironment } from './systemd-unit.ts'
 import type { CoordinationKind } from './zookeeper.ts'
 
-/** What `srvr` calls a server that serves. */
+/** The `Mode` that `srvr` shows for a server that is serving. */
 export type Mode = 'leader' | 'follower' | 'observer' | 'standalone' | 'read-only'
 
 export interface ServerPlace {
   readonly sid: number
   readonly directory: string
   readonly client: Address
-  /** zoo.cfg without dataDir and client port. */
+  /** The lines of zoo.cfg, except for `dataDir` and the client address. */
   readonly lines: readonly string[]
-  /** For servers in a network namespace. */
+  /** Wraps the server's command, for example to run it in a network namespace. */
   readonly command?: (command: readonly string[]) => readonly string[]
 }
 
 export interface JavaOptions {
-  /** Which release; default the newest. */
+  /** The release of ZooKeeper. The default is the newest. */
   readonly jars?: JavaPeer
   readonly flags?: readonly string[]
-  /** Written to the server's log file; off where speed is measured. */
+  /** Whether ZooKeeper writes a log. The benchmarks turn it off. */
   readonly logged?: boolean
 }
 
@@ -35,7 +35,9 @@ log4j.appender.c.layout=org.apache.log4j.PatternLayout
 log4j.appender.c.layout.ConversionPattern=%d{ISO8601} %p %c{1} %m%n
 `
 
-/** One position of an ensemble: its files stay while its process, and its kind, come and go. */
+/**
+ * One member of an ensemble. Its files stay when it is restarted, also as the other kind of server.
+ */
 export class EnsembleServer {
   readonly sid: number
   readonly client: Address
@@ -76,7 +78,7 @@ export class EnsembleServer {
     return `${this.client.host}:${this.client.port}`
   }
 
-  /** The running process, or the last one. */
+  /** The running process, or the one that ran last. */
   get child(): Child {
     if (this.#child === undefined) throw new Error(`server ${this.sid} was never started`)
     return this.#child
@@ -86,7 +88,7 @@ export class EnsembleServer {
     return this.#child !== undefined && this.#child.exitCode === undefined
   }
 
-  /** Writes zoo.cfg for what starts next; a later line of the same key wins. */
+  /** Writes zoo.cfg for the next start. If a key occurs twice, the later line wins. */
   configure(extra: readonly string[]): void {
     const lines = [
       `dataDir=${this.dataDirectory}`,
@@ -99,7 +101,7 @@ export class EnsembleServer {
     writeFileSync(this.configurationFile, `${[...keys.values()].join('\n')}\n`)
   }
 
-  /** Its list of servers for what starts next: these ids alone. */
+  /** Writes zoo.cfg for the next start, with `server.N` lines only for these ids. */
   configureList(sids: readonly number[]): void {
     this.configure([])
     const isLeftOut = (line: string): boolean =>
@@ -124,7 +126,7 @@ export class EnsembleServer {
     return this.#child
   }
 
-  /** SIGTERM, and SIGKILL where that takes too long. */
+  /** Sends SIGTERM, and SIGKILL if the server takes too long to exit. */
   async stop(): Promise<void> {
     await this.child.stop()
   }
@@ -137,14 +139,14 @@ export class EnsembleServer {
     this.child.signal(signal)
   }
 
-  /** As after the loss of a disk: nothing is left but the server's number. */
+  /** Imitates a lost disk: deletes all data except `myid`. */
   wipe(): void {
     if (this.isRunning) throw new Error(`server ${this.sid} runs: its disk cannot be wiped`)
     const versioned = join(this.dataDirectory, 'version-2')
     if (existsSync(versioned)) rmSync(versioned, { recursive: true })
   }
 
-  /** undefined while it does not serve. */
+  /** Returns the server's mode, or undefined while it is not serving. */
   async mode(): Promise<Mode | undefined> {
     const answer = await this.word('srvr')
     return /^Mode: (.+)$/m.exec(answer)?.[1] as Mode | undefined

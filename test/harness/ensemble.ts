@@ -13,7 +13,10 @@ export interface ServerSpec {
   readonly observer?: boolean
 }
 
-/** `bjj`: ours, Java, Java; a capital is an observer. */
+/**
+ * Parses a word with one letter for each server: `b` is Baton and `j` is Apache ZooKeeper. A
+ * capital letter is an observer.
+ */
 export function serversOf(word: string, ours: CoordinationKind = 'baton'): readonly ServerSpec[] {
   return [...word].map(letter => ({
     kind: letter.toLowerCase() === 'b' ? ours : 'apache',
@@ -21,19 +24,19 @@ export function serversOf(word: string, ours: CoordinationKind = 'baton'): reado
   }))
 }
 
-/** Where one server listens, as another one (or itself) is told. */
+/** The peer address of a server, as it appears in a zoo.cfg. */
 export interface PeerAddress {
   readonly host: string
   readonly quorumPort: number
   readonly electionPort: number
 }
 
-/** Where servers live and how they reach each other. Server ids count from 1. */
+/** Describes the network of the servers. Server ids start at 1. */
 export interface Fabric {
   clientAddress(sid: number): Address
-  /** What `viewer` has in its zoo.cfg for `sid`. */
+  /** Returns the address that server `viewer` has in its zoo.cfg for server `sid`. */
   peerAddress(viewer: number, sid: number): PeerAddress
-  /** How a command is run where `sid` lives. */
+  /** Wraps a command so that it runs on the host of server `sid`. */
   command(sid: number, command: readonly string[]): readonly string[]
 }
 
@@ -41,14 +44,14 @@ export interface EnsembleOptions {
   readonly directory: string
   readonly servers: readonly ServerSpec[]
   readonly teardown: Teardown
-  /** Absent: all on 127.0.0.1. */
+  /** By default all servers run on 127.0.0.1. */
   readonly fabric?: Fabric
   readonly java?: JavaOptions
-  /** Lines of every zoo.cfg; they win over those of the harness. */
+  /** Additional lines for every zoo.cfg. They override the lines of the harness. */
   readonly extra?: readonly string[]
 }
 
-/** 1 to 7 servers, each Apache ZooKeeper or ours; nothing runs before `start`. */
+/** An ensemble of 1 to 10 servers, each of which is Apache ZooKeeper or Baton. */
 export class Ensemble {
   readonly servers: readonly EnsembleServer[]
   readonly #specs: readonly ServerSpec[]
@@ -81,7 +84,7 @@ export class Ensemble {
     return new Ensemble(options, options.fabric ?? (await loopbackFabric(length)))
   }
 
-  /** Created, started and serving. */
+  /** Creates an ensemble, starts it, and waits until all servers serve. */
   static async start(options: EnsembleOptions): Promise<Ensemble> {
     const ensemble = await Ensemble.create(options)
     for (const server of ensemble.servers) server.start()
@@ -111,7 +114,7 @@ export class Ensemble {
     return this.servers.filter(server => server.sid !== sid)
   }
 
-  /** Waits until each of these servers says in `srvr` that it serves, and gives their modes. */
+  /** Waits until `srvr` shows that each of these servers is serving, and returns their modes. */
   async serving(servers: readonly EnsembleServer[] = this.servers): Promise<readonly Mode[]> {
     const modes: Mode[] = []
     for (const server of servers) {
@@ -123,7 +126,7 @@ export class Ensemble {
     return modes
   }
 
-  /** The one that leads at present, as soon as there is one. */
+  /** Waits until a running server is the leader, and returns that server. */
   async leader(): Promise<EnsembleServer> {
     return until(
       'a leader',
@@ -139,7 +142,7 @@ export class Ensemble {
     )
   }
 
-  /** In its place and on its data, a server of the other kind; returns once it serves. */
+  /** Restarts a server as `kind` on the same data directory, and waits until it serves. */
   async replace(sid: number, kind: CoordinationKind): Promise<Mode> {
     const server = this.server(sid)
     if (server.isRunning) await server.stop()
@@ -173,7 +176,7 @@ function serverLine(fabric: Fabric, viewer: number, sid: number, spec: ServerSpe
   return `server.${sid}=${host}:${quorumPort}:${electionPort}:${role}`
 }
 
-/** All servers in one network, each with three ports of its own. */
+/** Puts all servers on 127.0.0.1, each with three free ports. */
 export async function loopbackFabric(count: number): Promise<Fabric> {
   const ports = await freePorts(3 * count)
   const port = (sid: number, which: number): number => ports[3 * (sid - 1) + which] ?? 0

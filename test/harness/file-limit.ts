@@ -1,8 +1,8 @@
 import { run } from './child.ts'
 
 /**
- * A process that can make no file longer than so: what a full disk is where nothing can be mounted.
- * It sees a failed write (EFBIG), as Node and Java ignore the signal of this limit. Needs no right.
+ * Limits the size of a process's files, which imitates a full disk without the right to mount one.
+ * Writes fail with EFBIG, because Node and Java ignore the signal SIGXFSZ.
  */
 export class FileLimit {
   readonly #pid: () => number

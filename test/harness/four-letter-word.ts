@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
 import type { Address } from '@baton/runtime'
 
-/** What a server answers to `srvr`, `ruok` and the like; '' where it does not answer in time. */
+/** Sends a four-letter word such as `srvr`. Returns the answer, or '' if none arrives in time. */
 export function fourLetterWord(
   { host, port }: Address,
   word: string,

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { run } from './child.ts'
 
 /**
- * A disk of its own in a file, mounted for all to see, that can be made to finish nothing: whoever
- * writes to it waits in the kernel, where no signal reaches.
+ * A file system on a loop device that a test can freeze. While it is frozen, every writer blocks in
+ * the kernel, where no signal interrupts it.
  */
 export class FrozenDisk {
   readonly path: string
@@ -14,7 +14,7 @@ export class FrozenDisk {
     this.path = path
   }
 
-  /** Undefined where nothing may be mounted: that takes root. */
+  /** Returns undefined if mounting is not allowed, because it needs root. */
   static async create(directory: string): Promise<FrozenDisk | undefined> {
     const [image, path] = [join(directory, 'disk.img'), join(directory, 'disk')]
     mkdirSync(path)

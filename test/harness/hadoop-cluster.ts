@@ -27,10 +27,13 @@ const MAIN = {
   dfsadmin: 'org.apache.hadoop.hdfs.tools.DFSAdmin',
   oev: 'org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer',
 } as const
-/** They take no generic options of a NameNode's process. */
+/** These tools do not get the heap limit and the NameNode id that the daemons get. */
 const TOOLS: ReadonlySet<keyof typeof MAIN> = new Set(['haadmin', 'dfsadmin', 'oev'])
 
-/** To a JournalNode alone: with a blank disk it comes back once no writer can wait any more. */
+/**
+ * Short write timeouts, only for the JournalNodes. A JournalNode with an empty disk waits for the
+ * longest of them before it rejoins.
+ */
 const BACK_SOON = Object.fromEntries(
   [
     'start-segment',
@@ -48,21 +51,23 @@ const NAMESERVICE = 'mycluster'
 
 export interface ClusterOptions {
   readonly teardown: Teardown
-  /** Of Hadoop; absent: the one that `test/peers/maven` names. */
+  /** The release of Hadoop. The default is the one in `test/peers/maven`. */
   readonly release?: string | undefined
-  /** ha.zookeeper.quorum; absent: a server of its own, of kind `coordination`. */
+  /**
+   * The value of `ha.zookeeper.quorum`. By default the cluster starts its own coordination server.
+   */
   readonly connectString?: string
-  /** Default ours. */
+  /** The kind of that coordination server. The default is Baton. */
   readonly coordination?: CoordinationKind
   readonly core?: Readonly<Record<string, string | undefined>>
   readonly hdfs?: Readonly<Record<string, string | undefined>>
-  /** More files beside the two of the NameNodes, by name. */
+  /** Additional files for the configuration directory, by file name. */
   readonly files?: Readonly<Record<string, string>>
-  /** Flags of NameNodes and controllers; empty to measure them as they ship. */
+  /** JVM flags for NameNodes and controllers. Benchmarks pass none, to measure Java's defaults. */
   readonly javaFlags?: readonly string[]
   /**
-   * Hosts of their own: nn1 with its controller and a JournalNode on the first, nn2 on the second, a
-   * JournalNode alone on the third. Absent: all on loopback.
+   * Runs the cluster on three hosts, each with a JournalNode. nn1 and its controller run on the
+   * first host, and nn2 and its controller on the second. By default everything runs on loopback.
    */
   readonly fabric?: Fabric
   /** Other hosts for the three JournalNodes than those of `fabric`. */
@@ -75,7 +80,10 @@ export interface ClusterOptions {
   readonly classPath?: readonly string[]
   /** A Java class or source file whose `main` runs a NameNode; absent: Hadoop's own. */
   readonly nameNodeProgram?: string
-  /** One for each of the three; absent: Java's; empty: none, `hdfs` names a folder of edits. */
+  /**
+   * The kinds of the three JournalNodes; the default is Java. An empty list starts none, and `hdfs`
+   * must then name a shared edits directory.
+   */
   readonly journalNodes?: readonly JournalNodeKind[]
 }
 
@@ -89,10 +97,10 @@ interface NodePorts {
 const IDS: readonly NameNodeId[] = ['nn1', 'nn2']
 export const otherThan = (id: NameNodeId): NameNodeId => (id === 'nn1' ? 'nn2' : 'nn1')
 
-/** What the controller beside a standby says once it watches the lock. */
+/** Matches the log line of a standby's controller once it watches the lock. */
 const WATCHES = /should become standby|lockHeldByOther/
 
-/** How a NameNode logs in, as this configuration has it; undefined without Kerberos. */
+/** Returns the NameNode's Kerberos login for this configuration, or undefined without Kerberos. */
 export async function nameNodeLogIn({
   core,
   hdfs,
@@ -104,7 +112,7 @@ export async function nameNodeLogIn({
   return openKerberosLogIn({ conf, runtime: createNodeRuntime(), credential })
 }
 
-/** Two real NameNodes on three JournalNodes, all on loopback, no DataNode. */
+/** Two real NameNodes and three JournalNodes, without DataNodes. */
 export class HadoopCluster {
   readonly directory: string
   readonly connectString: string
@@ -113,7 +121,7 @@ export class HadoopCluster {
   readonly #options: ClusterOptions
   readonly nameNodes = new Map<NameNodeId, Child>()
   readonly controllers = new Map<NameNodeId, Child>()
-  /** By index, 0 to 2. */
+  /** The JournalNodes by their index, from 0 to 2. */
   readonly journalNodes = new Map<number, JournalNodeProcess>()
   #starts = 0
 
@@ -135,7 +143,9 @@ export class HadoopCluster {
     options.teardown.add(() => this.probe.close())
   }
 
-  /** JournalNodes running, namespace formatted, both NameNodes up; no controller yet. */
+  /**
+   * Starts the JournalNodes, formats the namespace and starts both NameNodes, but no controller.
+   */
   static async start(options: ClusterOptions): Promise<HadoopCluster> {
     const cluster = await HadoopCluster.#create(options)
     if (options.template !== undefined) {
@@ -146,7 +156,7 @@ export class HadoopCluster {
     }
     await cluster.#format()
     await cluster.startNameNode('nn1')
-    // It listens before it answers.
+    // A NameNode opens its port before it can answer.
     await cluster.untilStandby('nn1')
     await cluster.java('nn', 'nn2', ['-bootstrapStandby', '-nonInteractive'])
     await cluster.startNameNode('nn2')
@@ -212,7 +222,10 @@ export class HadoopCluster {
     }
   }
 
-  /** Both controllers on a new election znode: nn1 is active, and that of nn2 watches the lock. */
+  /**
+   * Formats the election znode and starts both controllers. Waits until nn1 is active and nn2's
+   * controller watches the lock.
+   */
   async startControllers(kinds: Readonly<Record<NameNodeId, ControllerKind>>): Promise<void> {
     await this.formatZooKeeper(kinds.nn1)
     this.startController(kinds.nn1, 'nn1')
@@ -221,7 +234,7 @@ export class HadoopCluster {
     await this.untilWatches('nn2')
   }
 
-  /** The one that is active, as soon as there is one; two at a time are never right. */
+  /** Waits until a NameNode is active, and returns it. Fails if both are active. */
   async active(): Promise<NameNodeId> {
     return until('one NameNode is active', () => this.#activeNow(), { watch: this.#running })
   }
@@ -236,7 +249,7 @@ export class HadoopCluster {
     await until(`${id} is standby`, isStandby, { watch: this.#running })
   }
 
-  /** The controller of `id`, which is standby, has read who holds the lock. */
+  /** Waits until the controller of the standby `id` has seen that the other one holds the lock. */
   async untilWatches(id: NameNodeId): Promise<void> {
     const controller = this.controllers.get(id)
     if (controller === undefined) throw new Error(`no controller beside ${id}`)
@@ -244,7 +257,10 @@ export class HadoopCluster {
     await until(`the controller of ${id} watches the lock`, hasRead, { watch: [controller] })
   }
 
-  /** By haadmin, again until the controller of `to` is back in the election and takes it. */
+  /**
+   * Runs `haadmin -failover`. Repeats it until the controller of `to` has rejoined the election and
+   * accepts.
+   */
   async failOver(tool: ControllerKind, to: NameNodeId): Promise<Ended> {
     const ended = await until(
       `${tool} haadmin -failover to ${to}`,
@@ -268,7 +284,7 @@ export class HadoopCluster {
     return [...this.controllers.values()].filter(child => child.exitCode === undefined)
   }
 
-  /** From 1 on. */
+  /** Returns the address of a host. Host numbers start at 1. */
   #host(number: number): string {
     return this.#options.fabric?.clientAddress(number).host ?? '127.0.0.1'
   }
@@ -290,7 +306,9 @@ export class HadoopCluster {
     return { 'dfs.namenode.shared.edits.dir': `qjournal://${nodes.join(';')}/${NAMESERVICE}` }
   }
 
-  /** Writes the configuration files; changed properties hold for what starts afterwards. */
+  /**
+   * Writes the configuration files. Changed properties apply to processes that start afterwards.
+   */
   configure(
     changed: {
       readonly core?: Readonly<Record<string, string | undefined>>
@@ -325,7 +343,7 @@ export class HadoopCluster {
     }
   }
 
-  /** `args`: `-upgrade`, say. */
+  /** Starts a NameNode and waits until it listens. `args` are options such as `-upgrade`. */
   async startNameNode(id: NameNodeId, args: readonly string[] = []): Promise<Child> {
     const child = this.#spawn(`${id}`, id, this.#javaCommand('nn', id, args))
     this.nameNodes.set(id, child)
@@ -345,7 +363,10 @@ export class HadoopCluster {
     return child
   }
 
-  /** The controller's memory of its session; what starts next starts as new. */
+  /**
+   * Deletes a controller's state directory, so that its next start does not reattach to its
+   * session.
+   */
   clearControllerState(id: NameNodeId): void {
     rmSync(join(this.directory, 'state', id), { recursive: true, force: true })
   }
@@ -357,7 +378,7 @@ export class HadoopCluster {
     if (result.exitCode !== 0) throw new Error(`formatZK: ${result.stderr}${result.stdout}`)
   }
 
-  /** A Java tool in the foreground; throws with its output where it fails and `check` is on. */
+  /** Runs one of Hadoop's tools. If `check` is true and the tool fails, throws with its output. */
   async java(
     kind: keyof typeof MAIN,
     id: NameNodeId,
@@ -409,12 +430,12 @@ export class HadoopCluster {
     return [...command, ...(isTool ? [] : ['-D', `dfs.ha.namenode.id=${id}`]), ...args]
   }
 
-  /** Of the three, by index. */
+  /** Starts the JournalNode with this index, from 0 to 2. */
   async startJournalNode(
     index: number,
     kind: JournalNodeKind = this.#options.journalNodes?.[index] ?? 'java',
   ): Promise<Child> {
-    // They are told no address for HTTPS.
+    // The JournalNodes have no HTTPS address in this harness.
     const plain = { 'dfs.http.policy': undefined }
     const hdfs = { ...BACK_SOON, ...this.#options.hdfs, ...plain, ...this.#sharedEdits }
     return this.#journalNode(index).start({ kind, hdfs, core: this.#options.core ?? {} })
@@ -424,7 +445,7 @@ export class HadoopCluster {
     return this.#journalNode(index).http.port
   }
 
-  /** Of all journals of one JournalNode. */
+  /** Returns the edits directory of a JournalNode, which contains all of its journals. */
   journalDirectory(index: number): string {
     return this.#journalNode(index).edits
   }

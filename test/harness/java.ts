@@ -13,7 +13,10 @@ import { join } from 'node:path'
 import { execaSync } from 'execa'
 import { ROOT } from './paths.ts'
 
-/** A file of `test/peers/maven`, which says what to fetch; of some also another release. */
+/**
+ * The name of a POM in `test/peers/maven`, which lists the jars to fetch. `@` selects another
+ * release.
+ */
 export type JavaPeer =
   | 'curator'
   | 'hadoop'
@@ -26,30 +29,32 @@ export type JavaPeer =
   | 'zookeeper-admin'
   | 'zookeeper-releases'
 
-/** For daemons whose speed is not what a test is about: less compiling, fewer threads. */
+/** JVM flags that make a start cheaper, for daemons whose speed the test does not measure. */
 export const QUICK_JAVA: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
 export interface JavaOptions {
-  /** Of the virtual machine. Default `QUICK_JAVA`. */
+  /** JVM flags. The default is `QUICK_JAVA`. */
   readonly flags?: readonly string[]
-  /** Folders and jars in front of the peers' own. */
+  /** Folders and jars that come before the peer's jars on the class path. */
   readonly classPath?: readonly string[]
 }
 
-/** What runs a Java program; its own arguments go behind it. */
+/** Returns the command that runs a Java program. The caller appends the program's arguments. */
 export function javaCommand(
   peers: JavaPeer | readonly JavaPeer[],
   main: string,
   { flags = QUICK_JAVA, classPath = [] }: JavaOptions = {},
 ): string[] {
   const jars = [peers].flat().map(peer => `${jarsOf(peer)}/*`)
-  // It asks no TMPDIR, and would leave a file of counters in /tmp.
+  // The JVM ignores TMPDIR, and would leave its performance counters in /tmp.
   const places = ['-XX:-UsePerfData', `-Djava.io.tmpdir=${tmpdir()}`]
   const network = '-Djava.net.preferIPv4Stack=true'
   return ['java', ...flags, ...places, network, '-cp', [...classPath, ...jars].join(':'), main]
 }
 
-/** The folder of a peer's jars: fetched from Maven once, then kept in the user's cache. */
+/**
+ * Returns the folder with a peer's jars. They are fetched from Maven once, into the user's cache.
+ */
 export function jarsOf(peer: JavaPeer): string {
   const [file = '', release] = peer.split('@')
   const pom = join(ROOT, 'test/peers/maven', `${file}.xml`)
@@ -72,12 +77,12 @@ export function jarsOf(peer: JavaPeer): string {
   return folder
 }
 
-/** Where what is fetched for comparison stays. */
+/** Returns the cache folder for the third-party programs that the tests compare Baton with. */
 export function peersCache(): string {
   return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'baton-peers')
 }
 
-/** What the tests need, before them all: none should wait for a download. */
+/** Fetches the jars before any test starts, so that no test waits for a download. */
 export function fetchPeers(): void {
   const files = readdirSync(join(ROOT, 'test/peers/maven')).map(file => file.replace('.xml', ''))
   for (const peer of files) if (peer !== 'hadoop-benchmark') jarsOf(peer as JavaPeer)

@@ -28,23 +28,23 @@ export const NAMESPACE = {
 export type JournalNodeKind = 'baton' | 'java'
 
 export interface JournalNodeProcessOptions {
-  /** What `start` starts. Default ours. */
+  /** The kind of JournalNode that `start` starts. The default is Baton. */
   readonly kind?: JournalNodeKind
-  /** Of Java's; absent: as in `test/peers/maven`. */
+  /** The release of Hadoop for a Java JournalNode. The default is the one in `test/peers/maven`. */
   readonly release?: string
-  /** For logs and configuration; the edits too, where `edits` is absent. */
+  /** The directory for logs and configuration, and for the edits unless `edits` is given. */
   readonly directory: string
   readonly edits?: string
   readonly core?: Readonly<Record<string, string | undefined>>
   readonly hdfs?: Readonly<Record<string, string | undefined>>
-  /** Default loopback. */
+  /** The default is 127.0.0.1. */
   readonly host?: string
-  /** Runs the command, as `SmallDisk.command` does. */
+  /** Wraps the JournalNode's command, for example with `SmallDisk.command`. */
   readonly wrap?: (command: readonly string[]) => readonly string[]
   readonly teardown: Teardown
 }
 
-/** One JournalNode as a real process that can be ended and started again. */
+/** A JournalNode as a real process that a test can stop and restart. */
 export class JournalNodeProcess {
   readonly rpc: Address
   readonly http: Address
@@ -62,7 +62,7 @@ export class JournalNodeProcess {
     this.#options = options
   }
 
-  /** Not started yet. */
+  /** Chooses the ports, but does not start the process. */
   static async create(options: JournalNodeProcessOptions): Promise<JournalNodeProcess> {
     return new JournalNodeProcess(options, await freePorts(2))
   }
@@ -72,7 +72,9 @@ export class JournalNodeProcess {
     return this.#child
   }
 
-  /** Returns when it listens; where it writes and listens does not depend on its kind. */
+  /**
+   * Starts the JournalNode and waits until it listens. Both kinds use the same directory and ports.
+   */
   async start(
     changed: Pick<JournalNodeProcessOptions, 'kind' | 'core' | 'hdfs'> = {},
   ): Promise<Child> {
@@ -122,7 +124,7 @@ export class JournalNodeProcess {
     return join(this.edits, journalId)
   }
 
-  /** Every file of a journal but its lock and what is being written; see `contentOf`. */
+  /** Returns a fingerprint of each file of a journal, except for the lock and temporary files. */
   files(journalId: string): ReadonlyMap<string, string> {
     const found = [...filesUnder(this.directoryOf(journalId))]
     return new Map(found.filter(([name]) => name !== 'in_use.lock'))
@@ -143,15 +145,15 @@ function filesUnder(root: string): ReadonlyMap<string, string> {
   return new Map([...found].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-/** In hexadecimal where that is short, else what stands for it. */
+/** Returns short contents in hexadecimal, and long contents as their length and hash. */
 function contentOf(bytes: Buffer): string {
   if (bytes.length <= 64) return bytes.toString('hex')
   return `${bytes.length} bytes ${createHash('sha256').update(bytes).digest('hex')}`
 }
 
 /**
- * What any two have finalized under one name is the same, up to the padding: where the next writer
- * finalizes what its own did not, the padding stays, as with Java's.
+ * Checks that finalized segments with the same name have the same bytes on all JournalNodes.
+ * Padding is ignored: as in Hadoop, it stays in a segment that was finalized by recovery.
  */
 export function expectFinalizedAlike(
   nodes: readonly JournalNodeProcess[],
@@ -178,7 +180,7 @@ function withoutPadding(bytes: Buffer): Buffer {
   return bytes.subarray(0, end)
 }
 
-/** A writer of its own connections. The caller closes it. */
+/** Creates a quorum writer with its own connections. The caller must close it. */
 export function journalWriter(
   journalNodes: readonly Address[],
   journalId: string,
@@ -196,7 +198,7 @@ export function journalWriter(
   })
 }
 
-/** A segment from its first op to the last of `count`, left open. */
+/** Starts a segment, writes `count` operations to it, and leaves it in progress. */
 export async function writeSegment(
   writer: QuorumJournal,
   firstTxid: number,
@@ -207,7 +209,7 @@ export async function writeSegment(
   if (count > 1) await writer.journal(firstTxid + 1, count - 1, editOps(firstTxid + 1, count - 1))
 }
 
-/** The text of what `work` was refused with. */
+/** Returns the message of the `QuorumError` with which `work` fails. Throws if `work` succeeds. */
 export async function refusal(work: Promise<unknown>): Promise<string> {
   try {
     await work

@@ -6,10 +6,10 @@ import type { Child, Teardown } from './child.ts'
 
 export const REALM = 'EXAMPLE.TEST'
 
-/** Where Debian has the daemon and the administrator's tool, which need not be on the PATH. */
+/** Debian installs the KDC and `kadmin.local` here, which may not be on the PATH. */
 const SBIN = '/usr/sbin'
 
-/** False, with a word, where a test of Kerberos has to be left out. */
+/** Returns whether a KDC is installed. If not, it prints why the Kerberos tests are skipped. */
 export function hasKdc(): boolean {
   const found = existsSync(join(SBIN, 'krb5kdc'))
   if (!found)
@@ -18,8 +18,8 @@ export function hasKdc(): boolean {
 }
 
 /**
- * A real KDC of MIT on loopback. From its start on this process and all that it starts know no other
- * realm than its own, and have a ticket cache of their own.
+ * A real MIT KDC on loopback. Once it has started, this process and its children use only its
+ * realm, and a private ticket cache.
  */
 export class Kdc {
   readonly configuration: string
@@ -43,14 +43,14 @@ export class Kdc {
     process.env['KRB5_CONFIG'] = kdc.configuration
     process.env['KRB5_KDC_PROFILE'] = join(directory, 'kdc.conf')
     process.env['KRB5CCNAME'] = join(directory, 'tickets')
-    // Java does not know KRB5_CONFIG.
+    // Java ignores KRB5_CONFIG.
     process.env['JAVA_TOOL_OPTIONS'] = `-Djava.security.krb5.conf=${kdc.configuration}`
     kdc.#administer('kdb5_util', 'create', '-s', '-r', REALM, '-P', 'of-a-test')
     await kdc.begin()
     return kdc
   }
 
-  /** Also after `stop`. */
+  /** Starts the KDC's process, also again after `stop`. */
   async begin(): Promise<void> {
     const command = [join(SBIN, 'krb5kdc'), '-n']
     const logFile = join(this.#directory, 'krb5kdc.log')
@@ -63,7 +63,7 @@ export class Kdc {
     await this.#child?.stop()
   }
 
-  /** New principals, and one file with their keys. */
+  /** Creates the principals, and returns one keytab with their keys. */
   keytab(...principals: readonly [string, ...string[]]): string {
     const file = join(this.#directory, `${principals[0].replace('/', '-')}.keytab`)
     for (const principal of principals) {
@@ -73,15 +73,15 @@ export class Kdc {
     return file
   }
 
-  /** Of the tickets that `principal` gets from now on. */
+  /** Limits the lifetime of the tickets that `principal` gets from now on. */
   limitLife(principal: string, seconds: number): void {
     const query = `modprinc -maxlife "${seconds} seconds" ${principal}`
     this.#administer('kadmin.local', '-r', REALM, '-q', query)
   }
 
   /**
-   * From now on this process acts as `principal`, or whoever has the file `cache` as its ticket cache.
-   * `life` is as kinit takes it.
+   * Runs `kinit` for `principal`, with this process's ticket cache or with the file `cache`. `life`
+   * has the format of `kinit -l`.
    */
   async logIn(principal: string, keytab: string, life = '1h', cache?: string): Promise<void> {
     const into = cache === undefined ? [] : ['-c', cache]
@@ -90,10 +90,10 @@ export class Kdc {
     if (exitCode !== 0) throw new Error(`kinit ${principal}: ${text}`)
   }
 
-  /** Leaves a ticket of `principal` in the file `cache`, and returns once it is over. */
+  /** Puts a ticket of `principal` into the file `cache`, and waits until it has expired. */
   async letExpire(principal: string, keytab: string, cache: string): Promise<void> {
     await run(['kinit', '-l', '1s', '-c', cache, '-k', '-t', keytab, principal])
-    // klist calls it over in its last second, in which it still serves.
+    // klist reports a ticket as expired during its last second, when it still works.
     const klist = ['faketime', '-f', '-2s', 'klist', '-s', cache]
     const isOver = async (): Promise<boolean> => (await run(klist)).exitCode !== 0
     await until('the ticket is over', isOver)
@@ -104,7 +104,7 @@ export class Kdc {
   }
 }
 
-/** A krb5.conf for a realm whose KDC is at `port`. */
+/** Returns a krb5.conf for a realm whose KDC listens on `port`. */
 export function clientFile(port: number): string {
   return `[libdefaults]
  default_realm = ${REALM}

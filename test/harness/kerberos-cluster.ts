@@ -12,14 +12,14 @@ export interface KerberosClusterOptions extends Omit<ClusterOptions, 'connectStr
   readonly protection?: 'authentication' | 'integrity' | 'privacy'
 }
 
-/** A KDC that knows the parts of a cluster. */
+/** A KDC with principals for all daemons of a cluster. */
 export interface Realm {
   readonly kdc: Kdc
-  /** The files with the keys of `nn/localhost`, `jn/localhost` and `HTTP/localhost`. */
+  /** The keytabs of `nn/localhost`, `jn/localhost` and `HTTP/localhost`. */
   readonly keytabs: Readonly<Record<'nn' | 'jn' | 'http', string>>
-  /** A file with the logins of ZooKeeper's server and of its clients. */
+  /** The JAAS file with the logins of the ZooKeeper server and its clients. */
   readonly jaas: string
-  /** Of a zoo.cfg whose server takes logins by Kerberos. */
+  /** The lines of zoo.cfg that make a server accept Kerberos logins. */
   readonly zooKeeperLines: readonly string[]
 }
 
@@ -27,7 +27,10 @@ export interface KerberosCluster extends Realm {
   readonly cluster: HadoopCluster
 }
 
-/** From now on this process acts as the NameNodes do, and Java's programs log in at ZooKeeper. */
+/**
+ * Starts a KDC. From then on this process has the NameNodes' ticket, and Java programs log in to
+ * ZooKeeper.
+ */
 export async function startRealm(teardown: Teardown): Promise<Realm> {
   const { path: directory, remove } = temporaryDirectory('kerberos')
   teardown.add(remove)
@@ -35,7 +38,7 @@ export async function startRealm(teardown: Teardown): Promise<Realm> {
   const keytabs = {
     nn: kdc.keytab('nn/localhost'),
     jn: kdc.keytab('jn/localhost'),
-    // Java asks for a ticket by the host as it stands in a URL.
+    // Java requests the ticket for the host name exactly as the URL spells it.
     http: kdc.keytab('HTTP/localhost', 'HTTP/127.0.0.1'),
   }
   await kdc.logIn('nn/localhost', keytabs.nn, '10h')
@@ -51,13 +54,13 @@ export async function startRealm(teardown: Teardown): Promise<Realm> {
     'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
     'kerberos.removeHostFromPrincipal=true',
     'kerberos.removeRealmFromPrincipal=true',
-    // For ours: Java's has it as a flag.
+    // This line is for Baton's server. Apache ZooKeeper gets the JVM flag above.
     `java.security.auth.login.config=${jaas}`,
   ]
   return { kdc, keytabs, jaas, zooKeeperLines }
 }
 
-/** What core-site.xml and hdfs-site.xml have in a cluster with Kerberos. */
+/** Returns the properties of core-site.xml and hdfs-site.xml for a cluster with Kerberos. */
 export function kerberosSite(
   { keytabs }: Realm,
   protection: NonNullable<KerberosClusterOptions['protection']>,
@@ -67,7 +70,7 @@ export function kerberosSite(
       'hadoop.security.authentication': 'kerberos',
       'hadoop.security.authorization': 'true',
       'hadoop.rpc.protection': protection,
-      // NameNode and JournalNode are one user to each other, or no edits are served.
+      // A JournalNode serves edits only to a NameNode that maps to the same user.
       'hadoop.security.auth_to_local': `RULE:[2:$1@$0]([jn]n@${REALM})s/.*/hdfs/ DEFAULT`,
       'hadoop.http.authentication.type': 'kerberos',
       'hadoop.http.authentication.kerberos.principal': '*',
@@ -86,7 +89,7 @@ export function kerberosSite(
   }
 }
 
-/** Every part known by Kerberos to every other one. `started`: a realm that is there already. */
+/** Starts a cluster in which all daemons use Kerberos. Pass `started` to reuse a running realm. */
 export async function startKerberosCluster(
   options: KerberosClusterOptions,
   started?: Realm,
@@ -107,14 +110,16 @@ export async function startKerberosCluster(
   return { ...realm, cluster }
 }
 
-/** From nn1, which our controller keeps, to nn2, which Java's does. */
+/** Fails over from nn1, which has Baton's controller, to nn2, which has Hadoop's, and back. */
 export async function failOverAndBack(cluster: HadoopCluster): Promise<void> {
   await cluster.failOver('java', 'nn2')
   await cluster.untilWatches('nn1')
   await cluster.failOver('baton', 'nn1')
 }
 
-/** Ours in the place of Java's, and Java's again; nn1 writes all the time. */
+/**
+ * Replaces a Java JournalNode with Baton's and back, and checks at each step that nn1 can write.
+ */
 export async function swapJournalNode(cluster: HadoopCluster): Promise<void> {
   for (const kind of ['baton', 'java'] as const) {
     await cluster.journalNodes.get(1)?.stop()
@@ -124,7 +129,10 @@ export async function swapJournalNode(cluster: HadoopCluster): Promise<void> {
   }
 }
 
-/** With JournalNodes of ours alone, so that nn2 reads from them what nn1 wrote last. */
+/**
+ * Kills the Java JournalNode and then nn1, so that nn2 must read the last edit from Baton's
+ * JournalNodes.
+ */
 export async function killActiveNameNode(cluster: HadoopCluster): Promise<void> {
   await cluster.journalNodes.get(1)?.kill()
   expect(await cluster.probe.makeDirectory('nn1', '/last')).toBe(true)

@@ -2,14 +2,14 @@ import { ZooKeeper, ZooKeeperError } from '@baton/client'
 import type { BeginSaslLogin, Stat } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'
 
-/** What must stay the same while a role is kept. */
+/** The properties of the lock znode that must not change while a NameNode stays active. */
 export interface LockState {
   readonly owner: string
   readonly czxid: number
   readonly data: string
 }
 
-/** An onlooker at the election znodes. */
+/** Reads the election znodes of a nameservice without taking part in the election. */
 export class LockWatch {
   readonly #zookeeper: ZooKeeper
   readonly #parent: string
@@ -24,7 +24,7 @@ export class LockWatch {
     })
   }
 
-  /** undefined where nobody holds the lock. */
+  /** Returns the state of the lock, or undefined if no controller holds it. */
   async read(): Promise<LockState | undefined> {
     const found = await this.#get('ActiveStandbyElectorLock')
     if (found === undefined) return undefined

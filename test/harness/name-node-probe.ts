@@ -6,7 +6,9 @@ import { userInfo } from 'node:os'
 
 const CLIENT_PROTOCOL = 'org.apache.hadoop.hdfs.protocol.ClientProtocol'
 
-/** MkdirsRequestProto {src = 1, masked = 2 {perm = 1}, createParent = 3}; the reply: done? */
+/**
+ * MkdirsRequestProto {src = 1, masked = 2 {perm = 1}, createParent = 3}. The reply is a boolean.
+ */
 const mkdirs = clientCall<{ readonly path: string }>('mkdirs', ({ path }) => [
   field(1, Buffer.from(path)),
   field(2, Buffer.from([8, 0xed, 3])),
@@ -14,8 +16,8 @@ const mkdirs = clientCall<{ readonly path: string }>('mkdirs', ({ path }) => [
 ])
 
 /**
- * CreateRequestProto {src = 1, masked = 2, clientName = 3, createFlag = 4 (1: CREATE),
- * createParent = 5, replication = 6, blockSize = 7}, of 128 MiB; the reply describes the file.
+ * CreateRequestProto {src = 1, masked = 2, clientName = 3, createFlag = 4 (1: CREATE), createParent
+ * = 5, replication = 6, blockSize = 7}. The block size is 128 MiB.
  */
 const create = clientCall<ClientPath>('create', ({ path, clientName }) => [
   field(1, Buffer.from(path)),
@@ -27,19 +29,22 @@ const create = clientCall<ClientPath>('create', ({ path, clientName }) => [
   Buffer.from([7 << 3, 0x80, 0x80, 0x80, 0x40]),
 ])
 
-/** CompleteRequestProto {src = 1, clientName = 2}, of a file without blocks; the reply: done? */
+/**
+ * CompleteRequestProto {src = 1, clientName = 2}, for a file without blocks. The reply is a
+ * boolean.
+ */
 const complete = clientCall<ClientPath>('complete', ({ path, clientName }) => [
   field(1, Buffer.from(path)),
   field(2, Buffer.from(clientName)),
 ])
 
-/** RenameRequestProto {src = 1, dst = 2}; the reply: done? */
+/** RenameRequestProto {src = 1, dst = 2}. The reply is a boolean. */
 const rename = clientCall<{ readonly from: string; readonly to: string }>(
   'rename',
   ({ from, to }) => [field(1, Buffer.from(from)), field(2, Buffer.from(to))],
 )
 
-/** GetFileInfoRequestProto {src = 1}; the reply holds field 1 where the path exists. */
+/** GetFileInfoRequestProto {src = 1}. The reply has field 1 if the path exists. */
 const getFileInfo = clientCall<{ readonly path: string }>('getFileInfo', ({ path }) => [
   field(1, Buffer.from(path)),
 ])
@@ -60,7 +65,7 @@ interface ClientPath {
   readonly clientName: string
 }
 
-/** A method of ClientProtocol; nobody here serves it, so that requests are only written. */
+/** Defines a method of ClientProtocol. The tests only call it, so it cannot decode requests. */
 function clientCall<Request>(
   name: string,
   encode: (request: Request) => readonly Uint8Array[],
@@ -77,7 +82,7 @@ function clientCall<Request>(
   }
 }
 
-/** A field, true or 1. */
+/** Encodes a protobuf field with the value true or 1. */
 function flag(number: number): Buffer {
   return Buffer.from([number << 3, 1])
 }
@@ -89,12 +94,12 @@ function field(number: number, bytes: Uint8Array): Buffer {
 
 const runtime = createNodeRuntime()
 
-/** Asks NameNodes what an onlooker can ask: their state, and whether a write is taken. */
+/** A small RPC client that asks NameNodes for their state, and reads and writes paths. */
 export class NameNodeProbe {
   readonly #client: IpcClient
   readonly #addresses: ReadonlyMap<string, Address>
 
-  /** `logIn`: with Kerberos. */
+  /** Pass `logIn` for a cluster with Kerberos. */
   constructor(
     ports: Readonly<Record<string, { readonly host?: string; readonly rpc: number }>>,
     logIn?: LogIn,
@@ -111,7 +116,7 @@ export class NameNodeProbe {
     return address
   }
 
-  /** undefined where it does not answer within `rpcTimeoutMs`. */
+  /** Returns the NameNode's HA state, or undefined if it does not answer within `rpcTimeoutMs`. */
   async state(id: string, rpcTimeoutMs = 1_000): Promise<ServiceState | undefined> {
     const method = HAServiceProtocol.getServiceStatus
     const options = { rpcTimeoutMs, connectTimeoutMs: rpcTimeoutMs }
@@ -124,7 +129,7 @@ export class NameNodeProbe {
   /** Returns the NameNodes that report `active` within the time limit of `state`. */
   async active(rpcTimeoutMs?: number): Promise<readonly string[]> {
     const found = await this.#answerActive(rpcTimeoutMs)
-    // The answers of one look are not of one moment: the role may have moved between them.
+    // The NameNodes answer at different moments, and a failover may have happened in between.
     return found.length > 1 ? this.#answerActive(rpcTimeoutMs) : found
   }
 
@@ -134,12 +139,15 @@ export class NameNodeProbe {
     return ids.filter((_, index) => states[index] === 'active')
   }
 
-  /** True where this NameNode acknowledged the edit. */
+  /** Returns whether the NameNode acknowledged the new directory. */
   async makeDirectory(id: string, path: string, timeoutMs?: number): Promise<boolean> {
     return this.#ask(id, mkdirs, { path }, timeoutMs).then(isTrue, () => false)
   }
 
-  /** A file without blocks, made under another name, closed, renamed; true where all was done. */
+  /**
+   * Creates an empty file under another name, closes it and renames it. Returns whether all steps
+   * succeeded.
+   */
   async createAndRename(id: string, path: string, timeoutMs?: number): Promise<boolean> {
     const part = `${path}.part`
     const named = { path: part, clientName: `client of ${path}` }
@@ -189,7 +197,7 @@ export class NameNodeProbe {
   }
 }
 
-/** Of a reply {result = 1}. */
+/** Decodes a reply of the form {result = 1}. */
 function isTrue(reply: Uint8Array): boolean {
   return reply[1] === 1
 }

@@ -2,27 +2,26 @@ import type { Child } from './child.ts'
 import { until } from './child.ts'
 
 /*
- * What a real NameNode itself says of the transitions it was asked for, from two places of its own:
+ * Finds out from a real NameNode which transitions it was asked for. There are two sources:
  *
- * - `/jmx`, RpcDetailedActivity: how often each RPC was called, one that changed nothing because
- *   the NameNode was in that state already included;
- * - its log: what it did where a transition changed something.
+ * - The bean RpcDetailedActivity in `/jmx` counts every RPC, even one that changed nothing because
+ *   the NameNode was already in that state.
+ * - The log shows the transitions that changed the state.
  *
- * The beans of `/jmx` are read from a cache that the NameNode renews every ten seconds or so. What
- * the cache holds at one moment is of no use; the first reading that differs from it was taken
- * afterwards.
+ * `/jmx` reads from a cache that the NameNode refreshes about every ten seconds. Only a reading
+ * that differs from the previous one is known to be newer than that one.
  */
 
-/** How often the NameNode was called since its start, by name of the RPC. */
+/** The number of calls since the NameNode started, by RPC name. */
 export type RpcCounts = ReadonlyMap<string, number>
 
 const TRANSITIONS = ['TransitionToActive', 'TransitionToStandby', 'TransitionToObserver'] as const
 const LOG_LINES = /(Starting|Stopping) services (required|started) for (active|standby) state/g
 
 export interface Transitions {
-  /** Calls by RPC; 0 where it was never called. */
+  /** The number of calls of each transition RPC. */
   readonly calls: Readonly<Record<string, number>>
-  /** Lines that tell the beginning or the end of a role, oldest first. */
+  /** The log lines that report the start or end of a state, the oldest first. */
   readonly logged: readonly string[]
 }
 
@@ -31,7 +30,7 @@ interface Bean {
   readonly [attribute: string]: unknown
 }
 
-/** Calls served on the port so far, as the NameNode's metrics cache has them. */
+/** Returns the RPC counts from the NameNode's metrics cache, which may be out of date. */
 async function cachedCounts(ports: { rpc: number; http: number }): Promise<RpcCounts> {
   const bean = `Hadoop:service=NameNode,name=RpcDetailedActivityForPort${ports.rpc}`
   const url = `http://127.0.0.1:${ports.http}/jmx?qry=${bean}`
@@ -46,7 +45,10 @@ async function cachedCounts(ports: { rpc: number; http: number }): Promise<RpcCo
   return new Map(counts)
 }
 
-/** Counts that hold every call answered before this was asked. The NameNode must be in use. */
+/**
+ * Returns counts that include every call answered so far. They change only while the NameNode gets
+ * calls.
+ */
 async function freshCounts(ports: { rpc: number; http: number }): Promise<RpcCounts> {
   const text = (counts: RpcCounts): string => JSON.stringify([...counts])
   const stale = text(await cachedCounts(ports))
@@ -60,7 +62,7 @@ async function freshCounts(ports: { rpc: number; http: number }): Promise<RpcCou
   )
 }
 
-/** All that this NameNode was asked and did so far. Its health must be checked all the time. */
+/** Returns the NameNode's transitions so far. A controller must be checking its health. */
 export async function transitionsOf(
   nameNode: Child,
   ports: { rpc: number; http: number },

@@ -1,7 +1,7 @@
 import { execa } from 'execa'
 import { run } from './child.ts'
 
-/** How a namespace is made, with `unshare`, and how it is entered, with `nsenter`. */
+/** The options of `unshare` that create a namespace, and those of `nsenter` that enter it. */
 export interface NamespaceKind {
   readonly make: readonly string[]
   readonly enter: readonly string[]
@@ -9,7 +9,7 @@ export interface NamespaceKind {
 
 export const NETWORK: NamespaceKind = { make: ['-n'], enter: ['-n'] }
 
-/** A namespace of the kernel, and all that is in it, as long as a small process lives. */
+/** A Linux namespace. It exists as long as a small holder process is running. */
 export class Namespace {
   readonly pid: number
   readonly #prefix: readonly string[]
@@ -19,9 +19,12 @@ export class Namespace {
     this.#prefix = ['nsenter', ...enter, '-t', String(pid), '--']
   }
 
-  /** `setUp` is run in it first, by a shell. Rejects, with the reason, where it cannot be had. */
+  /**
+   * Creates the namespace and runs the shell script `setUp` in it. Rejects with the reason if that
+   * fails.
+   */
   static async create(kind: NamespaceKind, setUp = ':'): Promise<Namespace> {
-    // What it reads ends with this process.
+    // `cat` keeps the namespace alive until this process exits and its standard input closes.
     const script = `${setUp}\necho ready && exec cat >/dev/null`
     const holder = execa('unshare', [...kind.make, 'sh', '-ec', script], { reject: false })
     const isReady = new Promise<true>(resolve => holder.stdout.once('data', () => resolve(true)))
@@ -31,12 +34,12 @@ export class Namespace {
     throw new Error(`unshare ${kind.make.join(' ')}: ${why}`)
   }
 
-  /** `command` as it runs in it. */
+  /** Wraps a command so that it runs in the namespace. */
   command(command: readonly string[]): readonly string[] {
     return [...this.#prefix, ...command]
   }
 
-  /** What it said; rejects where it fails. */
+  /** Runs a command in the namespace and returns its output. Rejects if the command fails. */
   async run(command: readonly string[]): Promise<string> {
     const { exitCode, stdout, text } = await run(this.command(command))
     if (exitCode !== 0) throw new Error(`${command.join(' ')}: ${text}`)

@@ -5,10 +5,10 @@ import { fileURLToPath } from 'node:url'
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
-/** The program as it is shipped. */
+/** The command that runs the bundled `baton` program. */
 export const BATON = [process.execPath, join(ROOT, 'packages/cli/dist/program/bin.js')] as const
 
-/** Kept for a look where BATON_KEEP_FILES is set. */
+/** Creates a temporary directory. If BATON_KEEP_FILES is set, `remove` keeps it for inspection. */
 export function temporaryDirectory(name: string): { path: string; remove: () => unknown } {
   const path = mkdtempSync(join(tmpdir(), `baton-${name}-`))
   return {

@@ -1,6 +1,8 @@
 import { Command, InvalidArgumentError } from 'commander'
 
-/** One of `npm run …`. Wrong arguments end it with 2: 1 says that what it ran has failed. */
+/**
+ * Creates the parser of an npm script. Wrong arguments exit with 2, because 1 means a failed check.
+ */
 export function program(name) {
   return new Command(`npm run ${name} --`)
     .showHelpAfterError()
@@ -12,7 +14,7 @@ export function wholeNumber(text) {
   throw new InvalidArgumentError('A whole number was expected.')
 }
 
-/** Of `names`, with commas between them. */
+/** Returns a parser for a comma-separated selection of `names`. */
 export function someOf(names) {
   return text => {
     const chosen = text.split(',').filter(name => name !== '')

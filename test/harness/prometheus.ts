@@ -6,12 +6,12 @@ import { ROOT } from './paths.ts'
 
 const MONITORING = join(ROOT, 'deploy/monitoring')
 
-/** By the jobs of the example. */
+/** The ports to scrape, by the job names in the example prometheus.yml. */
 export type Targets = Readonly<Record<string, readonly number[]>>
 
 /**
- * A real Prometheus with the shipped example and rules. Only the targets are others, on loopback,
- * and it asks every second and waits for nothing before it tells.
+ * A real Prometheus with the shipped example configuration and alert rules. It scrapes targets on
+ * loopback every second, and its alerts fire without a delay.
  */
 export class Prometheus {
   readonly #port: number
@@ -49,13 +49,13 @@ export class Prometheus {
     return made
   }
 
-  /** The names of those that are told now. */
+  /** Returns the names of the alerts that are active now. */
   async alerts(): Promise<readonly string[]> {
     const { alerts } = await this.#get('alerts')
     return [...new Set(alerts.map(({ labels }) => labels.alertname))].sort()
   }
 
-  /** Whether there is any answer. */
+  /** Returns whether the query has any result. */
   async answers(query: string): Promise<boolean> {
     const { result } = await this.#get(`query?query=${encodeURIComponent(query)}`)
     return result.length > 0

@@ -6,20 +6,26 @@ import type { CuttableFabric } from './cuttable-fabric.ts'
 import type { PeerAddress } from './ensemble.ts'
 
 const HOST = '127.0.0.1'
-/** What a lost segment costs: the least time after which TCP sends again. */
+/** The delay that a lost packet causes: TCP's minimum retransmission timeout. */
 const SENT_AGAIN_AFTER_MS = 200
-/** A proxy has accepted already when it finds that nobody listens yet: it goes on trying. */
+/**
+ * The proxy accepts a connection before it knows whether the server listens, so it retries for this
+ * long.
+ */
 const LISTENS_WITHIN_MS = 1_000
 const DIAL_EVERY_MS = 10
-/** Version and server id, then the length of the address that follows, which is a server's own. */
+/**
+ * The size of an election connection's header: version, server id, and the length of the sender's
+ * address.
+ */
 const ELECTION_HEADER_BYTES = 20
 
-/** What becomes of bytes on their way from one server to another. */
+/** The faults on the path from one server to another. */
 class Road {
   isCut = false
   delayMs = 0
   lossShare = 0
-  /** Called when a cut ends. */
+  /** Callbacks that run when a cut ends. */
   readonly waiting = new Set<() => void>()
 
   heal(): void {
@@ -31,9 +37,11 @@ class Road {
 }
 
 /**
- * All servers on loopback; each has for every other one an address of a proxy in its zoo.cfg, so
- * that the proxy knows who speaks to whom. Bytes of a cut direction, ends included, wait for the
- * heal as those that TCP sends again; a connect through a cut is accepted and then silent.
+ * Runs all servers on loopback, with a proxy for each ordered pair of servers. Each zoo.cfg names
+ * the proxies instead of the other servers, so a proxy knows both ends of its connections.
+ *
+ * During a cut, data and closes wait until the network heals, as with TCP retransmissions. A new
+ * connection is accepted, but stays silent.
  */
 export class ProxyFabric implements CuttableFabric {
   readonly name = 'proxy'
@@ -78,7 +86,7 @@ export class ProxyFabric implements CuttableFabric {
     for (const [from, to] of this.#pairs()) this.#road(from, to).lossShare = share
   }
 
-  /** Every byte takes so much longer to its peer; namespaces cannot do that everywhere. */
+  /** Delays all data between servers. Network namespaces cannot do that on every kernel. */
   delay(ms: number): void {
     for (const [from, to] of this.#pairs()) this.#road(from, to).delayMs = ms
   }
@@ -169,8 +177,8 @@ export class ProxyFabric implements CuttableFabric {
 }
 
 /**
- * Passes bytes on in order, each when it is due by the state of the road when it came; gives the
- * function that takes them. Ends and errors take the same road.
+ * Forwards data in order, with the delay that applied when it arrived, and returns the function
+ * that accepts the data. Closes and errors are delayed in the same way.
  */
 function carry(source: Socket, target: Socket, road: Road): (bytes: Buffer) => void {
   const steps: { readonly dueAt: number; readonly run: () => void }[] = []
@@ -198,8 +206,8 @@ function carry(source: Socket, target: Socket, road: Road): (bytes: Buffer) => v
 }
 
 /**
- * The first bytes of an election connection name the address to dial back to: a server's own, which
- * would lead past the proxy. Addresses here are all of one length.
+ * Replaces the sender's address in the header of an election connection with that of the proxy.
+ * Otherwise the peer would connect back directly. All addresses here have the same length.
  */
 function withAddress(
   address: { readonly self: string; readonly seen: string },

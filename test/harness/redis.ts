@@ -5,7 +5,7 @@ import type { Child } from './child.ts'
 
 const READY = /Ready to accept connections/g
 
-/** A redis-server on loopback that writes every confirmed entry to disk before its answer. */
+/** A redis-server on loopback that syncs every entry to disk before it replies. */
 export class RedisServer {
   readonly port: number
   readonly #directory: string
@@ -29,7 +29,7 @@ export class RedisServer {
     return `redis://:${this.#password}@127.0.0.1:${this.port}`
   }
 
-  /** Also after `kill`, with what was written before. */
+  /** Starts the server. After `kill`, it starts again with its earlier data. */
   async start(): Promise<void> {
     const place = ['--port', String(this.port), '--bind', '127.0.0.1', '--dir', this.#directory]
     const durable = ['--save', '', '--appendonly', 'yes', '--appendfsync', 'always']
@@ -54,7 +54,7 @@ export class RedisServer {
     return this.#ask(async redis => (await redis.keys('*')).sort())
   }
 
-  /** The fields of a stream's entries, oldest first. */
+  /** Returns the fields of each entry of a stream, the oldest first. */
   async stream(key: string): Promise<readonly ReadonlyMap<string, string>[]> {
     const rows = await this.#ask(redis => redis.xrange(key, '-', '+'))
     return rows.map(([, words]) => {

@@ -5,7 +5,7 @@ import { ROOT } from './paths.ts'
 const PROPERTY =
   /<property>\s*<name>([^<]+)<\/name>\s*<value>([\s\S]*?)<\/value>[\s\S]*?<\/property>/g
 
-/** The properties of a shipped sample file, as they stand there. */
+/** Returns the properties of a sample file in `deploy`. */
 export function sampleProperties(file: string): Map<string, string> {
   const text = readFileSync(join(ROOT, 'deploy', file), 'utf8').replace(/<!--[\s\S]*?-->/g, '')
   return new Map([...text.matchAll(PROPERTY)].map(([, name = '', value = '']) => [name, value]))
@@ -19,8 +19,8 @@ log4j.appender.c.layout.ConversionPattern=%d{ISO8601} %p %c{2} %m%n
 `
 
 /**
- * Writes core-site.xml and hdfs-site.xml into `directory`: the shipped samples, with the given
- * values in place of theirs. undefined removes a property. Java's daemons log to their standard
+ * Writes the sample core-site.xml and hdfs-site.xml into `directory`, with the given values
+ * replacing theirs. The value undefined removes a property. Also makes Java daemons log to standard
  * error.
  */
 export function writeSite(

@@ -3,13 +3,13 @@ import { Namespace } from './namespace.ts'
 import type { NamespaceKind } from './namespace.ts'
 
 const AS_ROOT: NamespaceKind = { make: ['-m'], enter: ['-m'] }
-/** Needs no right, where the kernel gives it to everybody. */
+/** A user namespace needs no privileges, if the kernel allows it. */
 const AS_USER: NamespaceKind = { make: ['-rm'], enter: ['-U', '--preserve-credentials', '-m'] }
 const FILL = 'cat /dev/zero >"$0/ballast" 2>/dev/null; truncate -s "-$1" "$0/ballast"'
 
 /**
- * A real file system of a few MB that a test fills to the last byte: a tmpfs, which only the
- * commands run through `command` see.
+ * A real file system of a few MB that a test can fill completely. It is a tmpfs that is visible
+ * only to commands wrapped by `command`.
  */
 export class SmallDisk {
   readonly path: string
@@ -20,7 +20,7 @@ export class SmallDisk {
     this.#namespace = namespace
   }
 
-  /** In place of the empty directory `path`. Rejects where nothing may be mounted here. */
+  /** Mounts the file system on the empty directory `path`. Rejects if mounting is not allowed. */
   static async create(path: string, bytes: number): Promise<SmallDisk> {
     const mount = `mount -t tmpfs -o size=${bytes},mode=0700 baton-small '${path}'`
     const asUser = (): Promise<Namespace> => Namespace.create(AS_USER, mount)
@@ -31,7 +31,7 @@ export class SmallDisk {
     return this.#namespace.command(command)
   }
 
-  /** From now on `leaveBytes` are left, to the block; 0: none. */
+  /** Fills the disk until `leaveBytes` are free, rounded to whole blocks. */
   async fill(leaveBytes: number): Promise<void> {
     await this.#namespace.run(['sh', '-c', FILL, this.path, String(leaveBytes)])
   }
@@ -40,7 +40,7 @@ export class SmallDisk {
     await this.#namespace.run(['rm', '-f', join(this.path, 'ballast')])
   }
 
-  /** What a file holds. */
+  /** Returns the contents of a file on the disk. */
   read(name: string): Promise<string> {
     return this.#namespace.run(['cat', join(this.path, name)])
   }

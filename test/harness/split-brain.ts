@@ -1,6 +1,6 @@
 /*
- * Two writers that both believe they are active: each takes the journal over, writes until it is
- * told that it may not, and takes it over again. What they saw is kept, to be judged afterwards.
+ * Runs two writers that both believe they are active. Each takes over the journal, writes until it
+ * is fenced, and takes over again. The results are recorded and checked afterwards.
  */
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,7 +19,7 @@ interface Acknowledged {
   readonly askedMs: number
 }
 
-/** How a writer learned that its time was over. */
+/** The error with which a writer was refused. */
 interface Told {
   readonly epoch: number
   readonly kind: string
@@ -30,7 +30,7 @@ const PAUSE_MS_MAX = 300
 const ACKNOWLEDGED_MIN = 200
 const EDITS_PER_SEGMENT = 40
 const EDITS_PER_BATCH_MAX = 4
-/** Before an op's body. */
+/** The number of bytes before an operation's body. */
 const OP_HEAD_BYTES = 13
 const OP_TAIL_BYTES = 4
 
@@ -39,7 +39,7 @@ export class SplitBrain {
   readonly #journalId: string
   readonly acknowledged: Acknowledged[] = []
   readonly told: Told[] = []
-  /** When an epoch had its majority, by epoch. */
+  /** For each epoch, the time when its writer had taken over the journal. */
   readonly taken = new Map<number, number>()
   #endMs = 0
   #takeoversCount = 0
@@ -49,7 +49,9 @@ export class SplitBrain {
     this.#journalId = journalId
   }
 
-  /** For so long, and until each has taken the journal over often enough and written to it. */
+  /**
+   * Runs for at least `forMs`, and until there have been enough takeovers and acknowledged edits.
+   */
   async run(forMs: number, takeoversCount: number): Promise<void> {
     this.#takeoversCount = takeoversCount
     const first = journalWriter(this.#journalNodes, this.#journalId)
@@ -86,7 +88,7 @@ export class SplitBrain {
     }
   }
 
-  /** Until it is refused, or time is up. */
+  /** Writes until the writer is refused or the run is over. */
   async #write(name: string, journal: QuorumJournal, firstTxid: number): Promise<void> {
     let txid = firstTxid
     while (!this.#isOver) {
@@ -123,7 +125,7 @@ export class SplitBrain {
     }
   }
 
-  /** No edit that was begun after a newer writer had its majority was acknowledged. */
+  /** Checks that no edit was acknowledged if it was sent after a newer writer had taken over. */
   expectOneAtATime(): void {
     const epochs = [...this.taken].sort(([a], [b]) => a - b)
     for (const { txid, epoch, askedMs } of this.acknowledged) {
@@ -132,16 +134,17 @@ export class SplitBrain {
     }
     const byEpoch = this.acknowledged.toSorted((a, b) => a.epoch - b.epoch || a.txid - b.txid)
     for (const [at, { txid }] of byEpoch.slice(1).entries()) {
-      // Not the next: what nobody was told of may have been recovered in between.
+      // Txids may be skipped, because recovery can keep edits that were never acknowledged.
       expect(txid, 'an epoch goes on behind the one before').toBeGreaterThan(byEpoch[at]?.txid ?? 0)
     }
   }
 
-  /** Everyone who was sent away was told of the writer that took its place. */
+  /** Checks that every refusal names the newer epoch. */
   expectToldWhy(): void {
     expect(this.told.length).toBeGreaterThan(3)
     for (const { epoch, kind, text } of this.told) {
-      // One that was fetching a segment is told before the newer one is promised anything.
+      // A JournalNode that is fetching a segment refuses the old writer before it promises the new
+      // epoch.
       const isEarly = text.includes('came ; journal id')
       expect(isEarly ? ['fenced', 'noQuorum'] : ['fenced'], text).toContain(kind)
       const named = [...text.matchAll(/epoch (\d+)|promise (\d+)/g)].map(([, a, b]) =>
@@ -151,7 +154,7 @@ export class SplitBrain {
     }
   }
 
-  /** The log from its begin holds every acknowledged edit where it was acknowledged. */
+  /** Checks that the edit log contains every acknowledged edit at its txid. */
   async expectAllThere(): Promise<void> {
     const journal = journalWriter(this.#journalNodes, this.#journalId)
     try {

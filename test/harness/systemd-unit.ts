@@ -4,14 +4,14 @@ import { ROOT } from './paths.ts'
 
 const textOf = (unit: string): string => readFileSync(join(ROOT, 'deploy/systemd', unit), 'utf8')
 
-/** A setting of a shipped unit, such as `KillSignal`. */
+/** Returns a setting of a shipped systemd unit, such as `KillSignal`. */
 export function unitSetting(unit: string, name: string): string {
   const value = new RegExp(`^${name}=(.*)$`, 'm').exec(textOf(unit))?.[1]
   if (value === undefined) throw new Error(`${unit} has no ${name}`)
   return value
 }
 
-/** What a unit of deploy/ sets for its program. */
+/** Returns the environment variables that a shipped systemd unit sets. */
 export function unitEnvironment(unit: string): Readonly<Record<string, string>> {
   const lines = textOf(unit).matchAll(/^Environment=([^=]+)=(.*)$/gm)
   return Object.fromEntries([...lines].map(([, name = '', value = '']) => [name, value]))

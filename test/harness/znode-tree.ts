@@ -1,16 +1,16 @@
 import { ZooKeeper } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'
 
-/** What can be seen of a znode, without what differs from one run to the next. */
+/** The properties of a znode that are the same in every run. */
 export interface SeenZnode {
   readonly data: string
   readonly acl: readonly string[]
   readonly isEphemeral: boolean
-  /** version, cversion, aversion */
+  /** The version, cversion and aversion. */
   readonly versions: readonly [number, number, number]
 }
 
-/** A client for tests that look at znodes, and put their own beside them. */
+/** A client for tests that inspect znodes and create their own. */
 export class ZnodeTree {
   readonly client: ZooKeeper
 
@@ -19,7 +19,7 @@ export class ZnodeTree {
     this.client = new ZooKeeper({ runtime: createNodeRuntime(), ...options })
   }
 
-  /** `root` and all below it, by path. */
+  /** Returns `root` and all its descendants, by path. */
   async below(root: string): Promise<Record<string, SeenZnode>> {
     const seen: Record<string, SeenZnode> = {}
     const waiting = [root]

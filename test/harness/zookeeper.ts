@@ -5,13 +5,13 @@ import type { JavaOptions } from './ensemble-server.ts'
 
 export type CoordinationKind = 'baton' | 'apache'
 
-/** One server that serves alone: ours, or Apache ZooKeeper, from the same zoo.cfg. */
+/** Starts a standalone server, Baton or Apache ZooKeeper, and waits until it serves. */
 export async function startCoordination(
   kind: CoordinationKind,
   options: {
     readonly directory: string
     readonly teardown: Teardown
-    /** More lines of zoo.cfg. */
+    /** Additional lines for zoo.cfg. */
     readonly extra?: readonly string[]
     readonly java?: JavaOptions
   },
@@ -25,7 +25,7 @@ export async function startCoordination(
   return server
 }
 
-/** Of every zoo.cfg. */
+/** The lines that every zoo.cfg of the tests has. */
 export const SERVER_LINES: readonly string[] = [
   'tickTime=2000',
   'admin.enableServer=false',

@@ -1,7 +1,6 @@
 /*
- * What was acknowledged stays, and is one and the same everywhere: no zxid stands for two changes,
- * the zxids of writes follow the order in which the clients lived them, and at the end every server
- * shows all of it.
+ * Checks that acknowledged writes are durable and the same everywhere: no two changes share a zxid,
+ * zxids follow the real-time order of the writes, and at the end every server has every write.
  */
 import { callInWords, callsOf, hex, zxidOf } from './client-history.ts'
 import type { Call, ClientHistory, FinalTree, StatSeen } from './client-history.ts'
@@ -42,7 +41,7 @@ function zxidsUsedTwice(history: ClientHistory): readonly string[] {
   })
 }
 
-/** A write that was answered before another was asked for has the smaller zxid. */
+/** A write that was answered before another one was sent must have the smaller zxid. */
 function zxidsAgainstTime(history: ClientHistory): readonly string[] {
   const byReturn = [...written(history)].sort((a, b) => a.call.returned - b.call.returned)
   const byCall = [...byReturn].sort((a, b) => a.call.called - b.call.called)
@@ -61,7 +60,7 @@ function zxidsAgainstTime(history: ClientHistory): readonly string[] {
   return problems
 }
 
-/** Data of one znode at one zxid is the same, whoever shows it. */
+/** Every client and server must see the same data for one znode at one zxid. */
 function differentTruths(history: ClientHistory, finals: readonly FinalTree[]): readonly string[] {
   const truths = new Map<string, { readonly value: string; readonly version: number }>()
   const problems: string[] = []
@@ -120,7 +119,7 @@ function lostOn({ server, znodes }: FinalTree, history: ClientHistory): readonly
   })
 }
 
-/** What somebody may have deleted, or what goes with a session. */
+/** Returns the paths that may be gone: ephemerals, and znodes that a client may have deleted. */
 function deletable(history: ClientHistory): ReadonlySet<string> {
   const may = callsOf(history).filter(({ request, answer }) => {
     if (request.kind === 'create') return request.ephemeral

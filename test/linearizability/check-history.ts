@@ -1,4 +1,4 @@
-/* All that is promised to clients, judged from what they recorded. */
+/* Checks all of ZooKeeper's guarantees to clients against the history that the clients recorded. */
 import { acknowledgedWriteProblems } from './acknowledged-writes.ts'
 import type { ClientHistory, FinalTree } from './client-history.ts'
 import { connectionOrderProblems } from './connection-order.ts'
@@ -11,9 +11,9 @@ import { watchOrderProblems } from './watch-order.ts'
 import { znodeCalls } from './znode-calls.ts'
 
 export interface Judgement {
-  /** Broken promises in words; empty: all held. */
+  /** A description of each violated guarantee. */
   readonly problems: readonly string[]
-  /** What could not be judged: not a pass. */
+  /** The znodes that could not be checked within the budget. They do not count as passed. */
   readonly unknown: readonly string[]
   readonly znodeCount: number
 }

@@ -67,7 +67,10 @@ describe('the order a session may rely on', () => {
 describe("the order of a session's connections", () => {
   const SET: Request = { kind: 'set', path: '/x', value: 'late', version: -1 }
   const UNKNOWN: Answer = { kind: 'unknown' }
-  /** A set over the first connection is taken for lost; the session goes on over another one. */
+  /**
+   * The outcome of a write on the first connection is unknown, and the session moves to a second
+   * one.
+   */
   const moved = (): HistoryBuilder =>
     start()
       .session('a', 'connected')

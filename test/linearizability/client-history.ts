@@ -1,7 +1,7 @@
 /*
- * What is recorded of the clients of a service: their calls with the answers, the watch events they
- * were told, and what became of their sessions, in the order in which each client learned of it.
- * Sessions are named by their ids in hex, znodes by their paths, changes by zxids.
+ * The recorded history of a service's clients: their calls and answers, their watch events, and the
+ * changes of their sessions, in the order in which each client learned of them. Sessions are
+ * identified by their ids in hexadecimal, znodes by their paths, and changes by their zxids.
  */
 export interface StatSeen {
   readonly czxid: number
@@ -9,7 +9,7 @@ export interface StatSeen {
   readonly pzxid: number
   readonly version: number
   readonly cversion: number
-  /** Session that owns the ephemeral; '' for others. */
+  /** The session that owns an ephemeral znode, or '' for a persistent one. */
   readonly owner: string
 }
 
@@ -27,7 +27,7 @@ export type Request =
       readonly version: number
     }
   | { readonly kind: 'delete' | 'check'; readonly path: string; readonly version: number }
-  /** `watch`: leaves a one-shot watch where it succeeds. */
+  /** With `watch`, a successful read sets a one-shot watch. */
   | { readonly kind: ReadKind; readonly path: string; readonly watch: boolean }
   | { readonly kind: 'sync'; readonly path: string }
   | { readonly kind: 'close'; readonly path: '' }
@@ -35,7 +35,7 @@ export type Request =
 export type ReadKind = 'getData' | 'exists' | 'getChildren'
 
 export type Answer =
-  /** `stat` undefined: the operation tells none; null: `exists` found nothing. */
+  /** `stat` is undefined if the operation returns none, and null if `exists` found no znode. */
   | {
       readonly kind: 'ok'
       readonly stat?: StatSeen | null
@@ -44,22 +44,22 @@ export type Answer =
     }
   /** `why` is the name of the error code. */
   | { readonly kind: 'refused'; readonly why: string }
-  /** It may have happened or not, or may still happen. */
+  /** The operation may or may not have happened, or may still happen. */
   | { readonly kind: 'unknown' }
-  /** It never left the client. */
+  /** The request never left the client. */
   | { readonly kind: 'notSent' }
 
 export interface Call {
   readonly kind: 'call'
   readonly client: string
-  /** The session that carried it; '' where it was never sent. */
+  /** The session that sent the call, or '' if it was never sent. */
   readonly session: string
   readonly request: Request
   readonly called: number
-  /** Infinity where nothing came back. */
+  /** The time of the answer, or Infinity if there was none. */
   readonly returned: number
   readonly answer: Answer
-  /** The greatest zxid that any answer had shown the client by then, where that was recorded. */
+  /** The greatest zxid that the client had seen by then, if it was recorded. */
   readonly seenZxid?: number
 }
 
@@ -70,7 +70,7 @@ export interface Told {
   readonly at: number
   readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged'
   readonly path: string
-  /** Of the change; -1 where the server did not tell it. */
+  /** The zxid of the change, or -1 if the server did not send it. */
   readonly zxid: number
 }
 
@@ -79,11 +79,11 @@ export interface SessionChange {
   readonly client: string
   readonly session: string
   readonly at: number
-  /** `lost`: the client itself is gone, nobody hears what becomes of its session. */
+  /** `lost` means that the client itself is gone, so the fate of its session is not recorded. */
   readonly state: 'connected' | 'disconnected' | 'expired' | 'closed' | 'lost'
 }
 
-/** Ordered by the moment the client learned of each. */
+/** The entries are ordered by the time at which a client learned of them. */
 export type ClientHistory = readonly (Call | Told | SessionChange)[]
 
 /** The tree as one server shows it at the end, once nothing changes any more. */
@@ -101,7 +101,7 @@ export function isWrite(request: Request): boolean {
   return request.kind === 'create' || request.kind === 'set' || request.kind === 'delete'
 }
 
-/** Of an acknowledged write: the zxid of its change; undefined where the answer does not tell. */
+/** Returns the zxid of an acknowledged write, or undefined if its answer does not contain one. */
 export function zxidOf({ request, answer }: Call): number | undefined {
   if (answer.kind !== 'ok' || answer.stat === undefined || answer.stat === null) return undefined
   if (request.kind === 'create') return answer.stat.czxid

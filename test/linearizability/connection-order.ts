@@ -1,20 +1,21 @@
 /*
- * A session's requests keep the order of its connections: what was sent over an older one takes
- * effect before anything that a newer one was answered, or never. So a write whose outcome its
- * client never learned, since its connection ended, may not happen at any later time: the first
- * answer over the session's next connection closes the door.
+ * Checks that a session's requests keep the order of its connections. A request on an older
+ * connection takes effect before any request that is answered on a newer one, or never. So the
+ * first answer on the next connection is the deadline for a write whose outcome is unknown.
  *
- * Which connection carried a call is known by where its end stands among the session's changes:
- * whatever is under way fails when its connection ends, and nothing is sent twice.
+ * The position of a call among the session's state changes shows which connection carried it:
+ * outstanding calls fail when their connection ends, and no call is sent twice.
  */
 import { callInWords, callsOf, hex, isWrite, zxidOf } from './client-history.ts'
 import type { Call, ClientHistory, FinalTree } from './client-history.ts'
 
 /**
- * `ordered`: the answers of the next connection that close the door are those that a leader orders
- * (writes, `check`, `sync`). ZooKeeper's own servers promise no more: a session that moves to
- * another server may read there before a write of its old connection arrives. `all`: reads too; and
- * whatever is answered comes from a view that has the write, if it happened.
+ * Selects the answers on the next connection that act as that deadline.
+ *
+ * `ordered` means only requests that the leader orders: writes, `check` and `sync`. Apache
+ * ZooKeeper guarantees no more, because a session may read on its new server before its old write
+ * arrives. `all` includes reads: every answer must then reflect the old write, if that happened at
+ * all.
  */
 export type DoorClosers = 'ordered' | 'all'
 
@@ -26,7 +27,7 @@ export interface Overtaken {
 
 const ANSWERS: ReadonlySet<string> = new Set(['noNode', 'nodeExists', 'badVersion'])
 
-/** Each write of unknown outcome that something was answered behind. */
+/** Returns each write of unknown outcome that was followed by an answer on a newer connection. */
 export function overtaken(history: ClientHistory, closers: DoorClosers): readonly Overtaken[] {
   const sessions = new Map<string, OpenWrites>()
   const found: Overtaken[] = []
@@ -40,7 +41,7 @@ export function overtaken(history: ClientHistory, closers: DoorClosers): readonl
 }
 
 class OpenWrites {
-  /** Of the connection that is there now. */
+  /** The writes of unknown outcome on the current connection. */
   #present: Call[] = []
   #older: Call[] = []
 
@@ -61,7 +62,7 @@ class OpenWrites {
   }
 }
 
-/** By a server: what the client itself refused says nothing. */
+/** Returns whether a server answered. A refusal by the client itself proves nothing. */
 function isAnswered({ answer }: Call): boolean {
   return answer.kind === 'ok' || (answer.kind === 'refused' && ANSWERS.has(answer.why))
 }
@@ -71,8 +72,8 @@ function isOrdered({ request }: Call): boolean {
 }
 
 /**
- * Writes that were taken for lost and happened all the same, behind what the session did next. As
- * which zxid they happened is told by whoever saw their value: no two writes have the same.
+ * Finds writes of unknown outcome that took effect after a later request of their session. Every
+ * write has a unique value, so any read of that value reveals the write's zxid.
  */
 export function connectionOrderProblems(
   history: ClientHistory,
@@ -98,9 +99,9 @@ export function connectionOrderProblems(
   return problems
 }
 
-/** Whether a call was answered from a view before `zxid`. */
+/** Returns whether a call was answered from a state older than `zxid`. */
 function precedes(call: Call, zxid: number, closers: DoorClosers): boolean {
-  // That a session is gone is learned without a zxid where its close was not answered.
+  // A client can learn that its session is closed without an answer, and so without a zxid.
   const isView = closers === 'all' && call.request.kind !== 'close'
   const seenZxid = isView ? call.seenZxid : undefined
   return (seenZxid ?? zxid) < zxid

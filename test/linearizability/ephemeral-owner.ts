@@ -1,7 +1,7 @@
 /*
- * An ephemeral has one owner, and lives exactly as long as that owner's session: nobody else gets
- * its path before, it does not vanish from under a session that lives, and at the end nothing is
- * left of sessions that are gone.
+ * Checks that an ephemeral znode has one owner and exists exactly as long as the owner's session.
+ * No other session gets its path earlier, it does not disappear while the session is alive, and the
+ * final trees contain no ephemerals of ended sessions.
  */
 import { callInWords, callsOf, hex } from './client-history.ts'
 import type { Call, ClientHistory, FinalTree, StatSeen } from './client-history.ts'
@@ -21,7 +21,7 @@ export function ephemeralProblems(
   ]
 }
 
-/** One znode, made by one create. */
+/** One incarnation of a path: the znode that one create made. */
 interface Incarnation {
   readonly czxid: number
   readonly owner: string
@@ -49,7 +49,9 @@ function differentOwners(history: ClientHistory): readonly string[] {
   })
 }
 
-/** The first owner's session was still served after the second had the path. */
+/**
+ * Finds paths whose first owner's session was still served after a second session had created them.
+ */
 function takenFromTheLiving(
   history: ClientHistory,
   lives: ReadonlyMap<string, SessionLife>,
@@ -77,7 +79,7 @@ function both(first: Incarnation, second: Incarnation): string {
   return `  ${callInWords(first.call)}\n  ${callInWords(second.call)}`
 }
 
-/** Paths that a client deleted itself, or may have. */
+/** Returns the paths that a client deleted, or may have deleted. */
 function deletedPaths(history: ClientHistory): ReadonlySet<string> {
   const deletes = callsOf(history).filter(
     ({ request, answer }) =>

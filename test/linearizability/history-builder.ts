@@ -1,4 +1,4 @@
-/* Recorded histories in a few words, for the checkers' own tests. */
+/* Builds short histories for the tests of the checkers. */
 import type {
   Answer,
   Call,
@@ -16,7 +16,7 @@ export function stat(some: Partial<StatSeen>): StatSeen {
   return { ...usual, ...some }
 }
 
-/** Every entry takes the next moment, unless its call or return is moved by `at`. */
+/** Each entry gets the next point in time, unless `times` overrides it. */
 export class HistoryBuilder {
   readonly #entries: ClientHistory[number][] = []
   #now = 0

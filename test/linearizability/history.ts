@@ -1,15 +1,15 @@
 /*
- * What clients saw of a service, and nothing else: which operation was called when, and what came
- * back when. Checkers judge these facts; what a server says of itself is no fact.
+ * The input of the linearizability checker: when each operation was called, and when and how it was
+ * answered. Only the clients' observations count, not what a server reports about itself.
  *
- * Times are moments of one clock that all recorders share, no two the same. An operation whose
- * outcome nobody learned (connection loss, crash of the client) may have happened at any time after
- * its call up to its `returnedMs`, or never.
+ * All recorders share one clock, and no two times are equal. An operation with an unknown outcome,
+ * after a lost connection or a client's crash, may have happened at any time between its call and
+ * its `returnedMs`, or never.
  */
 export class Moments {
   #last = 0
 
-  /** `nowMs`, moved on a little where needed: no two moments are the same. */
+  /** Returns `nowMs`, increased slightly if necessary so that no two times are equal. */
   next(nowMs: number): number {
     this.#last = Math.max(nowMs, this.#last + STEP_MS)
     return this.#last
@@ -22,25 +22,28 @@ export type ZnodeOp =
   | { readonly kind: 'create'; readonly value: string; readonly owner?: string }
   | { readonly kind: 'set'; readonly value: string; readonly version: number }
   | { readonly kind: 'delete'; readonly version: number }
-  /** `check` of a multi: compares the version at the leader, changes nothing. */
+  /** The `check` of a multi, which compares the version on the leader and changes nothing. */
   | { readonly kind: 'check'; readonly version: number }
-  /** A read that the caller knows to be linearizable; plain ZooKeeper reads are not. */
+  /** A read that the caller knows to be linearizable. Plain ZooKeeper reads are not. */
   | { readonly kind: 'read' }
-  /** The session that owns the ephemeral ends: closed, or expired at an unknown time. */
+  /** The session that owns the ephemeral is closed, or expires at an unknown time. */
   | { readonly kind: 'sessionEnd'; readonly owner: string }
 
-/** What the znode is: absent, or this. Values of writes are unique over a history. */
+/** The state of an existing znode. Every write in a history has a unique value. */
 export interface Znode {
   readonly value: string
   readonly version: number
-  /** Session that owns the ephemeral; absent for a persistent one. */
+  /** The session that owns an ephemeral znode. A persistent znode has none. */
   readonly owner?: string
 }
 
 export type Refusal = 'noNode' | 'nodeExists' | 'badVersion'
 
 export type Outcome =
-  /** `saw`: the znode after the operation (or as read); null: absent; undefined: not told. */
+  /**
+   * `saw` is the znode after the operation: null if it does not exist, and undefined if the answer
+   * does not say.
+   */
   | { readonly kind: 'ok'; readonly saw?: Znode | null }
   | { readonly kind: 'refused'; readonly why: Refusal }
   | { readonly kind: 'unknown' }
@@ -50,7 +53,10 @@ export interface ZnodeCall {
   readonly client: string
   readonly op: ZnodeOp
   readonly calledMs: number
-  /** Of unknown outcome: when it happened at the latest, if it did; Infinity: at any time. */
+  /**
+   * For an unknown outcome, this is the latest time at which the operation may have happened, or
+   * Infinity.
+   */
   readonly returnedMs: number
   readonly outcome: Outcome
 }

@@ -24,7 +24,7 @@ function call(calledMs: number, returnedMs: number, op: ZnodeOp, outcome: Outcom
   return { client: `c${calledMs}`, op, calledMs, returnedMs: till, outcome }
 }
 
-/** Of unknown outcome; it happened up to `latestMs`, or never. */
+/** Returns a call with an unknown outcome, which happened by `latestMs` or never. */
 function lost(calledMs: number, latestMs: number, op: ZnodeOp): ZnodeCall {
   return { client: `c${calledMs}`, op, calledMs, returnedMs: latestMs, outcome: UNKNOWN }
 }
@@ -153,7 +153,9 @@ test('what cannot be judged within the budget is unknown, not a pass', () => {
   expect(verdict.kind).toBe('unknown')
 })
 
-/** Runs random calls of some clients, each taking effect at a moment between call and return. */
+/**
+ * Generates random calls, each of which takes effect at some time between its call and its return.
+ */
 const runs = fc.array(
   fc.record({
     at: fc.integer({ min: 0, max: 200 }),
@@ -193,7 +195,10 @@ test('whatever really happened one by one is accepted', () => {
   )
 })
 
-/** The plain definition, for few calls: every order of every choice of the unknown ones. */
+/**
+ * The brute-force definition for short histories: tries every order, with every subset of the
+ * unknown calls.
+ */
 function explainable(calls: readonly ZnodeCall[], state: ZnodeState): boolean {
   if (calls.every(({ outcome }) => outcome.kind === 'unknown')) return true
   return calls.some((next, at) => {

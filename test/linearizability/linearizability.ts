@@ -1,13 +1,14 @@
 /*
- * Is there an order of the calls, each at one moment between its call and its return, that one
- * znode could have answered? Wing and Gong's search ("Testing and verifying concurrent objects",
- * 1993) with Lowe's memory of what was tried ("Testing for linearizability", 2017): a set of
- * calls done plus the state they led to is never entered twice.
+ * Checks whether the calls on one znode are linearizable: each must take effect at one instant
+ * between its call and its return. This is the search of Wing and Gong ("Testing and verifying
+ * concurrent objects", 1993) with Lowe's memoization ("Testing for linearizability", 2017), so the
+ * same set of completed calls with the same state is never explored twice.
  *
- * A call of unknown outcome may take effect at any moment up to its latest, or never: it may be
- * chosen as long as nothing is done that was called later than that, and need not be chosen at all.
- * The search is exponential in the worst case, so it has a budget of steps and of time; when that
- * is spent the answer is `unknown`, which no test may take for a pass.
+ * A call with an unknown outcome may take effect at any time up to its deadline, or never. The
+ * search may choose it until a call that started after that deadline has been chosen.
+ *
+ * The search is exponential in the worst case, so it has a budget of steps and time. When the
+ * budget runs out, the verdict is `unknown`, which no test may count as a pass.
  */
 import { agrees, apply, isObservation, keyOf } from './znode-model.ts'
 import type { ZnodeState } from './znode-model.ts'
@@ -23,7 +24,7 @@ export const BUDGET: Budget = { stepsMax: 5_000_000, timeMsMax: 20_000 }
 
 export type Verdict =
   | { readonly kind: 'ok'; readonly stepCount: number }
-  /** `calls`: as few as show it; `text`: the same in words. */
+  /** `calls` is a small set of calls that shows the violation, and `text` describes them. */
   | {
       readonly kind: 'violation'
       readonly initial: ZnodeState
@@ -32,7 +33,7 @@ export type Verdict =
     }
   | { readonly kind: 'unknown'; readonly why: string }
 
-/** Judges the calls on one znode, which was `initial` before the first of them. */
+/** Checks the calls on one znode, whose state was `initial` before the first call. */
 export function checkZnode(
   calls: readonly ZnodeCall[],
   initial: ZnodeState = null,
@@ -59,14 +60,14 @@ interface Spent {
   readonly startedMs: number
 }
 
-/** The calls in the order they were called, without those that say nothing. */
+/** Sorts the calls by their start, and drops reads and checks with an unknown outcome. */
 function relevant(calls: readonly ZnodeCall[]): readonly ZnodeCall[] {
   const silent = (call: ZnodeCall): boolean =>
     call.outcome.kind === 'unknown' && (call.op.kind === 'read' || call.op.kind === 'check')
   return calls.filter(call => !silent(call)).sort((a, b) => a.calledMs - b.calledMs)
 }
 
-/** A choice on the way: what was done, and the state before it. */
+/** One step of the search: the index of the chosen call, and the state before it. */
 interface Choice {
   readonly at: number
   readonly before: ZnodeState
@@ -109,8 +110,9 @@ function search(
 }
 
 /**
- * The first call from `from` on that may come next: called before every open one returned, with an
- * answer the specification gives too, leading where the search was not yet. It is then done.
+ * Chooses the first call from index `from` that may come next, and marks it as done. The call must
+ * have started before any open call returned, agree with the specification, and lead to an
+ * unexplored state.
  */
 function nextChoice(
   sorted: readonly ZnodeCall[],
@@ -127,7 +129,7 @@ function nextChoice(
     if (done.has(at) || call.returnedMs < reachedMs) continue
     const { outcome, next } = apply(state, call.op)
     if (!agrees(call.outcome, outcome)) continue
-    // Without an effect nothing is gained by saying that it happened.
+    // Choosing an unknown call that changes nothing would only enlarge the search.
     if (call.outcome.kind === 'unknown' && keyOf(next) === keyOf(state)) continue
     done.add(at)
     const key = `${done.key()} ${keyOf(next)}`
@@ -140,14 +142,17 @@ function nextChoice(
   return undefined
 }
 
-/** Which calls are done, with a short exact key: all before `first`, and bits from there on. */
+/**
+ * The set of completed calls. Its key is short and exact: the index `first`, before which all are
+ * done, and one bit for each later call.
+ */
 class DoneSet {
   readonly #calls: readonly ZnodeCall[]
   readonly #done: Uint8Array
-  /** Calls that must be done: those that returned. */
+  /** The number of calls with a known outcome that are not done yet. */
   leftCount: number
   first = 0
-  /** The last that is done; -1: none. */
+  /** The index of the last call that is done, or -1. */
   #last = -1
 
   constructor(calls: readonly ZnodeCall[]) {
@@ -176,7 +181,9 @@ class DoneSet {
     while (this.#last >= 0 && this.#done[this.#last] === 0) this.#last -= 1
   }
 
-  /** Nothing that was called after this can come before everything that is open. */
+  /**
+   * Returns the earliest return of an open call. A call that started later cannot be chosen next.
+   */
   earliestReturnMs(): number {
     let earliest = Infinity
     for (let at = this.first; at < this.#calls.length; at += 1) {
@@ -187,7 +194,7 @@ class DoneSet {
     return earliest
   }
 
-  /** What is chosen from here on happens after this. */
+  /** Returns the latest start of a completed call. Every further choice takes effect after it. */
   latestCallMs(): number {
     return this.#calls[this.#last]?.calledMs ?? -Infinity
   }
@@ -204,8 +211,9 @@ function isKnown(call: ZnodeCall): boolean {
 }
 
 /**
- * Fewer calls that still cannot be explained. Only what is sound is left out: everything after a
- * moment (what was under way then is of unknown outcome), and calls that change nothing.
+ * Shrinks a history that is not linearizable. Only two reductions are sound: cutting off everything
+ * after some time, which makes the calls then in progress unknown, and dropping calls that change
+ * nothing.
  */
 function minimal(
   calls: readonly ZnodeCall[],
@@ -232,7 +240,7 @@ function minimal(
   return least
 }
 
-/** What was known at a moment. */
+/** Returns the history as it was known at `endMs`. */
 function prefix(calls: readonly ZnodeCall[], endMs: number): readonly ZnodeCall[] {
   return relevant(
     calls

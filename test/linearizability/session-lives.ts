@@ -1,19 +1,25 @@
-/* What the clients prove about the lives of their sessions. */
+/* Derives from a history when each session was known to be alive or gone. */
 import type { ClientHistory } from './client-history.ts'
 
 export interface SessionLife {
   readonly client: string
-  /** The call of the last answered request: a server took it for alive at or after that moment. */
+  /**
+   * When the last answered request was sent. A server considered the session alive at or after that
+   * time.
+   */
   lastAliveCalled: number
-  /** The last moment its client heard of it while it lived. */
+  /** When the client last received an answer for the live session. */
   lastAliveHeard: number
-  /** A close was asked for. */
+  /** When the client asked to close the session, or Infinity. */
   closeCalled: number
-  /** It was told that the session is gone; Infinity where nobody ever was. */
+  /** When the client learned that the session is gone, or Infinity if it never did. */
   goneTold: number
-  /** Nobody asked for its end, and its client still had it at the end of the history. */
+  /**
+   * Whether the client still had the session at the end of the history, and had not asked to close
+   * it.
+   */
   alive: boolean
-  /** The greatest zxid that an answer to this session told of. */
+  /** The greatest zxid in any answer or event of this session. */
   seenZxid: number
 }
 

@@ -1,10 +1,10 @@
 /*
- * What a session may rely on (ZooKeeper's guarantees "sequential consistency" and "single system
- * image"): answers come in the order of the calls, its writes take effect in that order, and no
- * server it moves to ever shows it an older view than it had.
+ * Checks ZooKeeper's guarantees "sequential consistency" and "single system image". A session's
+ * answers arrive in the order of its calls, its writes take effect in that order, and no server
+ * shows it an older view than it has already seen.
  *
- * A view is known by the greatest zxid it showed: a later read must show every change of its znode
- * up to that zxid that anybody was told of.
+ * A session's view is the greatest zxid that it has seen. A later read must show every change of
+ * its znode up to that zxid that any client has observed.
  */
 import { callInWords, callsOf, hex, isWrite, zxidOf } from './client-history.ts'
 import type { Call, ClientHistory, StatSeen } from './client-history.ts'
@@ -18,7 +18,7 @@ export function sessionOrderProblems(history: ClientHistory): readonly string[] 
   ])
 }
 
-/** In the order in which the client learned of them. */
+/** Groups the entries by session, and keeps their order. */
 function bySession(history: ClientHistory): ReadonlyMap<string, ClientHistory> {
   const sessions = new Map<string, ClientHistory[number][]>()
   for (const entry of history) {
@@ -81,10 +81,10 @@ function greatest({ czxid, mzxid, pzxid }: StatSeen): number {
   return Math.max(czxid, mzxid, pzxid)
 }
 
-/** Every change of every znode that some answer told of. */
+/** All changes of each znode that some answer has revealed. */
 class KnownChanges {
   readonly #changes = new Map<string, { mzxids: Set<number>; pzxids: Set<number> }>()
-  /** Paths that somebody may have deleted, or whose owner's session may have ended. */
+  /** Paths that a client may have deleted, or whose owner's session may have ended. */
   readonly #deletable = new Set<string>()
 
   constructor(history: ClientHistory) {
@@ -107,7 +107,7 @@ class KnownChanges {
     return found
   }
 
-  /** The change up to `seen` that a read does not show, in words. */
+  /** Describes a change up to the zxid `seen` that the read fails to show, if there is one. */
   missedBy({ request, answer }: Call, seen: number): string | undefined {
     if (answer.kind !== 'ok' || answer.stat === undefined) return undefined
     const { mzxids, pzxids } = this.#of(request.path)
@@ -119,7 +119,8 @@ class KnownChanges {
     }
     const data = [...mzxids].find(zxid => zxid > stat.mzxid && zxid <= seen)
     if (data !== undefined) return `the change ${hex(data)}`
-    // Of the znode as it was made: what an earlier one of that path had for children is no matter.
+    // Only this incarnation counts. The children of an earlier znode with the same path do not
+    // matter.
     const child = [...pzxids].find(zxid => zxid > stat.pzxid && zxid <= seen && zxid >= stat.czxid)
     return child === undefined ? undefined : `the change of its children ${hex(child)}`
   }

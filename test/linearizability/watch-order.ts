@@ -1,7 +1,7 @@
 /*
- * The promise of watches: a client is told of a change before it can see it in any answer, and
- * events come in the order of the changes. A watch outlives its connection: what changed meanwhile
- * is told before anything else is answered.
+ * Checks the guarantees of watches. A client gets the event of a change before any answer shows
+ * that change, and events arrive in the order of the changes. A watch survives a reconnect: the
+ * events that were missed arrive before any other answer.
  */
 import { callInWords, hex } from './client-history.ts'
 import type { Call, ClientHistory, StatSeen, Told } from './client-history.ts'
@@ -18,7 +18,9 @@ export function watchOrderProblems(history: ClientHistory): readonly string[] {
   return problems
 }
 
-/** What an armed watch waits to be changed: `zxid` 0 stands for "there is no znode". */
+/**
+ * The state of a znode when its watch was set. A `zxid` of 0 means that the znode did not exist.
+ */
 interface Armed {
   readonly zxid: number
   readonly by: Call
@@ -48,7 +50,7 @@ class ClientWatches {
     if (request.kind === 'getData' || request.kind === 'exists') {
       return this.#onRead(call, this.#data, 'mzxid')
     }
-    // A write of our own shows its change, too.
+    // The answer to the client's own write also reveals a change.
     const isOwn = request.kind === 'set' || request.kind === 'create'
     if (!isOwn || answer.kind !== 'ok' || !answer.stat) return []
     return seenTooEarly(this.#data.get(request.path), call, answer.stat.mzxid)
@@ -59,14 +61,17 @@ class ClientWatches {
     const shown = shownBy(call, zxid)
     if (shown === undefined) return []
     const problems = seenTooEarly(armed.get(request.path), call, shown)
-    // A getData of what is not there leaves no watch.
+    // A getData of a missing znode sets no watch.
     const leaves = answer.kind === 'ok' && 'watch' in request && request.watch
     if (leaves && !armed.has(request.path)) armed.set(request.path, { zxid: shown, by: call })
     return problems
   }
 }
 
-/** The zxid of the last change that a read shows; 0: no znode; undefined: it showed nothing. */
+/**
+ * Returns the zxid of the last change that a read shows: 0 for a missing znode, and undefined if it
+ * shows nothing.
+ */
 function shownBy({ answer }: Call, zxid: keyof StatSeen): number | undefined {
   if (answer.kind === 'refused' && answer.why === 'noNode') return 0
   if (answer.kind !== 'ok' || answer.stat === undefined) return undefined

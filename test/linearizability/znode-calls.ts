@@ -1,4 +1,4 @@
-/* From what clients recorded to the calls on each znode that the linearizability checker judges. */
+/* Converts a client history into the calls on each znode, for the linearizability checker. */
 import { callsOf } from './client-history.ts'
 import type { Call, ClientHistory, FinalTree } from './client-history.ts'
 import type { Outcome, Refusal, Znode, ZnodeCall, ZnodeOp } from './history.ts'
@@ -10,9 +10,9 @@ import type { SessionLife } from './session-lives.ts'
 const REFUSALS: ReadonlySet<string> = new Set(['noNode', 'nodeExists', 'badVersion'])
 
 /**
- * The linearizable calls on every znode: writes, `check`s, ends of sessions that may own it, and
- * each server's final tree as a read. Plain reads are left out: ZooKeeper does not promise more of
- * them than `session-order.ts` checks.
+ * Returns the linearizable calls on each znode: writes, `check`s, the ends of sessions that may own
+ * it, and each server's final tree as a read. Plain reads are left out, because ZooKeeper
+ * guarantees for them only what `session-order.ts` checks.
  */
 export function znodeCalls(
   history: ClientHistory,
@@ -38,7 +38,9 @@ export function znodeCalls(
   return paths
 }
 
-/** `latest`: when it happened at the latest, where nobody learned whether it did. */
+/**
+ * `latest` is the deadline by which a call with an unknown outcome must have happened, if at all.
+ */
 function znodeCall(call: Call, latest: number): ZnodeCall | undefined {
   const { client, session, request, answer, called, returned } = call
   const op = opOf(request, session)
@@ -78,7 +80,9 @@ function outcomeOf(request: Call['request'], answer: Call['answer']): Outcome {
   return { kind: 'ok', saw }
 }
 
-/** Sessions that may own this znode, and that ended or may have. */
+/**
+ * Returns a `sessionEnd` call for each possible owner of the znode whose session may have ended.
+ */
 function sessionEnds(
   calls: readonly ZnodeCall[],
   lives: ReadonlyMap<string, SessionLife>,

@@ -1,6 +1,6 @@
 /*
- * The sequential specification: what one znode answers when operations come one after the other.
- * Small on purpose; everything the linearizability checker believes about ZooKeeper stands here.
+ * The sequential specification of one znode. It is deliberately small, and contains everything that
+ * the linearizability checker assumes about ZooKeeper.
  */
 import type { Outcome, Znode, ZnodeOp } from './history.ts'
 
@@ -13,7 +13,7 @@ export interface Applied {
 
 const ANY = -1
 
-/** What `op` answers in `state`, and what it leaves. */
+/** Returns the outcome of `op` in `state`, and the next state. */
 export function apply(state: ZnodeState, op: ZnodeOp): Applied {
   switch (op.kind) {
     case 'create': {
@@ -57,7 +57,9 @@ export function agrees(seen: Outcome, specified: Outcome): boolean {
   return seen.saw === undefined || sameZnode(seen.saw, specified.saw ?? null)
 }
 
-/** An observer that was not told of the owner saw none. */
+/**
+ * Compares the owners only if both sides know them, because not every answer contains the owner.
+ */
 function sameZnode(a: Znode | null, b: Znode | null): boolean {
   if (a === null || b === null) return a === b
   const owners = a.owner === undefined || b.owner === undefined || a.owner === b.owner
@@ -68,7 +70,10 @@ export function keyOf(state: ZnodeState): string {
   return state === null ? '-' : `${state.version} ${state.owner ?? ''} ${state.value}`
 }
 
-/** Leaves every state as it is: left out of a history it can only make that easier to explain. */
+/**
+ * Returns whether a call never changes the state. Dropping such a call cannot introduce a
+ * violation.
+ */
 export function isObservation({ op, outcome }: { op: ZnodeOp; outcome: Outcome }): boolean {
   return op.kind === 'read' || op.kind === 'check' || outcome.kind === 'refused'
 }

@@ -6,7 +6,10 @@ import { canConnect, freePorts, Teardown, until } from '../harness/child.ts'
 import { EnsembleServer } from '../harness/ensemble-server.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 
-/* The AdminServer of both kinds, asked alike; and a snapshot that goes from one to the other. */
+/*
+ * Sends the same requests to the AdminServers of Apache ZooKeeper and Baton, and restores each
+ * one's snapshot on the other.
+ */
 
 const KINDS = ['apache', 'baton'] as const
 const teardown = new Teardown()
@@ -19,7 +22,7 @@ beforeAll(async () => {
 })
 afterAll(() => teardown.run())
 
-/** With a client that has an ephemeral znode and watches. */
+/** Starts a server, and a client that has an ephemeral znode and a watch. */
 async function start(kind, directory) {
   const [client, admin] = await freePorts(2)
   const lines = [
@@ -48,7 +51,7 @@ const ask = async (kind, command) => {
   return { status: response.status, fields: await response.json() }
 }
 
-/** Names and types; what has numbers for names is a map. */
+/** Reduces a value to its field names and types. An object with numeric keys counts as a map. */
 function shapeOf(value) {
   if (Array.isArray(value)) return value.slice(0, 1).map(shapeOf)
   if (value === null || typeof value !== 'object') return typeof value
@@ -57,7 +60,7 @@ function shapeOf(value) {
   )
 }
 
-/** Of Java's threads, caches and library for TLS. */
+/** Matches the metrics of Java's request threads and TLS library, which Baton does not have. */
 const NOT_OURS = /request_throttle_queue|unsuccessful_handshake/
 
 test.each([
@@ -71,7 +74,7 @@ test.each([
   expect(ours.status).toBe(java.status)
   const wanted = Object.entries(shapeOf(java.fields)).filter(([name]) => !NOT_OURS.test(name))
   const found = shapeOf(ours.fields)
-  // It has a digest of each 128th txn, and there are fewer.
+  // ZooKeeper keeps a digest only for every 128th txn, and this test writes fewer.
   if (command === 'hash') expect(found).toMatchObject({ digests: [{ zxid: 'number' }] })
   else expect(found).toMatchObject(Object.fromEntries(wanted))
 })

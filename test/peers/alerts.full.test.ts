@@ -9,8 +9,8 @@ import { BATON, ROOT, temporaryDirectory } from '../harness/paths.ts'
 import { Prometheus } from '../harness/prometheus.ts'
 
 /*
- * Each alert of deploy/monitoring is set off by a real fault in real processes, in a real Prometheus.
- * What the dashboard asks is asked meanwhile, and has to have an answer.
+ * Triggers each alert of deploy/monitoring with a real fault, in a real Prometheus. Also checks
+ * that every query of the dashboard returns data.
  */
 
 const read = name => readFileSync(join(ROOT, 'deploy/monitoring', name), 'utf8')
@@ -39,7 +39,7 @@ const expectAlert = (prometheus, name) =>
     return alerts.includes(name)
   })
 
-/** All that the dashboard asks of such parts. */
+/** Waits until each dashboard query that matches `kind` has a result. */
 async function askAll(prometheus, kind) {
   for (const query of QUERIES.filter(one => kind.test(one))) {
     await until(query, () => prometheus.answers(query))
@@ -50,7 +50,7 @@ async function askAll(prometheus, kind) {
 test('of controllers', async () => {
   const core = {
     'ha.health-monitor.check-interval.ms': '3000',
-    // Else a promise would do where fencing fails.
+    // Otherwise the lease would take the place of the failing fencing method.
     'baton.zkfc.lease.ms': '0',
   }
   const rig = await Rig.create('alerts', { core })
@@ -129,7 +129,7 @@ test('of a coordination server', async () => {
   await until('all is well', async () => (await prometheus.alerts()).length === 0)
   await askAll(prometheus, /baton_server|baton-server/)
   await alone.kill()
-  // As one of three whose others are away.
+  // Restarts it as a member of an ensemble whose two other servers are down.
   const others = [1, 2, 3].map(
     id => `server.${id}=127.0.0.1:${peers[2 * id - 2]}:${peers[2 * id - 1]}`,
   )

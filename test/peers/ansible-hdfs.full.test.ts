@@ -8,8 +8,8 @@ import { NUMBERS, startJavaHosts, startUnit } from './ansible/java-hosts.ts'
 import type { JavaHosts } from './ansible/java-hosts.ts'
 
 /*
- * The playbooks exchange the JournalNodes and the controllers of real NameNodes, which write all the
- * while. A NameNode that loses its majority of JournalNodes ends. Needs root, for the hosts.
+ * The playbooks replace the JournalNodes and controllers of real NameNodes while a client writes. A
+ * NameNode that loses its majority of JournalNodes would exit. The test hosts need root.
  */
 const IDS = ['nn1', 'nn2'] as const
 const CONF = '/etc/hadoop/conf'
@@ -18,7 +18,7 @@ const MAIN = {
   'hadoop-hdfs-journalnode': 'org.apache.hadoop.hdfs.qjournal.server.JournalNode',
   'hadoop-hdfs-zkfc': 'org.apache.hadoop.hdfs.tools.DFSZKFailoverController',
 }
-/** The controllers are on the first two hosts. */
+/** The Java units. Only the first two hosts run a controller. */
 const JAVA = ['zookeeper', ...Object.keys(MAIN)]
 
 const teardown = new Teardown()
@@ -80,7 +80,7 @@ beforeAll(async () => {
   teardown.add(() => writer.stop())
 })
 
-/** Of these units, the ones that run on each host. */
+/** Returns which of these units are running on each host. */
 async function running(units: readonly string[]): Promise<readonly (readonly string[])[]> {
   const ask = async (host: JavaHosts['hosts'][number]) => {
     const shown = (await host.mustRun(`systemctl show ${units.join(' ')}`)).split('\n\n')
@@ -106,7 +106,7 @@ test.each([
   expect(await running(units)).toEqual([both, both, [journalNode]])
   const active = await cluster.active()
   expect(await writer.missingOn(active)).toEqual([])
-  // None has ended for want of JournalNodes.
+  // No NameNode has exited for lack of JournalNodes.
   expect([...cluster.nameNodes.values()].map(({ exitCode: code }) => code)).toEqual([
     undefined,
     undefined,

@@ -7,8 +7,8 @@ import { NUMBERS, startJavaHosts } from './ansible/java-hosts.ts'
 import type { JavaHosts } from './ansible/java-hosts.ts'
 
 /*
- * The playbooks exchange the three servers of a coordination service, each on a host of its own, while
- * a client writes. Needs root, for the hosts.
+ * The playbooks replace the three servers of an ensemble, each on its own host, while a client
+ * writes. The test hosts need root.
  */
 const teardown = new Teardown()
 afterAll(() => teardown.run())
@@ -22,7 +22,7 @@ beforeAll(async () => {
   ansible = await Ansible.create(at.folder, { zookeeper: at.hosts }, vars)
 })
 
-/** Which of the two runs on each host. */
+/** Returns whether Java's server or Baton's is running on each host. */
 async function running(): Promise<Readonly<Record<string, string>>> {
   const entries = at.hosts.map(async host => {
     const shown = await host.mustRun('systemctl show zookeeper baton-server')
@@ -48,7 +48,7 @@ test('the servers are exchanged one after the other, and back, while a client wr
   const leader = at.hosts.find((_, index) => modes[index]?.includes('leader'))
   if (first === undefined || second === undefined || leader === undefined) throw new Error('modes?')
 
-  // The second does not come well: the run ends there, and the leader is left alone.
+  // The second server fails to start, so the playbook must stop before it touches the leader.
   const broken = '/etc/systemd/system/baton-server.service.d/zz.conf'
   await second.write(broken, 'ExecStart=\nExecStart=/bin/false\n')
   // Only the broken host gets a short time limit: the first one must not race against it.

@@ -1,4 +1,7 @@
-/** What Apache ZooKeeper does without a word: it closes on who has seen more, and on what is too long. */
+/**
+ * Apache ZooKeeper closes a connection without an error if a request is too large, or if the client
+ * has seen a newer zxid.
+ */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZooKeeper } from '@baton/client'

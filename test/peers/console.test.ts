@@ -9,14 +9,14 @@ import { Teardown, until } from '../harness/child.ts'
 import { startChromium } from '../harness/chromium.ts'
 import { BATON } from '../harness/paths.ts'
 
-/* `baton console` in Debian's Chromium, beside real processes. */
+/* Tests the page of `baton console` in Chromium, with a real cluster. */
 
 const teardown = new Teardown()
 let rig: Rig
 let url = ''
 let browser
 beforeAll(async () => {
-  // Nobody's session expires here, however busy the machine is.
+  // The session timeout is so long that no session expires, even on a busy machine.
   rig = await Rig.start('console', { core: { 'ha.zookeeper.session-timeout.ms': '20000' } })
   teardown.add(() => rig.stop())
   const server = teardown.start({
@@ -49,7 +49,7 @@ test('the page shows a failover as it happens, and then what it was', async () =
   await rig.untilActive(next)
   await page.locator('.part.active', { hasText: `${next} active` }).waitFor()
   await page.locator('.part.missing', { hasText: `${old} no answer` }).waitFor()
-  // One missing standby is no outage.
+  // A missing standby is a warning, not an outage.
   await page.locator('.verdict.wary').waitFor()
 
   const last = page.locator('.failovers li').first()
@@ -80,7 +80,7 @@ test('what servers say stays text, fits every screen, and is called old once the
   const page = await openWith([status], [failover({ from: says, to: says, why: says })], [says])
   await page.locator('.problem', { hasText: '<img' }).waitFor()
   expect(await page.locator('img').count()).toBe(0)
-  // It would turn the words behind it round.
+  // Unescaped, U+202E would reverse the text that follows it.
   const text = await page.evaluate(() => document.title + document.body.textContent)
   expect(text).toContain('\\u202e<img')
   expect(text).not.toContain('\u202e')
@@ -122,7 +122,7 @@ const failover = more => ({
 
 let served: { close(): Promise<void> } | undefined
 
-/** The page with what a console would tell it. */
+/** Opens the page on a console that serves the given statuses and failovers. */
 async function openWith(statuses, failovers, problems = []) {
   const nameservice = statuses[0]?.nameservice
   const past = failovers.map(one => ({ ...one, nameservice }))
@@ -137,7 +137,7 @@ async function openWith(statuses, failovers, problems = []) {
   return page
 }
 
-/** Runs in the browser: each text that leaves the column of the page. */
+/** Runs in the browser. Returns each text that sticks out of the page's main column. */
 function beyondMargin(): readonly string[] {
   const main = document.querySelector('main') as Element
   const { paddingLeft, paddingRight } = getComputedStyle(main)

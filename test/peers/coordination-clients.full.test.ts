@@ -1,4 +1,4 @@
-/** Programs in other languages at the secure port of our coordination server. */
+/** Tests the Python and Go clients against the TLS port of Baton's coordination server. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -13,7 +13,7 @@ const SOURCES = join(ROOT, 'test/peers/clients')
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 let directory
-/** By whose certificate each shows. */
+/** The servers, by the owner of the certificate that each presents. */
 const servers = {}
 const at = name => join(directory, name)
 
@@ -38,17 +38,21 @@ beforeAll(async () => {
   }
 })
 
-/** Rejects where there is no such program; else what is wrong, or nothing. */
+/**
+ * Returns the output of a command that fails, or undefined. Rejects if the program does not exist.
+ */
 async function faultOf(command, options) {
   const { exitCode, text } = await run(command, { limitMs: 600_000, ...options })
   return exitCode === 0 ? undefined : text
 }
 
-/** Each gives the command of its client, or says why there is none. */
+/**
+ * Each function installs a client and returns its command, or the reason why it is not available.
+ */
 const CLIENTS = {
   async kazoo() {
     const python = at('python/bin/python')
-    // With the pip that is there: one of its own would take longer than all else.
+    // Uses the system's pip, because installing another one would take longer than the test.
     const fault =
       (await faultOf(['python3', '-m', 'venv', '--without-pip', at('python')])) ??
       (await faultOf(['python3', '-m', 'pip', '--python', python, 'install', 'kazoo==2.11.0']))
@@ -71,7 +75,7 @@ describe.each(Object.keys(CLIENTS))('the client %s', name => {
     ...client.command,
     ...[`localhost:${port}`, at('authority.pem'), at(`${owner}.pem`)],
   ]
-  /** The client may try again for as long as it likes. */
+  /** Waits for the refusal in the server's log, because the client may retry for ever. */
   const untilRefused = async (server, owner, line) => {
     const logFile = at(`${name}-${owner}.log`)
     const child = teardown.start({ name, command: commandFor(server, owner), logFile })
@@ -91,7 +95,7 @@ describe.each(Object.keys(CLIENTS))('the client %s', name => {
 
   test('is refused with a foreign certificate, and our log says so', async ({ skip }) => {
     if (client.fault) skip(client.fault)
-    // Go shows none that the server would not trust.
+    // Go sends no certificate at all if the server would not trust it.
     const line = /its certificate is signed by nobody who is trusted here|it showed no certificate/
     await untilRefused(servers.own, 'foreign', line)
   })

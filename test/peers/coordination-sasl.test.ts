@@ -1,4 +1,4 @@
-/** Login by SASL at the coordination service: real clients and servers beside ours. */
+/** Tests SASL logins with Baton's and ZooKeeper's clients, against both kinds of server. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { digestMd5Login, kerberosLogin, ZooKeeper } from '@baton/client'
@@ -37,7 +37,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
     flags = [
       ...QUICK_JAVA,
       `-Djava.security.krb5.conf=${kdc.configuration}`,
-      // Else Java's client does not take DIGEST-MD5 up.
+      // In FIPS mode, Java's client does not offer DIGEST-MD5.
       '-Dzookeeper.fips-mode=false',
     ]
   })
@@ -46,7 +46,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
   const askWord = word => server.word(word)
 
   describe.each(['apache', 'baton'])('at a server of %s', kind => {
-    /** Whoever has a file named like this, as Java programs are told. */
+    /** Writes a JAAS file, and returns the JVM flag that names it. */
     const jaas = (name, text) => {
       const file = join(directory, `${name}.conf`)
       writeFileSync(file, text)
@@ -66,7 +66,10 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
       await until('the server serves', () => server.mode(), { watch: [child] })
     }
 
-    /** Whom the server takes our client for, or how it ended. */
+    /**
+     * Logs in with Baton's client. Returns the user that the server sees, or the client's state
+     * after a failure.
+     */
     async function ask(sasl) {
       const { connectString } = server
       const runtime = createNodeRuntime()
@@ -81,7 +84,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
       }
     }
 
-    /** The same of our shell, which is told as ZooKeeper's own is. */
+    /** Logs in with `baton zkcli`, which reads the same JVM flag as ZooKeeper's shell. */
     async function askShell(section) {
       const env = { CLIENT_JVMFLAGS: jaas('client', `Client { ${section} };\n`) }
       const { text } = await run([...BATON, 'zkcli', '-server', server.connectString, 'whoami'], {
@@ -90,7 +93,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
       return /^sasl: (.*)$/m.exec(text)?.[1] ?? text
     }
 
-    /** The same of ZooKeeper's. */
+    /** Logs in with ZooKeeper's shell. */
     async function askJava(section) {
       const program = join(ROOT, 'test/peers/java/ZkCliLines.java')
       const file = jaas('client', `Client { ${section} };\n`)

@@ -1,4 +1,4 @@
-/** TLS at the coordination service: ZooKeeper's own client and server beside ours. */
+/** Tests TLS with Baton's and ZooKeeper's clients, against both kinds of server. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openKeyStores, ZooKeeper } from '../../packages/client/src/node/index.ts'
@@ -26,7 +26,7 @@ beforeAll(() => {
   stores = writeStores(path)
 })
 
-/** What ZooKeeper's own shell says of it, by TLS. */
+/** Runs a command of ZooKeeper's shell over TLS, and returns its output. */
 async function askJava(port, ...args) {
   const settings = ['client.secure=true', `clientCnxnSocket=${NETTY}`, ...storeLines('ssl', stores)]
   const flags = [...QUICK_JAVA, ...settings.map(line => `-Dzookeeper.${line}`)]
@@ -42,7 +42,7 @@ describe.each(['baton', 'apache'])('a server of %s', kind => {
 
   beforeAll(async () => {
     port = await freePort()
-    // Its certificate changes while it runs.
+    // A later test replaces this certificate while the server is running.
     writeFileSync(keyStore(), pemOf('own'))
     server = await startCoordination(kind, {
       directory: join(directory, kind),
@@ -56,11 +56,14 @@ describe.each(['baton', 'apache'])('a server of %s', kind => {
         ),
       ],
     })
-    // ZooKeeper opens it after the other one.
+    // ZooKeeper opens the TLS port after the plain port.
     await until('the secure port is open', () => canConnect('localhost', port))
   })
 
-  /** Whom the server takes our client for, or why there is no connection. */
+  /**
+   * Connects with Baton's client. Returns the user that the server sees, or why the connection
+   * failed.
+   */
   async function ask(keyStore = { file: stores.keyStore, password: PASSWORD }) {
     const trustStore = { file: stores.trustStore, password: PASSWORD }
     let reason = ''
@@ -82,7 +85,7 @@ describe.each(['baton', 'apache'])('a server of %s', kind => {
   test('takes clients by their certificates', async () => {
     expect(await ask()).toBe(SUBJECT)
     expect(await askJava(port, 'whoami')).toContain(`x509: ${SUBJECT}`)
-    // The other port stays as it was.
+    // The plain port still works.
     const plain = await runBaton(['zkcli', '-server', server.connectString, 'ls', '/'])
     expect(plain.stdout).toContain('zookeeper')
   })

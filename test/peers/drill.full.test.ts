@@ -1,4 +1,4 @@
-/** `baton drill` on real NameNodes whose web ports have nothing but HTTPS. */
+/** Tests `baton drill` on real NameNodes whose web ports accept only HTTPS. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -29,7 +29,7 @@ beforeAll(async () => {
       'ssl-server.xml': sslSite('server', stores),
       'ssl-client.xml': sslSite('client', stores),
     },
-    // As Hadoop's own scripts start it: without that flag WebHDFS fails on Java 17.
+    // Hadoop's own scripts pass this flag. Without it, WebHDFS fails on Java 17.
     javaFlags: [...QUICK_JAVA, '--add-opens=java.base/java.lang=ALL-UNNAMED'],
   })
   await cluster.startControllers({ nn1: 'baton', nn2: 'baton' })
@@ -79,7 +79,7 @@ test.each(['isolate', 'hang', 'kill'])(
     expect(result).toMatchObject({ rows: [row], lostCount: 0, twoActiveCount: 0, broken: [] })
     expect(result.acknowledgedCount).toBeGreaterThan(0)
     expect(result.rows[0].writeOutageMs).toBeLessThan(60_000)
-    // Fenced, or killed by the drill itself.
+    // The old NameNode was fenced, or killed by the drill itself.
     await cluster.nameNodes.get(from).exited
     await cluster.startNameNode(from)
     await cluster.untilStandby(from)

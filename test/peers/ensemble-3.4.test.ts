@@ -1,4 +1,4 @@
-/** Beside ZooKeeper 3.4, which many clusters still run. */
+/** Tests a mixed ensemble with ZooKeeper 3.4, which many clusters still run. */
 import { afterEach, expect, test } from 'vitest'
 import { Teardown } from '../harness/child.ts'
 import { clientOf, expectOneTree, startLedBy } from './ensemble/stage.ts'
@@ -26,7 +26,7 @@ test('ours leads two servers of 3.4, and follows one of them on a copy of its tr
   expect(await ensemble.serving([ours])).toEqual(['follower'])
   expect(ours.child.log).toContain('the leader sends its snapshot')
   await expectOneTree(teardown, ensemble, '/old')
-  // No server of 3.4 has that znode, nor is it in its snapshots.
+  // ZooKeeper 3.4 has no /zookeeper/config, so its snapshots do not contain that znode.
   const { data } = await clientOf(teardown, ours).getData('/zookeeper/config')
   expect(Buffer.from(data ?? []).toString()).toContain('server.3=')
 })

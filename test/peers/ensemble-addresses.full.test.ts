@@ -17,7 +17,7 @@ test('servers of both kinds have two addresses each, and find each other', async
     directory: directory.path,
     servers: servers('jbjb'),
     teardown,
-    // In zoo.cfg ZooKeeper reads the key, and does nothing with it.
+    // ZooKeeper ignores this key in zoo.cfg, so it needs the system property.
     java: { flags: ['-Xmx512m', ...QUICK_JAVA, '-Dzookeeper.multiAddress.enabled=true'] },
   })
   for (const server of ensemble.servers) {
@@ -29,7 +29,7 @@ test('servers of both kinds have two addresses each, and find each other', async
     server.start()
   }
   await ensemble.serving()
-  // Whoever leads: the next one is of the other kind, or has been elected by it.
+  // Whichever server leads, both kinds of server take part in electing the next leader.
   for (const round of [1, 2]) {
     const leader = await ensemble.leader()
     await clientOf(teardown, ensemble).create(`/round-${round}`, null)

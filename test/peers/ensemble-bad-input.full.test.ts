@@ -22,12 +22,12 @@ import { ELECTION_BYTES, quorumBytes } from './ensemble/peer-bytes.ts'
 import { startLedBy } from './ensemble/stage.ts'
 
 /*
- * Bytes that no server sends, on the peer ports of ours, while clients use the ensemble. Server 1
- * is Java's, 2 follows and 3 leads.
+ * Sends invalid bytes to the election and quorum ports of Baton's servers while clients use the
+ * ensemble. Server 1 is Java's, server 2 follows, and server 3 leads.
  */
 const FOLLOWER = 2
 const LEADER = 3
-/** How long a connection that says too little may stay, and room for a busy machine. */
+/** How long a server may keep an incomplete connection, with a margin for a busy machine. */
 const CLOSED_WITHIN_MS = 20_000
 const IDLE_COUNT = 200
 
@@ -45,15 +45,15 @@ afterAll(() => teardown.run())
 
 async function open(port: number): Promise<Socket> {
   const socket = connect({ host: '127.0.0.1', port })
-  // A reset is one of the two ways to be sent away.
+  // The server may close the connection with a reset.
   socket.on('error', () => socket.destroy())
   await once(socket, 'connect')
   return socket
 }
 
 /**
- * Sends each to a port of server `sid`, all at once, and waits until it has closed all connections.
- * Java keeps some: what looks like an old server's hello opens a link for good.
+ * Sends each input on its own connection to server `sid`, and waits until the server has closed
+ * them all. Java keeps some open, because it takes them for the handshake of an old server.
  */
 async function sendAll(
   sid: number,
@@ -102,7 +102,8 @@ describe('the election port', () => {
 describe('the quorum port', () => {
   test('closes what no server sends, and says so, and nobody is disturbed', async () => {
     const calm = await Calm.of(ensemble)
-    // Server 9 is not in the list: a known one that is connected would be taken for a newer link.
+    // Server 9 is not a member. The id of a connected member would replace that member's
+    // connection.
     await sendAll(LEADER, fabric.peerAddress(LEADER, LEADER).quorumPort, quorumBytes(LEADER, 9))
     await calm.end()
   })
@@ -119,7 +120,7 @@ describe('the quorum port', () => {
 
 describe('a client of the Java follower', () => {
   const JAVA = 1
-  /** With a new session; the replies to all that is sent, in order. */
+  /** Sends the requests in a new session, and returns the error code of each reply in order. */
   async function ask(all: readonly Buffer[]): Promise<readonly number[]> {
     const side = new Side(ensemble.server(JAVA).client.port)
     try {
@@ -157,5 +158,5 @@ describe('a client of the Java follower', () => {
 
 const STACK_OF_OURS = /\.(js|ts):\d+:\d+/
 
-/** At least one clear word of it in the log. */
+/** Matches the warning that each kind of server must log. */
 const SAID_BY = { baton: /"level":"warn".*127\.0\.0\.1/, apache: /WARN|ERROR/ } as const

@@ -12,8 +12,9 @@ import { OURS } from './ensemble/kinds.ts'
 import { startLedBy } from './ensemble/stage.ts'
 
 /*
- * Servers that are set up wrongly, or whose files are damaged, beside a healthy ensemble: server 1
- * is Java's, 2 and 3 are ours and 3 leads. Each says plainly what is wrong, and the healthy go on.
+ * Starts misconfigured or damaged servers next to a healthy ensemble. Each must report what is
+ * wrong, and the healthy servers must keep serving. Server 1 is Java's, 2 and 3 are Baton's, and 3
+ * leads.
  */
 const DAMAGED = 2
 const LEADER = 3
@@ -37,7 +38,7 @@ function lineOf(sid: number): string {
 
 const LINES = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'admin.enableServer=false']
 
-/** A server beside the three, in a directory of its own; not started. */
+/** Creates a further server in its own directory, but does not start it. */
 async function serverOutside(
   sid: number,
   list: (ownLine: string) => readonly string[],
@@ -56,7 +57,7 @@ async function serverOutside(
   return new EnsembleServer(place, kind, { java: {}, teardown })
 }
 
-/** The server ends by itself, not with success, and says `why`. */
+/** Starts the server, and checks that it exits with an error that matches `why`. */
 async function endsSaying(server: EnsembleServer, why: RegExp): Promise<void> {
   const child = server.start()
   await until(`server ${server.sid} gives up`, () => child.exitCode !== undefined)
@@ -68,8 +69,9 @@ async function endsSaying(server: EnsembleServer, why: RegExp): Promise<void> {
 }
 
 /**
- * For what servers of ours say from now on. The cases share three of them, each of which warns once
- * a minute for each kind of fault: what a case waits for must be its own words.
+ * Returns a function that waits for a text in the logs of Baton's servers from now on. The tests
+ * share three servers, which log each kind of warning only once a minute, so each test must wait
+ * for a text of its own.
  */
 function listen(): (said: string, also?: readonly EnsembleServer[]) => Promise<void> {
   const before = new Map(ensemble.servers.map(({ child }) => [child, child.log.length]))
@@ -133,7 +135,7 @@ describe('a server outside the list', () => {
   )
 })
 
-// Ports where nobody listens: the servers of tests get theirs from 10000 on.
+// Nothing listens on the ports used here: the tests' servers get ports from 10000 up.
 describe('lists of servers that disagree', () => {
   test.each([
     {

@@ -12,13 +12,13 @@ import { clientOf } from './ensemble/stage.ts'
 import { Workload } from './ensemble/workload.ts'
 
 /*
- * Every kind of change that `reconfig` makes to a list of servers, one after another, under clients whose
- * history is judged at the end. A row says which servers vote after it; server 3 leads at first.
+ * Makes every kind of `reconfig` change in turn while clients are active, and checks their history
+ * at the end. Each row names the voters after its change. Server 3 leads at first.
  */
 interface LineChange {
   readonly role?: string
   readonly clientPort?: number
-  /** For the other servers. */
+  /** The quorum port and the election port. */
   readonly ports?: readonly number[]
 }
 
@@ -26,7 +26,7 @@ interface Stage {
   readonly ensemble: Ensemble
   readonly admin: ZooKeeper
   readonly leader: number
-  /** The value of its `server.N`, with the port for clients. */
+  /** Returns the `server.N` line of a server, including its client port. */
   line(sid: number, change?: LineChange): string
 }
 
@@ -34,13 +34,15 @@ interface Change {
   readonly what: string
   readonly make: (on: Stage) => Promise<unknown>
   readonly voters: (leader: number) => readonly number[]
-  /** Absent: as the others. */
+  /**
+   * The pause that is allowed under a Java leader. By default it is the same as for other changes.
+   */
   readonly javaPauseMsMax?: number
 }
 
 const ALL = [1, 2, 3, 4]
 const PAUSE_MS_MAX = 1_000
-/** The longest with Java alone, if it is longer than that. */
+/** The longest pause measured in the all-Java ensemble, but at least `PAUSE_MS_MAX`. */
 let javaPauseMs = PAUSE_MS_MAX
 
 async function moveClients({ ensemble, admin, line }: Stage, sid: number): Promise<void> {
@@ -104,7 +106,8 @@ const CHANGES: readonly Change[] = [
     make: async ({ admin, line, leader }) =>
       admin.reconfig({ joining: [line(leader, { ports: await freePorts(2) })] }),
     voters: () => [2, 3, 4],
-    // Java's servers follow whom their leader names, without an election. Ours asks them first.
+    // Java's servers follow the successor that their leader names, without an election. Baton asks
+    // them first.
     javaPauseMsMax: 2_000,
   },
   {
@@ -154,14 +157,15 @@ describe.each([
   test.each(CHANGES)('$what', async ({ what, make, voters, javaPauseMsMax = 0 }) => {
     const { sid: leader } = await ensemble.leader()
     const next = voters(leader)
-    // On a server that nothing is done to.
+    // The writer uses a server that the change does not affect.
     const staying = present.find(sid => next.includes(sid) && sid !== leader && sid !== 1) ?? 0
     const path = `/pause-${CHANGES.findIndex(change => change.what === what)}`
     const writer = new PauseClient({ server: ensemble.server(staying).client, path, thinkMs: 5 })
     await writer.ready()
     writer.takeLongestPauseMs()
     await make({ ensemble, admin, leader, line }).catch((error: unknown) => {
-      // A Java server cuts its clients off where the leader goes; the list shows what came of it.
+      // A Java server disconnects its clients when the leader changes. The configuration is checked
+      // below.
       const isCut = error instanceof ZooKeeperError && error.codeName === 'connectionLoss'
       if (!isCut) throw error
     })

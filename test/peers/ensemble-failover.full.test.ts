@@ -9,8 +9,8 @@ import type { NameNodeProbe } from '../harness/name-node-probe.ts'
 import { startLedBy } from './ensemble/stage.ts'
 
 /*
- * Real NameNodes and a controller pair, ours or stock Java's, on a mixed ensemble: what happens to
- * the ensemble is no failover, and what happens to a NameNode is one.
+ * Runs real NameNodes with Baton's or Hadoop's controllers on a mixed ensemble. A failure in the
+ * ensemble must not cause a failover, and the failure of a NameNode must.
  */
 const IDS = ['nn1', 'nn2'] as const
 const LEADER = 3
@@ -52,7 +52,8 @@ describe.each(CASES)('$controllers controllers on the ensemble $word', ({ contro
     for (const sid of [first, ...ensemble.others(first).map(server => server.sid)]) {
       const server = ensemble.server(sid)
       await server.kill()
-      // Longer than the controllers take to notice, much shorter than their sessions.
+      // This is longer than the controllers need to notice, and much shorter than their session
+      // timeout.
       await sleep(2_000)
       expect(await probe.active(), `server ${sid} is down`).toEqual([active])
       server.start()

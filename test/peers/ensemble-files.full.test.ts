@@ -6,7 +6,7 @@ import { clientOf, expectOneTree, startLedBy } from './ensemble/stage.ts'
 const teardown = new Teardown()
 afterEach(() => teardown.run())
 
-/** Java reads a snapshot only with the setting of `digest.enabled` that it was written with. */
+/** Java reads a snapshot only with the value of `digest.enabled` that it was written with. */
 test('with digest.enabled=false a Java server starts from the snapshots of ours', async () => {
   const extra = ['digest.enabled=false', 'snapCount=10', 'snapshot.trust.empty=false']
   const ensemble = await startLedBy('bjj', 3, teardown, { extra })

@@ -6,8 +6,8 @@ import { servers } from './ensemble/kinds.ts'
 import { Workload } from './ensemble/workload.ts'
 
 /*
- * The list of servers is changed as ZooKeeper's manual tells it, by restarts one after another, in an
- * ensemble of both kinds. Clients write all the while, and what they saw is judged.
+ * Changes the membership of a mixed ensemble with a rolling restart, as ZooKeeper's manual
+ * describes. Clients keep writing, and their history is checked.
  */
 const teardown = new Teardown()
 afterAll(() => teardown.run())
@@ -42,7 +42,7 @@ test('three servers become five by restarts: one leader, and every write is kept
     await workload.progress(30)
   }
 
-  // A majority of the new list is enough, and two of the old one are not needed any more.
+  // A majority of the new membership is enough, so two of the old servers may fail.
   await first.kill()
   await second.kill()
   await workload.progress(30)

@@ -1,7 +1,9 @@
 import { describe } from 'vitest'
 import { testMixedEnsemble } from './ensemble/mixed.ts'
 
-/** Server ids count from 1; `b` is ours, `j` is Java, capitals observe. */
+/**
+ * In `word`, `b` is Baton, `j` is Java, and a capital letter is an observer. Server ids start at 1.
+ */
 const LAYOUTS = [
   { what: 'ours follows a Java server beside another', word: 'bjj', leader: 3 },
   { what: 'ours observes three Java servers', word: 'jjjB', leader: 3 },

@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
 import { testMixedEnsemble } from './ensemble/mixed.ts'
 
-/** After the leader's death a Java server leads, and ours comes back as its follower. */
+/** After the leader is killed, a Java server leads, and Baton comes back as its follower. */
 describe('ours leads two Java servers', () => testMixedEnsemble('jjb', 3))

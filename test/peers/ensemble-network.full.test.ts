@@ -13,17 +13,17 @@ import { servers } from './ensemble/kinds.ts'
 import { Workload } from './ensemble/workload.ts'
 
 /*
- * Faults one after the other, under clients whose history is judged at the end: for 60 s, or for
- * BATON_PEERS_NETWORK_S seconds, of which a fifth is on a slow network. BATON_SEED repeats
- * the choices of a run, not its timing.
+ * Injects one fault after another while clients are active, and checks their history at the end.
+ * The run takes 60 s, or BATON_PEERS_NETWORK_S seconds, a fifth of it on a slow network. BATON_SEED
+ * repeats the choices of a run, but not its timing.
  */
 const SECONDS = Number(process.env['BATON_PEERS_NETWORK_S'] ?? 60)
 const SLOW_SECONDS = SECONDS / 5
 const CUT_SECONDS = SECONDS - SLOW_SECONDS
 const SEED = Number(process.env['BATON_SEED'] ?? randomInt(2 ** 31))
-/** Half a second a tick: what waits for ticks then fits into the time there is. */
+/** A tick of half a second makes the timeouts short enough for this run. */
 const QUICK = ['tickTime=500', 'initLimit=20', 'syncLimit=4', 'preAllocSize=64']
-/** Only for what hangs. */
+/** Only a hang should reach this limit. */
 const LIMIT_MS = (SECONDS + 900) * 1_000
 const AGAIN = `again: BATON_SEED=${SEED} npm run test:peers:all -- ensemble-network`
 
@@ -102,7 +102,7 @@ test(
   LIMIT_MS,
 )
 
-/** For who watches a long run. */
+/** Prints the progress of a long run. */
 function note(text: string): void {
   process.stdout.write(`${text}\n`)
 }

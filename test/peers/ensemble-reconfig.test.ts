@@ -8,9 +8,9 @@ import { clientOf } from './ensemble/stage.ts'
 import { zkCli } from './ensemble/zk-cli.ts'
 
 /*
- * Three of four servers are an ensemble, led by the third. While it serves the fourth takes the place of the
- * first (`reconfig`). Then the leader dies: the second has to lead, or follow, by the new list, though its
- * zoo.cfg has the old one.
+ * Three servers form an ensemble, which server 3 leads. A `reconfig` replaces server 1 with server
+ * 4. Then the leader dies, and server 2 must use the new membership although its zoo.cfg has the
+ * old one.
  */
 const teardown = new Teardown()
 afterEach(() => teardown.run())
@@ -56,7 +56,7 @@ test.each([
     ([, id]) => id,
   )
   expect(voters).toEqual(['2', '3', '4'])
-  // With a zoo.cfg of before.
+  // Server 3 restarts with its old zoo.cfg.
   third.start()
   await until('the third follows', async () => (await third.mode()) === 'follower', {
     watch: [third.child],

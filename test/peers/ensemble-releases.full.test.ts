@@ -1,4 +1,4 @@
-/** Beside the releases of ZooKeeper between 3.4 and 3.9, which have tests of their own. */
+/** Tests mixed ensembles with ZooKeeper 3.5 to 3.8. Releases 3.4 and 3.9 have their own tests. */
 import { afterEach, expect, test } from 'vitest'
 import { Teardown } from '../harness/child.ts'
 import { clientOf, expectOneTree, startLedBy } from './ensemble/stage.ts'

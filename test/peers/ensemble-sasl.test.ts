@@ -1,4 +1,4 @@
-/** Servers of both kinds that log in to each other, in one ensemble. */
+/** Tests SASL authentication between the servers of a mixed ensemble. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
@@ -42,7 +42,7 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
       ...QUICK_JAVA,
       `-Djava.security.auth.login.config=${file}`,
       `-Djava.security.krb5.conf=${kdc.configuration}`,
-      // Else Java's servers do not take DIGEST-MD5 up.
+      // In FIPS mode, Java's servers do not offer DIGEST-MD5.
       '-Dzookeeper.fips-mode=false',
     ]
     ensemble = await Ensemble.start({
@@ -50,7 +50,7 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
       servers: serversOf(word),
       teardown,
       java: { flags },
-      // Names of hosts are a part of principals.
+      // Principals contain host names, so the servers must use a name instead of an address.
       fabric: {
         ...place,
         peerAddress: (viewer, sid) => ({ ...place.peerAddress(viewer, sid), host: 'localhost' }),
@@ -59,7 +59,7 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
     })
   }
 
-  /** Through each server, and seen on all. */
+  /** Writes through each server, and checks that all servers have the same tree. */
   async function write(name) {
     for (const server of ensemble.servers) {
       const client = clientOf(teardown, server)

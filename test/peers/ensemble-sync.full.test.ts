@@ -8,8 +8,8 @@ import { runLoad } from '../harness/load/load.ts'
 import { clientOf, expectOneTree, startLedBy, treeOf } from './ensemble/stage.ts'
 
 /**
- * How a server that comes back is brought up to date, by a leader of the other kind. What was sent
- * stands in the log of the Java server of the two; ours must have agreed, since the trees are one.
+ * Tests how a returning server synchronizes with a leader of the other kind. The Java server's log
+ * shows which method was used, and equal trees show that Baton handled it correctly.
  */
 const PAIRS = [
   { what: 'a Java server is brought up to date by ours', word: 'jbb' },
@@ -26,7 +26,7 @@ const SAID_BY_JAVA = {
     learning: /Getting a snapshot from leader 0x/,
   },
   trunc: {
-    // It says nothing of a TRUNC, but would of the others.
+    // A Java leader does not log a TRUNC, but it would log a SNAP or a DIFF.
     leading: /Synchronizing with Learner(?![^]*Sending (snapshot|DIFF))/,
     learning: /Truncating log to get in sync with the leader 0x/,
   },
@@ -42,7 +42,9 @@ async function fill(ensemble: Ensemble, count: number, valueBytes: number): Prom
   expect((await runLoad(load)).failed).toBe(0)
 }
 
-/** Starts `server` and checks what the Java one of it and the leader says of the way it took. */
+/**
+ * Starts `server`, and checks in the Java server's log that it synchronized in the expected way.
+ */
 async function comesBack(
   ensemble: Ensemble,
   server: EnsembleServer,
@@ -69,7 +71,7 @@ describe.each(PAIRS)('$what', ({ word }) => {
     await expectOneTree(teardown, ensemble, '/load-3')
   })
 
-  // The factor says how large a log may be, beside the snapshot, to be sent in place of it.
+  // `snapshotSizeFactor` limits how large a DIFF from the txn log may be, relative to the snapshot.
   test.each([
     { from: 'a SNAP', way: 'snap', factor: -1 },
     { from: 'a DIFF from the log on disk', way: 'diff', factor: 100_000 },
@@ -112,7 +114,7 @@ describe.each(PAIRS)('$what', ({ word }) => {
   })
 })
 
-/** The old leader is of the one kind and the two that go on without it of the other. */
+/** The old leader is of one kind, and the two servers that continue without it are of the other. */
 describe.each([
   { what: 'of ours, below Java servers', word: 'jjb' },
   { what: 'of a Java server, below ours', word: 'bbj' },
@@ -130,12 +132,13 @@ describe.each([
     client.submit({ kind: 'setData', path: '/tail', data: Buffer.from('uncommitted') }, () => {})
     await until('the write is in the log', () => logHolds(old, 'uncommitted'))
     client.detach()
-    // Killed, the others never take what waits for them in their sockets.
+    // The other servers are killed, so they never read the proposal that waits in their sockets.
     for (const server of [old, ...others]) await server.kill()
     for (const server of others) server.start()
     await ensemble.serving(others)
     if (way === 'snap') await clientOf(teardown, others[0] ?? old).create('/later', null)
-    // Ours has applied the tail when it starts, and then has a Java leader send its whole tree.
+    // Baton has already applied the uncommitted txn at its start, so it asks the Java leader for a
+    // snapshot.
     await comesBack(ensemble, old, old.kind === 'baton' ? 'snap' : way)
     await expectOneTree(teardown, ensemble, '/tail')
     const tree = await treeOf(teardown, old, '/tail')

@@ -1,4 +1,4 @@
-/** TLS between servers, Java's and ours in one ensemble, from an open one to a closed one. */
+/** Switches a running mixed ensemble from plain connections between servers to TLS. */
 import { afterAll, expect, test } from 'vitest'
 import { storeLines, writeStores } from '../harness/certificates.ts'
 import { Teardown } from '../harness/child.ts'
@@ -8,7 +8,10 @@ import { clientOf, expectOneTree, startLedBy } from './ensemble/stage.ts'
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-/** As ZooKeeper's manual has it: servers take both, then speak TLS, then take nothing else. */
+/**
+ * The steps of ZooKeeper's manual: accept both kinds of connection, then connect with TLS, then
+ * accept only TLS.
+ */
 const STEPS = [
   ['portUnification=true', 'sslQuorum=false'],
   ['portUnification=true', 'sslQuorum=true'],
@@ -33,7 +36,7 @@ test('a rolling switch-over loses nothing, whoever leads', async () => {
   }
   const [java, ...ours] = ensemble.servers
   expect(java.child.log).toMatch(/Accepted TLS connection from|SSL handshake complete with/)
-  // Each kind leads once where nothing but TLS is spoken.
+  // Restarting Baton's servers forces an election that uses only TLS.
   for (const server of ours) await server.stop()
   for (const server of ours) server.start()
   await ensemble.serving()

@@ -5,7 +5,9 @@ import type { Ensemble } from '../harness/ensemble.ts'
 import { startLedBy } from './ensemble/stage.ts'
 import { openZkCli, zkCli } from './ensemble/zk-cli.ts'
 
-/** ZooKeeper's own shell, and so its own client, on each server of a mixed ensemble. */
+/**
+ * Runs ZooKeeper's own shell, and with it the Java client, against each server of a mixed ensemble.
+ */
 
 const teardown = new Teardown()
 let ensemble: Ensemble
@@ -53,7 +55,7 @@ test('zkCli keeps its connection, and its write waits, while ours elect a leader
     until(`zkCli shows ${text}`, () => shell.log.includes(text), { watch: [shell] })
   shell.type('create /kept before')
   await shows('Created /kept')
-  // Nobody can be elected until the other one goes on: the write has to wait.
+  // No leader can be elected until the stopped server continues, so the write has to wait.
   other.signal('SIGSTOP')
   await three.server(3).kill()
   await until('the survivor has no leader', async () => (await survivor.mode()) === undefined)

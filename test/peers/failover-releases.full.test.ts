@@ -1,4 +1,4 @@
-/** Baton's three parts with the NameNodes of other releases of Hadoop. */
+/** Runs Baton's controller, JournalNode and server with the NameNodes of other Hadoop releases. */
 import { afterEach, expect, test } from 'vitest'
 import { Teardown, until } from '../harness/child.ts'
 import { EditWriter } from '../harness/edit-writer.ts'

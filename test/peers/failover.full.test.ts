@@ -70,21 +70,21 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
     const transitions = async (id: NameNodeId): Promise<Transitions> => {
       const nameNode = cluster.nameNodes.get(id)
       if (nameNode === undefined) throw new Error(`no NameNode ${id}`)
-      // Its count changes also where no controller asks it anything.
+      // These calls make the RPC counts change even if no controller is asking the NameNode.
       const use = setInterval(() => void probe.state(id), 1_000)
       return transitionsOf(nameNode, cluster.ports[id]).finally(() => clearInterval(use))
     }
 
-    /** One look at both: `active` is, and the other is standby. */
+    /** Checks that `active` is active and that the other NameNode is standby. */
     async function look(active: NameNodeId): Promise<void> {
       const states = IDS.map(id => (id === active ? 'active' : 'standby'))
       expect(await Promise.all(IDS.map(id => probe.state(id, 10_000)))).toEqual(states)
     }
 
     /**
-     * Whatever `restart` does to the controller of the active NameNode, for 30 s the lock is the
-     * same, at every look one is active and the other standby, every edit is taken where the last
-     * one was, and both NameNodes say that nobody called a transition.
+     * Applies `restart` to the controller of the active NameNode. Then checks for 30 s that the
+     * lock and both states stay the same, that no edit is refused, and that no NameNode got a
+     * transition call.
      */
     async function nothingMoves(restart: (active: NameNodeId) => Promise<void>): Promise<void> {
       const active = await cluster.active()
@@ -144,7 +144,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       const before = await lock.read()
       const called = await Promise.all(IDS.map(transitions))
       const { refusedCount } = writer
-      // It is as near to the lock when that expires, and may be first.
+      // The other controller is killed, because it might win the lock when the old session expires.
       await cluster.controllers.get(otherThan(active))?.kill()
       await cluster.controllers.get(active)?.kill()
       cluster.clearControllerState(active)
@@ -191,7 +191,10 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       return cluster.baton('zkfc', ['-D', 'dfs.ha.namenode.id=nn1', ...all])
     }
 
-    /** But for the promises of our controllers, of which there are as many as have been active. */
+    /**
+     * Lists the paths without Baton's lease znodes, whose number depends on which NameNodes have
+     * been active.
+     */
     const hadoopsOf = (znodes: object): string[] =>
       Object.keys(znodes).filter(path => !/\/BatonLease-nn[12]$/.test(path))
 
@@ -203,7 +206,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
         const refused = await format(tool, '-nonInteractive')
         expect([tool, refused.exitCode]).toEqual([tool, 2])
       }
-      // Nobody answers: to Java that is no answer yet, for ever.
+      // Only Baton is tried without an answer, because Java's tool would wait for ever.
       const unanswered = await format('baton')
       expect(unanswered.exitCode).toBe(2)
       expect(unanswered.stderr).toContain(`Proceed formatting ${PARENT}? (Y or N)`)
@@ -211,8 +214,9 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
     })
 
     /**
-     * Another lock than `before`. Where there was no parent znode for a moment the controller ends
-     * with 1, as Java's does, and is started again, as its unit says.
+     * Returns whether a new lock has replaced `before`. If the parent znode was missing for a
+     * moment, the controller exits with 1, like Hadoop's. This function then restarts it, as
+     * systemd would.
      */
     async function isTakenAgain(id: NameNodeId, before?: LockState): Promise<boolean> {
       const controller = cluster.controllers.get(id)
@@ -231,14 +235,14 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       const before = await lock.read()
       const crumb = await lock.breadcrumb()
       const { exitCode, stderr } = await format(tool, '-force')
-      // A controller that takes its lock again in between is in the way, with Java's tool as well.
+      // The format fails if the controller retakes its lock in between. Java's tool does the same.
       if (exitCode !== 0) expect(stderr).toContain('Unable to clear zk parent znode')
       expect(exitCode, stderr).toBeLessThan(2)
       if (tool === 'baton') expect(stderr).toContain(`controller of ${active}`)
-      // Java's tool deletes one znode after the other, so it may delete the breadcrumb that the
-      // controller has just written again, and only then fail. The controller restores it.
+      // Java's tool deletes one znode after the other. It may delete the breadcrumb that the
+      // controller has just written again, and only then fail. `baton status` must report that.
       const isBack = async (): Promise<boolean> => (await lock.breadcrumb()) === crumb
-      // The controller may also end after it has taken the lock once.
+      // The controller may also exit after it has retaken the lock once.
       await until(
         `lock and breadcrumb are back, after exit code ${exitCode} of the tool`,
         async () => (await isTakenAgain(active, before)) && isBack(),
@@ -257,7 +261,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       await tree.client.create(`${foreign}/ActiveBreadCrumb`, Uint8Array.of(1))
       const theirs = await tree.below(foreign)
       const left: unknown[] = []
-      // The lock stands until its session expires.
+      // The lock remains until its session expires.
       expect(hadoopsOf(await tree.below(PARENT))).toEqual([PARENT, CRUMB, LOCK])
       for (const tool of TOOLS) {
         await tree.client.create(`${PARENT}/x`, Uint8Array.of(1))
@@ -273,7 +277,8 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       const empty = { data: '', acl, isEphemeral: false, versions: [0, 0, 0] }
       expect(left).toEqual([{ [PARENT]: empty }, { [PARENT]: empty }])
       expect(await probe.active()).toEqual([active])
-      // Nobody is named any more: the active one's controller comes first, as after any format.
+      // There is no breadcrumb now, so the active NameNode's controller must start first, as after
+      // any format.
       cluster.startController('baton', active)
       await until('it holds the lock', () => lock.read())
       cluster.startController('baton', otherThan(active))

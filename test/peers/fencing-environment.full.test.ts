@@ -9,8 +9,9 @@ import { javaCommand } from '../harness/java.ts'
 import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 
 /*
- * A fencing script that was written for a release of Hadoop finds its variables here, too: 3.5
- * writes "-" in a key as "_", the releases before leave it. The defaults are those of 3.4.
+ * A fencing script that was written for Hadoop must find the same environment variables under
+ * Baton. Hadoop 3.5 replaces "-" in a key with "_", and earlier releases keep it. Baton has the
+ * defaults of 3.4.
  */
 const { path: directory, remove } = temporaryDirectory('fencing-environment')
 afterAll(remove)
@@ -24,10 +25,12 @@ const entries = {
   'ha.zookeeper.quorum': 'zk1.example.com:2181',
 }
 
-/** The command itself differs; the other is a secret by its name, which scripts do not get. */
+/**
+ * These variables differ on purpose: the command itself, and a key whose name marks it as a secret.
+ */
 const OWN = new Set(['dfs_ha_fencing_methods', 'fs_adl_oauth2_access_token_provider_type'])
 
-/** What a script saw. */
+/** Parses the environment that a script has dumped with `env -0`. */
 function seen(file) {
   const all = readFileSync(file, 'utf8').split('\0').slice(0, -1)
   return Object.fromEntries(
@@ -35,7 +38,9 @@ function seen(file) {
   )
 }
 
-/** Every variable of a script is there in 3.4; in 3.5, those of the site and of the target. */
+/**
+ * For 3.4 every variable is compared. For 3.5 only those of the site files and of the target are.
+ */
 const namesOfSite = Object.keys(entries).map(key => key.replace(/[.-]/g, '_'))
 const isOfSite = name => namesOfSite.includes(name) || name.startsWith('target_')
 

@@ -1,9 +1,10 @@
 /**
- * A snapshot is written while txns go on, and the log is replayed over it. `FuzzySnapshots.java`
- * makes such directories with ZooKeeper's own tree, log and snapshots. What Baton reads from them
- * has to be the tree that ZooKeeper had, or the one that it reads itself: logs from before 3.6 do
- * not tell all (whose pzxid a closed session moved). On some of them ZooKeeper does not start, or
- * loses a znode; Baton has to do better there.
+ * A fuzzy snapshot is written while txns continue, and the txn log is replayed over it.
+ * `FuzzySnapshots.java` creates such data directories with ZooKeeper's own classes.
+ *
+ * Baton must restore either the tree that ZooKeeper had, or the tree that ZooKeeper restores. They
+ * can differ, because logs from before 3.6 do not record which pzxids a closed session changed.
+ * ZooKeeper fails to start on some of these directories, or loses a znode; Baton must not.
  */
 import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -53,7 +54,7 @@ async function restore(dataDir: string): Promise<string> {
   return [...lines(tree, ''), ...owned].join('\n')
 }
 
-/** As `FuzzySnapshots.java` writes them. */
+/** Formats a subtree in the same way as `FuzzySnapshots.java`. */
 function lines(tree: DataTree, path: string): string[] {
   const node = tree.get(path)
   if (node === undefined) return [`${path} is a child and not there`]

@@ -1,4 +1,4 @@
-/** The own tests of ZooKeeper's client for Go, as far as they change the list of servers. */
+/** Runs the reconfig tests of the Go client for ZooKeeper against Baton. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -10,7 +10,9 @@ afterAll(remove)
 
 const MODULE = 'github.com/go-zookeeper/zk'
 
-/** Gives the client's sources, or why there are none. */
+/**
+ * Downloads the client's sources. Returns their folder, or the reason why they are not available.
+ */
 async function fetchClient(): Promise<{ readonly sources?: string; readonly fault?: string }> {
   const options = { cwd: join(ROOT, 'test/peers/clients/go'), limitMs: 600_000 }
   try {
@@ -27,13 +29,13 @@ test('the Go client changes the list of servers', async ({ skip }) => {
   const cwd = join(directory, 'zk')
   cpSync(sources, cwd, { recursive: true, mode: 0 })
   await run(['chmod', '-R', 'u+w', cwd])
-  // It waits for a date in `srvr` as servers before ZooKeeper 3.7 write it.
+  // The client expects the date format that `srvr` had before ZooKeeper 3.7.
   const words = join(cwd, 'flw.go')
   const newer = readFileSync(words, 'utf8')
     .replace(String.raw`\d\d/\d\d/\d\d\d\d`, String.raw`\d\d\d\d-\d\d-\d\d`)
     .replace('01/02/2006', '2006-01-02')
   writeFileSync(words, newer)
-  // It starts `zkServer.sh start-foreground zoo.cfg`.
+  // The client's tests start their servers with `zkServer.sh start-foreground zoo.cfg`.
   const script = `#!/bin/sh\nexec ${BATON.join(' ')} server "$2"\n`
   writeFileSync(join(directory, 'zkServer.sh'), script, { mode: 0o755 })
   const { exitCode, text } = await run(['go', 'test', '-run', 'Reconfig', '-v'], {

@@ -19,21 +19,21 @@ import { temporaryDirectory } from '../harness/paths.ts'
 
 const KERBEROS = Buffer.from('2a864886f712010202', 'hex')
 
-/** The first token of SPNEGO (RFC 4178), which offers Kerberos alone, and has a token of it. */
+/** Wraps a Kerberos token in an initial SPNEGO token (RFC 4178) that offers only Kerberos. */
 function negotiating(token: Uint8Array): Buffer {
   const offered = part(0x30, part(0x06, KERBEROS))
   const fields = part(0x30, part(0xa0, offered), part(0xa2, part(0x04, token)))
   return part(0x60, part(0x06, Buffer.from('2b0601050502', 'hex')), part(0xa0, fields))
 }
 
-/** In DER. */
+/** Encodes one DER element. */
 function part(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(contents)
   const long = [0x82, body.length >> 8, body.length & 0xff]
   return Buffer.concat([Buffer.from([tag, ...(body.length < 0x80 ? [body.length] : long)]), body])
 }
 
-/** The system's Kerberos library, with a real KDC. */
+/** Tests the binding to the system's Kerberos library against a real KDC. */
 describe.skipIf(!hasKdc())('GSSAPI', () => {
   const teardown = new Teardown()
   const service = `nn/localhost@${REALM}`
@@ -191,7 +191,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
       context.release()
     })
     await expect.poll(() => sockets.size).toBeGreaterThan(0)
-    // Files need the threads that wait for the KDC.
+    // File access uses the same thread pool as the calls that wait for the KDC.
     expect(await readFile(file, 'utf8')).toContain(REALM)
     silent.close()
     for (const socket of sockets) socket.destroy()

@@ -6,7 +6,7 @@ import { isNamedBy, SWITCHES } from '../../packages/hadoop/src/conf/protecting-k
 import { parseXml } from '../../packages/hadoop/src/conf/xml-document.ts'
 import { jarsOf } from '../harness/java.ts'
 
-/** They say how, and protect nothing unless one of the switches is on. */
+/** These keys only configure details. They protect nothing unless one of `SWITCHES` is on. */
 const DETAILS: readonly string[] = [
   'dfs.journalnode.kerberos.*',
   'dfs.journalnode.keytab.file',
@@ -27,7 +27,7 @@ const DETAILS: readonly string[] = [
   'ipc.client.fallback-to-simple-auth-allowed',
 ]
 
-/** Of programs that Baton has no part in: what stands there is done by Hadoop itself. */
+/** These keys belong to programs that Baton does not replace, so Hadoop itself enforces them. */
 const ELSEWHERE: readonly string[] = [
   'adl.*',
   'datanode.*',
@@ -74,7 +74,7 @@ const ELSEWHERE: readonly string[] = [
   'hadoop.zk.server.principal',
 ]
 
-/** The keys that Hadoop 2.10, 3.2 and 3.5 know; the releases between know hardly another. */
+/** The keys that Hadoop 2.10, 3.2 and 3.5 know. The releases in between add hardly any. */
 let keys: readonly string[] = []
 
 beforeAll(() => {
@@ -93,7 +93,7 @@ function keysOf(file: string): readonly string[] {
   })
 }
 
-/** What the name of a key says where it keeps somebody out, or something hidden. */
+/** Matches the names of keys that control access or keep something secret. */
 const PROTECTS = new RegExp(
   [
     'secur',

@@ -6,8 +6,8 @@ import { javaCommand } from '../harness/java.ts'
 import { ROOT } from '../harness/paths.ts'
 
 /*
- * Hadoop's defaults and old names of keys stand in a file that is made of what its own Configuration
- * says: UPDATE_TABLES=1 npm run test:peers -- hadoop-tables writes it anew.
+ * Baton's table of Hadoop's defaults and deprecated keys is generated from Hadoop's own
+ * `Configuration`. To regenerate it: UPDATE_TABLES=1 npm run test:peers -- hadoop-tables
  */
 const FILE = join(ROOT, 'packages/hadoop/src/conf/gen/hadoop-tables.ts')
 
@@ -17,7 +17,7 @@ async function tables() {
   const rows = stdout.split('\n').map(line => line.split('\t'))
   const table = (name, comment) => {
     const entries = rows.filter(([of]) => of === name).map(([, key, value]) => [key, value])
-    // Its own order is that of a HashMap.
+    // The entries are sorted, because Hadoop returns them in the order of a HashMap.
     const lines = entries.sort().map(([key, value]) => `  ${text(key)}: ${text(value)},`)
     const type = 'Readonly<Record<string, string>>'
     return `/** ${comment} */\nexport const ${name}: ${type} = {\n${lines.join('\n')}\n}\n`
@@ -30,7 +30,7 @@ async function tables() {
   ].join('\n')
 }
 
-/** As Java escapes it, in quotes. */
+/** Quotes a value that Java has already escaped. */
 const text = value => `'${value.replaceAll("'", "\\'")}'`
 
 test('the defaults and old names of keys are those of Hadoop', async () => {

@@ -8,9 +8,9 @@ import { HadoopCluster, otherThan } from '../harness/hadoop-cluster.ts'
 import type { JournalNodeKind } from '../harness/journal-node-process.ts'
 
 /*
- * Three Java JournalNodes that have been restarted are exchanged for ours, one after the other, on
- * their own directories, and back, while a real NameNode writes. It must never lose its majority,
- * which would end it; and whoever takes over after an exchange must have every acknowledged path.
+ * Replaces three restarted Java JournalNodes with Baton's on the same directories, one at a time,
+ * and back, while a real NameNode writes. The NameNode must never lose its majority, which would
+ * make it exit. After each round, the next active NameNode must have every acknowledged path.
  */
 const IDS = ['nn1', 'nn2'] as const
 const LOOKS = 60
@@ -41,7 +41,7 @@ interface Held {
   readonly inProgress: readonly number[]
 }
 
-/** First txids of the segments that a JournalNode has. */
+/** Returns the first txid of each segment that a JournalNode has. */
 function heldBy(index: number): Held {
   const names = readdirSync(join(cluster.journalDirectory(index), cluster.nameservice, 'current'))
   const txids = (pattern: RegExp): readonly number[] =>
@@ -49,7 +49,10 @@ function heldBy(index: number): Held {
   return { finalized: txids(/^edits_(\d+)-\d+$/), inProgress: txids(/^edits_inprogress_(\d+)$/) }
 }
 
-/** Stops one, and starts one of that kind on the same directory, until it takes part again. */
+/**
+ * Restarts a JournalNode as `kind` on the same directory, and waits until it finalizes a new
+ * segment.
+ */
 async function restart(index: number, kind: JournalNodeKind): Promise<void> {
   const before = await cluster.active()
   await cluster.journalNodes.get(index)?.stop()
@@ -61,7 +64,7 @@ async function restart(index: number, kind: JournalNodeKind): Promise<void> {
   expect(await cluster.active()).toBe(before)
 }
 
-/** The active NameNode dies; the other one has read all from the JournalNodes. */
+/** Kills the active NameNode, and checks that the other one has every acknowledged path. */
 async function takeOver(): Promise<void> {
   const before = await cluster.active()
   await cluster.nameNodes.get(before)?.kill()

@@ -1,4 +1,7 @@
-/** JournalNodes whose web ports have nothing but HTTPS: Java's and ours fetch edits by it. */
+/**
+ * Java's and Baton's JournalNodes fetch segments from each other when their web ports accept only
+ * HTTPS.
+ */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'

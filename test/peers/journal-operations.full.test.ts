@@ -9,9 +9,9 @@ import type { JournalNodeKind } from '../harness/journal-node-process.ts'
 import type { NameNodeProbe } from '../harness/name-node-probe.ts'
 
 /*
- * What an administrator does with JournalNodes in the life of a cluster, on real NameNodes: a disk
- * is replaced, the shared edits are made anew, HDFS is upgraded and rolled back, files are looked
- * into. No controllers: the role is moved by hand.
+ * Tests an administrator's tasks on JournalNodes with real NameNodes: replacing a disk,
+ * reinitializing the shared edits, upgrading and rolling back HDFS, and inspecting files. There are
+ * no controllers, so the tests make NameNodes active by hand.
  */
 const SERVICE = 'Hadoop:service=JournalNode,name='
 const FINALIZED = /^edits_\d+-\d+$/
@@ -20,7 +20,7 @@ interface Attributes {
   readonly [name: string]: unknown
 }
 
-/** Of what is in it, too, where it is a list. */
+/** Returns the type of a value. For an array, it includes the type of the elements. */
 function typeOf(value: unknown): string {
   return Array.isArray(value) ? `list of ${value.map(typeOf)[0]}` : typeof value
 }
@@ -105,11 +105,11 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
     async function beans(index: number): Promise<ReadonlyMap<string, Attributes>> {
       const answer = await fetch(`http://127.0.0.1:${cluster.journalHttpPort(index)}/jmx`)
       const found = ((await answer.json()) as { beans: Attributes[] }).beans
-      // The port is another one for each.
+      // The bean's name contains the port, which differs between JournalNodes.
       return new Map(found.map(bean => [String(bean['name']).replace(/Port\d+$/, 'Port'), bean]))
     }
 
-    /** Each without its values. */
+    /** Returns the names and labels of a JournalNode's Prometheus series, without their values. */
     async function series(index: number): Promise<readonly string[]> {
       const answer = await fetch(`http://127.0.0.1:${cluster.journalHttpPort(index)}/prom`)
       const lines = (await answer.text()).split('\n').filter(line => /^\w/.test(line))
@@ -146,7 +146,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       })
     }
 
-    // As `baton journal compare` advises where a file is damaged.
+    // This is what `baton journal compare` advises for a damaged file.
     test('a finalized file that is moved away is fetched again, by either kind', async () => {
       for (const index of new Set([ours, kinds.lastIndexOf('java')].filter(at => at >= 0))) {
         const [name = ''] = finalized(index).slice(-1)
@@ -161,7 +161,10 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       }
     })
 
-    /** As two dead writers leave them: a Java JournalNode then refuses its list of segments. */
+    /**
+     * Leaves two in-progress segments, as two dead writers would. A Java JournalNode then refuses
+     * to list its segments.
+     */
     function leaveInProgress(index: number): readonly string[] {
       const names = [...finalized(index)].sort().slice(0, 2)
       expect(names).toHaveLength(2)
@@ -191,7 +194,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
         const [mine, theirs] = [ours, other].map(index => readFileSync(join(current(index), name)))
         expect(mine?.equals(theirs ?? Buffer.alloc(0)), name).toBe(true)
       }
-      // The next segment is written there too: with it, one of the others may go.
+      // The JournalNode takes part from the next segment on, so one of the others may then fail.
       await roll('nn1')
       await cluster.journalNodes.get(other)?.kill()
       await write('nn1', ['/on-the-new-disk'])

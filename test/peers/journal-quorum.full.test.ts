@@ -10,17 +10,18 @@ import { lastTxidOf } from '../harness/name-node-beans.ts'
 import type { NameNodeProbe } from '../harness/name-node-probe.ts'
 
 /*
- * Real NameNodes write their edits to JournalNodes of ours, and of both kinds side by side; two
- * Baton controllers fail over. Eight threads make, close and rename files all the time. Whatever
- * dies, the JournalNodes then hold the same segments to the byte, and the next NameNode, which
- * was started from them, has every acknowledged path.
+ * Real NameNodes with Baton's controllers write to quorums of Baton's and Java's JournalNodes,
+ * while eight threads create, close and rename files. After each failure, all JournalNodes must
+ * have identical segments, and the next active NameNode must have every acknowledged path.
  */
 const IDS = ['nn1', 'nn2'] as const
 const LOAD_MS = 60_000
-/** Of each thread: with less they take the time that NameNodes need to start. */
+/**
+ * The pause of each thread. With a shorter one, the load would starve NameNodes that are starting.
+ */
 const LOAD_PAUSE_MS = 50
 const FINALIZED = /^edits_\d+-(\d+)$/
-/** Both are dead for so long, and for so long nothing may be acknowledged. */
+/** How long two JournalNodes stay down. No edit may be acknowledged during that time. */
 const DOWN_MS = 2_000
 
 const QUORUMS: readonly (readonly JournalNodeKind[])[] = [
@@ -66,13 +67,13 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
 
     function finalized(index: number): ReadonlyMap<string, string> {
       const current = join(cluster.journalDirectory(index), 'mycluster', 'current')
-      // A blank disk has none.
+      // An empty disk has no `current` directory.
       const all = existsSync(current) ? readdirSync(current) : []
       const names = all.filter(name => FINALIZED.test(name))
       return new Map(names.map(name => [name, readFileSync(join(current, name)).toString('hex')]))
     }
 
-    /** Every segment that one of them has finalized by now is on all, with the same bytes. */
+    /** Checks that every segment finalized so far reaches all JournalNodes, with the same bytes. */
     async function expectAlike(): Promise<void> {
       const names = [...new Set([0, 1, 2].flatMap(index => [...finalized(index).keys()]))].sort()
       expect(names.length).toBeGreaterThan(0)
@@ -91,7 +92,9 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       }
     }
 
-    /** The last txid of what was finalized since. */
+    /**
+     * Waits until a majority has finalized another segment, and returns the last finalized txid.
+     */
     async function rolled(): Promise<number> {
       const before = Math.max(...[0, 1, 2].map(index => finalized(index).size))
       await until(
@@ -102,7 +105,10 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       return Math.max(...names.map(name => Number(FINALIZED.exec(name)?.[1])))
     }
 
-    /** What a majority had before it was lost is still answered for a moment. */
+    /**
+     * Waits until acknowledgements stop. Edits that reached a majority before the failure may still
+     * be acknowledged.
+     */
     async function fallenSilent(): Promise<void> {
       const isSilent = async (): Promise<boolean> => {
         const before = writer.acknowledged.length
@@ -112,14 +118,17 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await until('no more acknowledged edits', isSilent)
     }
 
-    /** Those that lost their majority have ended themselves, as HDFS means it to be. */
+    /** Restarts the NameNodes that have exited, as a NameNode does when it loses its majority. */
     async function startEnded(): Promise<void> {
       for (const id of IDS) {
         if (cluster.nameNodes.get(id)?.exitCode !== undefined) await cluster.startNameNode(id)
       }
     }
 
-    /** The active dies; the other has every new acknowledged path; the dead one starts again. */
+    /**
+     * Kills the active NameNode, checks that the other has every new acknowledged path, and
+     * restarts the first.
+     */
     async function failOver(): Promise<void> {
       const before = await cluster.active()
       await cluster.nameNodes.get(before)?.kill()

@@ -13,8 +13,8 @@ import {
 import { temporaryDirectory } from '../harness/paths.ts'
 
 /*
- * JournalNodes of other releases of Hadoop: ours takes the place of one on its directory, and of one
- * whose disk is gone, and each writes the layout of its cluster.
+ * Tests JournalNodes of other Hadoop releases. Baton replaces one on its directory, and one whose
+ * disk is lost, and must write the layout version of that cluster.
  */
 const RELEASES = [
   { release: '2.10.2', layoutVersion: -63 },
@@ -22,7 +22,10 @@ const RELEASES = [
   { release: '3.5.0', layoutVersion: -67 },
 ]
 const JOURNAL = 'ns1'
-/** So long a writer may count what was answered before a disk was lost. */
+/**
+ * A JournalNode with an empty disk waits for the longest of these timeouts, so the test shortens
+ * them.
+ */
 const WAITS = ['start-segment', 'prepare-recovery', 'accept-recovery', 'finalize-segment']
 const OTHER_WAITS = ['select-input-streams', 'get-journal-state', 'new-epoch', 'write-txns']
 
@@ -73,7 +76,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     return writer
   }
 
-  /** Up to the last edit of a segment; `during` comes in its middle. */
+  /** Writes and finalizes a segment, and runs `during` in the middle of it. */
   async function segment(writer: QuorumJournal, during = async () => {}): Promise<void> {
     const first = nextTxid
     await writer.startLogSegment(first, layoutVersion)
@@ -104,7 +107,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
       await start(node, 'java')
     })
     await segment(writer)
-    // Before 3.0 nobody fetches what a JournalNode missed.
+    // Before Hadoop 3.0, a JournalNode does not fetch the segments that it missed.
     if (!release.startsWith('2.')) await untilItHas(node, 12)
     expect(filesOf(node)).toContain('edits_inprogress_0000000000000000012')
     writer.close()

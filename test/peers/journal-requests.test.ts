@@ -13,7 +13,10 @@ import { editOps, startOp } from '../harness/edit-ops.ts'
 import { JournalNodeProcess, LAYOUT_VERSION, NAMESPACE } from '../harness/journal-node-process.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 
-/* The same requests to a JournalNode of each kind: the same answers, and then the same files. */
+/*
+ * Sends the same requests to Java's and Baton's JournalNode, and compares the answers and the
+ * files.
+ */
 const teardown = new Teardown()
 const client = new IpcClient(createNodeRuntime(), { user: 'hdfs' })
 let java: JournalNodeProcess
@@ -35,7 +38,10 @@ beforeAll(async () => {
 
 afterAll(() => teardown.run())
 
-/** What a server answers, as text: until it ends the connection, or has sent so many frames. */
+/**
+ * Sends the bytes and returns the server's frames, until it closes or has sent `framesCount` of
+ * them.
+ */
 function heard(port: number, bytes: Buffer, framesCount: number): Promise<readonly string[]> {
   return new Promise(resolve => {
     const socket = connect({ host: '127.0.0.1', port })
@@ -49,13 +55,16 @@ function heard(port: number, bytes: Buffer, framesCount: number): Promise<readon
       if (framesOf(received).length >= framesCount) done()
     })
     socket.on('close', done)
-    // A reset is an end as well.
+    // A reset also ends the connection.
     socket.on('error', done)
     socket.write(bytes)
   })
 }
 
-/** The header of each whole frame, without Java's stack traces; what is no frame, as it came. */
+/**
+ * Returns the header of each complete frame, without Java's stack traces. Other bytes are returned
+ * unchanged.
+ */
 function framesOf(bytes: Buffer): readonly string[] {
   const frames: string[] = []
   for (let at = 0; at < bytes.length;) {
@@ -78,7 +87,7 @@ test.each(CAPTURED_DIALOGUES)(
     const count = serverEnds
       ? Number.POSITIVE_INFINITY
       : framesOf(Buffer.from(server, 'hex')).length
-    // Java's handlers answer side by side, in any order.
+    // Java's handler threads may answer in any order.
     const ask = async (node: JournalNodeProcess): Promise<readonly string[]> =>
       (await heard(node.rpc.port, bytes, count)).toSorted()
     expect(await ask(baton)).toEqual(await ask(java))
@@ -181,7 +190,7 @@ const CALLS: readonly (readonly [method: string, request: object])[] = [
   ['getEditLogManifest', { jid, sinceTxId: 1 }],
 ]
 
-/** The answer, or class and first line of the refusal, without ports and what files are called. */
+/** Returns the answer, or the exception's class and first line, without ports and file names. */
 async function answer(node: JournalNodeProcess, name: string, request: object): Promise<string> {
   const method = (QJournalProtocol as unknown as Record<string, Method<object, object>>)[name]
   if (method === undefined) throw new Error(`no method ${name}`)
@@ -200,7 +209,7 @@ async function answer(node: JournalNodeProcess, name: string, request: object): 
     .replace(` ; journal id: ${JOURNAL}`, '')
 }
 
-/** Every file of the journal; of VERSION what stands below its date. */
+/** Returns all files of the journal, with the date removed from VERSION. */
 function filesOf(node: JournalNodeProcess): readonly (readonly [string, string])[] {
   const version = readFileSync(join(node.directoryOf(JOURNAL), 'current/VERSION'), 'utf8')
   const files = new Map(node.files(JOURNAL))

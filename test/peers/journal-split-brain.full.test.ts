@@ -7,7 +7,7 @@ import type { JournalNodeKind } from '../harness/journal-node-process.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 import { SplitBrain } from '../harness/split-brain.ts'
 
-/* Two writers fight for a minute over JournalNodes of ours, and of ours beside Java's. */
+/* Two writers compete for a minute, on Baton's JournalNodes and on a mixed quorum. */
 const FOR_MS = 60_000
 
 const QUORUMS: readonly (readonly JournalNodeKind[])[] = [

@@ -8,8 +8,8 @@ import { lastTxidOf, nameNodeBean } from '../harness/name-node-beans.ts'
 import type { NameNodeProbe } from '../harness/name-node-probe.ts'
 
 /*
- * A real NameNode tails the segment that is being written (`dfs.ha.tail-edits.in-progress`) from
- * three JournalNodes of ours, as a standby and as an observer. Nobody rolls the log meanwhile.
+ * A real NameNode, as a standby and as an observer, tails the in-progress segment
+ * (`dfs.ha.tail-edits.in-progress`) from three of Baton's JournalNodes. The log is never rolled.
  */
 
 const teardown = new Teardown()
@@ -40,7 +40,7 @@ async function change(word: string, id: NameNodeId, more: readonly string[] = []
 
 const lastTxid = (id: NameNodeId): Promise<number> => lastTxidOf(cluster.ports[id].http)
 
-/** Of this moment: what the bean FSNamesystem says may be ten seconds old. */
+/** Returns the current number of files. The bean FSNamesystem could be ten seconds out of date. */
 async function fileCount(id: NameNodeId): Promise<unknown> {
   return (await nameNodeBean(cluster.ports[id].http, 'FSNamesystemState'))['FilesTotal']
 }
@@ -58,7 +58,7 @@ function segments(): readonly (readonly string[])[] {
   })
 }
 
-/** Writes on nn1, and waits until nn2 has it all, out of the same segments as before. */
+/** Writes on nn1, waits until nn2 has applied it, and checks that no segment was rolled. */
 async function expectTailed(prefix: string): Promise<void> {
   const before = segments()
   await write('nn1', prefix)

@@ -5,8 +5,8 @@ import { Teardown, until } from '../harness/child.ts'
 import { HadoopCluster } from '../harness/hadoop-cluster.ts'
 
 /*
- * HDFS is upgraded, rolled back, upgraded again and finalized by a real NameNode on our
- * JournalNodes. `journal-operations.full.test.ts` does it on mixed quorums, under a writer.
+ * A real NameNode upgrades HDFS on Baton's JournalNodes, rolls back, upgrades again and finalizes.
+ * `journal-operations.full.test.ts` does the same on mixed quorums, under load.
  */
 const teardown = new Teardown()
 let cluster: HadoopCluster
@@ -18,7 +18,10 @@ beforeAll(async () => {
 
 afterAll(() => teardown.run())
 
-/** Of each JournalNode: does it keep what was before the upgrade? */
+/**
+ * Returns for each JournalNode whether it has the directory `previous`, with the state before the
+ * upgrade.
+ */
 function keepsPrevious(): readonly boolean[] {
   return [0, 1, 2].map(index =>
     existsSync(join(cluster.journalDirectory(index), cluster.nameservice, 'previous')),

@@ -1,4 +1,4 @@
-/** The whole suite of kazoo: locks, queues, leases, logins, connections that are lost, … */
+/** Runs kazoo's whole test suite, including locks, queues, leases, logins and lost connections. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { temporaryDirectory } from '../harness/paths.ts'
 import { installKazoo, runKazoo } from './clients/kazoo-suite.ts'

@@ -1,4 +1,7 @@
-/** What most programs in Python ask of the coordination service; `kazoo.full.test.ts` has the rest. */
+/**
+ * Runs the part of kazoo's suite that covers common Python programs. `kazoo.full.test.ts` runs all
+ * of it.
+ */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { temporaryDirectory } from '../harness/paths.ts'
 import { installKazoo, runKazoo } from './clients/kazoo-suite.ts'

@@ -1,4 +1,4 @@
-/** A cluster with Kerberos on every port: each part is Java's and ours side by side. */
+/** A cluster with Kerberos on every port, in which Java's and Baton's daemons run side by side. */
 import {
   Configuration,
   HAServiceProtocol,
@@ -32,7 +32,7 @@ const runtime = createNodeRuntime()
 const SECRETS = { zookeeper: 'planted-for-zookeeper', signature: 'planted-for-cookies' }
 const JOURNAL = { jid: { identifier: 'mycluster' } }
 const OPTIONS = { rpcTimeoutMs: 30_000 }
-/** What a standby asks of the active NameNode every two minutes. */
+/** The call with which a standby makes the active NameNode roll its edit log. */
 const ROLL_EDIT_LOG: Method<object, unknown> = {
   protocol: NamenodeProtocol.name,
   name: 'rollEditLog',
@@ -45,7 +45,7 @@ const ROLL_EDIT_LOG: Method<object, unknown> = {
 describe.skipIf(!hasKdc())('with Kerberos', () => {
   const teardown = new Teardown()
   let parts: KerberosCluster
-  /** The web port of our controller. */
+  /** The web port of Baton's controller. */
   let web: number | undefined
   let keytabs: Readonly<Record<string, string>>
 
@@ -64,9 +64,10 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
       },
       hdfs: { 'baton.zkfc.http-address': `127.0.0.1:${web}` },
       journalNodes: ['baton', 'java', 'baton'],
-      // As Hadoop's own scripts start it: without that flag WebHDFS fails on Java 17.
+      // Hadoop's own scripts pass this flag. Without it, WebHDFS fails on Java 17.
       javaFlags: [...QUICK_JAVA, '--add-opens=java.base/java.lang=ALL-UNNAMED'],
-      // Both kinds log in at it; at ZooKeeper ours does in coordination-sasl.test.ts.
+      // Both controllers log in to Baton's server. coordination-sasl.test.ts covers Apache
+      // ZooKeeper.
       coordination: 'baton',
     })
     keytabs = {
@@ -79,21 +80,22 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
   })
   afterAll(() => teardown.run())
 
-  /** How Kerberos is used by `name`, by the cluster's own configuration. */
+  /** Returns the configuration and credential for logging in as `name`. */
   const as = (name: string) => {
     const entries = {
       'hadoop.security.authentication': 'kerberos',
       'hadoop.rpc.protection': 'privacy',
       'dfs.namenode.kerberos.principal': `nn/_HOST@${REALM}`,
       'dfs.journalnode.kerberos.principal': `jn/_HOST@${REALM}`,
-      // A JournalNode is asked for what only a NameNode has.
+      // The tests also send a NameNode's protocol to a JournalNode, so any server principal is
+      // accepted.
       'hadoop.security.service.user.name.key.pattern': '*',
     }
     const credential = { keytab: keytabs[name] ?? '', principal: `${name}@${REALM}` }
     return { conf: Configuration.fromEntries(Object.entries(entries)), runtime, credential }
   }
 
-  /** What a caller is told; where it is let in, that alone. */
+  /** Calls a method as `name`. Returns 'let in' on success, and otherwise the error. */
   async function call<Request>(
     name: string,
     port: number,
@@ -131,8 +133,8 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
   })
 
   /**
-   * `jn` is the same user as `nn` here, but not the same principal; `HTTP` is a service that is another
-   * user. What both kinds serve is asked of Java's first, which says what is right.
+   * `jn` maps to the same user as `nn`, but is a different principal. `HTTP` is a service with
+   * another user. Each call goes to the Java daemon first, whose answer is the expected one.
    */
   describe.each([
     ['nn/localhost', ['isFormatted', 'cedeActive', 'gracefulFailover', 'checkHealth']],
@@ -143,7 +145,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     ['HTTP/localhost', []],
     ['alice', []],
   ])('as %s', (name, allowed) => {
-    /** Java's and ours. */
+    /** The ports of Java's daemon and of Baton's, in that order. */
     const journalNodes = () => [1, 0].map(at => parts.cluster.journalNodes.get(at)?.rpc.port ?? 0)
     const controllers = () => [parts.cluster.ports.nn2.zkfc, parts.cluster.ports.nn1.zkfc]
 
@@ -155,7 +157,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
         journalNodes,
       ],
       [HAServiceProtocol.getServiceStatus, {}, journalNodes],
-      // Where these are let in, the role moves, in the end to the side of ours again.
+      // If these calls are allowed, they move the role, which ends up at Baton's controller again.
       [ZKFCProtocol.cedeActive, { millisToCede: 1 }, controllers],
       [ZKFCProtocol.gracefulFailover, {}, controllers],
     ] as unknown as [Method<object, unknown>, object, () => number[]][])(
@@ -166,7 +168,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
           const ask = async () => {
             await parts.cluster.active()
             const answer = await call(name, port, method, request)
-            // So the election says "not now", to who may ask.
+            // An authorized caller gets this exception while the election is not ready.
             return !answer.includes('ServiceFailedException') && answer
           }
           told.push(await until(`an answer to ${method.name}`, ask, { everyMs: 500 }))
@@ -250,7 +252,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(stdout).not.toContain('"why"')
   })
 
-  /** The answer's status to who shows a ticket of `name`. */
+  /** Returns the HTTP status of a request with a ticket of `name`, or without a ticket. */
   async function webStatus(port: number | undefined, target: string, name?: string) {
     const ticket = name === undefined ? undefined : await openWebTickets(as(name))
     const { authorization } = (await ticket?.('localhost')) ?? {}
@@ -333,11 +335,11 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
 interface Caller {
   readonly wrap?: readonly string[]
   readonly args?: readonly string[]
-  /** Another ticket cache than that of the test. */
+  /** Replaces the test's ticket cache with an expired or a missing one. */
   readonly cache?: 'over' | 'none'
 }
 
-/** Passes all on to `port`, and keeps what went by. */
+/** Starts a proxy to `port` that records all bytes in both directions. */
 async function eavesdrop(port: number, teardown: Teardown) {
   const heard: Buffer[] = []
   const server = createServer(client => {

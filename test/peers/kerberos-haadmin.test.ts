@@ -12,7 +12,7 @@ import type { Ended } from '../harness/child.ts'
 import { HadoopCluster } from '../harness/hadoop-cluster.ts'
 import { hasKdc, Kdc, REALM } from '../harness/kdc.ts'
 
-/** Two real NameNodes with Kerberos and without controllers, and a real KDC. */
+/** Uses a real KDC and two real NameNodes without controllers. */
 describe.skipIf(!hasKdc())('haadmin with Kerberos', () => {
   const teardown = new Teardown()
   let kdc: Kdc

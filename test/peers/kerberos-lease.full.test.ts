@@ -11,7 +11,7 @@ test.skipIf(!hasKdc())('with Kerberos, the promise stands in for a fence that fa
   const { cluster } = await startKerberosCluster({
     teardown,
     hdfs: { 'dfs.ha.fencing.methods': 'shell(/bin/false)' },
-    // The third is killed, so that both kinds have to promise the new epoch.
+    // The third JournalNode is killed, so that both kinds have to accept the new epoch.
     journalNodes: ['baton', 'java', 'baton'],
     coordination: 'baton',
   })
@@ -22,7 +22,7 @@ test.skipIf(!hasKdc())('with Kerberos, the promise stands in for a fence that fa
   )
   await cluster.journalNodes.get(2)?.kill()
   expect(await cluster.probe.makeDirectory('nn1', '/last')).toBe(true)
-  // The controller first, or it would prove that its NameNode is gone.
+  // The controller is killed first. Otherwise it would prove that its NameNode is gone.
   await cluster.controllers.get('nn1')?.kill()
   await cluster.nameNodes.get('nn1')?.kill()
   await cluster.untilActive('nn2')

@@ -1,4 +1,7 @@
-/** A cluster with Kerberos whose calls are signed, or not protected at all; kerberos-cluster.test.ts has them sealed. */
+/**
+ * Tests Kerberos with the protections `integrity` and `authentication`. kerberos-cluster.test.ts
+ * covers `privacy`.
+ */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Teardown } from '../harness/child.ts'
 import type { HadoopCluster } from '../harness/hadoop-cluster.ts'

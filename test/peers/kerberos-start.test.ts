@@ -1,4 +1,4 @@
-/** A controller and a JournalNode that start where Kerberos does not work for them; no Java. */
+/** Starts a controller and a JournalNode while Kerberos does not work for them. Needs no Java. */
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { freePorts, run, Teardown, until } from '../harness/child.ts'
@@ -37,7 +37,8 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
         'hadoop.security.authentication': 'kerberos',
         'ha.zookeeper.quorum': connectString,
         'ha.zookeeper.acl': 'sasl:nn:rwcda',
-        // Either daemon is asked for what a NameNode has.
+        // The tests send a NameNode's protocol to both daemons, so any server principal is
+        // accepted.
         'hadoop.security.service.user.name.key.pattern': '*',
       },
       hdfs: {
@@ -59,7 +60,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     })
     const formatted = await run([...BATON, '--conf', path, 'zkfc', '-formatZK', '-nonInteractive'])
     expect(formatted.exitCode, formatted.text).toBe(0)
-    // Into the ticket cache, for the time without a KDC.
+    // Fetches the service tickets now, for the tests that run without a KDC.
     const fetched = await run(['kvno', 'nn/localhost', 'jn/localhost'])
     expect(fetched.exitCode, fetched.text).toBe(0)
   })
@@ -75,13 +76,16 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     const logFile = join(directory, `${name}.${startCount}.log`)
     return teardown.start({ name, command, logFile, env })
   }
-  /** What a caller with a valid ticket is told: neither daemon is a NameNode. */
+  /**
+   * Returns the error for a NameNode's call with a valid ticket. Neither daemon is a NameNode, so
+   * it always fails.
+   */
   const ask = async (port: number): Promise<string> => {
     const at = `dfs.namenode.rpc-address.mycluster.nn1=127.0.0.1:${port}`
     const args = ['--conf', directory, '-D', at, 'haadmin', '-getServiceState', 'nn1']
     return (await run([...BATON, ...args])).stderr
   }
-  /** At ZooKeeper alone. */
+  /** Returns the options for using Kerberos only with ZooKeeper, through a JAAS file. */
   const byJaas = (): string[] => [
     ...['-D', 'hadoop.security.authentication=simple'],
     ...['-D', `java.security.auth.login.config=${realm.jaas}`],
@@ -98,7 +102,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
 
   test('with a clock that is off it lets nobody in, and its log says why', async () => {
     const { stdout } = await run(['faketime', '-f', '+30m', 'printenv', 'LD_PRELOAD'])
-    // By the environment: the program `faketime` hands no signal on.
+    // The library is preloaded directly, because the program `faketime` does not forward signals.
     const env = { LD_PRELOAD: stdout.trim(), FAKETIME: '+30m', FAKETIME_DONT_FAKE_MONOTONIC: '1' }
     const node = start('journalnode', env)
     await until('it serves', () => /serves NameNodes/.test(node.log), { watch: [node] })
@@ -133,7 +137,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     await says('waits for Kerberos tickets, to log in to ZooKeeper')
     await kdc.begin()
     await says('controllerStarted')
-    // And keeps its tickets fresh from then on.
+    // From then on, the controller renews its tickets.
     await says(`tickets of nn/localhost@${REALM} are valid until`)
     await controller.stop()
   })

@@ -1,4 +1,4 @@
-/** Tickets that end soon, with a KDC that goes away: what the controllers make of it. */
+/** Tests controllers with short-lived tickets, and with a KDC that goes down. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -9,20 +9,20 @@ import type { Kdc } from '../harness/kdc.ts'
 import { startKerberosCluster } from '../harness/kerberos-cluster.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 
-/** How long a ticket lives, and how long the KDC is there and then away. */
+/** The lifetime of a ticket, and how long the KDC is first up and then down. */
 const LIFE_S = Number(process.env['BATON_PEERS_TICKET_S'] ?? 60)
 const PERIOD_S = Number(process.env['BATON_PEERS_OUTAGE_S'] ?? 2 * LIFE_S)
 const PATIENCE = { timeout: (PERIOD_S + 5 * LIFE_S) * 1_000 + 300_000 }
 
 /**
- * Java's NameNodes end in an outage that outlasts their tickets, so that theirs are long, and those of
- * the controllers, which have a principal of their own here, are short.
+ * Only the controllers have short-lived tickets, through a principal of their own. A NameNode would
+ * exit if the KDC's outage outlasted its ticket.
  */
 describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   const teardown = new Teardown()
   let kdc: Kdc
   let cluster: HadoopCluster
-  /** Since when there is no KDC. */
+  /** The time at which the KDC was stopped. */
   let awayMs: number
 
   beforeAll(async () => {
@@ -53,13 +53,13 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
 
   const log = (id: 'nn1' | 'nn2'): string => cluster.controllers.get(id)?.log ?? ''
   const count = (id: 'nn1' | 'nn2', what: string): number => log(id).split(what).length - 1
-  /** Every activation and every fencing by either controller. */
+  /** Counts the activations and fencing attempts of each controller. */
   const moves = (): readonly number[] =>
     (['nn1', 'nn2'] as const).flatMap(id =>
       ['activationStarted', 'fencingStarted'].map(what => count(id, what)),
     )
 
-  /** Until `endsMs`: no role moves, and both controllers go on. */
+  /** Checks until `endsMs` that `id` stays active, and that no controller activates or fences. */
   async function staysActive(id: 'nn1' | 'nn2', endsMs: number): Promise<void> {
     const before = moves()
     while (Date.now() < endsMs) {

@@ -8,10 +8,9 @@ import type { NameNodeId } from '../harness/hadoop-cluster.ts'
 import { LockWatch } from '../harness/lock-watch.ts'
 
 /*
- * Real NameNodes with two unmodified Java ZKFCs, on our server. One of them is exchanged for ours
- * and back, while a client writes: no acknowledged edit is lost, and never are two NameNodes active.
- * Each reads the other's znodes and answers the other's requests. Each test goes on where the last
- * one ended.
+ * Starts real NameNodes with two unmodified Java ZKFCs on Baton's server. One ZKFC is replaced with
+ * Baton's controller and back, while a client writes. The two controllers read each other's znodes
+ * and answer each other's requests. Each test continues where the previous one ended.
  */
 const IDS = ['nn1', 'nn2'] as const
 const ANSWER_MS = 60_000
@@ -42,7 +41,9 @@ async function countBothActive(): Promise<void> {
   }
 }
 
-/** The words of commands that ask no server are pinned by recorded transcripts of Java's. */
+/**
+ * Commands that contact no server are compared with recorded Java transcripts in `packages/cli`.
+ */
 const COMMANDS = [
   ['-getAllServiceState'],
   ['-checkHealth', 'nn2'],
@@ -59,7 +60,7 @@ test('either haadmin says the same, and ends alike', async () => {
 })
 
 test("ours takes the place of Java's, whose lock spells the host in another way", async () => {
-  // Java has written localhost; what starts from here on writes 127.0.0.1.
+  // Java has written `localhost`. Processes that start from now on write `127.0.0.1`.
   cluster.configure({ core: { 'hadoop.security.token.service.use_ip': 'false' } })
   const before = await lock.read()
   await cluster.controllers.get('nn1')?.kill()
@@ -99,7 +100,7 @@ test("while ours pauses Java's haadmin moves no role, and Java's controller is n
   await until('our controller is back', isBack, { watch: [restarted] })
   const ask = () => cluster.haadmin('java', ['-failover', 'nn1', 'nn2'])
   const first = await ask()
-  // Java's controller may still have its link to the killed one, and finds out by using it.
+  // Java's controller may still have a connection to the killed one, and notices only by using it.
   const failover = first.stderr.includes('EOFException') ? await ask() : first
   expect(failover.exitCode).not.toBe(0)
   expect(failover.stderr).toMatch(/paused until .*: new disks/)
@@ -147,7 +148,10 @@ test('no acknowledged edit was lost, and never were two active', async () => {
   expect(bothActive).toBe(0)
 })
 
-/** Without log lines, stack traces, the known ids that Java does not name, and the one address text that Java prints in two ways. */
+/**
+ * Removes what differs on purpose: log lines, stack traces, Baton's extra hints, and Java's two
+ * spellings of one address.
+ */
 function comparable({ exitCode, stdout, stderr }: Ended): Omit<Ended, 'text'> {
   return { exitCode, stdout: plain(stdout), stderr: plain(stderr) }
 }

@@ -9,8 +9,9 @@ import { javaCommand } from '../harness/java.ts'
 import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 
 /*
- * The same zoo.cfg files read by Java's QuorumPeerConfig and by ours: alone or not, the text
- * that goes to peers and into /zookeeper/config, and every set of voters: a quorum or none.
+ * Parses the same random zoo.cfg files with Java's QuorumPeerConfig and with Baton. Compares
+ * whether the server is standalone, the text for peers and /zookeeper/config, and which sets of
+ * voters are a quorum.
  */
 
 const PROGRAM = join(ROOT, 'test/peers/java/QuorumText.java')
@@ -21,7 +22,7 @@ afterAll(() => remove())
 
 const host = fc.constantFrom('127.0.0.1', 'localhost', '[::1]', '[2001:db8:0:1::a]', '10.1.2.3')
 
-/** Ids below 16, whose order in Java's text does not hang on the whole file. */
+/** Ids stay below 16, because for larger ids the order in Java's text depends on the whole file. */
 const servers = fc.uniqueArray(
   fc.record({
     sid: fc.integer({ min: 0, max: 15 }),
@@ -34,7 +35,7 @@ const servers = fc.uniqueArray(
 
 const files = fc.record({
   servers,
-  /** Group of each server, where there are groups; 0 is no group. */
+  /** The group of each server, or null if the file has no groups. */
   groups: fc.option(fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 7, maxLength: 7 })),
   weights: fc.array(fc.integer({ min: -1, max: 3 }), { minLength: 7, maxLength: 7 }),
   alone: fc.boolean(),
@@ -64,14 +65,14 @@ function textOf(file: File, dataDir: string): string {
     'clientPortAddress=0.0.0.0',
     'initLimit=10',
     'syncLimit=5',
-    // Said in either case: Java keeps it for the next file of the same process.
+    // This is always set, because Java would otherwise keep the value from the previous file.
     `standaloneEnabled=${file.alone}`,
     ...lines,
     '',
   ].join('\n')
 }
 
-/** As `QuorumText.java` describes it. */
+/** Describes a configuration in the format of `QuorumText.java`. */
 function describe(text: string): string {
   const { quorum } = parseZooCfg(text, 'zoo.cfg')
   if (quorum === undefined) return 'standalone'
@@ -85,7 +86,10 @@ function describe(text: string): string {
   return ['ensemble', verifier.text.replaceAll('\n', '|'), answers].join('\t')
 }
 
-/** Java takes a group of voters that all weigh nothing, and can then never elect. */
+/**
+ * Only Baton refuses a group whose weights are all 0. Java accepts it, and then never elects a
+ * leader.
+ */
 const ONLY_OURS = /every weight is 0/
 
 const seed = Number(process.env['BATON_SEED'] ?? randomInt(2 ** 31))

@@ -1,6 +1,6 @@
 /*
- * Works with every recipe until it is killed, and says so in a file: `mutex enter me`, then `mutex
- * leave me`. `java/Recipes.java` does the same with Curator, on the same znodes and file.
+ * Uses every recipe until it is killed, and logs each use to a file, as in `mutex enter NAME` and
+ * `mutex leave NAME`. `java/Recipes.java` does the same with Curator, on the same znodes and file.
  */
 import { appendFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'

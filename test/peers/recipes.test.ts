@@ -1,6 +1,6 @@
 /**
- * A program with Curator and one with ours use the same locks, latch, counter, queue and discovery,
- * and are killed in turn. Both write into one file who is in, which judges them.
+ * One program with Curator and one with Baton's recipes share locks, a latch, a counter, a queue
+ * and service discovery, and are killed in turn. Both log to one file when they enter and leave.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ const COMMANDS = {
 }
 const KILLS = 2
 
-/** Who may be in together, by the recipe. */
+/** For each recipe, whether these holders may be inside at the same time. */
 const isAllowed = {
   mutex: holders => holders.length <= 1,
   latch: holders => holders.length <= 1,
@@ -36,7 +36,7 @@ const WHERE = { read: 'both', write: 'both' }
 const lines = () => (existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : [])
 const said = (what, name) => lines().filter(line => line.startsWith(what) && line.endsWith(name))
 
-/** What both sides wrote, judged from the first line to the last. */
+/** Replays the shared file, and returns every violation of a recipe. */
 function problems() {
   const held = { mutex: [], latch: [], semaphore: [], both: [] }
   const found = []
@@ -64,7 +64,7 @@ test('a Curator program and ours share locks, latch, counter, queue and names, w
     const logFile = join(directory, `${name}.log`)
     running[kind] = { name, child: teardown.start({ name, command, logFile }) }
   }
-  /** Both have had each recipe, and have seen each other. */
+  /** Returns whether both programs have used every recipe, and have discovered each other. */
   const isEachServed = () => {
     const [java, ours] = [running.java.name, running.ours.name]
     return [java, ours].every(name => {

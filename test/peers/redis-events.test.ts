@@ -8,7 +8,10 @@ import { until } from '../harness/child.ts'
 import { temporaryDirectory } from '../harness/paths.ts'
 import { RedisServer } from '../harness/redis.ts'
 
-/** The event sink against a real Redis: killed, hung and restarted under a stream of events. */
+/**
+ * Tests the event sink against a real Redis that is killed, stopped and restarted while events
+ * arrive.
+ */
 
 const PASSWORD = 'not-to-be-logged'
 const KEY = 'baton:events:mycluster'
@@ -55,7 +58,7 @@ function makeSink(entries: Record<string, string> = {}): RedisEventSink {
   return made
 }
 
-/** Sends an event every 2 ms until stopped; the longest call of the listener is kept. */
+/** Sends an event every 2 ms until it is stopped, and records the longest call of the listener. */
 class EventSource {
   count = 0
   longestMs = 0
@@ -100,7 +103,7 @@ async function readStream(): Promise<readonly Entry[]> {
   })
 }
 
-/** Sequences in the order of their first appearance. */
+/** Returns the sequence numbers in the order of their first appearance. */
 const firstSeen = (entries: readonly Entry[]): readonly number[] => [
   ...new Set(entries.filter(entry => entry.kind === 'decision').map(entry => entry.sequence)),
 ]
@@ -129,7 +132,7 @@ test('a Redis killed, hung and restarted under events ends with all of them', as
   source.stop()
   await drained(made)
   expect(firstSeen(await readStream())).toEqual(range(source.count))
-  // As `baton history` reads it.
+  // Reads the events as `baton history` does.
   const conf = { getTrimmed: key => ({ 'baton.events.redis.url': redis.url })[key] }
   const told = new Set((await readSharedEvents(conf, 'mycluster')).map(({ text }) => text))
   expect(told.size).toBe(source.count)
@@ -152,7 +155,7 @@ test('what a full queue dropped during an outage is counted in the stream', asyn
   const seen = firstSeen(entries)
   expect(seen).toEqual([...seen].sort((a, b) => a - b))
   expect(droppedCount).toBeGreaterThan(100)
-  // An entry that was written, but whose answer the kill took away, may be counted as dropped.
+  // An entry that was written may also be counted as dropped, if the kill lost its reply.
   expect(seen.length + droppedCount).toBeGreaterThanOrEqual(source.count)
 })
 

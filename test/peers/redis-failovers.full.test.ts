@@ -8,14 +8,14 @@ import { temporaryDirectory } from '../harness/paths.ts'
 import { RedisServer } from '../harness/redis.ts'
 
 /*
- * Failovers of real processes whose controllers both write to one Redis, while that Redis is up,
- * hung, gone and back. No failover may feel it, and afterwards the one stream holds both histories,
- * in order, and says how many events are missing where some are.
+ * Runs failovers while the controllers' Redis is up, stopped, killed and restarted. No failover may
+ * be affected. Afterwards the stream must contain both controllers' events in order, and count the
+ * missing ones.
  */
 
 const PASSWORD = 'not-to-be-logged'
 const KEY = `baton:events:${NAMESERVICE}`
-/** Shorter than what a failover leaves, so that an outage makes a hole. */
+/** A failover produces more events than this, so an outage leaves a gap. */
 const QUEUE_LENGTH_MAX = 8
 
 const place = temporaryDirectory('redis-failovers')
@@ -39,7 +39,9 @@ afterAll(async () => {
   place.remove()
 })
 
-/** The active NameNode is killed; ends when the other is active and the killed one is standby. */
+/**
+ * Kills the active NameNode, and waits until the other is active and the restarted one is standby.
+ */
 async function failOver(): Promise<void> {
   const old = await rig.untilSettled()
   const next = otherThan(old)
@@ -69,7 +71,7 @@ async function readHistory(): Promise<readonly Entry[]> {
   }))
 }
 
-/** All that a controller has told stands in the stream, as far as it will ever. */
+/** Waits until the stream contains the last event of each controller, and returns all entries. */
 async function untilWritten(): Promise<readonly Entry[]> {
   const options = { watch: [...rig.controllers.values()] }
   const written = async (): Promise<readonly Entry[] | undefined> => {
@@ -81,7 +83,10 @@ async function untilWritten(): Promise<readonly Entry[]> {
   return until('both histories are in Redis', written, options)
 }
 
-/** Events that a `eventsDropped` between two entries of one controller must account for. */
+/**
+ * Checks a controller's entries, and returns how many are missing. `eventsDropped` must account for
+ * each gap.
+ */
 function checkHistoryOf(id: NameNodeId, history: readonly Entry[]): number {
   const own = history.filter(entry => entry.id === id)
   expect(new Set(own.map(entry => entry.source)).size).toBe(1)
@@ -95,12 +100,12 @@ function checkHistoryOf(id: NameNodeId, history: readonly Entry[]): number {
       continue
     }
     expect(isDeepStrictEqual(event, told[sequence - 1])).toBe(true)
-    // After a lost answer an entry comes twice.
+    // After a lost reply, an entry is written twice.
     if (sequence <= last) continue
     missingCount += sequence - last - 1
     last = sequence
-    // Said before what comes after the hole. One that was written, but whose answer was lost, may
-    // be counted as well.
+    // The count comes before the first entry after the gap. It may include an entry that was
+    // written, but whose reply was lost.
     expect(saidCount).toBeGreaterThanOrEqual(missingCount)
   }
   return missingCount

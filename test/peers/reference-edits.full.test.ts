@@ -11,8 +11,10 @@ import { javaCommand } from '../harness/java.ts'
 import { BATON, temporaryDirectory } from '../harness/paths.ts'
 import { writeSite } from '../harness/site.ts'
 
-/* What a reference NameNode writes is Hadoop's edit log: JournalNodes of both kinds take it, and
-   the offline viewer reads it and writes it again, byte for byte. */
+/*
+ * The reference NameNode writes a real Hadoop edit log. Both kinds of JournalNode accept it, and
+ * Hadoop's offline viewer converts it to XML and back to the same bytes.
+ */
 const NAMESERVICE = 'mycluster'
 const VIEWER = 'org.apache.hadoop.hdfs.tools.offlineEditsViewer.OfflineEditsViewer'
 const CALL = { rpcTimeoutMs: 20_000 }
@@ -46,7 +48,9 @@ async function oev(args: readonly string[]): Promise<void> {
   expect(exitCode, text).toBe(0)
 }
 
-/** The format is made, then one NameNode: active, some edits, standby. */
+/**
+ * Formats the journal, makes one NameNode active, writes some edits, and makes it standby again.
+ */
 async function writeSome(conf: string, rpcPort: number, logFile: string): Promise<void> {
   const args = ['reference-namenode', '--conf', conf, '--id', 'nn1']
   const format = await run([...BATON, ...args, '--format'])
@@ -83,7 +87,7 @@ test.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
     writeSite(conf, { core: {}, hdfs })
     await writeSome(conf, rpcPort, join(root, 'nn1.log'))
     const current = join(nodes[1]?.directoryOf(NAMESERVICE) ?? '', 'current')
-    // It may be the one that the NameNode did not have to wait for.
+    // This JournalNode may lag, because the NameNode waits only for a majority.
     const finalized = (): string | undefined =>
       readdirSync(current).find(file => /^edits_\d+-\d+$/.test(file))
     const name = await until('a finalized segment', finalized)

@@ -1,4 +1,7 @@
-/** A backup of Apache's ensemble while it serves, given back to one server: the others follow. */
+/**
+ * Backs up a running Apache ZooKeeper ensemble and restores one server. The other servers must
+ * follow it.
+ */
 import { join } from 'node:path'
 import { ZooKeeper } from '@baton/client'
 import { createNodeRuntime } from '@baton/runtime/node'

@@ -1,4 +1,4 @@
-/** ACLs, authentication, TTLs and containers: beside Apache ZooKeeper. */
+/** Compares ACLs, authentication, TTL znodes and containers with Apache ZooKeeper. */
 import { createHash } from 'node:crypto'
 import type { ACL } from '@baton/jute'
 import { OpCode } from '@baton/jute'

@@ -1,4 +1,4 @@
-/** The audit log beside Apache ZooKeeper's: the same requests, the same lines. */
+/** Compares the audit log with Apache ZooKeeper's for the same requests. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 afterAll(() => pair.stop())
 
-/** As they stand in each server's own log. */
+/** Returns the audit lines from a server's log, without the parts that differ between runs. */
 function linesOf({ directory, kind }: EnsembleServer): string[] {
   const log = readFileSync(join(directory, `${kind}.1.log`), 'utf8').split('\n')
   const found = log.flatMap(line => {
@@ -64,7 +64,7 @@ test('who made which change is told in the same lines', async () => {
   for (const server of [apache, baton]) {
     await expect.poll(() => linesOf(server).some(line => END.test(line))).toBe(true)
   }
-  // ZOOKEEPER-4725: Java's has none for a znode with a TTL.
+  // ZOOKEEPER-4725: Java writes no audit line for a znode with a TTL.
   const withTtl = linesOf(baton).filter(line => line.includes('persistent_with_ttl'))
   expect(withTtl).toHaveLength(1)
   const others = (server: EnsembleServer) => linesOf(server).filter(line => !withTtl.includes(line))

@@ -1,4 +1,6 @@
-/** Data directories: what one server wrote and was killed over, the other goes on with. */
+/**
+ * Each kind of server must continue with a data directory that the other kind left after `kill -9`.
+ */
 import * as jute from '@baton/jute'
 import { afterEach, expect, it } from 'vitest'
 import { join } from 'node:path'
@@ -30,12 +32,14 @@ const teardown = new Teardown()
 
 afterEach(() => teardown.run())
 
-/** Small logs and many snapshots, so that a start has several of both to put together. */
+/** Small logs and frequent snapshots make every start combine several of both. */
 const EXTRA = ['snapCount=40', 'preAllocSize=64', 'extendedTypesEnabled=true']
-/** Each reads what the one before wrote in its own way. */
+/** Each server writes another compression than the one that it has to read. */
 const COMPRESSIONS = ['gz', 'snappy', '']
 
-/** Writes of every kind; what is left has every kind of node, null data, ACLs, deep children. */
+/**
+ * Makes every kind of write, and leaves every kind of znode, null data, ACLs and nested children.
+ */
 async function populate(a: Link, root: string): Promise<void> {
   await a.do(auth('digest', 'ann:secret'), create(root), create(`${root}/null`, { data: null }))
   await a.do(create(`${root}/empty`, { data: Buffer.alloc(0) }), createContainer(`${root}/box`))
@@ -62,7 +66,7 @@ function round(root: string, i: number): Operation[] {
 
 const large = Buffer.alloc(100_000, 'large')
 
-/** Every node with all there is to know of it, as bytes; asked as the super user would see it. */
+/** Returns the raw data, stat and ACL of every znode, and the server's last zxid. */
 async function dump(side: Side, a: Link): Promise<string[]> {
   const zxid = /Zxid: (\S+)/.exec(await side.word('srvr'))?.[1]
   const lines: string[] = [`zxid ${zxid}`]
@@ -82,7 +86,7 @@ async function dump(side: Side, a: Link): Promise<string[]> {
   return lines.sort()
 }
 
-/** A chain of servers over one directory, each killed without warning before the next. */
+/** Runs the servers one after the other on one directory, and kills each before the next starts. */
 async function chain(kinds: readonly CoordinationKind[]): Promise<void> {
   const directory = temporaryDirectory('differential-files')
   teardown.add(() => directory.remove())

@@ -1,4 +1,4 @@
-/** Znodes, their stats, every error of a write, multi: beside Apache ZooKeeper, byte by byte. */
+/** Compares znodes, stats, write errors and multi with Apache ZooKeeper, byte by byte. */
 import { CreateMode } from '@baton/jute'
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import {

@@ -1,4 +1,4 @@
-/** A case for each of `WANTED_DIFFERENCES` that requests of clients show. */
+/** Tests each entry of `WANTED_DIFFERENCES` that a client's requests can show. */
 import { OpCode } from '@baton/jute'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -24,7 +24,7 @@ beforeAll(async () => {
 
 afterAll(() => pair.stop())
 
-/** What the lines matching `about` are on each side. */
+/** Runs the script on both servers, and returns the lines of each transcript that match `about`. */
 async function answers(
   about: RegExp,
   script: Script,
@@ -118,7 +118,7 @@ describe('on purpose', () => {
       'a < reply 2 zxid +2 err -101',
       'a < reply -2 zxid +2 err 0',
     ])
-    // ZooKeeper logs a txn that it cannot apply and stops serving: nothing may follow this test.
+    // ZooKeeper logs a txn that it cannot apply and stops serving, so this test must be the last.
     expect(found.apache.slice(1).join()).toMatch(/^a < (closed|silent)$/)
   })
 })

@@ -1,4 +1,4 @@
-/** Quotas beside Apache ZooKeeper: what is counted, what is refused, what a restart makes of it. */
+/** Compares with Apache ZooKeeper what quotas count and which writes they refuse. */
 import { afterAll, beforeAll, test } from 'vitest'
 import {
   create,

@@ -8,7 +8,10 @@ import {
   RANDOM_LINES,
 } from './differential/random-comparison.ts'
 
-/** Of those that are played unless told: two minutes' worth, known to be answered alike. */
+/**
+ * The default number of request streams. Both servers are known to answer these seeds in the same
+ * way.
+ */
 const STREAMS = import.meta.env.MODE === 'peers-all' ? 300 : 100
 
 const seed = Number(process.env['BATON_SEED'] ?? 1)

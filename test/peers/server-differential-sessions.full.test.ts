@@ -1,4 +1,4 @@
-/** Sessions, hostile bytes and four-letter words: beside Apache ZooKeeper. */
+/** Compares sessions, invalid bytes and four-letter words with Apache ZooKeeper. */
 import { CreateMode, frame } from '@baton/jute'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -115,7 +115,8 @@ describe('a connect request', () => {
       await other.do(exists('/short', true), getChildren('/', true))
       const { sessionId: session, password } = a
       a.destroy()
-      // An event is what ends the wait; quiet pings are not part of the transcript.
+      // Pings until the watch event arrives. Pings without an event are removed from the
+      // transcript.
       for (let i = 0; i < 40 && !side.lines.some(line => line.includes('event')); i++) {
         await sleep(TICK_MS / 3)
         const count = side.lines.length
@@ -139,10 +140,11 @@ describe('a session', () => {
       a.send(create('/behind'))
       a.send(ping())
       await a.untilClosed()
-      // With requests behind it ZooKeeper's reply and close race each other; only the end is sure.
+      // If requests follow, ZooKeeper's reply races with its close, so only the close is certain.
       expect(side.lines.splice(begin).at(-1)).toBe('a < closed')
     })
-    // What was dropped has taken a zxid in ZooKeeper, or not: zxids are counted from here again.
+    // A dropped request may or may not have used a zxid in ZooKeeper, so a new comparison starts
+    // here.
     await compare(pair, async side => {
       const b = await side.connect('b')
       await b.do(exists('/last'), exists('/behind'), sync('/'), sync('bad'), sync(''))
@@ -167,7 +169,7 @@ describe('a session', () => {
   })
 })
 
-/** Sends a frame and shows what becomes of the connection. */
+/** Sends one frame and a ping, and records the replies or the close. */
 async function probe(side: Side, type: number, body: Uint8Array): Promise<void> {
   const a = await side.connect('a')
   a.sendRaw(type, body)
@@ -252,7 +254,7 @@ describe('hostile frames', () => {
   })
 })
 
-/** Numbers and names that differ from run to run. */
+/** Removes the numbers and names that differ from run to run. */
 function shapeOf(text: string): string {
   return (
     text
@@ -260,7 +262,7 @@ function shapeOf(text: string): string {
       .replace(/^(zk_\w+\t)[-\d.E]+$/gm, '$1…')
       .replace(/\d+(\.\d+)?\/\d+(\.\d+)?\/\d+(\.\d+)?/g, 'a/b/c')
       .replace(/^(Received|Sent|Zxid|clientPort|data\w+)(: |=).*/gm, '$1')
-      // Of `envi`, only its keys; Node's version is ours alone.
+      // Only the keys of `envi` are compared, and only Baton has `node.version`.
       .replace(/^node\.version=.*\n/gm, '')
       .replace(/^(zookeeper|host|java|os|user)(\.[\w.]+)=.*/gm, '$1$2')
       .replace(/expire at .*:$/gm, 'expire at …')
@@ -279,7 +281,7 @@ describe('four-letter words', () => {
         await a.do(create('/words'), exists('/words', true))
         const refused = ['cons', 'dump', 'envi', 'wchs', 'wchc', 'wchp', 'dirs', 'crst', 'srst']
         for (const word of ['ruok', 'srvr', 'stat', 'isro', 'conf', ...refused, 'hash', 'gtmk']) {
-          // Connections stand in the order of a Java set.
+          // The lines are sorted, because Java lists connections in the order of a hash set.
           const lines = shapeOf(await side.word(word))
             .split('\n')
             .toSorted()
@@ -307,7 +309,7 @@ describe('four-letter words', () => {
         await a.do(create('/e', { flags: CreateMode.ephemeral }), getData('/e', true), getData('/'))
         const watches = ['wchs', 'wchc', 'wchp', 'gtmk']
         for (const word of ['envi', 'conf', 'cons', 'stat', ...watches, 'dump', 'srst', 'crst']) {
-          // Connections stand in the order of a Java set.
+          // The lines are sorted, because Java lists connections in the order of a hash set.
           const text = await side.word(word)
           expect(text).not.toContain('whitelist')
           const lines = shapeOf(text).split('\n').toSorted()

@@ -1,4 +1,7 @@
-/** Watches of every kind: which events come, to whom, in which order, before which reply. */
+/**
+ * Compares every kind of watch with Apache ZooKeeper: which client gets which event, and in which
+ * order.
+ */
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import {
   acl,
@@ -35,7 +38,7 @@ beforeAll(async () => {
 
 afterAll(() => pair.stop())
 
-/** Everything that can happen to a node and its children. */
+/** Returns every kind of change to a znode and its children. */
 function changes(path: string): Operation[] {
   return [
     create(path),
@@ -107,7 +110,7 @@ describe('one-shot watches', () => {
       await a.pipeline(exists('/pipe/x', true), create('/pipe/x'), del('/pipe/x'), exists('/pipe'))
       await a.pipeline(getChildren('/pipe', true), ping(), create('/pipe/y'), sync('/pipe'), ping())
       await a.pipeline(getAcl('/pipe'), create('/pipe/y'), getData('/none', true), set, ping())
-      // Nothing behind closeSession: Apache ZooKeeper answers that with -112 or not, by chance.
+      // No request follows closeSession, because ZooKeeper only sometimes answers one with -112.
       await a.pipeline(exists('/pipe', true), set, closeSession())
       await a.untilClosed()
     })

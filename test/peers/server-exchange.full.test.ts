@@ -9,9 +9,9 @@ import type { CoordinationKind } from '../harness/zookeeper.ts'
 import { Workload } from './ensemble/workload.ts'
 
 /*
- * The three servers of an HDFS cluster's coordination service are exchanged, one after the other,
- * each on the directory that the server before it has used and been restarted on. A NameNode writes
- * all the while, and other clients do: the role must stay where it is, and no session may be lost.
+ * Replaces the three coordination servers of an HDFS cluster one at a time, each on the data
+ * directory of its predecessor, while a NameNode and other clients write. The same NameNode must
+ * stay active, and no session may be lost.
  */
 const teardown = new Teardown()
 let ensemble: Ensemble
@@ -27,14 +27,15 @@ beforeAll(async () => {
     directory: directory.path,
     servers: serversOf('jjj'),
     teardown,
-    // So that every start has snapshots and logs to put together.
+    // Frequent snapshots make every start combine snapshots and logs.
     extra: ['snapCount=100', 'preAllocSize=64'],
   })
   const { connectString } = ensemble
   cluster = await HadoopCluster.start({
     teardown,
     connectString,
-    // The longest that the servers give: on a busy machine, too, only a mistake ends a session.
+    // This is the longest timeout that the servers grant, so only a bug ends a session, even on a
+    // busy machine.
     core: { 'ha.zookeeper.session-timeout.ms': '40000' },
   })
   await cluster.startControllers({ nn1: 'baton', nn2: 'java' })

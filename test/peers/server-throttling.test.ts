@@ -1,4 +1,7 @@
-/** A flood of writes beside Apache ZooKeeper: what is refused was not done, and the server lives on. */
+/**
+ * Floods Baton and Apache ZooKeeper with writes. A throttled write must not happen, and the server
+ * must keep serving.
+ */
 import type { ZooKeeperError } from '@baton/client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Teardown } from '../harness/child.ts'
@@ -25,12 +28,12 @@ afterAll(async () => {
 
 test.each(['apache', 'baton'] as const)('%s refuses what waited for too long', async kind => {
   const clients = Array.from({ length: CLIENTS_COUNT }, () => clientOf(teardown, pair[kind]))
-  // Java throttles reads, too, so a quiet server may refuse the first ones.
+  // Java also throttles reads, so even an idle server may refuse the first ones.
   const names = async (client = clients[0]) => {
     const found = await client?.getChildren('/').catch(() => undefined)
     return found?.children.map(name => `/${name}`).sort()
   }
-  // Every client has its session before the flood.
+  // Every client opens its session before the flood.
   for (const client of clients) await expect.poll(() => names(client)).toBeDefined()
   const write = async (at: number, n: number): Promise<string | undefined> => {
     const path = `/${at}-${n}`

@@ -7,7 +7,10 @@ import { run } from '../harness/child.ts'
 import { javaCommand } from '../harness/java.ts'
 import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 
-/* The same core-site.xml, as people save it, read by Hadoop's own Configuration and by ours. */
+/*
+ * Reads the same core-site.xml, in the encodings and styles that people use, with Hadoop and with
+ * Baton.
+ */
 const { path: directory, remove } = temporaryDirectory('site-files')
 afterAll(remove)
 
@@ -15,7 +18,7 @@ const utf8 = new TextEncoder()
 const property = (name, value) => `<property><name>${name}</name><value>${value}</value></property>`
 const site = body => `<?xml version="1.0"?>\n<configuration>${body}</configuration>`
 
-/** `bytes` stand in a value of a file that declares `encoding`. */
+/** Returns a file that declares `encoding` and has `bytes` as a property's value. */
 function inEncoding(encoding, bytes) {
   const [before, after] = site(property('a', '|'))
     .replace('?>', ` encoding="${encoding}"?>`)
@@ -26,7 +29,7 @@ function inEncoding(encoding, bytes) {
 const utf16 = text => Buffer.from(`\ufeff${text}`, 'utf16le')
 const XI = 'xmlns:xi="http://www.w3.org/2001/XInclude"'
 
-/** Name, core-site.xml, and what lies beside it. */
+/** For each case: the content of core-site.xml, and other files in its directory. */
 const FILES = {
   gbk: [inEncoding('GBK', [0xd6, 0xd0, 0x81, 0x40])],
   gb18030: [inEncoding('GB18030', [0xd6, 0xd0])],
@@ -57,7 +60,7 @@ const FILES = {
     `<configuration ${XI}><xi:include href="gone.xml"><xi:fallback>${property('a', '1')}` +
       '</xi:fallback></xi:include></configuration>',
   ],
-  // Refused by both.
+  // Both refuse the following files.
   wrongBytes: [inEncoding('UTF-8', [0xd6, 0xd0])],
   bareAmpersand: [site(property('a', 'x & y'))],
   twoRoots: [`${site('')}<configuration/>`],

@@ -8,8 +8,8 @@ import { Stage } from '../situations/stage.ts'
 import type { Shown } from '../situations/stage.ts'
 
 /*
- * What goes wrong in the life of a cluster, one after the other on real processes: what an operator is
- * told, and that it is over once that was followed. The table to read is ../situations/situations.txt.
+ * Causes each failure of ../situations/situations.txt on real processes. Checks what the operator
+ * is told, and that following the advice resolves the failure.
  */
 
 const all = readTable()
@@ -25,7 +25,7 @@ beforeAll(async () => {
 })
 afterAll(() => teardown.run())
 
-/** `explain --why-not`, `history` and the page say the same. */
+/** Checks that `explain --why-not`, `history` and the web page agree with the status. */
 async function onShown({ text, advice }: Shown): Promise<void> {
   const [, newest = ''] = (await stage.desk.baton('history')).stdout.split('\n')
   const isOutage = text.includes('was the last active') && newest.includes('-> none known')
@@ -48,7 +48,7 @@ async function onShown({ text, advice }: Shown): Promise<void> {
   })
 }
 
-/** Of a console that is started now: it reads the files of its host once. */
+/** Opens the page of a new console, because a console reads its configuration only at the start. */
 async function withPage(look: (page: Page) => Promise<void>): Promise<void> {
   const own = new Teardown()
   const server = own.start({
@@ -70,7 +70,7 @@ async function withPage(look: (page: Page) => Promise<void>): Promise<void> {
   }
 }
 
-/** They were asked one after the other. */
+/** Removes times and counts, which differ between commands that ran one after the other. */
 function withoutTimes(text: string): string {
   return text.replaceAll(/\d\d:\d\d:\d\d|\d+ (?:ms|s|min|times)\b|once/g, '…')
 }

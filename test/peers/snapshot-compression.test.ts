@@ -1,4 +1,7 @@
-/** Compressed snapshots of Apache's server and ours, each read by the other after the method changed. */
+/**
+ * Baton and Apache ZooKeeper read each other's compressed snapshots, also after the compression
+ * setting has changed.
+ */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -44,7 +47,7 @@ test.each(['gz', 'snappy'] as const)('%s, from Apache to Baton and back', async 
   await store.close()
   expect(ours).toMatch(new RegExp(`\\.${method}$`))
 
-  // Apache's has nothing else to begin from, and writes them as they are from now on.
+  // Only Baton's snapshot is left for ZooKeeper, which now has compression turned off.
   for (const name of readdirSync(files)) {
     const isOther = /^(snapshot|log)\./.test(name) && join(files, name) !== ours
     if (isOther) rmSync(join(files, name))

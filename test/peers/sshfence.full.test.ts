@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { Teardown } from '../harness/child.ts'
 import { BACKLOG, SshHost, targetAt } from './fencing/ssh-host.ts'
 
-/** What else an sshd, an account or a key may do to sshfence. */
+/** Tests sshfence with unusual ssh servers, accounts and keys. */
 const teardown = new Teardown()
 let host: SshHost
 
@@ -130,7 +130,7 @@ test('an ssh port that refuses, and one that says nothing, are failures in time'
 test('an ssh port whose packets are dropped is a failure in time', async () => {
   const listening = await host.startListener()
   listening.child.signal('SIGSTOP')
-  // Linux lets one more wait than the backlog says, and drops every packet of those who come then.
+  // Linux queues one connection more than the backlog, and then drops the packets of new ones.
   for (let waiting = 0; waiting <= BACKLOG; waiting += 1) {
     const socket = connect({ host: '127.0.0.1', port: listening.port })
     teardown.add(() => socket.destroy())
@@ -142,7 +142,7 @@ test('an ssh port whose packets are dropped is a failure in time', async () => {
   })
   expect([attempt.ok, attempt.timedOut]).toEqual([false, false])
   expect(attempt.cause).toContain('it did not answer in time')
-  // A port that accepts and is silent is given up "during banner exchange".
+  // For a port that accepts and stays silent, ssh would say "during banner exchange" instead.
   expect(attempt.cause).toContain(
     `connect to host 127.0.0.1 port ${listening.port}: Connection timed out`,
   )

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { BY_SIGNAL, Teardown } from '../harness/child.ts'
 import { SshHost } from './fencing/ssh-host.ts'
 
-/** sshfence against a real sshd. */
+/** Tests sshfence against a real sshd. */
 const teardown = new Teardown()
 let host: SshHost
 
@@ -29,7 +29,7 @@ test('an account without rights is a failure, and nothing is killed', async () =
   const { child, port } = await host.startListener()
   const attempt = await host.fence(port)
   expect(attempt.ok).toBe(false)
-  // As root the tests see the real thing; others cannot even change the account.
+  // The first message appears as root. Other users cannot even switch the account.
   expect(attempt.cause).toMatch(/cannot see which|did not run the fencing commands/)
   expect(child.exitCode).toBeUndefined()
 })

@@ -3,13 +3,16 @@ import { Teardown, until } from '../harness/child.ts'
 import { HadoopCluster } from '../harness/hadoop-cluster.ts'
 import { QUICK_JAVA } from '../harness/java.ts'
 
-/* `baton status`, `check`, `switchover` and `drill` on a cluster that has no part of Baton's: real NameNodes, ZKFCs, JournalNodes, ZooKeeper. */
+/*
+ * Runs `baton status`, `check`, `switchover` and `drill` on a cluster with only Hadoop's daemons
+ * and Apache ZooKeeper.
+ */
 
 const teardown = new Teardown()
 let cluster: HadoopCluster
 
 beforeAll(async () => {
-  // As Hadoop's own scripts start it: without that flag WebHDFS fails on Java 17.
+  // Hadoop's own scripts pass this flag. Without it, WebHDFS fails on Java 17.
   const javaFlags = [...QUICK_JAVA, '--add-opens=java.base/java.lang=ALL-UNNAMED']
   cluster = await HadoopCluster.start({ teardown, coordination: 'apache', javaFlags })
   await cluster.startControllers({ nn1: 'java', nn2: 'java' })
@@ -27,7 +30,7 @@ test('it reads the same numbers as they write', async () => {
   const before = await look()
   expect(before).toMatchObject({
     exitCode: 0,
-    // Java's controllers promise nothing, and the files have shell(/bin/true).
+    // Hadoop's controllers have no lease, and the fencing method is shell(/bin/true).
     rules: ['fences-nothing'],
     nameNodes: [
       { id: 'nn1', state: 'active', isHealthy: true, isInSafeMode: false },

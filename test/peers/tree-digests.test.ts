@@ -1,4 +1,4 @@
-/** Followers of ours compare their trees with that of a Java leader, by the digests of its txns. */
+/** Baton's followers compare their trees with a Java leader's, using the digests in its txns. */
 import { join } from 'node:path'
 import { ZooKeeper } from '@baton/client'
 import { CreateMode, OpCode } from '@baton/jute'
@@ -16,7 +16,7 @@ afterEach(() => teardown.run())
 
 const DIFFERS = "is not the leader's"
 
-/** Changes a znode on a disk, behind the back of everybody. */
+/** Changes a znode directly in a stopped server's files. */
 async function tamper(dataDir: string, path: string): Promise<void> {
   const { disk } = createNodeRuntime()
   const files = dataDirectories({ dataDir, dataLogDir: dataDir })
@@ -31,7 +31,7 @@ test('one that differs says so, and one that does not is silent', async () => {
   const { path: directory, remove } = temporaryDirectory('tree-digests')
   teardown.add(remove)
   const ensemble = await Ensemble.create({ directory, servers: serversOf('bbj'), teardown })
-  // Of two that begin, the one with the larger number leads.
+  // When two empty servers start, the one with the larger id leads.
   const first = [ensemble.server(3), ensemble.server(1)]
   for (const server of first) server.start()
   await ensemble.serving(first)

@@ -8,12 +8,12 @@ import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 import { startCoordination } from '../harness/zookeeper.ts'
 
 /*
- * Every command of zkCli.sh, with good arguments and bad ones, in ZooKeeper's own shell and in ours,
- * on one ZooKeeper server. The lines of a group, between commas, have a session of their own, and
- * leave nothing behind.
+ * Runs every command of zkCli.sh, with good and bad arguments, in ZooKeeper's shell and in Baton's,
+ * against one ZooKeeper server. Each group is a comma-separated list of lines that gets its own
+ * session and leaves no znodes behind.
  */
 
-/** The same answers. */
+/** Both shells must give the same output for these groups. */
 const SAME = [
   'connect, printwatches, printwatches off, printwatches, history, redo 3, redo 99, history,' +
     ' printwatches on',
@@ -55,7 +55,7 @@ const SAME = [
   'close, connect, ls /',
 ]
 
-/** Both refuse; ours says how it would be right, and ends with 2 where the arguments are wrong. */
+/** Both shells refuse these arguments. Baton also prints the usage, and exits with 2. */
 const WRONG_WORDS = [
   'ls',
   'ls -q /',
@@ -126,7 +126,7 @@ beforeAll(async () => {
     teardown,
     extra: [
       'extendedTypesEnabled=true',
-      // An ensemble of one, whose list can be changed.
+      // An ensemble of one server, so that `reconfig` works.
       'standaloneEnabled=false',
       'reconfigEnabled=true',
       'initLimit=10',
@@ -140,10 +140,15 @@ beforeAll(async () => {
 })
 
 const sha1 = text => createHash('sha1').update(text).digest('base64')
-/** One line alone leaves nothing in the session. */
+/**
+ * Splits a group into lines. A single line needs no new session, because it leaves no state behind.
+ */
 const linesOf = group => (group.includes(', ') ? ['connect', ...group.split(', ')] : [group])
 
-/** By group, how each of its lines ended, and all that was said. */
+/**
+ * Runs all groups in ZooKeeper's shell, and returns the exit code and output of each line, by
+ * group.
+ */
 async function askJava(groups) {
   const program = join(ROOT, 'test/peers/java/ZkCliLines.java')
   const command = [...javaCommand('zookeeper', program), '-server', connectString]
@@ -168,18 +173,18 @@ async function ask(group) {
   return { code: rc, text }
 }
 
-/** Without what ZooKeeper's shell tells of itself, and what differs from time to time. */
+/** Removes the log lines of ZooKeeper's shell, and the values that differ between runs. */
 function normal(text) {
   const found = text
     .replaceAll(/^(SLF4J|log4j|absolute path is|Connecting to).*\n/gm, '')
     .replaceAll(/0x[0-9a-f]+/g, '0x_')
     .replaceAll(/(zxid: |version=)\w+/g, '$1_')
     .replaceAll(/time = .*/g, 'time = _')
-    // config -c; a server without a client port is an empty place in ZooKeeper's.
+    // Output of `config -c`. ZooKeeper prints an empty entry for a server without a client port.
     .replaceAll(/^[0-9a-f]{9} ,?/gm, '_ ')
   return {
     said: found.replaceAll(/\n(WATCHER::|WatchedEvent .*)\n/g, ''),
-    // Java prints them beside its answers, a little sooner or later.
+    // Java prints events on another thread, so their position in the output varies.
     events: found.match(/^WatchedEvent .* type:(?!None).*$/gm),
   }
 }

@@ -6,7 +6,10 @@ import { run } from '../harness/child.ts'
 import { jarsOf, javaCommand } from '../harness/java.ts'
 import { ROOT } from '../harness/paths.ts'
 
-/** Texts that stand as settings do: values, what it tells of itself, and its own tests' keys. */
+/**
+ * Matches strings that only look like settings: values, reported properties, and keys of
+ * ZooKeeper's own tests.
+ */
 const NO_SETTINGS =
   /^(\[|true|false|observer|participant|group|weight|version|zookeeper\.(version|configuration|controllerPort|test\..*|testingonly\..*))$/
 
@@ -19,7 +22,7 @@ test('every setting of ZooKeeper 3.4 to 3.9 is honoured, refused or warned of', 
     stdout
       .trim()
       .split('\n')
-      // The last are beginnings of keys, each of which is known.
+      // The second pattern matches key prefixes, whose full keys are all known.
       .filter(name => !NO_SETTINGS.test(name) && !/\.ssl\.(quorum\.)?$/.test(name)),
   )
   expect(keys.size).toBeGreaterThan(200)

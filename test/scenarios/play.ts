@@ -2,17 +2,17 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { expect } from 'vitest'
 
 /**
- * A scenario is prose, and commands with what they led to: in lines of two blanks below each, or
- * for several at once behind a line `----`, up to the next empty line.
+ * Runs a scenario file and compares the output with the file. A scenario consists of prose and of
+ * commands, which start with `> `. The output of a command follows it, indented by two spaces.
+ * Alternatively, the output of several commands follows a line `----`, up to the next empty line:
  *
- *   Prose until a line that begins with `> `.
- *   > kill namenode nn1
- *   > run 2s
- *   ----
- *   nn2: becomes active
+ * > kill namenode nn1
+ * > run 2s
+ * ----
+ * nn2: becomes active
  *
- * Text in, text out: UPDATE_SCENARIOS=1 writes what came into the file, to be reviewed as a diff.
- * `run` carries out a command and answers with what was told since the last.
+ * `run` executes one command and returns the new lines of output. With UPDATE_SCENARIOS=1 the
+ * actual output is written into the file, so that it can be reviewed as a diff.
  */
 export async function play(file, run) {
   const text = readFileSync(file, 'utf8')
@@ -45,7 +45,10 @@ async function playText(text, run) {
   return lines.join('\n')
 }
 
-/** Of a world's table of commands, where `c1` is found as `c#`; `told` is what it says. */
+/**
+ * Runs a command from a world's table, and returns the world's new output. A verb such as `c1` is
+ * looked up as `c#`.
+ */
 export async function runCommand({ commands, told }, command) {
   const [verb, ...words] = command.split(' ')
   const run = commands[verb] ?? commands[verb.replace(/\d+[a-z]?$/, '#')]

@@ -3,7 +3,7 @@ import { describe, test } from 'vitest'
 import { bundle } from '../simulation/bundle.ts'
 import { play, runCommand } from './play.ts'
 
-// As one file they take half the time.
+// Bundled into one file, the scenarios take half the time.
 const bundled = await bundle(new URL('worlds.ts', import.meta.url))
 const { WORLDS } = await import(bundled.path)
 await bundled.remove()

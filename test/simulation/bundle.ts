@@ -7,13 +7,14 @@ import { applyPatch } from './known-bugs.ts'
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../..')
 const CACHE = resolve(ROOT, 'node_modules/.cache/baton-simulation')
-/** Loaded by the real runtime only, which a simulated run never opens. */
+/** Only the real runtime loads these packages, and a simulated run never uses it. */
 const EXTERNAL = ['execa', 'fs-native-extensions', 'pino', 'pino-pretty']
 
 /**
- * A program of the tests and all it imports as one file, which threads load in a moment. `patches`
- * put known bugs into it, so that nothing in the shipped code knows of them: each a file below the
- * root, a text that stands in it exactly once, and what takes its place.
+ * Bundles a test program with all its imports into one file, which a thread loads quickly.
+ * `patches` insert known bugs, so that the shipped code needs no switches for them. Each patch is a
+ * path below the repository's root, a text that occurs exactly once in that file, and its
+ * replacement.
  */
 export async function bundle(entry, patches = []) {
   await mkdir(CACHE, { recursive: true })

@@ -7,9 +7,9 @@ import { noLocalProcesses } from '../../packages/zkfc/test/support/no-local-proc
 import { World } from '../../packages/zkfc/test/support/world.ts'
 
 /*
- * The failover path never feels where the events go: the sink, or the file beside the state file. The
- * active NameNode is killed, the other one takes over, both controllers stop: with a sink in every
- * mood, and a disk in every state, every turn of every other process comes at the same moment.
+ * Recording events must never delay a failover. The active NameNode is killed, the other one takes
+ * over, and both controllers stop. Whatever the state of the Redis sink or of the event file's
+ * disk, every other process must do the same things at the same simulated times.
  */
 const QUEUE_LENGTH_MAX = 8
 const CLOSE_TIMEOUT_MS = 1_000
@@ -23,9 +23,9 @@ const OPTIONS = {
 const NO_SINK = () => ({ listener: () => {}, close: () => {} })
 
 /**
- * `tell` answers with the listeners of a controller, and what closes them; `harm` is done to the disk
- * of each controller's host while all is well. `entries` of the configuration; `run` answers in place
- * of every program.
+ * Runs the failover. `tell` returns a controller's event listener and the function that closes it.
+ * `harm` is applied to the disk of each controller's host before the failover. `entries` are
+ * additional configuration keys, and `run` replaces every external program.
  */
 async function runStory(tell, { harm = _disk => {}, entries = [], run } = {}) {
   const world = new World({ seed: 1, entries })
@@ -50,12 +50,12 @@ async function runStory(tell, { harm = _disk => {}, entries = [], run } = {}) {
       })
       world.controllers.set(id, { process: self, zkfc })
       await zkfc.start()
-      // As the command does it: the sink is closed once the controller has ended.
+      // Like `baton zkfc`, this closes the sink after the controller has stopped.
       const { exitCode } = await zkfc.whenEnded
       const endedMs = sim.now
       await close()
       closingMs.push(sim.now - endedMs)
-      // What the network does at the exit uses its random numbers too.
+      // An exit makes the network draw random numbers, so the process exits at a fixed time.
       sim.schedule(endedMs + 3 * CLOSE_TIMEOUT_MS, () => self.exit(exitCode))
     })
   await world.startServer()
@@ -103,7 +103,8 @@ test.each([
   store.mood = 'up'
   let queuedMax = 0
   const story = await runStory(runtime => {
-    // Chance of its own, as a real machine's: what the sink uses must not change what the others get.
+    // The sink gets its own random numbers, so that it does not change those of the other
+    // processes.
     const sink = new RedisEventSink({ ...runtime, random: new SimRandom('sink') }, store, OPTIONS)
     const listener = event => {
       onEvent(event, store)
@@ -116,7 +117,7 @@ test.each([
   expect(story.closingMs).toHaveLength(2)
   expect(Math.max(...story.closingMs)).toBeLessThanOrEqual(CLOSE_TIMEOUT_MS)
   expect(store.openCount).toBe(0)
-  // All is there, or the queue is full and stays so.
+  // Either the store has all events, or the queue has reached its limit and not grown further.
   if (name === 'answers') expect(store.entries).toHaveLength(story.events.length)
   else expect(queuedMax).toBe(QUEUE_LENGTH_MAX)
 })
@@ -134,7 +135,8 @@ test.each([
   ['hangs', disk => disk.setLatency({ minMs: 1e6, maxMs: 1e6, syncMinMs: 1e6, syncMaxMs: 1e6 })],
 ])('an event file whose disk %s changes no moment of a failover', async (_name, harm) => {
   const story = await runStory(NO_SINK, { harm })
-  // The lock of the state file, on the same disk, is given back before this last word.
+  // `controllerStopped` comes after the release of the state file's lock, which is on the same
+  // disk.
   const told = events => events.filter(({ kind }) => kind !== 'controllerStopped')
   expect(told(story.events)).toEqual(told(without.events))
   expectSame({ ...story, events: without.events })
@@ -158,7 +160,7 @@ test.each([
       const isRehearsal = env['BATON_FENCING_REHEARSAL'] !== undefined
       const isFence = !isRehearsal && env['target_host'] !== undefined
       const answer = isRehearsal ? rehearse() : ENDED
-      // One that hangs ends by being killed alone.
+      // A rehearsal that hangs ends only when it is killed.
       const isOver = () => !(answer instanceof Promise) || context.killed
       const own = runs.filter(run => run.caller === caller)
       if (isFence) expect(own.map(run => run.isOver())).not.toContain(false)
@@ -166,8 +168,8 @@ test.each([
       return answer
     },
   })
-  // A method is told with its text, which names another program here.
-  // What rehearsals tell is written to the disk that gives the state file back before the last word.
+  // Events contain the text of the fencing method, which names a different program here. The events
+  // of rehearsals go to the disk of the state file, so they may delay `controllerStopped`.
   const told = events =>
     events
       .filter(({ kind }) => kind !== 'fencingRehearsed' && kind !== 'controllerStopped')

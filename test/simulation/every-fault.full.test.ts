@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { report, runMany } from './run-many.ts'
 
-/** So many pairs of faults, chosen at random; each that fails says how to have it again. */
+/** The number of random pairs of faults to try. Each failure prints the command that repeats it. */
 const PAIRS = Number(process.env['BATON_SIM_PAIRS'] ?? 200)
 const SHOWN = 3
 const STORIES = [
@@ -28,7 +28,8 @@ test.each(STORIES)(
     const faults = clean.points.flatMap(({ hows, label: _, ...step }) =>
       hows.map(how => ({ ...step, how })),
     )
-    // Of JournalNodes, one at each of the two that are a majority.
+    // In the journal's stories, a pair has one fault on each of two JournalNodes, which are a
+    // majority.
     const [ones, twos] = [0, 1].map(at => faults.filter(({ node = at }) => node === at))
     const pick = list => list[Math.floor(Math.random() * list.length)]
     const pairs = Array.from({ length: PAIRS }, () => [pick(ones), pick(twos)])

@@ -14,13 +14,13 @@ import { DiskError, NetworkError } from '@baton/runtime'
 export const HOWS = ['error', 'never', 'lost']
 
 export class FaultPoints {
-  /** What each point was, in order. */
+  /** A label for each operation so far, in order. */
   labels = []
-  /** Set to begin counting. */
+  /** Operations are counted only after this is set. */
   armed = false
   #points
   hit = []
-  /** Ends all silence. */
+  /** Ends all injected hangs. */
   heal = () => {}
   healed = new Promise(resolve => {
     this.heal = resolve
@@ -30,7 +30,7 @@ export class FaultPoints {
     this.#points = new Map(points.map(({ index, how }) => [index, how]))
   }
 
-  /** The next point: what is to become of it. */
+  /** Counts one operation. Returns how it must fail, or undefined if it may succeed. */
   pass(label) {
     if (!this.armed) return undefined
     const index = this.labels.length
@@ -50,7 +50,7 @@ export class FaultPoints {
   }
 }
 
-/** A fencing program that is to hang is run under this name. */
+/** The name under which a fencing program runs if it must hang. */
 export const HANGING_PROGRAM = 'hang'
 const REASON = 'a fault was injected'
 
@@ -73,7 +73,9 @@ export function faultyNetwork({ network, clock }, points, who) {
   }
 }
 
-/** The link with its `send` and its handlers replaced; what it does not lose it passes on. */
+/**
+ * Wraps a connection's `send` and its handlers, to inject faults. All other data passes through.
+ */
 function faultyLink(link, points, who) {
   let silent = false
   let loseAnswer = false
@@ -114,7 +116,7 @@ function faultyLink(link, points, who) {
       }
       if (key === 'onClose') {
         onClose = value
-        // A link that an injected fault broke is, to its owner, broken by the other side.
+        // The owner of a connection sees an injected fault as a reset by the peer.
         target.onClose = cause =>
           onClose(cause.reason === REASON ? { ...cause, kind: 'reset' } : cause)
         return true
@@ -127,7 +129,7 @@ function faultyLink(link, points, who) {
 const METHOD =
   /(transitionTo\w+?|getServiceStatus|monitorHealth|cedeActive|gracefulFailover)(?=\W|$|\x12)/
 
-/** Of Hadoop's request header: the method, then the protocol's class. */
+/** Matches Hadoop's request header, which has the method name and then the protocol's class. */
 const HADOOP_METHOD = /\n.([A-Za-z]+)\x12.org\.apache\.hadoop\./s
 
 function nameOf(bytes) {

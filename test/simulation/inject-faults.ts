@@ -1,6 +1,7 @@
 /**
- * One fault after the other, of the kinds sampled for a seed: those of one kind hide those of
- * another. The answer takes back whatever lasts, and no more come.
+ * Injects one fault after another. Each seed uses only some kinds of faults, because faults of one
+ * kind can hide those of another. Returns a function that undoes all lasting faults and stops
+ * injecting.
  */
 export function injectFaults({ world, faults, kinds, meanPauseMs, count }) {
   const { sim } = world
@@ -30,7 +31,7 @@ export function injectFaults({ world, faults, kinds, meanPauseMs, count }) {
   }
 }
 
-/** Between one and `max` of the kinds, each once. */
+/** Chooses between one and `max` different kinds. */
 export function sampleKinds(random, all, max) {
   const count = 1 + random.int(max)
   const left = [...all]
@@ -39,18 +40,18 @@ export function sampleKinds(random, all, max) {
   return kinds
 }
 
-/** A time out of one of the ranges, from min to max ms: mostly short, sometimes very long. */
+/** Chooses one of the ranges `[minMs, maxMs]`, and then a random duration within it. */
 export function sampleWithin(random, ranges) {
   const [min, max] = random.pick(ranges)
   return random.between(min, max)
 }
 
-/** Of a disk that nothing is wrong with. */
+/** The latency of a healthy disk. */
 export const USUAL_LATENCY = { minMs: 0.01, maxMs: 0.1, syncMinMs: 0.1, syncMaxMs: 2 }
 
 /**
- * What befalls links, disks and clocks of any world: between `anyPair` of its hosts, on `anyDisk`,
- * on `anyHost`, for `sampleMs`.
+ * Returns the faults of networks, disks and clocks that all worlds share. The given functions
+ * choose the pair of hosts, the disk, the host and the duration of a fault.
  */
 export function hostFaults({ anyPair, anyDisk, anyHost, sampleMs }) {
   const cut = (c, oneWay) => {

@@ -4,8 +4,9 @@ import { execaSync } from 'execa'
 import { bundle } from './bundle.ts'
 
 /**
- * Runs tasks of run-task.ts in threads; which thread runs one changes nothing in it. `patches` are
- * made in the sources before (bundle.ts). Ends early where `onResult` answers true.
+ * Runs tasks of run-task.ts in worker threads. The result of a task does not depend on its thread.
+ * `patches` are applied to the sources first (see bundle.ts). Stops early if `onResult` returns
+ * true.
  */
 export async function runMany(tasks, options = {}) {
   const { patches, onResult = () => false } = options
@@ -41,7 +42,10 @@ export async function runMany(tasks, options = {}) {
   return results
 }
 
-/** All that is needed to see a failure again: what was sampled, the last events, the command. */
+/**
+ * Describes a failure with the sampled parameters, the last events, and the command that repeats
+ * it.
+ */
 export function report({ task, sampled, failure }) {
   const { world, ...what } = task
   const given = Object.entries(what).filter(([, value]) => value !== undefined)

@@ -6,21 +6,21 @@ import { injectFaults } from './inject-faults.ts'
 import { journal } from './journal/world.ts'
 
 /*
- * Whole clusters in virtual time, each repeated exactly by its seed. A world is an object:
+ * Runs whole clusters in virtual time. The same seed repeats a run exactly. A world has these
+ * members:
  *
- * | faults | by name, what may happen: called with the world; true: it did                        |
- * | sample | what a seed samples: `kinds` of faults, `meanPauseMs` between them, `durationMs`, and |
- * |        | what the world itself wants to know                                                  |
- * | open   | makes one that was told all that                                                     |
- * | settle | after the healing: waits until all is well and judges what was seen; rejects with    |
- * |        | what is broken                                                                       |
- * | story  | a life that is always the same, of which every step can be made to fail              |
+ * - `faults` has a function for each kind of fault, which returns true if it injected the fault.
+ * - `sample` chooses a seed's parameters: the `kinds` of faults, the `meanPauseMs` between them,
+ *   the `durationMs`, and any that the world itself needs.
+ * - `open` creates the world with those parameters.
+ * - `settle` waits for recovery after the faults, checks the run, and rejects if a check fails.
+ * - `story` is a fixed sequence of events, in which any step can be made to fail.
  */
 export const WORLDS = { controllers, ensemble, journal }
 
 /**
- * A seed of a world, a story of it with faults at chosen points, or a search of a model. `failure`
- * says what is broken; absent: nothing.
+ * Runs a seed, a story with faults at chosen steps, or a model check. The result has a `failure`
+ * only if a check failed.
  */
 export function runTask(task) {
   if (task.model !== undefined) {
@@ -30,7 +30,10 @@ export function runTask(task) {
   return task.story === undefined ? runSeed(task) : runStory(task)
 }
 
-/** A life under faults, then healing. `directed` takes the place of what the seed samples. */
+/**
+ * Runs a world under random faults, then heals and checks it. `directed` overrides sampled
+ * parameters.
+ */
 async function runSeed({ world: name, seed, directed }) {
   const { faults, sample, open, settle } = WORLDS[name]
   const random = new SimRandom(`${name}/${seed}`)
@@ -54,7 +57,7 @@ async function runSeed({ world: name, seed, directed }) {
   return { sampled, counts, failure, hash: sim.trace.hash }
 }
 
-/** `points`: all that could be made to fail, as far as the story went. */
+/** Runs a story. The result's `points` lists every step reached that could be made to fail. */
 async function runStory({ world, story, faults = [] }) {
   const told = new WORLDS[world].story(faults)
   const failure = await failureOf(() => told.tell(story))

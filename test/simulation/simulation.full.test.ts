@@ -2,7 +2,10 @@ import { expect, test } from 'vitest'
 import { report, runMany, seedsFrom } from './run-many.ts'
 import { WORLDS } from './run-task.ts'
 
-/** BATON_SIM_SEEDS: how many of each world; BATON_SIM_FROM: the first, else a random one. */
+/**
+ * BATON_SIM_SEEDS sets the number of seeds for each world, and BATON_SIM_FROM the first seed
+ * (default: random).
+ */
 const COUNT = Number(process.env['BATON_SIM_SEEDS'] ?? 300)
 const FROM = Number(process.env['BATON_SIM_FROM'] ?? Math.floor(Math.random() * 1e9))
 const SHOWN = 3
@@ -15,7 +18,7 @@ test.each(Object.entries(WORLDS))('%s: fresh seeds', { timeout: 0 }, async (worl
   const failures = results.filter(({ failure }) => failure !== undefined)
   expect(failures.length, failures.slice(0, SHOWN).map(report).join('\n\n')).toBe(0)
 
-  // One seed is one history.
+  // The same seed must produce the same trace.
   const hashes = new Map(results.map(({ task, hash }) => [task.seed, hash]))
   for (const { task, hash } of await runMany(tasks.slice(0, AGAIN).reverse())) {
     expect(hash, `seed ${task.seed} again`).toBe(hashes.get(task.seed))

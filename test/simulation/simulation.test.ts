@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest'
 import { bundle } from './bundle.ts'
 import { report } from './run-many.ts'
 
-/** Chosen from the first ones: they have most kinds of faults and events in little time. */
+/** These seeds cover most kinds of faults and events in little time. */
 const SEEDS = {
   controllers: [16, 30],
   ensemble: [20, 27],
   journal: [6, 8, 9],
 }
 
-// As one file it takes half the time.
+// Bundled into one file, the simulation takes half the time.
 const file = await bundle(new URL('run-task.ts', import.meta.url))
 const { runTask } = await import(file.path)
 await file.remove()

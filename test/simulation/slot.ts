@@ -1,10 +1,10 @@
-/** A service under a supervisor that starts it again whenever it has ended, as systemd does. */
+/** A supervised service that is restarted whenever it exits, as under systemd. */
 export class Slot {
   #options
   process
-  /** For the next end only. */
+  /** Overrides the restart delay, for the next exit only. */
   restartAfterMs
-  /** False: what ends stays ended. */
+  /** If this is false, the service is not restarted. */
   supervised = true
   startCount = 0
 

@@ -1,20 +1,23 @@
 import type { Host, Hosts } from './hosts.ts'
 
 /*
- * A person who does what Baton advises, to the letter, and knows nothing else of the cluster: commands
- * are run as they are printed, where the text says, and a key is put right where the text names it.
+ * Imitates an operator who follows Baton's advice literally and knows nothing else about the
+ * cluster. The operator runs each command on the host that the advice names, and corrects only the
+ * keys that it names.
  */
 
-/** What is to be done, and where. */
+/** One action of the operator on one host. */
 export interface Deed {
-  /** `host1: systemctl start baton-zkfc` */
+  /** For example `host1: systemctl start baton-zkfc`. */
   readonly name: string
   readonly run: () => Promise<void>
 }
 
 type Run = (host: Host, words: readonly string[]) => Promise<unknown> | unknown
 
-/** What can be done. All else that is advised is to look, or to wait. */
+/**
+ * The commands that the operator can run. All other advice says to inspect something or to wait.
+ */
 const COMMANDS: readonly (readonly [RegExp, Run])[] = [
   [/systemctl start ([\w-]+)/, (host, [daemon]) => host.start(host.daemon(daemon))],
   [/systemctl restart ([\w-]+)/, (host, [daemon]) => host.restart(host.daemon(daemon))],
@@ -33,10 +36,15 @@ const COMMANDS: readonly (readonly [RegExp, Run])[] = [
 const ANY = new RegExp(COMMANDS.map(([{ source }]) => source).join('|'), 'g')
 const KEY = /\b(?:dfs|ha|baton)(?:\.[\w-]+)+/g
 const HOST = /127\.0\.0\.\d/g
-/** For those who have other parts than these, or did on purpose what is a mistake here. */
+/**
+ * Matches advice that does not apply here: for Hadoop's own daemons, or for an intended setting.
+ */
 const FOR_OTHERS = / \(Hadoop's own: [^)]*\)| If it is intended: .*/g
 
-/** `desk`: where the person sits. */
+/**
+ * Returns the actions that a piece of advice asks for. `operatorHost` is the default host for
+ * commands.
+ */
 export function deedsOf(advice: string, hosts: Hosts, desk: Host): readonly Deed[] {
   const text = advice.replaceAll(FOR_OTHERS, '')
   return [...commandsIn(text, hosts, desk), ...correctionsIn(text, hosts, desk)]
@@ -59,7 +67,7 @@ function commandsIn(text: string, hosts: Hosts, desk: Host): readonly Deed[] {
   })
 }
 
-/** Only what is named is put right. */
+/** Returns an action for each wrong key that the advice names. */
 function correctionsIn(text: string, hosts: Hosts, desk: Host): readonly Deed[] {
   const places = text.includes('of this host') ? [desk] : hosts.all
   return [...new Set(text.match(KEY))].flatMap(key =>

@@ -11,19 +11,19 @@ import { BATON, temporaryDirectory } from '../harness/paths.ts'
 import { writeSite } from '../harness/site.ts'
 
 /*
- * Three hosts of a small cluster, each an address of loopback with files and processes of its own: a
- * coordination server and a JournalNode on each, a NameNode and its controller on the first two.
- * What a person would do on one is a method here.
+ * A small cluster of three hosts. Each host is a loopback address with its own files and processes.
+ * All run a coordination server and a JournalNode, and the first two also a NameNode and its
+ * controller. The methods of `Host` are the things that an operator can do there.
  */
 
 export const DAEMONS = ['baton-server', 'baton-journalnode', 'namenode', 'baton-zkfc'] as const
 export type Daemon = (typeof DAEMONS)[number]
 
-/** The ports that Hadoop and ZooKeeper have by default; here each host has others, that were free. */
+/** The default ports of Hadoop and ZooKeeper. Each host uses free ports in their place. */
 const USUAL_PORTS = [2181, 2888, 3888, 8485, 8480, 8020, 9870, 8019] as const
 type UsualPort = (typeof USUAL_PORTS)[number]
 
-/** What has to be there before others start. */
+/** The daemons that must be listening before others start, and their ports. */
 const LISTENS_AT: Readonly<Partial<Record<Daemon, UsualPort>>> = {
   'baton-server': 2181,
   'baton-journalnode': 8485,
@@ -63,7 +63,7 @@ export class Hosts {
     for (const host of this.all) host.writeFiles()
   }
 
-  /** All runs, nn1 is active. */
+  /** Formats the cluster and starts all daemons. Does not wait for an active NameNode. */
   static async start(teardown: Teardown): Promise<Hosts> {
     const { path, remove } = temporaryDirectory('hosts')
     teardown.add(remove)
@@ -84,7 +84,7 @@ export class Hosts {
     return hosts
   }
 
-  /** By its name, or by its address. */
+  /** Finds a host by its name or its address. */
   host(name: string): Host {
     const found = this.all.find(host => host.name === name || host.address === name)
     if (found === undefined) throw new Error(`there is no host "${name}"`)
@@ -95,12 +95,12 @@ export class Hosts {
     return this.#teardown.start(options)
   }
 
-  /** Of a server on each host, `host:port`. */
+  /** Returns `host:port` of the same service on each host. */
   addresses(port: UsualPort): readonly string[] {
     return this.all.map(host => `${host.address}:${host.port(port)}`)
   }
 
-  /** As `hdfs dfsadmin` does it, of each NameNode. */
+  /** Makes both NameNodes leave safe mode, like `hdfs dfsadmin -safemode leave`. */
   async leaveSafeMode(): Promise<void> {
     for (const host of this.nameNodes) await host.setSafeMode(false)
   }
@@ -109,7 +109,7 @@ export class Hosts {
     return this.all.slice(0, 2)
   }
 
-  /** `host1:2181` becomes the address that it stands for. */
+  /** Replaces names such as `host1:2181` in `text` with the real addresses. */
   real(text: string): string {
     return text.replaceAll(/host\d(?::\d+)?/g, name => {
       const [host = '', usual] = name.split(':')
@@ -119,7 +119,7 @@ export class Hosts {
     })
   }
 
-  /** `text` with the names and ports that a cluster would have. */
+  /** Replaces the real addresses and paths in `text` with names such as `host1:2181`. */
   named(text: string): string {
     let named = text.replaceAll(this.directory, '/etc/baton')
     for (const host of this.all) {
@@ -138,9 +138,9 @@ export class Host {
   readonly #number: number
   readonly #ports: ReadonlyMap<UsualPort, number>
   readonly #daemons = new Map<Daemon, Child>()
-  /** Keys that are right as they are, beside those of every host. */
+  /** Additional keys that count as correct in the current situation. */
   usual: ReadonlyMap<string, string> = new Map()
-  /** What stands in its files in place of the right values. */
+  /** The wrong values that a situation has put into this host's files. */
   readonly #wrong = new Map<string, string>()
 
   constructor(hosts: Hosts, number: number, ports: ReadonlyMap<UsualPort, number>) {
@@ -171,7 +171,10 @@ export class Host {
     return canConnect(this.address, this.port(port))
   }
 
-  /** As `systemctl start`: nothing happens where it runs. Resolves once the services of others listen. */
+  /**
+   * Starts a daemon unless it is running, like `systemctl start`. Waits until a server or
+   * JournalNode listens.
+   */
   async start(daemon: Daemon): Promise<void> {
     this.#run(daemon)
     const port = LISTENS_AT[daemon]
@@ -181,7 +184,10 @@ export class Host {
     })
   }
 
-  /** Resolves once its controller has noticed, so that the first to be started is the first to contend. */
+  /**
+   * Starts the NameNode and waits until its controller has noticed, so that the first NameNode to
+   * start wins the election.
+   */
   async startNameNode(): Promise<void> {
     await this.start('namenode')
     const controller = this.running('baton-zkfc')
@@ -192,7 +198,7 @@ export class Host {
     await until(`the controller on ${this.name} notices its NameNode`, hasNoticed)
   }
 
-  /** The third host has no NameNode. */
+  /** Starts a daemon's process. The third host has no NameNode and no controller. */
   #run(daemon: Daemon): void {
     const isHere = this.#number < 3 || daemon === 'baton-server' || daemon === 'baton-journalnode'
     const running = this.#daemons.get(daemon)
@@ -215,7 +221,7 @@ export class Host {
     }
   }
 
-  /** By the name that people use. */
+  /** Checks a daemon's name from the table or from advice. */
   daemon(name = ''): Daemon {
     const found = DAEMONS.find(one => one === name)
     if (found === undefined) throw new Error(`there is no daemon "${name}"`)
@@ -227,7 +233,7 @@ export class Host {
     await this.start(daemon)
   }
 
-  /** Nothing happens where there is none. */
+  /** Sends a signal to a daemon, if this host has one. */
   async signal(daemon: Daemon, signal: 'SIGKILL' | 'SIGSTOP'): Promise<void> {
     const child = this.#daemons.get(daemon)
     child?.signal(signal)
@@ -244,7 +250,7 @@ export class Host {
     return child
   }
 
-  /** `args` as a shell reads them. */
+  /** Runs `baton` on this host. A shell splits `args`. */
   async baton(args: string, input = ''): Promise<Ended> {
     const command = ['sh', '-c', `exec ${BATON.join(' ')} ${args}`]
     return run(command, { env: this.environment, input })
@@ -260,18 +266,23 @@ export class Host {
     }
   }
 
-  /** The coordination server has to be down. */
+  /** Deletes the data of the coordination server, which must not be running. */
   loseCoordinationData(): void {
     rmSync(join(this.directory, 'server/version-2'), { recursive: true })
   }
 
-  /** All of it stands still, and no fence reaches it. */
+  /**
+   * Imitates a power loss: stops all processes, and makes the fencing script fail for this host.
+   */
   async cutPower(): Promise<void> {
     rmSync(join(this.hosts.directory, this.namenodeId))
     for (const daemon of DAEMONS) await this.signal(daemon, 'SIGSTOP')
   }
 
-  /** Another value in its files; undefined: the right one. */
+  /**
+   * Writes a wrong value for a key into this host's files. Passing undefined restores the right
+   * value.
+   */
   set(key: string, value: string | undefined): void {
     if (value === undefined) this.#wrong.delete(key)
     else this.#wrong.set(key, value)
@@ -328,7 +339,7 @@ export class Host {
   }
 }
 
-/** Kills the process whose number a file holds, and waits until it is gone. */
+/** Kills the process whose id is in the given file, and waits until it is gone. */
 const FENCE_SCRIPT = `#!/bin/sh
 [ -e "$1" ] || { echo "that host does not answer" >&2; exit 2; }
 pid=$(cat "$1")

@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs'
 
-/** One of `situations.txt`, which tells what each line means. `…` stands for any text. */
+/** One entry of `situations.txt`, which explains the format. `…` matches any text. */
 export interface Situation {
   readonly title: string
-  /** It is played at each change; the others where all are asked for. */
+  /** Whether `test:peers` runs the situation. `test:peers:all` runs all of them. */
   readonly isAlways: boolean
-  /** Keys that are so on all hosts beforehand. */
+  /** Keys that are set on all hosts beforehand. */
   readonly given: readonly string[]
   readonly do: readonly string[]
   readonly says: Says
 }
 
-/** What a person is told. */
+/** The output that the operator sees. */
 export interface Says {
   readonly status: readonly string[]
   readonly advice: readonly string[]
@@ -40,7 +40,7 @@ export function readTable(): readonly Situation[] {
 const INDENT = 11
 const WORDS = ['status', 'advice', 'history'] as const
 
-/** `found` as it would stand in the table. What fits stands there as `expected` has it. */
+/** Formats `found` like the table. A line that matches `expected` is shown as `expected` has it. */
 export function asInTable(found: Says, expected: Says = found): string {
   return WORDS.flatMap(word =>
     found[word].map((line, at) => {

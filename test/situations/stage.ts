@@ -6,8 +6,8 @@ import type { Host } from './hosts.ts'
 import { isAsExpected, type Says, type Situation } from './read-table.ts'
 
 /*
- * One cluster on which one situation after the other is brought about, looked at, and ended by what
- * `baton status` advises.
+ * Runs the situations one after the other on one cluster. It causes each situation, records what
+ * `baton status` says, and then follows the advice.
  */
 
 const LOOK_EVERY_MS = 400
@@ -16,23 +16,23 @@ const WHOLE_HISTORY = 'history --limit 1000'
 export interface Shown {
   readonly exitCode: number
   readonly text: string
-  /** Of each finding, the gravest first. */
+  /** The advice of each finding, the most severe first. */
   readonly advice: readonly string[]
   readonly isWell: boolean
 }
 
-/** What was seen, and what was done about it. */
+/** The output during a situation, and the actions that resolved it. */
 export interface Played {
   readonly says: Says
   readonly deeds: readonly string[]
-  /** What was told after that. */
+  /** The status after those actions. */
   readonly last: Shown
 }
 
 export interface StageOptions {
-  /** How long the situation may take to show, and to end. */
+  /** How long to wait for a situation to appear in the status. It may take twice as long to end. */
   readonly patienceMs: number
-  /** Looks from elsewhere while the situation is there. */
+  /** Runs additional checks while the situation lasts. */
   readonly onShown?: (shown: Shown) => Promise<void>
 }
 
@@ -50,7 +50,7 @@ export class Stage {
     return new Stage(await Hosts.start(teardown), options)
   }
 
-  /** Where the person sits who is told: beside nn2. */
+  /** The host on which the operator runs commands: that of nn2. */
   get desk(): Host {
     return this.hosts.host('host2')
   }
@@ -79,7 +79,7 @@ export class Stage {
     return { status: [status], advice: advice.map(line => hosts.named(line)) }
   }
 
-  /** Nothing is wrong, and nn1 is active. */
+  /** Brings the cluster into a healthy state in which nn1 is active. */
   async #makeReady(given: readonly string[]): Promise<void> {
     for (const host of this.hosts.all) host.makeRight()
     if (this.#given.join() !== given.join()) {
@@ -107,8 +107,9 @@ export class Stage {
   }
 
   /**
-   * Does what is advised, the gravest first, and looks again, until all is well. Twice only where things
-   * have changed: a NameNode that was started too early may have been fenced.
+   * Follows the advice, the most severe first, until the cluster is healthy. An action is repeated
+   * only after the first sentence of the status has changed: a NameNode that was started too early
+   * may have been fenced.
    */
   async #follow(): Promise<{ readonly deeds: readonly string[]; readonly last: Shown }> {
     const deeds: string[] = []
@@ -169,7 +170,9 @@ export class Stage {
     }
   }
 
-  /** A step of the table: `HOST: …`, or what is typed at the desk. */
+  /**
+   * Runs a `do` line of the table: either `HOST: …`, or a `baton` command on the operator's host.
+   */
   async #do(step: string): Promise<void> {
     const [, where, what = ''] = /^(host\d|each host): (.*)$/.exec(step) ?? []
     if (where === undefined) {
@@ -192,7 +195,7 @@ async function doAt(host: Host, what: string): Promise<void> {
   if (what === 'safe mode') return host.setSafeMode(true)
   if (what === 'the NameNode gives up') return host.untilNameNodeEnds()
   const [verb = '', ...names] = what.split(/,? /)
-  // The controller goes first: else it may live to record that its NameNode has died.
+  // The controller is killed first. Otherwise it might still record the death of its NameNode.
   const daemons =
     names.join() === 'all' ? DAEMONS.toReversed() : names.map(name => host.daemon(name))
   for (const daemon of daemons) {

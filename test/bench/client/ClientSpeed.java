@@ -7,7 +7,10 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryOneTime;
 import org.apache.zookeeper.ZooKeeper;
 
-/** The same work as `client-speed.mjs`, with the Java client and Curator. Prints how many a second. */
+/**
+ * Does the work of `client-speed.mjs` with the Java client and Curator. Prints the operations per
+ * second.
+ */
 public class ClientSpeed {
   static final AtomicLong done = new AtomicLong();
 

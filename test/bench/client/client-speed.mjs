@@ -1,8 +1,8 @@
 /*
- * One kind of work with a client of Node's, beside `ClientSpeed.java`: `reads SERVER WARM_MS MS
- * IN_FLIGHT`, `locks … CONTENDERS`, `sessions … COUNT`. Prints how many a second
- * and the microseconds of processor time for each, or the bytes of a session.
- * `other` as the last argument, and a folder, takes the npm package node-zookeeper-client instead.
+ * Measures one kind of work with a Node client; `ClientSpeed.java` is the Java counterpart. The
+ * arguments are `KIND SERVER WARM_MS MS COUNT`. For `reads` and `locks` it prints the operations
+ * per second and the microseconds of processor time for each. For `sessions` it prints the bytes
+ * per session. `readsOfOther` uses node-zookeeper-client, whose folder is a further argument.
  */
 import { createRequire } from 'node:module'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -44,14 +44,15 @@ const WORK = {
       }
     }
     for (let at = 0; at < count; at += 1) {
-      // Of its own: who is killed holds the last one until its session has expired.
+      // Each process uses its own path, because a killed process holds its lock until its session
+      // expires.
       void contend(new InterProcessMutex(new ZooKeeper(server), `/locks/${process.pid}`))
     }
   },
 }
 
 async function bytesOfSession() {
-  // The first ones bring what all share.
+  // The first sessions allocate memory that all sessions share, so they are not measured.
   const connect = async () => {
     const zk = new ZooKeeper(server, { sessionTimeoutMs: 40_000 })
     await zk.exists('/')

@@ -12,12 +12,12 @@ import {
 } from '@baton/jute'
 
 /*
- * Whole request frames as bytes. A frame is made once and sent many times: only its xid is written
- * anew, at `XID_AT`.
+ * Encodes whole ZooKeeper request frames. A frame is encoded once and sent many times; only its
+ * xid, at `XID_AT`, is overwritten.
  */
 
 export const XID_AT = 4
-/** Length, xid, zxid, error: what every reply begins with. */
+/** Every reply starts with the length, the xid, the zxid and the error code. */
 export const REPLY_HEADER_BYTES = 20
 
 export interface Credentials {
@@ -58,7 +58,7 @@ export const pingFrame = (): Buffer => requestFrame(OpCode.ping, new Uint8Array(
 export const closeFrame = (xid = 0): Buffer =>
   requestFrame(OpCode.closeSession, new Uint8Array(), xid)
 
-/** `flags`: 0 persistent, 1 ephemeral, 2 persistent and numbered. */
+/** `flags` is 0 for a persistent znode, 1 for an ephemeral one, and 2 for a sequential one. */
 export const createFrame = (path: string, data: Uint8Array, flags = 0, xid = 0): Buffer =>
   requestFrame(
     OpCode.create,

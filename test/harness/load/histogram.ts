@@ -2,7 +2,10 @@ const FINE_MS = 0.01
 const FINE_COUNT = 10_000
 const COARSE_COUNT = 60_000
 
-/** Counts of durations: 10 us wide up to 100 ms, 1 ms wide up to a minute; fixed memory. */
+/**
+ * A histogram of durations in fixed memory. Buckets are 10 µs wide up to 100 ms, and 1 ms wide up
+ * to a minute.
+ */
 export class Histogram {
   readonly #fine = new Uint32Array(FINE_COUNT)
   readonly #coarse = new Uint32Array(COARSE_COUNT)
@@ -28,7 +31,7 @@ export class Histogram {
     }
   }
 
-  /** The duration that `share` (0 to 1) of all do not exceed; NaN where there are none. */
+  /** Returns the percentile for `share` (0 to 1), or NaN if the histogram is empty. */
   percentileMs(share: number): number {
     let left = Math.ceil(this.#count * share)
     if (left === 0) return Number.NaN

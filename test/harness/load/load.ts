@@ -1,7 +1,8 @@
 /*
- * Load for a ZooKeeper ensemble that costs little itself: a connection keeps `inFlight` requests
- * out, and sends as many new ones in one write as replies came in one read. Latency is taken from
- * the write to the read, replies being in order.
+ * A load generator for a ZooKeeper ensemble that needs little processor time itself. Each
+ * connection keeps `inFlight` requests outstanding, and answers all replies of one read with one
+ * write of new requests. Replies arrive in order, so latency is measured from the write to the
+ * read.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ConnectionOptions } from 'node:tls'
@@ -20,19 +21,19 @@ import { RawConnection } from './raw-connection.ts'
 export type LoadKind = 'write' | 'read' | 'mixed' | 'create'
 
 export interface LoadOptions {
-  /** Connections take them in turns. */
+  /** The connections are distributed over these servers round-robin. */
   readonly servers: readonly Address[]
   readonly kind: LoadKind
   readonly connections: number
-  /** Requests without an answer on each connection. */
+  /** The number of outstanding requests on each connection. */
   readonly inFlight: number
-  /** Measured after the warm-up. */
+  /** How long to measure, after the warm-up. */
   readonly forMs: number
   readonly warmMs?: number
   readonly valueBytes?: number
-  /** Ends sooner, with this many answers. */
+  /** Stops early after this many replies. */
   readonly operationsMax?: number
-  /** Absent: without TLS. */
+  /** TLS options. By default the connections are plain. */
   readonly tls?: ConnectionOptions | undefined
 }
 
@@ -42,18 +43,18 @@ export interface LoadResult {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly maxMs: number
-  /** Replies with an error code. */
+  /** The number of replies with an error code. */
   readonly failed: number
-  /** What the generator itself took of the processors. */
+  /** How many processor cores the load generator itself used. */
   readonly generatorCores: number
 }
 
 const SESSION_TIMEOUT_MS = 30_000
 const STAT_BYTES = 68
-/** In mixed load one request of so many is a write. */
+/** In a mixed load, one of this many requests is a write. */
 const MIXED_WRITE_EVERY = 10
 
-/** Fails where a connection is refused or lost. */
+/** Runs the load and returns its statistics. Fails if a connection is refused or lost. */
 export async function runLoad(options: LoadOptions): Promise<LoadResult> {
   const { servers, connections, warmMs = 0, forMs } = options
   const streams = Array.from({ length: connections }, (_, at) => {
@@ -80,7 +81,7 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
   }
 }
 
-/** A pause that ended sooner is as good as over. */
+/** An aborted pause is not an error. */
 function ignoreAbort(error: unknown): void {
   if ((error as Error).name !== 'AbortError') throw error
 }
@@ -100,7 +101,7 @@ class Meter {
   }
 
   begin(): void {
-    // What came during a warm-up of no length counts.
+    // A run with a fixed number of operations has no warm-up, so every reply counts.
     if (this.#operationsMax !== Number.POSITIVE_INFINITY) return
     this.#histogram = new Histogram()
     this.#failed = 0
@@ -129,7 +130,7 @@ class Meter {
   }
 }
 
-/** One connection's endless stream of requests. */
+/** The endless stream of requests of one connection. */
 class LoadStream {
   readonly lost: Promise<never>
   readonly #link: RawConnection
@@ -141,7 +142,7 @@ class LoadStream {
   #batch: Buffer
   #sent = 0
   #received = 0
-  /** Replies of the read in hand, answered by as many requests in one write. */
+  /** The number of replies in the current read. As many new requests go out in one write. */
   #due = 0
   #scheduled = false
   #now = 0
@@ -166,7 +167,7 @@ class LoadStream {
     this.lost.catch(() => {})
   }
 
-  /** A session, and a node of its own. */
+  /** Opens the session and creates this connection's znode. */
   async prepare(): Promise<void> {
     await this.#link.granted
     const created = new Promise<void>(resolve => (this.#link.onReply = () => resolve()))
@@ -181,7 +182,7 @@ class LoadStream {
     this.#send()
   }
 
-  /** Sends nothing new, waits for what is out, and ends the session. */
+  /** Stops sending, waits for the outstanding replies, and closes the session. */
   async finish(): Promise<void> {
     this.#meter = undefined
     if (this.#received < this.#sent) {
@@ -197,7 +198,7 @@ class LoadStream {
     this.#link.destroy()
   }
 
-  /** An answer of another kind than asked for counts as failed. */
+  /** A reply with an unexpected xid or length counts as failed. */
   #onReply(xid: number, err: number, bytes: number): void {
     if (xid < 0) return
     if (!this.#scheduled) {
@@ -241,16 +242,16 @@ class LoadStream {
 
 interface Request {
   readonly frame: Buffer
-  /** Of the whole reply frame; 0 where it is not known before. */
+  /** The expected length of the reply frame, or 0 if it is not known in advance. */
   readonly replyBytes: number
 }
 
-/** Of the nth request, from 1 on. */
+/** Returns the xid of the nth request. Requests are counted from 1. */
 function xidOf(nth: number): number {
   return nth & 0x3fff_ffff
 }
 
-/** Sent in turns. */
+/** Returns the requests that a connection sends in rotation. */
 function requestsOf(kind: LoadKind, path: string, data: Buffer): readonly Request[] {
   const stat = REPLY_HEADER_BYTES + STAT_BYTES
   const write = { frame: setDataFrame(path, data), replyBytes: stat }

@@ -4,13 +4,16 @@ import { closeFrame } from './frames.ts'
 import { RawConnection } from './raw-connection.ts'
 
 const RETRY_EVERY_MS = 2
-/** A server of Java's that starts may never answer a connection: another is tried beside it. */
+/**
+ * A Java server that is starting may never answer a connection. After this time, another one is
+ * opened.
+ */
 const SILENCE_MS = 200
 const SESSION_TIMEOUT_MS = 4_000
 
 /**
- * Asks one server for a new session, again and again where it refuses, until it grants one; gives
- * the time that took. The session is closed afterwards. Fails after `withinMs`.
+ * Returns how long a server takes to grant a new session, retrying while it refuses. Closes the
+ * session afterwards. Fails after `withinMs`.
  */
 export async function newSessionMs(server: Address, withinMs = 60_000): Promise<number> {
   const from = performance.now()

@@ -1,8 +1,7 @@
 /*
- * A client that writes one node without end and stays on one server, as a careful program would:
- * where its connection drops it takes its session up again, reads (behind a sync) whether the write
- * without an answer was applied, and only then goes on. The node's version counts the writes, so
- * that a lost, a doubled and a foreign write all show.
+ * A client that keeps writing one znode through one server, to measure pauses. After a lost
+ * connection it reattaches its session, syncs, and reads whether the unanswered write was applied.
+ * The znode's version counts the writes, so it reveals lost, duplicated and foreign writes.
  */
 import type { Address } from '@baton/runtime'
 import { createFrame, getDataFrame, REPLY_HEADER_BYTES, setDataFrame, syncFrame } from './frames.ts'
@@ -13,24 +12,24 @@ export interface PauseClientOptions {
   readonly server: Address
   readonly path: string
   readonly sessionTimeoutMs?: number
-  /** From an answer to the next write. */
+  /** The delay between a reply and the next write. */
   readonly thinkMs: number
 }
 
 const RECONNECT_EVERY_MS = 5
 const VALUE = Buffer.alloc(100, 'p')
-/** czxid, mzxid, ctime, mtime stand before the version in a stat. */
+/** The offset of the version in a stat. It follows czxid, mzxid, ctime and mtime. */
 const VERSION_IN_STAT = 32
 
 type Asked = 'create' | 'write' | 'sync' | 'look'
 
 export class PauseClient {
-  /** Write acknowledged or, after a lost answer, found applied. */
+  /** The number of writes that were acknowledged, or found to be applied after a lost reply. */
   written = 0
   reconnects = 0
-  /** Writes without an answer when the connection dropped. */
+  /** The number of writes that were unanswered when a connection was lost. */
   inDoubt = 0
-  /** What must never be, in words. */
+  /** A description of each violated guarantee. */
   readonly violations: string[] = []
   readonly #options: PauseClientOptions
   readonly #asked: Asked[] = []
@@ -57,14 +56,17 @@ export class PauseClient {
     await new Promise<void>(resolve => (this.#onFirst = resolve))
   }
 
-  /** The longest time between two answered writes since the last call, the present one included. */
+  /**
+   * Returns the longest time between two acknowledged writes since the last call, including the
+   * current wait.
+   */
   takeLongestPauseMs(): number {
     const longest = Math.max(this.#longestPauseMs, performance.now() - this.#lastAnswerAt)
     this.#longestPauseMs = 0
     return longest
   }
 
-  /** Waits for the answer that is out, then drops the connection; its session runs out. */
+  /** Waits for the outstanding reply, then drops the connection and lets the session expire. */
   async stop(withinMs = 30_000): Promise<void> {
     this.#running = false
     if (this.#asked.length > 0 || this.#link.isClosed) {
@@ -153,7 +155,10 @@ export class PauseClient {
     }
   }
 
-  /** `least`: how many more writes the node must have seen than are counted; at most one more. */
+  /**
+   * Checks the znode's version. It must exceed the number of counted writes by at least `least`,
+   * and at most by one.
+   */
   #seen(version: number, least: 0 | 1): void {
     const more = version - this.written
     if (more < least || more > 1) {

@@ -6,10 +6,10 @@ import type { Address } from '@baton/runtime'
 import { connectFrame, REPLY_HEADER_BYTES } from './frames.ts'
 import type { Credentials } from './frames.ts'
 
-/** Of all connections: what is read is looked at before the next read. */
+/** All connections share this buffer, because each read is processed before the next one. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(65_536)
 
-/** A reply without copying it: `frame` is valid during the call only. */
+/** Receives a reply without a copy. `frame` is valid only during the call. */
 export type OnReply = (xid: number, err: number, frame: Buffer) => void
 
 export interface Granted extends Credentials {
@@ -17,14 +17,14 @@ export interface Granted extends Credentials {
 }
 
 /**
- * One session's TCP connection for load: bytes go out as they are given, replies come as views of
- * one buffer that is read into again and again. No promise and no object per request.
+ * The TCP connection of one session, for load tests. It allocates no promise and no object per
+ * request: it sends the given bytes, and delivers replies as views of one reused buffer.
  */
 export class RawConnection {
   readonly granted: Promise<Granted>
-  /** Set before the first request goes out. */
+  /** Set this before sending the first request. */
   onReply: OnReply = () => {}
-  /** Called once; `cause` says what ended it. */
+  /** Is called once, with the reason why the connection ended. */
   onClose: (cause: string) => void = () => {}
   lastZxid = 0
   readonly #socket: Socket
@@ -39,7 +39,7 @@ export class RawConnection {
       readonly sessionTimeoutMs: number
       readonly session?: Credentials
       readonly lastZxidSeen?: number
-      /** Absent: without TLS. */
+      /** TLS options. By default the connection is plain. */
       readonly tls?: ConnectionOptions | undefined
     },
   ) {
@@ -47,7 +47,7 @@ export class RawConnection {
       this.#onGranted = resolve
       this.#onRefused = reject
     })
-    // Who never asks for the session learns of its loss by onClose.
+    // A caller that does not await `granted` learns of the failure through `onClose`.
     this.granted.catch(() => {})
     const onread = {
       buffer: READ_BUFFER,
@@ -72,7 +72,7 @@ export class RawConnection {
     return this.#closed
   }
 
-  /** True where all bytes of earlier writes have left, so that their memory may be used again. */
+  /** Whether all earlier writes have been sent, so that their buffers may be reused. */
   get isFlushed(): boolean {
     return this.#socket.writableLength === 0
   }
@@ -81,7 +81,7 @@ export class RawConnection {
     if (!this.#closed) this.#socket.write(bytes)
   }
 
-  /** Drops the connection; the session lives on. */
+  /** Drops the connection without closing the session. */
   destroy(): void {
     this.#closed = true
     this.#onRefused(new Error('destroyed'))
@@ -118,7 +118,10 @@ export class RawConnection {
     this.onReply(xid, bytes.readInt32BE(at + 16), bytes.subarray(at, end))
   }
 
-  /** Length, version, time-out, session id, password of 16 bytes with its length. */
+  /**
+   * Parses the connect response: length, version, timeout, session id, and a 16-byte password with
+   * its length.
+   */
   #connected(frame: Buffer): void {
     const timeoutMs = frame.readInt32BE(8)
     if (timeoutMs <= 0) return this.#end('the session is gone')

@@ -8,12 +8,12 @@ import type { TestHost } from './test-host.ts'
 
 const PACKAGE = 'ansible-core==2.19.15'
 
-/** Installed once, then kept in the user's cache. Rejects, with the reason, where it cannot be had. */
+/** Installs Ansible into the user's cache on first use. Rejects with the reason if that fails. */
 async function install(): Promise<string> {
   const folder = join(peersCache(), PACKAGE)
   if (existsSync(folder)) return folder
   const aside = mkdtempSync(`${folder}.`)
-  // With the pip that is there: one of its own would take longer than all else.
+  // Uses the system's pip, because installing another one would take longer than the rest.
   for (const command of [
     ['python3', '-m', 'venv', '--without-pip', aside],
     ['python3', '-m', 'pip', '--python', join(aside, 'bin/python'), 'install', PACKAGE],
@@ -25,7 +25,7 @@ async function install(): Promise<string> {
   return folder
 }
 
-/** `ansible-playbook` for the playbooks of deploy/ansible, and hosts that are on this machine. */
+/** Runs the playbooks of deploy/ansible against test hosts on this machine. */
 export class Ansible {
   readonly #program: string
   readonly #inventory: string
@@ -37,7 +37,7 @@ export class Ansible {
     this.#inventory = join(folder, 'inventory.json')
   }
 
-  /** `folder` is one that the hosts share. */
+  /** Writes the inventory. All hosts must be able to reach `folder`. */
   static async create(
     folder: string,
     groups: Readonly<Record<string, readonly TestHost[]>>,
@@ -65,7 +65,7 @@ export class Ansible {
   }
 
   async play(playbook: string, ...options: readonly string[]): Promise<Ended> {
-    // The environment of a venv's Python, wherever it was made.
+    // Runs Ansible as a module, because a venv's scripts break when the venv is moved.
     const program = [join(this.#program, 'bin/python'), '-m', 'ansible', 'playbook']
     const file = join(ROOT, 'deploy/ansible', playbook)
     return run([...program, '-i', this.#inventory, file, ...options], {

@@ -5,14 +5,14 @@ import { canConnect } from '../../harness/child.ts'
 
 const PARENT = '/exchange'
 
-/** Writes one znode after the other for as long as servers are exchanged, and counts those that run. */
+/** Keeps creating znodes while servers are replaced, and tracks how many servers are running. */
 export class ExchangeWriter {
   readonly #servers: readonly Address[]
   readonly #client: ZooKeeper
   readonly #acknowledged: string[] = []
   readonly #work: readonly Promise<void>[]
   #isOpen = true
-  /** The fewest that listened at a time. */
+  /** The smallest number of servers that were listening at the same time. */
   runningMin = Infinity
 
   constructor(servers: readonly Address[]) {
@@ -25,7 +25,10 @@ export class ExchangeWriter {
     return this.#acknowledged.length
   }
 
-  /** By server, what was acknowledged and is not there. Rejects where the session was lost. */
+  /**
+   * Stops writing, and returns the acknowledged znodes that each server lacks. Rejects if the
+   * session was lost.
+   */
   async missing(): Promise<readonly (readonly string[])[]> {
     this.#isOpen = false
     await Promise.all(this.#work)
@@ -50,7 +53,7 @@ export class ExchangeWriter {
         await this.#client.create(`${PARENT}/${name}`, null)
         this.#acknowledged.push(name)
       } catch (error) {
-        // Nobody knows whether it was written.
+        // After a connection loss, it is unknown whether the znode was created.
         const isLost = error instanceof ZooKeeperError && error.codeName === 'connectionLoss'
         if (!isLost) throw error
       }

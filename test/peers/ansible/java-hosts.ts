@@ -16,13 +16,13 @@ const FLAGS = ['-Xmx192m', ...QUICK_JAVA]
 export interface JavaHosts {
   readonly hosts: readonly TestHost[]
   readonly fabric: NamespaceFabric
-  /** Which the hosts and the tests have in common. */
+  /** A folder that the hosts share with the tests. */
   readonly folder: string
-  /** What a playbook installs. */
+  /** The package that the playbooks install. */
   readonly packageFile: string
 }
 
-/** Three hosts, `host1` to `host3`, with a server of Apache ZooKeeper on each, which serve. */
+/** Starts three hosts, `host1` to `host3`, and waits until Apache ZooKeeper serves on each. */
 export async function startJavaHosts(teardown: Teardown): Promise<JavaHosts> {
   const { path: folder, remove } = temporaryDirectory('ansible')
   teardown.add(remove)
@@ -46,7 +46,7 @@ export async function startJavaHosts(teardown: Teardown): Promise<JavaHosts> {
   return { hosts, fabric, folder, packageFile: await makePackage(folder) }
 }
 
-/** With the names and places that distributions give it. */
+/** Installs and starts ZooKeeper with the unit name and paths that distributions use. */
 async function startZooKeeper(host: TestHost, number: number): Promise<void> {
   const zooCfg = [
     'tickTime=2000',
@@ -65,7 +65,7 @@ echo ${number} >/var/lib/zookeeper/myid`)
   await startUnit(host, 'zookeeper', 'zookeeper', [...command, '/etc/zookeeper/conf/zoo.cfg'])
 }
 
-/** Enabled, too. */
+/** Writes a systemd unit, and enables and starts it. */
 export async function startUnit(
   host: TestHost,
   unit: string,
@@ -77,7 +77,10 @@ export async function startUnit(
   await host.mustRun(`systemctl enable ${unit}; systemctl start ${unit}`)
 }
 
-/** As the .tar.gz is, but with the Node and the program of this checkout. */
+/**
+ * Builds a package with the layout of the .tar.gz, which runs this checkout's program with the
+ * current Node.
+ */
 async function makePackage(folder: string): Promise<string> {
   const tree = join(folder, 'package/baton-ha')
   const program = join(tree, 'lib/baton-ha')

@@ -1,6 +1,6 @@
 /**
- * Stands in for systemctl on a host of the tests: obeys the unit files there as far as a playbook and
- * the services rely on them. It starts no service again.
+ * A stand-in for systemctl on a test host. It follows the unit files as far as the playbooks and
+ * services need. It never restarts a service that exits.
  */
 import { existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { writeFileSync } from 'node:fs'
@@ -13,7 +13,10 @@ const ENABLED = '/etc/systemd/system/multi-user.target.wants'
 
 const textOf = path => (existsSync(path) ? readFileSync(path, 'utf8') : '')
 
-/** The values of each setting, in order; an empty one forgets those before it. */
+/**
+ * Returns the values of each setting in order. An empty value clears the earlier ones, as in
+ * systemd.
+ */
 function settingsOf(unit) {
   const folder = FOLDERS.find(each => existsSync(`${each}/${unit}`))
   if (folder === undefined) return undefined
@@ -30,7 +33,10 @@ function settingsOf(unit) {
   return settings
 }
 
-/** A process that has ended may still be listed, without a command line. */
+/**
+ * Returns the unit's process id if it is running. A zombie is still listed, but has no command
+ * line.
+ */
 function pidOf(unit) {
   const pid = textOf(`${PIDS}/${unit}`)
   return pid !== '' && textOf(`/proc/${pid}/cmdline`) !== '' ? Number(pid) : undefined

@@ -5,28 +5,28 @@ import { run } from '../../harness/child.ts'
 import type { Fabric } from '../../harness/ensemble.ts'
 import { Namespace } from '../../harness/namespace.ts'
 
-/** With a list of processes of its own, all of which end with the first. */
+/** A mount namespace and a PID namespace. All its processes are killed when the first one exits. */
 const KIND = { make: ['-m', '-p', '-f', '--kill-child'], enter: [] }
 
-/** Only the hosts have it. */
+/** This file exists only inside a test host. */
 const INSIDE = '/etc/is-test-host'
 
 export interface TestHostOptions {
   readonly name: string
-  /** Its number in the fabric, from 1 on. */
+  /** The host's number in the fabric, starting at 1. */
   readonly number: number
   readonly fabric: Fabric
-  /** For its files. */
+  /** The folder for the host's own files. */
   readonly folder: string
-  /** Where it sees what this machine sees, and writes into the same. */
+  /** A folder that the host shares with this machine, for reading and writing. */
   readonly shared: string
-  /** Names and addresses that it knows. */
+  /** Additional lines for the host's /etc/hosts. */
   readonly names: readonly string[]
 }
 
 /**
- * One of several hosts on this machine: sees all its files, but writes into a copy of its own, and has
- * its own network, processes, accounts and services.
+ * A test host on this machine. It sees all of this machine's files through an overlay that takes
+ * its writes, and has its own network, processes, accounts and services.
  */
 export class TestHost {
   readonly name: string
@@ -52,7 +52,7 @@ mount --bind '${shared}' '${root}${shared}'`,
     )
     const pid = String(namespace.pid)
     const processes = `--pid=/proc/${pid}/ns/pid_for_children`
-    // A command there ends with the one here that the tests know.
+    // A command inside the host is killed when the outer process that the test knows exits.
     const bound = ['setpriv', '--pdeathsig', 'KILL', 'chroot', root]
     const enter = ['nsenter', processes, '-m', '-t', pid, '--', ...bound]
     const host = new TestHost(name, fabric.command(number, enter))
@@ -70,7 +70,7 @@ mount --bind '${shared}' '${root}${shared}'`,
     return [...this.#command, ...command]
   }
 
-  /** Rejects with what it said where it fails. */
+  /** Runs a shell command on the host. Rejects with its output if it fails. */
   async mustRun(command: string, input = ''): Promise<string> {
     const { exitCode, stdout, text } = await run(this.command(['sh', '-ec', command]), { input })
     if (exitCode !== 0) throw new Error(`${this.name}: ${command}: ${text}`)
@@ -83,13 +83,16 @@ mount --bind '${shared}' '${root}${shared}'`,
     await this.mustRun(script, text)
   }
 
-  /** Others than root may read what lies there. */
+  /** Lets accounts other than root reach `path`. */
   async open(path: string): Promise<void> {
     const parents = path.split('/').map((_, at, parts) => parts.slice(0, at + 1).join('/') || '/')
     await this.mustRun(`chmod a+rx ${parents.map(each => `'${each}'`).join(' ')}`)
   }
 
-  /** A shell there, for programs of this machine, and for what they start there. */
+  /**
+   * Writes a script that starts a shell on this host, and returns its path. It also works from
+   * inside the host.
+   */
   shell(folder: string): string {
     const file = join(folder, `${this.name}-shell`)
     const words = this.command(['/bin/sh']).map(word => `'${word}'`)

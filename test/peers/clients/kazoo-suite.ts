@@ -1,26 +1,29 @@
 /**
- * The suite of kazoo, ZooKeeper's client for Python, against three of our servers. It comes with the
- * package, and starts `java … QuorumPeerMain zoo.cfg`: here `java` is a script that starts ours.
+ * Runs the test suite of kazoo, the Python client for ZooKeeper, against three Baton servers. The
+ * suite starts `java … QuorumPeerMain zoo.cfg`, so a script named `java` starts Baton instead.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../harness/child.ts'
 import { BATON } from '../../harness/paths.ts'
 
-/** Newer ones of pyOpenSSL lack what the suite makes its certificates with. */
+/** Newer releases of pyOpenSSL lack the functions with which the suite creates its certificates. */
 const PACKAGES = ['kazoo[test,sasl,eventlet,gevent]==2.11.0', 'pyopenssl==24.3.0']
 
 export interface KazooResult {
   readonly passedCount: number
-  /** `TestClient::test_create`, sorted. */
+  /** The sorted names of the failed tests, such as `TestClient::test_create`. */
   readonly failed: readonly string[]
   readonly text: string
 }
 
-/** Rejects where there is no Python or package index; else what is wrong, or nothing. */
+/**
+ * Installs kazoo. Returns the output of a step that fails, or undefined. Rejects if Python is
+ * missing.
+ */
 export async function installKazoo(directory: string): Promise<string | undefined> {
   const python = pythonOf(directory)
-  // With the pip that is there: one of its own would take longer than all else.
+  // Uses the system's pip, because installing another one would take longer than the rest.
   for (const command of [
     ['python3', '-m', 'venv', '--without-pip', join(directory, 'python')],
     ['python3', '-m', 'pip', '--python', python, 'install', ...PACKAGES],
@@ -31,7 +34,7 @@ export async function installKazoo(directory: string): Promise<string | undefine
   return undefined
 }
 
-/** `selection`: arguments of pytest. Logs of the servers stay in `directory`. */
+/** Runs pytest with the arguments in `selection`. The servers' logs stay in `directory`. */
 export async function runKazoo(
   directory: string,
   selection: readonly string[],
@@ -46,7 +49,7 @@ export async function runKazoo(
       TMPDIR: directory,
       ZOOKEEPER_CLASSPATH: 'none',
       ZOOKEEPER_VERSION: '3.9.5',
-      // Below the ports that the system gives away; another run on this host has others.
+      // The ports are below the ephemeral range, and differ between concurrent runs on this host.
       ZOOKEEPER_PORT_OFFSET: String(20_000 + 40 * (process.pid % 300)),
     },
   })

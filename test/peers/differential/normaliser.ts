@@ -4,19 +4,19 @@ import { encode } from '@baton/jute'
 const UNORDERED: ReadonlySet<string> = new Set(['children', 'ephemerals', 'clientInfo'])
 const ZXID_FIELDS: ReadonlySet<string> = new Set(['czxid', 'mzxid', 'pzxid'])
 
-/** Turns what two servers cannot share into what they must share. */
+/** Replaces the values that must differ between two servers with values that must be equal. */
 export class Normaliser {
   readonly #owners = new Map<bigint, string>()
   readonly #times = new Map<number, number>()
   #base: number | undefined
   #isPastHidden = false
 
-  /** zxids up to here are shown as they are; later ones as the distance to it. */
+  /** Sets the base zxid. Later zxids are shown as their distance from it. */
   startAt(zxid: number): void {
     this.#base = zxid
   }
 
-  /** For servers that had different histories: of a zxid from before the start, only that. */
+  /** Shows every zxid up to the base as `earlier`, for servers whose histories differ. */
   hidePast(): void {
     this.#isPastHidden = true
   }
@@ -27,12 +27,15 @@ export class Normaliser {
     return this.#isPastHidden && zxid > 0 ? 'earlier' : `${zxid}`
   }
 
-  /** Sessions by the order in which they were first seen. TTLs and such marks are as they are. */
+  /**
+   * Names sessions in the order of their first appearance. The special owners of TTL znodes and
+   * containers are unchanged.
+   */
   owner(owner: bigint): string {
     if (owner <= 0n) return `${owner}`
     let name = this.#owners.get(owner)
     if (name === undefined) {
-      // The high byte is the server's id and the same on both.
+      // The high byte is the server's id, which is the same on both servers.
       name = `session-${this.#owners.size + 1}-of-server-${owner >> 56n}`
       this.#owners.set(owner, name)
     }
@@ -43,7 +46,7 @@ export class Normaliser {
     return value === undefined ? '' : JSON.stringify(this.#walk(value, '', false))
   }
 
-  /** The decoded body; bytes that the decoding does not account for are shown as they are. */
+  /** Decodes a reply body. If encoding it again gives other bytes, the raw bytes are shown too. */
   body(body: Buffer, type: jute.AnyType | undefined): string {
     if (type === undefined) return `bytes ${body.toString('hex')}`
     try {
@@ -78,7 +81,9 @@ export class Normaliser {
     return out
   }
 
-  /** A stat's times are the times of its czxid and mzxid, the same in every stat. */
+  /**
+   * Replaces a stat's times with a check that each equals the time of its zxid in every other stat.
+   */
   #statTimes(stat: jute.Stat, out: Record<string, unknown>): void {
     out['ctime'] = this.#time(stat.czxid, stat.ctime)
     out['mtime'] = this.#time(stat.mzxid, stat.mtime)
@@ -103,7 +108,9 @@ function show(bytes: Buffer): string {
     : bytes.toString('hex')
 }
 
-/** The ids that one `auth` entry stood for come in no order, behind each other. */
+/**
+ * Sorts the adjacent ids that one `auth` entry was expanded to, because their order is unspecified.
+ */
 function sortExpanded(list: readonly jute.ACL[]): unknown[] {
   const out: string[] = []
   let begin = 0

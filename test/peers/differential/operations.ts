@@ -5,11 +5,14 @@ interface Shape {
   readonly type: number
   readonly request: jute.AnyType | undefined
   readonly reply: jute.AnyType | undefined
-  /** Where the protocol fixes it. */
+  /** The xid, if the protocol prescribes one. */
   readonly xid?: number
 }
 
-/** A list that may also hold what no list may: only the sender's side is needed. */
+/**
+ * Encodes the operations of a multi, including those that a multi may not contain. It cannot
+ * decode.
+ */
 const anyParts: jute.AnyType = {
   name: 'anyParts',
   read: () => {
@@ -32,7 +35,7 @@ const shape = (
   xid?: number,
 ): Shape => ({ type, request, reply, ...(xid === undefined ? {} : { xid }) })
 
-/** How each operation is asked and answered. */
+/** The request and reply types of each operation. */
 export const shapes = {
   create: shape(OpCode.create, jute.CreateRequest, jute.CreateResponse),
   create2: shape(OpCode.create2, jute.CreateRequest, jute.Create2Response),
@@ -79,9 +82,9 @@ export type OperationName = keyof typeof shapes
 export interface Operation {
   readonly name: OperationName
   readonly request: unknown
-  /** So many bytes of the body are left out at its end; fewer than none: so many are added. */
+  /** The number of bytes to cut from the end of the body. A negative number appends bytes. */
   readonly cutBytes?: number
-  /** The byte of the body that becomes 0xff. */
+  /** The offset of a byte in the body that is overwritten with 0xff. */
   readonly garbledAt?: number
 }
 
@@ -207,7 +210,7 @@ interface Watches {
   readonly recursive?: readonly string[]
 }
 
-/** `relativeZxid` as the server counts: absolute. */
+/** Builds a setWatches request. Despite its name, `relativeZxid` is an absolute zxid. */
 export function setWatches(relativeZxid: number, watches: Watches): Operation {
   const { data = [], exist = [], child = [], persistent, recursive } = watches
   const request = { relativeZxid, dataWatches: data, existWatches: exist, childWatches: child }

@@ -1,4 +1,7 @@
-/** Our server and Apache ZooKeeper from the same configuration, and the comparison of scripts. */
+/**
+ * Starts Baton and Apache ZooKeeper with the same configuration, and compares their answers to
+ * scripts.
+ */
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { Teardown } from '../../harness/child.ts'
@@ -8,10 +11,10 @@ import type { CoordinationKind } from '../../harness/zookeeper.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 import { Side } from './side.ts'
 
-/** After the first, the rest is mostly its consequence. */
+/** Later mismatches are mostly consequences of the first. */
 const MISMATCHES_SHOWN_MAX = 8
 
-/** A line that is meant to differ. */
+/** A line of the transcript that is expected to differ. */
 export interface Difference {
   readonly why: string
   readonly apache: string
@@ -29,7 +32,8 @@ export async function startPair(
   more: readonly string[] = [],
   java: JavaOptions = {},
 ): Promise<Pair> {
-  // A session that a script leaves behind must not expire, and take a zxid, under a later script.
+  // A session that a script leaves open must not expire during a later script, because that uses a
+  // zxid.
   const extra = ['maxSessionTimeout=3600000', ...more]
   const teardown = new Teardown()
   const { path, remove } = temporaryDirectory(`differential-${name}`)
@@ -42,7 +46,7 @@ export async function startPair(
 
 export type Script = (side: Side) => Promise<void>
 
-/** Runs a script on one server; its transcript is in `lines`. */
+/** Runs a script against one server. The transcript is in the result's `lines`. */
 export async function run(port: number, script: Script): Promise<Side> {
   const side = new Side(port)
   const server = await side.word('srvr')
@@ -57,7 +61,10 @@ export async function run(port: number, script: Script): Promise<Side> {
   return side
 }
 
-/** Runs the script on both and fails on any line that differs and is not a listed difference. */
+/**
+ * Runs the script against both servers, and fails for any differing line that is not in
+ * `differences`.
+ */
 export async function compare(
   pair: Pair,
   script: Script,

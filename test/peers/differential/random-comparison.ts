@@ -1,6 +1,7 @@
 /**
- * Plays random streams of requests on both servers. Where the answers differ other than
- * `WANTED_DIFFERENCES` has it, it looks for the shortest stream that still differs, and prints it.
+ * Sends random streams of requests to both servers. If the answers differ in a way that
+ * `WANTED_DIFFERENCES` does not list, it shrinks the stream and prints the shortest one that still
+ * differs.
  */
 import { createHash } from 'node:crypto'
 import { decode, ErrorCode, GetChildrenResponse, MultiResponse, OpCode } from '@baton/jute'
@@ -18,7 +19,10 @@ import { WANTED_DIFFERENCES } from './wanted-differences.ts'
 const SUPER = 'super:secret'
 const SUPER_HASH = createHash('sha1').update(SUPER).digest('base64')
 
-/** Of both servers. No znode may go by itself: that takes a zxid. */
+/**
+ * The zoo.cfg lines for both servers. No znode may be deleted in the background, because that uses
+ * a zxid.
+ */
 export const RANDOM_LINES: readonly string[] = [
   'enforceQuota=true',
   'extendedTypesEnabled=true',
@@ -27,9 +31,12 @@ export const RANDOM_LINES: readonly string[] = [
 ]
 export const RANDOM_JAVA_FLAGS: readonly string[] = ['-Dznode.container.checkIntervalMs=2000000000']
 
-/** `begins` gets the line at which each step began. */
+/**
+ * Runs a stream against one server. Appends to `begins` the transcript line at which each step
+ * starts.
+ */
 async function play(side: Side, stream: readonly Step[], begins: number[]): Promise<void> {
-  // After a difference one has had more writes than the other.
+  // After an earlier difference, one server may have had more writes than the other.
   side.normaliser.hidePast()
   const links: Link[] = []
   for (const name of LINKS) links.push(await side.connect(name))
@@ -55,7 +62,7 @@ async function play(side: Side, stream: readonly Step[], begins: number[]): Prom
   for (const link of links) await close(side, link, [])
 }
 
-/** Asks, and gives whether the server closes the connection then. */
+/** Sends the operations, and returns whether the server closed the connection afterwards. */
 async function endsLink(link: Link, operations: readonly Operation[]): Promise<boolean> {
   const reply = await link.pipeline(...operations.map(each => resolved(each, link)))
   if (reply === undefined) return true
@@ -65,7 +72,7 @@ async function endsLink(link: Link, operations: readonly Operation[]): Promise<b
   return isClosing
 }
 
-/** What a stream says of zxids is relative, as each server has its own. */
+/** Converts a stream's relative zxid to an absolute one, because each server has its own zxids. */
 function resolved(operation: Operation, link: Link): Operation {
   const request = operation.request as { relativeZxid?: number } | undefined
   if (request?.relativeZxid === undefined) return operation
@@ -73,7 +80,7 @@ function resolved(operation: Operation, link: Link): Operation {
   return { ...operation, request: { ...request, relativeZxid } }
 }
 
-/** Ends the session, or only its connection; goes on with a new one in its place. */
+/** Closes the session if `end` is set, and otherwise only its connection. Then connects again. */
 async function leave(side: Side, links: Link[], at: number, end: boolean): Promise<void> {
   const link = links[at] as Link
   const others = links.filter(each => each !== link)
@@ -83,7 +90,10 @@ async function leave(side: Side, links: Link[], at: number, end: boolean): Promi
   links[at] = await side.connect(LINKS[at] as string, end ? {} : { session, password })
 }
 
-/** In which order a session's ephemerals go is not said: what each request brings is sorted. */
+/**
+ * Closes a session. The resulting events are sorted, because ephemerals are deleted in no specified
+ * order.
+ */
 async function close(side: Side, link: Link, others: readonly Link[]): Promise<void> {
   const sorted = async (work: () => Promise<unknown>): Promise<void> => {
     const begin = side.lines.length + 1
@@ -95,7 +105,10 @@ async function close(side: Side, link: Link, others: readonly Link[]): Promise<v
   for (const each of others) await sorted(() => each.do(ping()))
 }
 
-/** Deletes what a stream has made, so that the next one finds the same on both servers. */
+/**
+ * Deletes the znodes of a stream, so that the next stream starts with the same tree on both
+ * servers.
+ */
 async function cleanUp(side: Side): Promise<void> {
   const link = await side.connect('super')
   await link.do(auth('digest', SUPER))
@@ -116,9 +129,9 @@ async function cleanUp(side: Side): Promise<void> {
 
 interface Outcome {
   readonly lines: readonly string[]
-  /** Of the first line that differs and should not; undefined: there is none. */
+  /** The index of the first line that differs unexpectedly, or undefined if there is none. */
   readonly at: number | undefined
-  /** So many steps lead there. */
+  /** The number of steps up to that line. */
   readonly steps: number
   readonly baton: string
 }
@@ -139,7 +152,8 @@ async function playOnBoth(pair: Pair, stream: readonly Step[]): Promise<Outcome>
     if (left === right) continue
     const seen = { ...requestOf(apache, at), apache: left, baton: right }
     const isWanted = WANTED_DIFFERENCES.some(row => row.isSeen?.(seen) === true)
-    // What comes after a difference is its consequence, even if it was wanted.
+    // The comparison stops at any difference, even a wanted one, because the later lines depend on
+    // it.
     const steps = begins.filter(begin => begin <= at).length
     return { lines: apache.slice(0, at + 1), at: isWanted ? undefined : at, baton: right, steps }
   }
@@ -148,7 +162,7 @@ async function playOnBoth(pair: Pair, stream: readonly Step[]): Promise<Outcome>
 
 const isFailure = (line: string): boolean => line.startsWith('the script failed')
 
-/** The request that a line answers, and whether another one was sent before its answer came. */
+/** Finds the request that a line answers, and whether it was part of a pipeline. */
 function requestOf(lines: readonly string[], at: number): { asked: string; isPipelined: boolean } {
   const [, link, xid] = /^(\w+) < reply (-?\d+) /.exec(lines[at] ?? '') ?? []
   const begin = link === undefined ? ' > ' : `${link} > ${xid} `
@@ -160,8 +174,8 @@ function requestOf(lines: readonly string[], at: number): { asked: string; isPip
 type Stream = readonly Step[]
 
 /**
- * Leaves out steps, then operations, for as long as the answers still differ. `differing` gives as
- * much of a stream as leads to a difference, where there is one.
+ * Removes steps, and then operations, as long as the answers still differ. `differing` returns the
+ * prefix of a stream that leads to a difference, or undefined.
  */
 async function shrink(
   stream: Stream,
@@ -197,7 +211,7 @@ function withoutOperation(step: Ask, at: number): Ask | undefined {
   return { ...step, operations: operations.toSpliced(at, 1) }
 }
 
-/** Of a multi that stands alone. */
+/** Removes one operation from a multi that is the only request of its step. */
 function withoutPart(step: Ask, at: number): Ask | undefined {
   const [operation] = step.operations
   const parts = operation?.request
@@ -207,7 +221,7 @@ function withoutPart(step: Ask, at: number): Ask | undefined {
   return { ...step, operations: [{ ...operation, request: parts.toSpliced(at, 1) }] }
 }
 
-/** How often each operation came to each error. */
+/** Counts how often each operation got each error code. */
 function countAnswers(lines: readonly string[], counts: Map<string, number>): void {
   const asked = new Map<string, string>()
   const count = (key: string): void => void counts.set(key, (counts.get(key) ?? 0) + 1)
@@ -224,7 +238,7 @@ function countAnswers(lines: readonly string[], counts: Map<string, number>): vo
   }
 }
 
-/** Every operation has to come to each of these. */
+/** The error codes that each operation must get at least once in a run. */
 const ANSWERS = {
   'any create': [-101, -110, -114, -102, -108, -8, -125],
   delete: [-101, -103, -111, -102],
@@ -237,10 +251,10 @@ const ANSWERS = {
   part: [-101, -2, 0],
 }
 
-/** Requests that ask for something, but never with success here. */
+/** These operations never succeed in this comparison. */
 const REFUSED = new Set(['check', 'reconfig', 'sasl', 'createSession', 'notification', 'error'])
 
-/** With fewer, some operation may not have come to all of its answers. */
+/** With fewer streams, an operation might not get all of its error codes. */
 const STREAMS_MIN = 55
 
 export interface RandomOptions {
@@ -249,7 +263,7 @@ export interface RandomOptions {
   readonly streamsMax: number
 }
 
-/** Plays streams for so long, from `seed` on. */
+/** Compares streams for `forMs`, starting with `seed`. */
 export async function compareRandomly(pair: Pair, options: RandomOptions): Promise<void> {
   const until = performance.now() + options.forMs
   const counts = new Map<string, number>()

@@ -1,4 +1,7 @@
-/** Random streams of requests of three sessions over a few paths; one seed makes one stream. */
+/**
+ * Generates random streams of requests from three sessions on a few paths. A seed determines its
+ * stream.
+ */
 import type { ACL } from '@baton/jute'
 import {
   acl,
@@ -38,7 +41,7 @@ import {
 } from './operations.ts'
 import type { Operation } from './operations.ts'
 
-/** A small generator of our own (mulberry32), so that a printed seed is enough to play again. */
+/** A small seeded generator (mulberry32), so that a printed seed repeats a run. */
 export class Dice {
   #state: number
 
@@ -65,25 +68,28 @@ export class Dice {
 export const LINKS: readonly string[] = ['a', 'b', 'c']
 
 export type Step =
-  /** Several operations go out in one write. */
+  /** Sends the operations in one write. */
   | { readonly kind: 'ask'; readonly link: number; readonly operations: readonly Operation[] }
-  /** Each session is asked for what it was told meanwhile. */
+  /** Pings on every session, to collect the watch events that have arrived. */
   | { readonly kind: 'look' }
-  /** Ends the session, or only its connection; a new one takes its place. */
+  /** Closes the session if `end` is set, and otherwise only its connection, and connects again. */
   | { readonly kind: 'leave'; readonly link: number; readonly end: boolean }
 
 const STEPS = 150
 export const ROOT = '/random'
-/** Nobody may write it, so no step takes it away. */
+/** A read-only znode, which no step can change or delete. */
 export const LOCKED = '/random-locked'
 const NAMES = ['a', 'b', 'a/x', 'a/y', 'b/x', 'a/x/p', 'e/x', 'none/x']
 export const PATHS = [...NAMES.map(name => `${ROOT}/${name}`), `${LOCKED}/x`]
-/** Parents of these are never closed. */
+/** The parents of these paths never get a restrictive ACL. */
 const WATCHED = ['a', 'b', 'e'].map(name => `${ROOT}/${name}`)
 const ODD = ['bad', `${ROOT}/a/`, `${ROOT}/a/..`, `${ROOT}//`, `${ROOT}/\u0001`]
 export const CLOSED = [acl(1, 'world', 'anyone')]
 const ANN = 'digest:ann:secret'
-/** Empty, unknown, of who has not said who they are, of one who has. */
+/**
+ * Unusual ACL lists: empty, with invalid ids or schemes, and with `auth`, which needs a logged-in
+ * client.
+ */
 const LISTS: readonly (readonly ACL[] | null)[] = [
   [],
   CLOSED,
@@ -109,7 +115,10 @@ function path(dice: Dice): string {
   return dice.chance(6) ? dice.one(ODD) : dice.one(PATHS)
 }
 
-/** The root cannot be made or deleted. What else is done to it would stay for later streams. */
+/**
+ * Sometimes returns the root, but only for creates and deletes. Other changes to it would affect
+ * later streams.
+ */
 const pathOrRoot = (dice: Dice): string => (dice.chance(2) ? dice.one(['', '/']) : path(dice))
 
 const version = (dice: Dice): number => dice.one([-1, -1, -1, 0, 1, 2, -2])
@@ -132,7 +141,7 @@ const made = (dice: Dice, operation: Creation, flags: number): Operation =>
 
 const creation: Maker = dice => {
   const flags = flag(dice)
-  // What an ephemeral container is to the requests behind it, depends on their haste in ZooKeeper.
+  // In ZooKeeper, the effect of an ephemeral container on later requests depends on their timing.
   const isEphemeral = flags === 1 || flags === 3
   return made(dice, dice.one([create, create2, isEphemeral ? create : createContainer]), flags)
 }
@@ -146,7 +155,7 @@ const listed: Maker = dice =>
 const listedReads: Maker = dice =>
   multiRead(...few(dice).map(() => dice.one([getData, getChildren])(path(dice))))
 
-/** The zxid is counted back from the last one that the session has seen. */
+/** Builds a setWatches whose zxid is relative to the last one that the session has seen. */
 const rearmed: Maker = dice =>
   setWatches(-dice.below(20), {
     data: few(dice).map(() => path(dice)),
@@ -159,7 +168,7 @@ function few(dice: Dice): readonly undefined[] {
   return Array.from({ length: 1 + dice.below(3) }, () => undefined)
 }
 
-/** How often each is chosen, in parts of the sum. */
+/** Pairs of a relative weight and a function that builds an operation. */
 type Weighted = readonly (readonly [number, Maker])[]
 
 const USUAL: Weighted = [
@@ -176,7 +185,7 @@ const USUAL: Weighted = [
   [3, listedReads],
   [6, dice => setAcl(path(dice), dice.chance(50) ? OPEN : dice.one(LISTS), version(dice))],
   [2, dice => createTtl(path(dice), { flags: dice.one([5, 6]), ttl: dice.one([9e9, 0, 2 ** 41]) })],
-  // Where the parent is closed, Baton refuses on purpose what ZooKeeper lets a client do.
+  // If the parent's ACL forbids the delete, Baton deliberately refuses what ZooKeeper allows.
   [2, dice => deleteContainer(dice.one(WATCHED))],
   [6, dice => exists(path(dice), dice.chance(60))],
   [6, dice => getData(path(dice), dice.chance(60))],
@@ -195,7 +204,9 @@ const USUAL: Weighted = [
   [4, rearmed],
 ]
 
-/** What is answered out of turn, or ends the connection: never with others in one write. */
+/**
+ * These operations are answered out of order or close the connection, so they are never pipelined.
+ */
 const ALONE: Weighted = [
   [4, () => auth('digest', ANN.slice(7))],
   [1, dice => dice.one([auth('unknown', 'x'), auth('digest', 'nobody'), auth('ip', '')])],
@@ -220,7 +231,7 @@ function pick(dice: Dice, weighted: Weighted): Operation {
 function stepOf(dice: Dice): Step {
   const link = dice.below(LINKS.length)
   if (dice.chance(2)) return { kind: 'leave', link, end: dice.chance(50) }
-  // Events queue up in order until somebody looks.
+  // Watch events queue up in order until this step collects them.
   if (dice.chance(20)) return { kind: 'look' }
   if (dice.chance(5)) return { kind: 'ask', link, operations: [pick(dice, ALONE)] }
   const count = dice.chance(15) ? 2 + dice.below(6) : 1

@@ -1,9 +1,8 @@
 /**
- * One side of a comparison: a server, the connections of a script to it, and the transcript of all
- * that was sent and came back. Two transcripts are compared line by line, so a line holds what a
- * client can see but for what must differ: session ids become names, times become a statement about
- * times, zxids are counted from where the script began (both servers had the same history), and
- * lists whose order is unspecified are sorted.
+ * One side of a comparison: a script's connections to one server, and the transcript of all
+ * requests and replies. Two transcripts are compared line by line, so values that must differ are
+ * normalized. Session ids become names, times become checks, zxids are counted from the start of
+ * the script, and lists with an unspecified order are sorted.
  */
 import * as jute from '@baton/jute'
 import { encode, frame, Reader } from '@baton/jute'
@@ -19,7 +18,7 @@ export interface ConnectOptions {
   readonly lastZxidSeen?: number
   readonly protocolVersion?: number
   readonly readOnly?: boolean | 'absent'
-  /** More bytes in the connect frame, or frames sent with it in one write. */
+  /** `trailing` adds bytes to the connect frame, and `early` sends requests in the same write. */
   readonly trailing?: Uint8Array
   readonly early?: readonly Operation[]
 }
@@ -38,14 +37,14 @@ export class Side {
     this.lines.push(line)
   }
 
-  /** A connection that said nothing yet. */
+  /** Opens a connection without sending anything. */
   async open(name: string): Promise<Link> {
     const link = new Link(this, name, await WireClient.open(this.port))
     this.#links.push(link)
     return link
   }
 
-  /** A connection with a session, new or re-attached. */
+  /** Opens a connection with a new or reattached session. */
   async connect(name: string, options: ConnectOptions = {}): Promise<Link> {
     const link = await this.open(name)
     await link.handshake(options)
@@ -65,7 +64,7 @@ export class Side {
   }
 }
 
-/** What a reply was, for scripts that go on from it. */
+/** A reply, for scripts whose next step depends on it. */
 export interface Reply {
   readonly xid: number
   readonly zxid: number
@@ -158,14 +157,14 @@ export class Link {
     this.write(this.#encode(operation, xid))
   }
 
-  /** Sends a frame of any type with any body; its reply is logged as bytes. */
+  /** Sends a frame with any type and body. Its reply is logged as raw bytes. */
   sendRaw(type: number, body: Uint8Array, xid = ++this.#xid): void {
     this.#log(`> ${xid} type ${type} ${Buffer.from(body).toString('hex')}`)
     const header = encode(jute.RequestHeader, { xid, type })
     this.write(frame(Buffer.concat([header, body])))
   }
 
-  /** Each operation after the reply of the one before it. Returns the last reply. */
+  /** Sends each operation after the previous one was answered. Returns the last reply. */
   async do(...operations: readonly Operation[]): Promise<Reply | undefined> {
     let reply: Reply | undefined
     for (const operation of operations) {
@@ -176,7 +175,7 @@ export class Link {
     return reply
   }
 
-  /** All in one write, then all replies. Returns the last one. */
+  /** Sends all operations in one write, and then reads all replies. Returns the last reply. */
   async pipeline(...operations: readonly Operation[]): Promise<Reply | undefined> {
     this.write(Buffer.concat(operations.map(operation => this.#encode(operation))))
     let reply: Reply | undefined
@@ -184,7 +183,10 @@ export class Link {
     return reply
   }
 
-  /** Logs everything up to the next reply; undefined where the connection ended instead. */
+  /**
+   * Logs everything up to the next reply, and returns that reply. Returns undefined if the
+   * connection ends first.
+   */
   async receive(): Promise<Reply | undefined> {
     for (;;) {
       const payload = await this.#client.frame()
@@ -218,7 +220,7 @@ export class Link {
     this.#log(`< ${what} ${header.xid} zxid ${zxid} err ${header.err}${shown}`)
   }
 
-  /** Sends nothing more and logs what comes until the server closes. */
+  /** Logs everything that arrives until the server closes the connection. */
   async untilClosed(): Promise<void> {
     while ((await this.receive()) !== undefined);
   }

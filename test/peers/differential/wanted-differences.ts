@@ -1,16 +1,16 @@
-/** Where our server answers other than Apache ZooKeeper 3.9.5, and means to. */
+/** The cases in which Baton deliberately answers differently from Apache ZooKeeper 3.9.5. */
 interface WantedDifference {
   readonly what: string
   readonly apache: string
   readonly baton: string
-  /** Whether the first line that differs between two transcripts is this one. */
+  /** Returns whether the first differing line of two transcripts is this difference. */
   readonly isSeen?: (seen: Seen) => boolean
 }
 
 /** A line that differs, and the line of the request that it answers. */
 export interface Seen {
   readonly asked: string
-  /** Other requests went out with it. */
+  /** Whether the request was sent in one write with others. */
   readonly isPipelined: boolean
   readonly apache: string
   readonly baton: string

@@ -1,12 +1,15 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 
-/** What came instead of a frame. */
+/** What happened instead of the arrival of a frame. */
 export type Ending = 'closed' | 'silent'
 
 const ANSWER_WITHIN_MS = 60_000
 
-/** One TCP connection that speaks frames and knows nothing else: every byte is the caller's. */
+/**
+ * A TCP connection that only splits the input into frames. The caller provides every byte that is
+ * sent.
+ */
 export class WireClient {
   readonly #socket: Socket
   #received: Buffer = Buffer.alloc(0)
@@ -26,7 +29,7 @@ export class WireClient {
     }
     socket.on('end', closed)
     socket.on('close', closed)
-    // A reset is an end like any other here; 'close' follows it.
+    // A reset counts as an ordinary close here.
     socket.on('error', closed)
   }
 
@@ -45,7 +48,7 @@ export class WireClient {
     if (!this.#socket.destroyed) this.#socket.write(bytes)
   }
 
-  /** The next frame's payload. */
+  /** Returns the payload of the next frame. */
   async frame(withinMs = ANSWER_WITHIN_MS): Promise<Buffer | Ending> {
     const ending = await this.#until(() => {
       if (this.#received.length < 4) return false
@@ -58,7 +61,7 @@ export class WireClient {
     return payload
   }
 
-  /** Everything until the server closes. */
+  /** Returns everything that arrives until the server closes the connection. */
   async text(): Promise<string> {
     const ending = await this.#until(() => false, ANSWER_WITHIN_MS)
     return ending === 'closed' ? this.#received.toString() : `${this.#received.toString()} (open)`

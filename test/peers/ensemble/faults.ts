@@ -1,6 +1,6 @@
 /*
- * What is done to an ensemble while clients use it. Each fault holds for some seconds and is then
- * undone, after which the ensemble must serve again.
+ * The faults that are injected into an ensemble while clients use it. Each lasts a few seconds and
+ * is then undone, after which the ensemble must serve again.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../../harness/child.ts'
@@ -19,7 +19,7 @@ export interface FaultScene {
 export interface Fault {
   readonly name: string
   readonly holdMs: number
-  /** Gives what undoes it, beyond the healing of the network. */
+  /** Injects the fault, and returns the function that undoes it. The caller heals the network. */
   readonly begin: (scene: FaultScene) => Promise<() => Promise<void>>
 }
 
@@ -29,7 +29,7 @@ function sids({ ensemble }: FaultScene): number[] {
   return ensemble.servers.map(server => server.sid)
 }
 
-/** Nothing passes between the two sides. */
+/** Partitions the network between the two groups of servers. */
 function part(scene: FaultScene, one: readonly number[], other: readonly number[]): void {
   for (const a of one) {
     for (const b of other) {
@@ -45,7 +45,7 @@ async function restart(servers: readonly EnsembleServer[]): Promise<void> {
   }
 }
 
-/** In a number of its own order: who is on which side changes from time to time. */
+/** Returns the server ids in a random order, so that the sides of a partition vary. */
 function shuffled(scene: FaultScene): number[] {
   const left = sids(scene)
   const out: number[] = []
@@ -173,7 +173,8 @@ export const FAULTS: readonly Fault[] = [
       await ensemble.serving([server])
       await new FileLimit(() => server.child.pid).fill(0)
       return async () => {
-        // Java's may go on without a word, as it can't write its log either.
+        // A Java server may keep running without reporting the error, because it cannot write its
+        // log either.
         if (server.kind === 'apache') await server.kill()
         await until(`server ${server.sid} ends on its full disk`, () => !server.isRunning)
         await restart([server])

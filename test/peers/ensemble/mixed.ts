@@ -8,8 +8,8 @@ import { setData } from '../differential/operations.ts'
 import { clientOf, expectOneTree, startLedBy, treeOf } from './stage.ts'
 
 /**
- * What clients may expect of an ensemble of both kinds. `word`: ours and Java's, as in `serversOf`;
- * `leader` leads at first.
+ * Defines the tests of what clients may expect from a mixed ensemble. `word` names the servers as
+ * in `serversOf`, and `leader` is the id of the first leader.
  */
 export function testMixedEnsemble(word: string, leader: number): void {
   const teardown = new Teardown()
@@ -131,7 +131,7 @@ export function testMixedEnsemble(word: string, leader: number): void {
   })
 }
 
-/** The connection to the dead leader may take a write with it. */
+/** Returns whether a write succeeded. It can fail if it was sent to the dead leader. */
 function wrote(write: Promise<unknown>): Promise<boolean> {
   return write.then(
     () => true,

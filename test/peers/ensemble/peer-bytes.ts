@@ -1,4 +1,4 @@
-/** What may come in on the two peer ports and has no business there, as bytes. */
+/** Invalid inputs for the election port and the quorum port. */
 import { Buffer } from 'node:buffer'
 
 function i32(value: number): Buffer {
@@ -41,7 +41,7 @@ const follower = (sid: bigint, acceptedEpoch = 0n): Buffer =>
 /** A TLS 1.2 ClientHello's first bytes. */
 const TLS = Buffer.from('1603010200010001fc0303', 'hex')
 const HTTP = Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n')
-/** No random bytes: a failure must repeat. */
+/** The bytes are not random, so that a failure can be repeated. */
 const NOISE = Buffer.from(Array.from({ length: 4_096 }, (_, at) => (at * at * 31 + at * 7) & 0xff))
 
 const ANYWHERE: readonly (readonly [string, Buffer])[] = [
@@ -67,7 +67,10 @@ export const ELECTION_BYTES: readonly (readonly [string, Buffer])[] = [
   ['noise behind a known id', Buffer.concat([electionHeader(1n), i32(100), NOISE])],
 ]
 
-/** `leader` and `known` are ids of the ensemble. */
+/**
+ * Returns the inputs for the quorum port. `leader` is the leader's id, and `known` is the id that
+ * the sender claims.
+ */
 export function quorumBytes(leader: number, known: number): readonly (readonly [string, Buffer])[] {
   return [
     ...ANYWHERE,

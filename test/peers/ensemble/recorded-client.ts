@@ -1,6 +1,6 @@
 /*
- * A real client whose every call, answer, event and change of session goes into a history that the
- * checkers of test/linearizability judge. Where its session expires it goes on with a new one.
+ * A real client that records every call, answer, event and session change for the checkers in
+ * test/linearizability. If its session expires, it continues with a new one.
  */
 import { CreateMode, EventType, ZooKeeper } from '@baton/client'
 import type {
@@ -22,7 +22,7 @@ import type {
 } from '../../linearizability/client-history.ts'
 import { Moments } from '../../linearizability/history.ts'
 
-/** One clock and one list for all clients of a run. */
+/** The shared clock and history of all clients in a run. */
 export class Recorder {
   readonly #moments = new Moments()
   readonly #entries: ClientHistory[number][] = []
@@ -49,7 +49,7 @@ export interface RecordedClientOptions {
 
 export class RecordedClient {
   readonly name: string
-  /** Sessions that a server called gone. */
+  /** The number of this client's sessions that have expired. */
   expiredCount = 0
   readonly #options: RecordedClientOptions
   #zookeeper: ZooKeeper
@@ -168,7 +168,10 @@ export class RecordedClient {
     }
   }
 
-  /** Recorded inside the client's own call: a promise would come later than an event behind it. */
+  /**
+   * Records the answer in the client's own callback. A promise would resolve after a watch event
+   * that followed the answer.
+   */
   #call<K extends Kind>(
     request: Request,
     operation: OperationOf<K>,
@@ -210,7 +213,10 @@ const EVENTS: Readonly<Record<number, Told['type']>> = {
   [EventType.nodeChildrenChanged]: 'childrenChanged',
 }
 
-/** The client says so of what never left it; all else without an answer may have happened. */
+/**
+ * Classifies an error. Unless the client says that it never sent the request, an unanswered request
+ * may have happened.
+ */
 function failure({ codeName, message }: ZooKeeperError): Answer {
   if (message.includes('it was not sent')) return { kind: 'notSent' }
   if (codeName === 'connectionLoss' || codeName === 'sessionExpired') return { kind: 'unknown' }

@@ -9,7 +9,7 @@ import type { EnsembleServer } from '../../harness/ensemble-server.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 import { servers } from './kinds.ts'
 
-/** Starts an ensemble in which the voter `leader` is sure to lead at first. */
+/** Starts an ensemble whose first leader is the voter with the id `leader`. */
 export async function startLedBy(
   word: string,
   leader: number,
@@ -25,7 +25,7 @@ export async function startLedBy(
     teardown,
     ...options,
   })
-  // Where no one has history the largest id of the first majority leads.
+  // Among empty servers, the largest id in the first majority becomes the leader.
   const below = ensemble.voters.filter(server => server.sid < leader)
   const majority = (ensemble.voters.length >> 1) + 1
   const first = [ensemble.server(leader), ...below.slice(0, majority - 1)]
@@ -53,7 +53,7 @@ export function clientOf(
   return zookeeper
 }
 
-/** All below `root` as this server shows it, behind a sync. */
+/** Syncs, and returns the subtree at `root` as this server sees it. */
 export async function treeOf(
   teardown: Teardown,
   server: EnsembleServer,
@@ -73,7 +73,7 @@ export async function treeOf(
   return out
 }
 
-/** Every server shows the same nodes with the same stats. */
+/** Checks that every server has the same znodes with the same stats. */
 export async function expectOneTree(
   teardown: Teardown,
   ensemble: Ensemble,

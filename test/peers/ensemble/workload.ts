@@ -1,6 +1,6 @@
 /*
- * Clients that read and write a few znodes all at once. The znodes are left for new ones every few
- * seconds: a history that nobody adds to is quickly judged.
+ * Clients that concurrently read and write a few znodes. They move to new znodes every few seconds,
+ * because a short history for each znode is quick to check.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ZooKeeper } from '@baton/client'
@@ -26,7 +26,7 @@ export interface WorkloadOptions {
   readonly clients: number
   readonly seed: number
   readonly sessionTimeoutMs?: number
-  /** Absent: each client knows all servers. */
+  /** Returns a client's connect string. By default each client knows all servers. */
   readonly connectString?: (client: number) => string
 }
 
@@ -62,7 +62,7 @@ export class Workload {
     return workload
   }
 
-  /** So many acknowledged writes more than now. */
+  /** Waits until `count` more writes have been acknowledged. */
   async progress(count: number): Promise<void> {
     const before = this.#acknowledgedWrites()
     const enough = (): boolean => this.#acknowledgedWrites() >= before + count
@@ -73,7 +73,10 @@ export class Workload {
     return this.clients.reduce((sum, client) => sum + client.expiredCount, 0)
   }
 
-  /** Ends the clients, reads the tree of each of these servers, and fails on any broken promise. */
+  /**
+   * Stops the clients, reads the tree of each of these servers, and fails if any guarantee was
+   * violated.
+   */
   async judge(servers: readonly EnsembleServer[] = this.#ensemble.servers): Promise<void> {
     this.#running = false
     await Promise.all(this.#loops)

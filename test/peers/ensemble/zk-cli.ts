@@ -9,12 +9,12 @@ function zkCliCommand(connectString: string): readonly string[] {
   return [...javaCommand('zookeeper', main), '-server', connectString]
 }
 
-/** One command of ZooKeeper's own shell against one server. */
+/** Runs one command of ZooKeeper's own shell against one server. */
 export function zkCli(connectString: string, ...args: readonly string[]): Promise<Ended> {
   return run([...zkCliCommand(connectString), ...args])
 }
 
-/** ZooKeeper's own shell, which stays and takes a command a line. */
+/** Starts ZooKeeper's own shell, which then reads one command per line. */
 export function openZkCli({ connectString, directory }: EnsembleServer, teardown: Teardown): Child {
   const logFile = join(directory, 'zkCli.log')
   const command = zkCliCommand(connectString)

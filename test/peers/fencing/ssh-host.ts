@@ -8,7 +8,7 @@ import { freePort, run, until } from '../../harness/child.ts'
 import type { Child, Teardown } from '../../harness/child.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 
-/** How many may wait at a port of `startListener` to be accepted, less one. */
+/** The backlog of `startListener`. Linux queues one more connection than this. */
 export const BACKLOG = 1
 
 export interface Listening {
@@ -16,7 +16,7 @@ export interface Listening {
   readonly port: number
 }
 
-/** This host as one that can be fenced: a real sshd on loopback that takes one ed25519 key. */
+/** Makes this host a target for fencing: a real sshd on loopback that accepts one ed25519 key. */
 export class SshHost {
   readonly directory: string
   readonly port: number
@@ -29,7 +29,7 @@ export class SshHost {
     this.#teardown = teardown
   }
 
-  /** Its sshd does not run yet. */
+  /** Creates the keys, but does not start sshd. */
   static async create(teardown: Teardown): Promise<SshHost> {
     const { path, remove } = temporaryDirectory('sshd')
     teardown.add(remove)
@@ -39,7 +39,7 @@ export class SshHost {
     return host
   }
 
-  /** Gives the public part of a new key, which is in the file `name`. */
+  /** Creates a key in the file `name`, and returns its public part. */
   async makeKey(name: string, type = 'ed25519'): Promise<string> {
     const file = join(this.directory, name)
     rmSync(file, { force: true })
@@ -48,9 +48,9 @@ export class SshHost {
     return readFileSync(`${file}.pub`, 'utf8')
   }
 
-  /** `extra` are lines of its configuration. */
+  /** Starts sshd, with `extra` as additional lines of its configuration. */
   async startSshd(extra: readonly string[] = []): Promise<Child> {
-    // Debian's sshd wants its empty directory; only root may, and needs to, make it.
+    // Debian's sshd needs this directory when it runs as root.
     if (userInfo().uid === 0) mkdirSync('/run/sshd', { recursive: true })
     const lines = [
       `Port ${this.port}`,
@@ -72,7 +72,9 @@ export class SshHost {
     return child
   }
 
-  /** Stands for the NameNode: a process that listens, with room for few who wait. */
+  /**
+   * Starts a process that stands in for the NameNode. It listens on a port with a small backlog.
+   */
   async startListener(): Promise<Listening> {
     const program =
       `const s = require('net').createServer().listen(0, '127.0.0.1', ${BACKLOG}, ` +
@@ -95,7 +97,7 @@ export class SshHost {
     return NodeFencer.create(configuration, createNodeRuntime(), options)
   }
 
-  /** Whoever holds that port. */
+  /** Fences the process that listens on `port`. */
   async fence(port: number, entries: Readonly<Record<string, string>> = {}): Promise<FenceAttempt> {
     const { signal } = new AbortController()
     const { attempts } = await this.fencer(entries).fence(targetAt(port), { signal })

@@ -3,7 +3,7 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.tools.NNHAServiceTarget;
 
-/** Fences nn1 of mycluster by the methods that core-site.xml in the directory given first has. */
+/** Fences nn1 of mycluster with the methods of the core-site.xml in the given directory. */
 public class FencingEnvironment {
   public static void main(String[] arguments) throws Exception {
     Configuration conf = new HdfsConfiguration();

@@ -36,10 +36,10 @@ import org.apache.zookeeper.txn.Txn;
 import org.apache.zookeeper.txn.TxnHeader;
 
 /**
- * Data directories as a busy ZooKeeper leaves them: a snapshot between whose nodes txns of every
- * type went on, and the log. Arguments: a directory, a first seed, a count of seeds. Directory
- * `<seed>` then holds `version-2`; on standard output stand, for each seed, the tree as it was
- * when the server ended ("live") and as Java itself restores it from the files ("restored").
+ * Creates data directories as a busy ZooKeeper leaves them: a log, and a snapshot during which txns
+ * of every type were applied. The arguments are a directory, the first seed, and the number of
+ * seeds. Each seed gets `<seed>/version-2`. For each seed, the program prints the server's last
+ * tree ("live") and the tree that Java restores from the files ("restored").
  */
 public class FuzzySnapshots {
   private static final int TXNS_BEFORE = 40;
@@ -66,7 +66,7 @@ public class FuzzySnapshots {
     }
   }
 
-  /** A tree that txns go on changing while it is written. */
+  /** A tree that txns keep changing while it is serialized. */
   private static class Busy extends DataTree {
     final ConcurrentHashMap<Long, Integer> sessions = new ConcurrentHashMap<>();
     private final Random random;
@@ -121,7 +121,7 @@ public class FuzzySnapshots {
         apply(session, OpCode.reconfig, new SetDataTxn("/zookeeper/config", data(), (int) zxid));
       } else if (random.nextInt(8) == 0) {
         List<Txn> parts = new ArrayList<>();
-        // Of different parents, so that each is what it would be alone.
+        // The operations have different parents, so that they do not affect each other.
         for (String top : new String[] {"/a", "/b"}) {
           int type = change(session, top);
           if (type != OpCode.setACL) parts.add(new Txn(type, bytesOf(body)));
@@ -129,14 +129,16 @@ public class FuzzySnapshots {
         apply(session, OpCode.multi, new MultiTxn(parts));
       } else {
         int type = change(session, random.nextBoolean() ? "/a" : "/b");
-        // A check stands in a multi alone.
+        // A check occurs only inside a multi.
         if (type != OpCode.check) apply(session, type, body);
       }
     }
 
     private Record body;
 
-    /** Sets `body` to a txn that may follow on the tree as it is, within `top`; gives its type. */
+    /**
+     * Sets `body` to a txn below `top` that is valid for the current tree, and returns its type.
+     */
     private int change(long session, String top) {
       String path = top;
       while (getNode(path) != null && random.nextInt(4) != 0 && path.length() < 6) {
@@ -187,7 +189,7 @@ public class FuzzySnapshots {
       return random.nextInt(5) == 0 ? null : Long.toString(zxid).getBytes();
     }
 
-    /** Few are alike, so that most come into being while a snapshot is written. */
+    /** Few ACLs are equal, so most of them are first used while a snapshot is written. */
     private List<ACL> acl() {
       if (random.nextInt(4) == 0) return Ids.OPEN_ACL_UNSAFE;
       return Arrays.asList(new ACL(1 + random.nextInt(31), new Id("ip", "10.0.0." + random.nextInt(9))));
@@ -210,7 +212,7 @@ public class FuzzySnapshots {
     return bytes.toByteArray();
   }
 
-  /** A line a node, in the order of paths, then the sessions. */
+  /** Prints one line for each znode, sorted by path, and then the sessions. */
   private static String dump(DataTree tree, ConcurrentHashMap<Long, Integer> sessions) {
     StringBuilder text = new StringBuilder();
     visit(tree, "", text);

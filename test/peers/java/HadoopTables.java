@@ -5,8 +5,8 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.HdfsConfiguration;
 
 /**
- * What Hadoop's Configuration knows without any file of a site, a row a line, with tabs between: the
- * defaults of core and of hdfs, and the old names of keys.
+ * Prints the defaults of core and hdfs, and the deprecated keys, as Hadoop's Configuration has them
+ * without site files. Each row is one line, with tabs between its fields.
  */
 public class HadoopTables {
   public static void main(String[] arguments) {

@@ -15,8 +15,9 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * The settings that ZooKeeper knows, from its jars: one a line, some more than once. First what
- * `QuorumPeerConfig` compares a key of zoo.cfg with, then every text that is the name of a property.
+ * Prints the settings found in ZooKeeper's jars, one per line, with duplicates. First come the
+ * strings that `QuorumPeerConfig` compares keys with, then every string that names a system
+ * property.
  */
 public class KeyNames {
   private static final Pattern COMPARED =
@@ -56,7 +57,7 @@ public class KeyNames {
       else if (tag == 7 || tag == 16 || tag == 19 || tag == 20) file.skipBytes(2);
       else if (tag == 15) file.skipBytes(3);
       else file.skipBytes(tag == 5 || tag == 6 ? 8 : 4);
-      // A long and a double take two places.
+      // A long or a double takes two slots.
       if (tag == 5 || tag == 6) at++;
     }
     List<String> found = new ArrayList<>();

@@ -6,9 +6,10 @@ import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.flexible.QuorumVerifier;
 
 /**
- * What Java makes of zoo.cfg files: one line each, fields behind tabs. "refused", or whether it is
- * an ensemble, the verifier's text with "|" for line ends, and a digit for each set of voters: 1 a
- * quorum, 0 none. Set number m holds the i-th voter, by id, where bit i of m is 1.
+ * Prints one line with tab-separated fields for each zoo.cfg. It is "refused", or it has whether
+ * the file describes an ensemble, the verifier's text with "|" for line ends, and one digit for
+ * each set of voters: 1 for a quorum, otherwise 0. Set number m contains the i-th voter by id if
+ * bit i of m is 1.
  */
 public class QuorumText {
   public static void main(String[] files) {

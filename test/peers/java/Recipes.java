@@ -19,7 +19,7 @@ import org.apache.curator.x.discovery.ServiceDiscovery;
 import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
 import org.apache.curator.x.discovery.ServiceInstance;
 
-/** The same work as `recipes-contender.mjs`, done with Curator; see there. */
+/** Does the same work as `recipes-contender.mjs`, with Curator. */
 public class Recipes {
   static FileOutputStream file;
   static String name;

@@ -5,8 +5,9 @@ import java.util.TreeMap;
 import org.apache.hadoop.conf.Configuration;
 
 /**
- * What Hadoop reads in the core-site.xml of each directory given: a line `directory`, then a line
- * `key=value` for each property, with line ends as `\n`; or `refused`.
+ * Prints what Hadoop reads from the core-site.xml of each given directory: a line with the
+ * directory, and then either `refused` or one line `key=value` for each property, with line ends as
+ * `\n`.
  */
 public class SiteFiles {
   public static void main(String[] directories) throws Exception {

@@ -7,9 +7,9 @@ import java.util.Base64;
 import org.apache.zookeeper.ZooKeeperMain;
 
 /**
- * ZooKeeper's own shell, told apart line by line: for each line of standard input one with the exit
- * code (-1 where the shell would have died), and what it wrote to standard output and to standard
- * error, in base64. Arguments: those of zkCli.sh.
+ * Runs ZooKeeper's own shell with the arguments of zkCli.sh, and separates the output of its
+ * commands. For each input line it prints one line with the exit code (-1 if the shell would have
+ * crashed), and with standard output and standard error in base64.
  */
 public class ZkCliLines {
   private static class Shell extends ZooKeeperMain {
@@ -27,7 +27,8 @@ public class ZkCliLines {
     PrintStream answers = System.out;
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    // Before any class of the shell is loaded: its commands keep the streams they find.
+    // This must happen before the shell's classes are loaded, because its commands keep the
+    // streams.
     System.setOut(new PrintStream(out, true, "UTF-8"));
     System.setErr(new PrintStream(err, true, "UTF-8"));
     Shell shell = new Shell(arguments);

@@ -1,4 +1,5 @@
-// Uses the secure port HOST:PORT: ... HOST:PORT AUTHORITY CERTIFICATE-AND-KEY. 1: no connection.
+// Reads, writes and watches over TLS. The arguments are HOST:PORT AUTHORITY CERTIFICATE-AND-KEY.
+// Exits with 1 if it cannot connect.
 package main
 
 import (
@@ -38,7 +39,7 @@ func main() {
 		if event.State == zk.StateHasSession {
 			break
 		}
-		// With TLS 1.3 a client hears only now that the server does not take its certificate.
+		// With TLS 1.3, a client learns only now that the server has refused its certificate.
 		if event.State == zk.StateDisconnected {
 			log.Fatal("no connection: the server ended it")
 		}
