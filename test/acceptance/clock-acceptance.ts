@@ -11,7 +11,7 @@ export function clockAcceptance(make: MakeWorld): void {
       }
     }))
 
-  test('timers run in the order of their times, not of their calls', () =>
+  test('timers run in the order of their due times, not in the order they were set', () =>
     inWorld(make, async runtime => {
       const order: string[] = []
       runtime.clock.after(40, () => order.push('late'))
@@ -32,7 +32,7 @@ export function clockAcceptance(make: MakeWorld): void {
       expect(runCount).toBe(1)
     }))
 
-  test('an interval runs until it is cancelled, also from inside', () =>
+  test('an interval runs until it is cancelled, also by its own callback', () =>
     inWorld(make, async runtime => {
       let turnCount = 0
       await new Promise<void>(resolve => {
@@ -47,7 +47,7 @@ export function clockAcceptance(make: MakeWorld): void {
       expect(turnCount).toBe(3)
     }))
 
-  test('work for the end of the turn runs once, and not inside the call that asks for it', () =>
+  test('an afterTurn callback runs once, and not synchronously', () =>
     inWorld(make, async runtime => {
       let runCount = 0
       runtime.clock.afterTurn(() => runCount++)
@@ -56,7 +56,7 @@ export function clockAcceptance(make: MakeWorld): void {
       expect(runCount).toBe(1)
     }))
 
-  test('a timer never runs inside the call that sets it', () =>
+  test('a timer never runs synchronously', () =>
     inWorld(make, async runtime => {
       let ran = false
       runtime.clock.after(0, () => {
@@ -67,7 +67,7 @@ export function clockAcceptance(make: MakeWorld): void {
       expect(ran).toBe(true)
     }))
 
-  test('wall time is in milliseconds since 1970, whole', () =>
+  test('wall time is a whole number of milliseconds since 1970', () =>
     inWorld(make, async runtime => {
       const wallTime = runtime.clock.wallTime()
       expect(Number.isInteger(wallTime)).toBe(true)

@@ -25,7 +25,7 @@ export function diskAcceptance(make: MakeWorld): void {
 }
 
 function fileAcceptance(make: MakeWorld): void {
-  test('appends called without waiting land in order, and a sync covers them', () =>
+  test('appends that are not awaited are written in order, and a sync covers them', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const file = await disk.open(`${directory}/log`, 'create')
       const done = ['one ', 'two ', 'three'].map(part => file.append(bytes(part)))
@@ -38,14 +38,14 @@ function fileAcceptance(make: MakeWorld): void {
       await file.close()
     }))
 
-  test('an opened file appends at the end it had', () =>
+  test('a reopened file appends at its previous end', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       await put(disk, `${directory}/log`, 'old ')
       await put(disk, `${directory}/log`, 'new')
       expect(text(await readFile(disk, `${directory}/log`, 100))).toBe('old new')
     }))
 
-  test('write changes in place and grows the file with zeros between', () =>
+  test('write overwrites in place, and fills a gap after the end with zeros', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const file = await disk.open(`${directory}/f`, 'write')
       await file.append(bytes('abcdef'))
@@ -56,7 +56,7 @@ function fileAcceptance(make: MakeWorld): void {
       await file.close()
     }))
 
-  test('a write called together with its sync lands in place, whatever else is written', () =>
+  test('writeDurably writes at its position, also between appends and truncates', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const file = await disk.open(`${directory}/f`, 'create')
       await file.writeDurably(0, bytes('abcdef'))
@@ -91,7 +91,7 @@ function fileAcceptance(make: MakeWorld): void {
       await file.close()
     }))
 
-  test('truncate cuts and extends, and appends follow it', () =>
+  test('truncate shortens and extends a file, and appends continue at the new end', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const file = await disk.open(`${directory}/f`, 'write')
       await file.append(bytes('abcdef'))
@@ -102,7 +102,7 @@ function fileAcceptance(make: MakeWorld): void {
       await file.close()
     }))
 
-  test('open modes: read wants the file, create wants it missing', () =>
+  test('mode read needs an existing file, and mode create needs a missing one', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const path = `${directory}/f`
       expect(await rejectionCode(disk.open(path, 'read'))).toBe('ENOENT')
@@ -116,7 +116,7 @@ function fileAcceptance(make: MakeWorld): void {
       await file.close()
     }))
 
-  test('a closed file refuses, closing twice does not', () =>
+  test('a closed file refuses reads and writes, but may be closed again', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const file = await disk.open(`${directory}/f`, 'write')
       await file.close()
@@ -125,7 +125,7 @@ function fileAcceptance(make: MakeWorld): void {
       expect(await rejectionCode(file.read(0, 1))).toBe('EBADF')
     }))
 
-  test('a large file reads back as written, and a wrong length costs no memory', () =>
+  test('a large file reads back as written, even if far too many bytes are requested', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const content = Uint8Array.from({ length: 300_000 }, (_, at) => at % 253)
       const file = await disk.open(`${directory}/big`, 'write')
@@ -137,7 +137,7 @@ function fileAcceptance(make: MakeWorld): void {
 }
 
 function namesAcceptance(make: MakeWorld): void {
-  test('rename replaces, and the old name is gone', () =>
+  test('rename replaces the target and removes the old name', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       await put(disk, `${directory}/a`, 'new')
       await put(disk, `${directory}/b`, 'old')
@@ -149,7 +149,7 @@ function namesAcceptance(make: MakeWorld): void {
       expect(await rejectionCode(missing)).toBe('ENOENT')
     }))
 
-  test('directories are made with their parents, listed sorted, and again without harm', () =>
+  test('makeDirectory creates parents and may be repeated, and list returns sorted names', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const deep = `${directory}/x/y/z`
       await disk.makeDirectory(deep)
@@ -161,7 +161,7 @@ function namesAcceptance(make: MakeWorld): void {
       expect(await disk.stat(`${deep}/none`)).toBeUndefined()
     }))
 
-  test('remove takes files only, and an open file stays readable', () =>
+  test('remove deletes only files, and an open file stays readable', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       await put(disk, `${directory}/f`, 'still here')
       const file = await disk.open(`${directory}/f`, 'read')
@@ -174,7 +174,7 @@ function namesAcceptance(make: MakeWorld): void {
       expect(['EISDIR', 'EPERM']).toContain(await rejectionCode(disk.remove(`${directory}/d`)))
     }))
 
-  test('what is missing is named by its code', () =>
+  test('errors for missing or wrong paths have their POSIX codes', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       expect(await rejectionCode(disk.list(`${directory}/no`))).toBe('ENOENT')
       expect(await rejectionCode(disk.syncDirectory(`${directory}/no`))).toBe('ENOENT')
@@ -184,7 +184,7 @@ function namesAcceptance(make: MakeWorld): void {
       expect(await rejectionCode(disk.makeDirectory(`${directory}/f`))).toBe('EEXIST')
     }))
 
-  test('replaceFile leaves the new content and nothing aside', () =>
+  test('replaceFile leaves the new content and no temporary file', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const path = `${directory}/state`
       await replaceFile(disk, path, bytes('a longer first content'))
@@ -196,7 +196,7 @@ function namesAcceptance(make: MakeWorld): void {
 }
 
 function linkAcceptance(make: MakeWorld): void {
-  test('a link is a second name of one file, and must be new', () =>
+  test('link gives a file a second name, which must not exist yet', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const [one, two] = [`${directory}/one`, `${directory}/two`]
       await put(disk, one, 'first ')
@@ -211,7 +211,7 @@ function linkAcceptance(make: MakeWorld): void {
       expect(await rejectionCode(disk.link(directory, `${directory}/x`))).toBe('EPERM')
     }))
 
-  test('only an empty directory is removed', () =>
+  test('removeDirectory removes only an empty directory', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const path = `${directory}/d`
       expect(await rejectionCode(disk.removeDirectory(path))).toBe('ENOENT')
@@ -228,7 +228,7 @@ function linkAcceptance(make: MakeWorld): void {
 }
 
 function lockAcceptance(make: MakeWorld): void {
-  test('a lock is held by one, and free once released', () =>
+  test('a lock has one holder, and is free again after its release', () =>
     inWorld(make, async ({ disk }, { directory }) => {
       const path = `${directory}/lock`
       const lock = await disk.lock(path)

@@ -28,7 +28,7 @@ export function execAcceptance(make: MakeWorld): void {
       expect(result).toEqual({ exitCode: 3, stdout: 'out\n', stderr: 'err\n', timedOut: false })
     }))
 
-  test('stdin is given, then closed; without it the program reads the end', () =>
+  test('the program gets the given stdin, or an empty one', () =>
     inWorld(make, async ({ exec }) => {
       const given = await exec.run(shell(scripts.copy), { ...OPTIONS, stdin: 'hello' })
       expect(given).toMatchObject({ exitCode: 0, stdout: 'hello' })
@@ -36,20 +36,20 @@ export function execAcceptance(make: MakeWorld): void {
       expect(none).toMatchObject({ exitCode: 0, stdout: '' })
     }))
 
-  test('the environment is the one given and nothing else', () =>
+  test('the program gets only the given environment', () =>
     inWorld(make, async ({ exec }) => {
       const env = { ...OPTIONS.env, GREETING: 'hi' }
       const result = await exec.run(shell(scripts.environment), { ...OPTIONS, env })
       expect(result.stdout).toBe('hi none\n')
     }))
 
-  test('a missing program ends with 127', () =>
+  test('a missing program exits with 127', () =>
     inWorld(make, async ({ exec }) => {
       const result = await exec.run(['no-such-program-here'], OPTIONS)
       expect(result).toMatchObject({ exitCode: 127, timedOut: false })
     }))
 
-  test('at the time limit the whole group is killed', () =>
+  test('the whole process group is killed at the time limit', () =>
     inWorld(make, async ({ exec }) => {
       for (const script of [scripts.hang, scripts.hangInBackground]) {
         const result = await exec.run(shell(script), { ...OPTIONS, timeoutMs: 100 })
@@ -57,7 +57,7 @@ export function execAcceptance(make: MakeWorld): void {
       }
     }))
 
-  test('an abort kills it, and is not a time-out', () =>
+  test('an abort kills the program, and does not count as a timeout', () =>
     inWorld(make, async ({ exec, clock }) => {
       const abort = new AbortController()
       clock.after(50, () => abort.abort())
@@ -68,7 +68,7 @@ export function execAcceptance(make: MakeWorld): void {
       expect(late).toMatchObject({ exitCode: 137, timedOut: false })
     }))
 
-  test('lines are handed over one by one, the last without its end too', () =>
+  test('output is delivered line by line, including a last line without a newline', () =>
     inWorld(make, async ({ exec }) => {
       const lines: string[] = []
       const onLine = (line: string, stream: string): void => {
@@ -78,7 +78,7 @@ export function execAcceptance(make: MakeWorld): void {
       expect(lines).toEqual(['stdout a', 'stdout b', 'stdout c'])
     }))
 
-  test('output beyond 64 KiB is dropped and its place marked', () =>
+  test('output beyond 64 KiB is dropped and replaced by a note', () =>
     inWorld(make, async ({ exec }) => {
       const { stdout, exitCode } = await exec.run(shell(scripts.flood), OPTIONS)
       expect(exitCode).toBe(0)
@@ -86,7 +86,7 @@ export function execAcceptance(make: MakeWorld): void {
       expect(stdout.endsWith('\n[output beyond 64 KiB dropped]\n')).toBe(true)
     }))
 
-  test('a program ended by a signal has 128 and its number', () =>
+  test('a program that a signal kills exits with 128 plus the signal number', () =>
     inWorld(make, async ({ exec }) => {
       const result = await exec.run(shell(scripts.dieBySignal), OPTIONS)
       expect(result).toMatchObject({ exitCode: 143, timedOut: false })

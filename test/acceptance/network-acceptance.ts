@@ -52,7 +52,7 @@ function dataAcceptance(make: MakeWorld): void {
       await listener.close()
     }))
 
-  test('data that came before the handlers were set is kept for them', () =>
+  test('data that arrives before the handlers are set is delivered to them later', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       client.send(Uint8Array.of(1, 2, 3))
@@ -64,7 +64,7 @@ function dataAcceptance(make: MakeWorld): void {
       await listener.close()
     }))
 
-  test('send answers false above the mark, and onDrain tells when to go on', () =>
+  test('send returns false above the high-water mark, and onDrain says when to continue', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       const atClient = new Recorder(client)
@@ -95,7 +95,7 @@ function dataAcceptance(make: MakeWorld): void {
       await listener.close()
     }))
 
-  test('a sender that ignores the mark loses its link at the bound of the queue', () =>
+  test('a sender that ignores the high-water mark is disconnected when its queue is full', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       const atServer = new Recorder(server)
@@ -110,7 +110,7 @@ function dataAcceptance(make: MakeWorld): void {
       await listener.close()
     }))
 
-  test('a paused connection hands over nothing until it is resumed', () =>
+  test('a paused connection delivers nothing until it is resumed', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       const atServer = new Recorder(server)
@@ -141,7 +141,7 @@ function closeAcceptance(make: MakeWorld, resets: readonly string[]): void {
       await listener.close()
     }))
 
-  test('destroy shows as a reset at the peer and as local here', () =>
+  test('destroy is reported as a reset to the peer, and as a local close to the caller', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       const atServer = new Recorder(server)
@@ -170,7 +170,7 @@ function closeAcceptance(make: MakeWorld, resets: readonly string[]): void {
       await listener.close()
     }))
 
-  test('onClose is never called inside the call that closes', () =>
+  test('close never calls onClose synchronously', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       const atServer = new Recorder(server)
@@ -181,7 +181,7 @@ function closeAcceptance(make: MakeWorld, resets: readonly string[]): void {
       await listener.close()
     }))
 
-  test('a closed listener refuses, and its accepted links live on', () =>
+  test('a closed listener refuses new connections, and accepted ones stay open', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       const atServer = new Recorder(server)
@@ -197,7 +197,7 @@ function closeAcceptance(make: MakeWorld, resets: readonly string[]): void {
 }
 
 function connectAcceptance(make: MakeWorld): void {
-  test('port 0 binds a free port and says which', () =>
+  test('port 0 binds a free port, which the listener reports', () =>
     inWorld(make, async runtime => {
       const first = await runtime.network.listen(ANY_PORT, () => {})
       const second = await runtime.network.listen(ANY_PORT, () => {})
@@ -240,7 +240,7 @@ function connectAcceptance(make: MakeWorld): void {
       await listener.close()
     }))
 
-  test('an unknown host is ENOTFOUND, a literal resolves to itself', () =>
+  test('an unknown host fails with ENOTFOUND, and an IP address resolves to itself', () =>
     inWorld(make, async runtime => {
       const nowhere = { host: 'no-such-host.invalid', port: 1 }
       expect(await rejectionCode(runtime.network.connect(nowhere, TIMEOUT))).toBe('ENOTFOUND')
@@ -249,7 +249,7 @@ function connectAcceptance(make: MakeWorld): void {
       expect(await runtime.network.resolve('localhost')).not.toEqual([])
     }))
 
-  test('the two ends name each other', () =>
+  test('both ends of a connection report matching addresses', () =>
     inWorld(make, async runtime => {
       const { listener, client, server } = await makePair(runtime)
       expect(client.remote).toEqual(listener.address)

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import { inWorld, type MakeWorld } from './world.ts'
 
 export function randomAcceptance(make: MakeWorld): void {
-  test('integers stay in their range and reach all of it', () =>
+  test('random integers stay in their range and cover all of it', () =>
     inWorld(make, async runtime => {
       const seen = new Set<number>()
       for (let sample = 0; sample < 2_000; sample++) seen.add(runtime.random.int(8))
       expect([...seen].sort()).toEqual([0, 1, 2, 3, 4, 5, 6, 7])
     }))
 
-  test('below one there is only zero', () =>
+  test('a limit of 0 or 1 always gives 0', () =>
     inWorld(make, async runtime => {
       expect([runtime.random.int(1), runtime.random.int(0)]).toEqual([0, 0])
     }))
@@ -21,7 +21,7 @@ export function randomAcceptance(make: MakeWorld): void {
       expect(Math.max(...samples)).toBeGreaterThan(2 ** 40)
     }))
 
-  test('bytes come in the number asked for and differ each time', () =>
+  test('random bytes have the requested length and differ each time', () =>
     inWorld(make, async runtime => {
       const first = runtime.random.bytes(16)
       expect(first).toHaveLength(16)

@@ -113,7 +113,7 @@ async function watches(rig: EnsembleRig): Promise<readonly number[]> {
       links.push(...(await Promise.all(some)))
     }
     const took: number[] = []
-    for (let change = 0; change < CHANGES; change++) took.push(await toldMs(rig, links))
+    for (let change = 0; change < CHANGES; change++) took.push(await notifyAllMs(rig, links))
     const [memoryMb = Number.NaN] = rig.memoryMb()
     return [median(took), memoryMb]
   } finally {
@@ -126,7 +126,7 @@ async function watches(rig: EnsembleRig): Promise<readonly number[]> {
  * Sets a watch in every session, writes the znode, and returns the time until the last event
  * arrives.
  */
-async function toldMs(rig: EnsembleRig, links: readonly RawConnection[]): Promise<number> {
+async function notifyAllMs(rig: EnsembleRig, links: readonly RawConnection[]): Promise<number> {
   let [armed, told] = [0, 0]
   let toldAt = 0
   for (const link of links) {

@@ -170,7 +170,7 @@ async function killToSession(rig: EnsembleRig): Promise<readonly number[]> {
   leader.signal('SIGKILL')
   const each = await Promise.all(survivors.map(server => newSessionMs(server.client)))
   await leader.child.exited
-  await rig.mend(leader.sid)
+  await rig.restartServer(leader.sid)
   return [Math.min(...each), Math.max(...each)]
 }
 
@@ -193,7 +193,7 @@ async function pauseAfter(
   const kept = clients.filter(client => client.reconnects === 0).length
   await Promise.all(clients.map(client => client.stop()))
   leader.signal('SIGCONT')
-  await rig.mend(leader.sid)
+  await rig.restartServer(leader.sid)
   const broken = clients.flatMap(client => client.violations)
   for (const text of broken) process.stderr.write(`${rig.word}: ${text}\n`)
   return [Math.max(...pauses), (100 * kept) / clients.length, broken.length]

@@ -138,7 +138,7 @@ export class EnsembleRig {
   }
 
   /** Restarts a server, and waits until the whole ensemble serves again. */
-  async mend(sid: number): Promise<void> {
+  async restartServer(sid: number): Promise<void> {
     const server = this.ensemble.server(sid)
     if (server.isRunning) await server.kill()
     server.start()

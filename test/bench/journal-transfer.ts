@@ -5,7 +5,7 @@ import { beginSegment, fillSegment, JOURNAL_ID, openJournal } from './journal-ed
 import { JournalRig } from './journal-rig.ts'
 
 /** How often the JournalNode's memory is sampled during a transfer. */
-const LOOK_EVERY_MS = 10
+const SAMPLE_EVERY_MS = 10
 const FETCH_WITHIN_MS = 300_000
 
 export interface Transfer {
@@ -29,7 +29,7 @@ export async function measureTransfer(
     const before = rig.memoryMB
     let peak = before
     const look = (): number => (peak = Math.max(peak, rig.memoryMB))
-    const timer = setInterval(look, LOOK_EVERY_MS)
+    const timer = setInterval(look, SAMPLE_EVERY_MS)
     try {
       await fetchSegment(rig.httpUrl, segmentBytes)
       const begunMs = performance.now()

@@ -7,15 +7,15 @@ import { benchJournal, JOURNAL_FIGURES } from './journal.ts'
 import { benchSecured, SECURED_FIGURES } from './secured.ts'
 
 const benches = program('bench').description(
-  'Baton and the Java parts take turns on loopback, run by run. Prints medians, ranges and ratios.',
+  'Runs Baton and the Java programs alternately on loopback. Prints medians, ranges and ratios.',
 )
 
 /** Adds a subcommand. `measure` gets the parsed options and returns Markdown tables. */
 function bench(name, figures, measure, runs = 5) {
   return benches
     .command(name)
-    .option('--runs <count>', 'of each kind', wholeNumber, runs)
-    .option('--only <figure,...>', `some of ${figures.join(' ')}`, someOf(figures))
+    .option('--runs <count>', 'the number of runs for each kind', wholeNumber, runs)
+    .option('--only <figure,...>', `run only some of: ${figures.join(' ')}`, someOf(figures))
     .action(async options => {
       cleanUpAfterUs()
       process.stdout.write(`${await measure({ only: [], ...options })}\n`)
@@ -31,7 +31,7 @@ bench('ensemble', ENSEMBLE_FIGURES, ({ batonLine: batonLines = [], ...options })
   benchEnsemble({ ...options, batonLines }),
 )
   .description('three coordination servers; "mixed": of both kinds, "growth": more of them')
-  .option('--kinds <kind,...>', 'some of them', someOf(KINDS), KINDS)
+  .option('--kinds <kind,...>', 'the kinds of server to measure', someOf(KINDS), KINDS)
   .option(
     '--baton-line <key=value>',
     "for the zoo.cfg of Baton's servers; may be repeated",
@@ -42,7 +42,7 @@ bench('journal', JOURNAL_FIGURES, benchJournal)
   .description('a JournalNode alone, three beneath a real NameNode, three whose writer is killed')
   .option(
     '--segment-mb <count>',
-    'of the segment that is recovered or fetched; three go into the temporary directory',
+    'the size of the segment that is recovered or fetched; three copies go into the temporary directory',
     wholeNumber,
     1024,
   )

@@ -30,7 +30,7 @@ const methodsAre = command => {
   )
 }
 
-test('a method that was changed in the files fences without a restart', async () => {
+test('a fencing method that was changed in the files is used without a restart', async () => {
   const mark = join(rig.directory, 'new-method')
   methodsAre(`touch ${mark}`)
   await rig.nameNode('nn1').kill()
@@ -39,7 +39,7 @@ test('a method that was changed in the files fences without a restart', async ()
   expect(rig.fenced).toEqual([])
 })
 
-test('after a method failed and was mended, baton retry makes a NameNode active at once', async () => {
+test('after a failing method is fixed, baton retry makes a NameNode active at once', async () => {
   rig.startNameNode('nn1')
   await rig.untilState('nn1', 'standby')
   methodsAre('exit 1')

@@ -11,19 +11,19 @@ beforeAll(async () => {
 })
 afterAll(() => rig.stop())
 
-interface Told {
+interface Finding {
   readonly severity: string
   readonly key: string
   readonly why: string
 }
 
-async function check(conf: string): Promise<{ exitCode: number; findings: readonly Told[] }> {
+async function check(conf: string): Promise<{ exitCode: number; findings: readonly Finding[] }> {
   const { exitCode, stdout, text } = await rig.baton(['--conf', conf, 'check', '--json'])
   expect(stdout, text).not.toBe('')
   return { exitCode, findings: JSON.parse(stdout).findings }
 }
 
-test('what runs fits its files: all that is found is that each service is alone', async () => {
+test('a matching configuration gives only the warnings about a single server and JournalNode', async () => {
   const { exitCode, findings } = await check(rig.conf)
   expect(findings.map(({ severity, key }) => `${severity} ${key}`)).toEqual([
     'warning ha.zookeeper.quorum',
@@ -32,7 +32,7 @@ test('what runs fits its files: all that is found is that each service is alone'
   expect(exitCode).toBe(1)
 })
 
-test('files that somebody changed under a running controller are told from those it runs with', async () => {
+test('check reports a file that differs from what a running controller uses', async () => {
   const changed = join(rig.directory, 'changed')
   cpSync(rig.conf, changed, { recursive: true })
   const file = join(changed, 'hdfs-site.xml')
@@ -49,7 +49,7 @@ test('files that somebody changed under a running controller are told from those
   expect(exitCode).toBe(2)
 })
 
-test('without the coordination service, it says who is silent', async () => {
+test('check reports that the coordination service does not answer', async () => {
   await rig.server.kill()
   const { findings } = await check(rig.conf)
   const silent = findings.filter(({ why }) => /cannot be asked at/.test(why))

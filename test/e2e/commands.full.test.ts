@@ -28,7 +28,7 @@ const ROWS: readonly Row[] = [
   [['server', '--ensemble', '3', '--dir', '/proc/none'], 2, ['--dir /proc/none cannot be used']],
 ]
 
-test('what nohup started outlives its terminal', async () => {
+test('a server started with nohup survives SIGHUP', async () => {
   const { path: directory, remove } = temporaryDirectory('nohup')
   const [port = 0] = await freePorts(1)
   const ensemble = ['--ensemble', '1', '--dir', directory, '--client-port', `${port}`]
@@ -50,7 +50,7 @@ test('what nohup started outlives its terminal', async () => {
 })
 
 describe.concurrent('a command with wrong arguments', () => {
-  test.each(ROWS)('%j ends with %i', async (args, code, says) => {
+  test.each(ROWS)('%j exits with %i', async (args, code, says) => {
     await undisturbed(async rig => {
       const ended = await rig.baton(args)
       expect(ended.exitCode, ended.text).toBe(code)
@@ -62,16 +62,19 @@ describe.concurrent('a command with wrong arguments', () => {
     ['a tick that is no number', { tickTime: 'often' }, '', 'tickTime'],
     ['a port out of range', { clientPort: '99999' }, '', 'clientPort'],
     ['an ensemble without limits', {}, 'server.1=a:1:2\nserver.2=b:1:2\n', 'initLimit'],
-  ])('a zoo.cfg with %s is refused by name', async (name, values, more, key) => {
-    await undisturbed(async rig => {
-      const directory = join(rig.directory, `zoo ${name}`)
-      mkdirSync(directory)
-      const file = join(directory, 'zoo.cfg')
-      writeFileSync(file, `${sampleZooCfg({ dataDir: directory, ...values })}${more}`)
-      const ended = await rig.baton(['server', file])
-      expect(ended.exitCode, ended.text).toBe(2)
-      expect(ended.stderr).toContain(file)
-      expect(ended.stderr).toContain(key)
-    })
-  })
+  ])(
+    'a zoo.cfg with %s is refused, and the error names the file and the key',
+    async (name, values, more, key) => {
+      await undisturbed(async rig => {
+        const directory = join(rig.directory, `zoo ${name}`)
+        mkdirSync(directory)
+        const file = join(directory, 'zoo.cfg')
+        writeFileSync(file, `${sampleZooCfg({ dataDir: directory, ...values })}${more}`)
+        const ended = await rig.baton(['server', file])
+        expect(ended.exitCode, ended.text).toBe(2)
+        expect(ended.stderr).toContain(file)
+        expect(ended.stderr).toContain(key)
+      })
+    },
+  )
 })

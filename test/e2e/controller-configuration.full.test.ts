@@ -156,7 +156,7 @@ function expectSaid(text: string, says: Row['says']): void {
 }
 
 describe.concurrent('a controller with a wrong configuration', () => {
-  test.each(ROWS)('$name ends with $code', async row => {
+  test.each(ROWS)('exits with $code for $name', async row => {
     await undisturbed(async rig => {
       const ended = await rig.baton(zkfcArguments(rig, row))
       expect(ended.exitCode, ended.text).toBe(row.code)
@@ -164,7 +164,7 @@ describe.concurrent('a controller with a wrong configuration', () => {
     })
   })
 
-  test('a port that is taken is named', async () => {
+  test('names a port that is in use', async () => {
     await undisturbed(async rig => {
       const port = String(rig.ports.nn2.zkfc)
       const set = { 'dfs.ha.zkfc.port.mycluster.nn1': port }
@@ -178,32 +178,35 @@ describe.concurrent('a controller with a wrong configuration', () => {
 /** Site files that are not valid Hadoop XML. */
 const BROKEN_FILES = [
   ['cut off', '<configuration><property><name>a</name>'],
-  ['another language', '{"dfs.nameservices": "mycluster"}'],
-  ['another document', '<?xml version="1.0"?><site/>'],
+  ['JSON', '{"dfs.nameservices": "mycluster"}'],
+  ['another root element', '<?xml version="1.0"?><site/>'],
 ] as const
 
 describe.concurrent('a site file that is broken', () => {
-  test.each(BROKEN_FILES)('%s is named, by the controller and by haadmin', async (name, text) => {
-    await undisturbed(async rig => {
-      const directory = join(rig.directory, `broken ${name}`)
-      mkdirSync(directory)
-      cpSync(join(rig.conf, 'core-site.xml'), join(directory, 'core-site.xml'))
-      const file = join(directory, 'hdfs-site.xml')
-      writeFileSync(file, text)
-      const env = { HADOOP_CONF_DIR: directory }
-      const [zkfc, haadmin] = await Promise.all([
-        run([...BATON, 'zkfc'], { env }),
-        run([...BATON, 'haadmin', '-getAllServiceState'], { env }),
-      ])
-      expect([zkfc.exitCode, haadmin.exitCode]).toEqual([1, 255])
-      expectSaid(zkfc.text, [file])
-      expectSaid(haadmin.text, [file])
-      rmSync(directory, { recursive: true })
-    })
-  })
+  test.each(BROKEN_FILES)(
+    'is named in the errors of the controller and haadmin (%s)',
+    async (name, text) => {
+      await undisturbed(async rig => {
+        const directory = join(rig.directory, `broken ${name}`)
+        mkdirSync(directory)
+        cpSync(join(rig.conf, 'core-site.xml'), join(directory, 'core-site.xml'))
+        const file = join(directory, 'hdfs-site.xml')
+        writeFileSync(file, text)
+        const env = { HADOOP_CONF_DIR: directory }
+        const [zkfc, haadmin] = await Promise.all([
+          run([...BATON, 'zkfc'], { env }),
+          run([...BATON, 'haadmin', '-getAllServiceState'], { env }),
+        ])
+        expect([zkfc.exitCode, haadmin.exitCode]).toEqual([1, 255])
+        expectSaid(zkfc.text, [file])
+        expectSaid(haadmin.text, [file])
+        rmSync(directory, { recursive: true })
+      })
+    },
+  )
 })
 
-test.concurrent('a site without fencing ends with 4', async () => {
+test.concurrent('a controller without a fencing method exits with 4', async () => {
   await undisturbed(async rig => {
     const directory = join(rig.directory, 'no fencing')
     cpSync(rig.conf, directory, { recursive: true })

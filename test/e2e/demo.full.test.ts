@@ -76,7 +76,7 @@ function lastLines(log: string): string {
 }
 
 describe.concurrent('the demo', () => {
-  test('keeps every promise and leaves nothing behind', async () => {
+  test('passes all its checks and leaves nothing behind', async () => {
     const startedAt = performance.now()
     const { child, temporary, remove } = startDemo([...BATON, 'demo', '--json'])
     try {
@@ -108,7 +108,7 @@ describe.concurrent('the demo', () => {
     ['SIGTERM', demo, 'Starting', ['SIGTERM']],
     ['SIGINT after --keep', keptAtOnce, `try:\n  alias baton=`, ['SIGINT']],
   ] as const
-  test('baton drill takes the cluster that is kept, and puts it right again', async () => {
+  test('baton drill uses a kept demo cluster, and repairs it afterwards', async () => {
     const { child, temporary, remove } = startDemo(keptAtOnce)
     let byHand: Child | undefined
     try {
@@ -153,26 +153,29 @@ describe.concurrent('the demo', () => {
     }
   })
 
-  test.each(ends)('%s ends it with 130 and leaves nothing', async (_, command, text, signals) => {
-    const { child, temporary, remove } = startDemo(command)
-    try {
-      const underWay = (): boolean =>
-        child.log.includes(text) && processesOf(temporary).length > DAEMONS_AT_START
-      await until('the demo is under way', underWay, { watch: [child] })
-      for (const signal of signals) {
-        child.signal(signal)
-        const heard = (): boolean => child.log.includes('Interrupted')
-        await until('the demo has heard it', heard, { everyMs: 1 })
+  test.each(ends)(
+    'exits with 130 and leaves nothing behind after %s',
+    async (_, command, text, signals) => {
+      const { child, temporary, remove } = startDemo(command)
+      try {
+        const underWay = (): boolean =>
+          child.log.includes(text) && processesOf(temporary).length > DAEMONS_AT_START
+        await until('the demo is under way', underWay, { watch: [child] })
+        for (const signal of signals) {
+          child.signal(signal)
+          const heard = (): boolean => child.log.includes('Interrupted')
+          await until('the demo has heard it', heard, { everyMs: 1 })
+        }
+        const ended = (): boolean => child.exitCode !== undefined
+        await until('the demo has ended', ended)
+        // A late second signal may kill the process after it has removed its signal handlers.
+        const codes = signals.length > 1 ? [130, ENDED_BY_SIGNAL] : [130]
+        expect(codes, child.log).toContain(child.exitCode)
+        await expectNothingLeft(temporary)
+      } finally {
+        await child.kill()
+        remove()
       }
-      const ended = (): boolean => child.exitCode !== undefined
-      await until('the demo has ended', ended)
-      // A late second signal may kill the process after it has removed its signal handlers.
-      const codes = signals.length > 1 ? [130, ENDED_BY_SIGNAL] : [130]
-      expect(codes, child.log).toContain(child.exitCode)
-      await expectNothingLeft(temporary)
-    } finally {
-      await child.kill()
-      remove()
-    }
-  })
+    },
+  )
 })

@@ -34,7 +34,7 @@ function hostsOf(name: string): readonly string[] {
   return podNames(found).map(pod => `${pod}.${found.spec.serviceName}`)
 }
 
-test("each object is one by Kubernetes' own schema", () => {
+test('each object is valid according to the Kubernetes schema', () => {
   const ajv = new Ajv({ strict: false, allErrors: true, validateFormats: false })
   const schema = JSON.parse(SCHEMA) as { $defs: Record<string, unknown> }
   ajv.addSchema(schema, 'kubernetes')
@@ -45,7 +45,7 @@ test("each object is one by Kubernetes' own schema", () => {
   }
 })
 
-test('services and disruption budgets select the pods of the StatefulSet of their name', () => {
+test('each service and disruption budget selects the pods of the StatefulSet with its name', () => {
   const sets = new Map(readStatefulSets().map(set => [set.metadata.name, set.spec]))
   for (const { kind, metadata, spec } of readManifests()) {
     const set = sets.get(metadata.name)
@@ -65,7 +65,7 @@ test('each server finds itself in zoo.cfg by the number of its pod', () => {
   }
 })
 
-test('the site files name the pods, and no key that nobody knows', async () => {
+test('the site files name the pods, and contain no unknown key', async () => {
   const warnings: string[] = []
   const conf = await readSite(text => warnings.push(text))
   expect([...warnings, ...unknownKeyWarnings(conf)]).toEqual([])
@@ -80,7 +80,7 @@ test('the site files name the pods, and no key that nobody knows', async () => {
   expect(addresses.join()).toBe(list(hostsOf('namenode'), 8020, ','))
 })
 
-test('the image is that of this release', () => {
+test('the image has the version of this release', () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   expect(readKustomization().images).toMatchObject([{ name: 'baton-ha', newTag: version }])
   const dockerfile = readFileSync(join(MANIFESTS, '../Dockerfile'), 'utf8')

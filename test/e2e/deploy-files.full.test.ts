@@ -14,7 +14,7 @@ import { BATON } from '../harness/paths.ts'
 const DEPLOY = new URL('../../deploy/', import.meta.url).pathname
 const runtime = createNodeRuntime()
 
-test('the sample sites load, and their fencing passes the start check', async () => {
+test('the sample site files load without warnings, and their fencing methods are valid', async () => {
   const warnings: string[] = []
   const warn = (text: string): number => warnings.push(text)
   const conf = await Configuration.load({ directory: DEPLOY, disk: runtime.disk, env: {}, warn })
@@ -24,19 +24,19 @@ test('the sample sites load, and their fencing passes the start check', async ()
   expect(warnings).toEqual([])
 })
 
-test('the sample zoo.cfg is one of the server', async () => {
+test('the server accepts the sample zoo.cfg', async () => {
   const text = await readFile(join(DEPLOY, 'zoo.cfg'), 'utf8')
   expect(() => parseZooCfg(text, 'zoo.cfg')).not.toThrow()
 })
 
-test('the sample zoo.cfg of an ensemble is one of each of its servers', async () => {
+test('the sample zoo.cfg for an ensemble is valid for each of its servers', async () => {
   const text = await readFile(join(DEPLOY, 'zoo-ensemble.cfg'), 'utf8')
   const config = parseZooCfg(text, 'zoo.cfg')
   expect([...(config.quorum?.verifier.voters ?? [])]).toEqual([1, 2, 3])
   for (const id of [1, 2, 3]) expect(withMyId(config, id).warnings).toEqual([])
 })
 
-test('a restart keeps the role and a stop hands it over: the signals of the unit', async () => {
+test("the controller's unit sends the signals that keep the role on restart and hand it over on stop", async () => {
   const unit = await readFile(join(DEPLOY, 'systemd/baton-zkfc.service'), 'utf8')
   const setting = (name: string): string | undefined =>
     new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1]
@@ -47,7 +47,7 @@ test('a restart keeps the role and a stop hands it over: the signals of the unit
   expect(setting('After')).toContain('hadoop-hdfs-namenode.service')
 })
 
-test('a start that cannot succeed is not repeated, a missing service is waited for', async () => {
+test("the controller's unit gives up on a permanent error, but retries while ZooKeeper is down", async () => {
   const unit = await readFile(join(DEPLOY, 'systemd/baton-zkfc.service'), 'utf8')
   expect(unit).toMatch(/^RestartPreventExitStatus=3 4 5$/m)
   const seconds = (name: string): number =>
@@ -63,7 +63,7 @@ test('a start that cannot succeed is not repeated, a missing service is waited f
 
 const UNITS = ['zkfc', 'server', 'journalnode', 'console'].map(name => `baton-${name}.service`)
 
-test('the units start commands of the program', async () => {
+test('each unit starts an existing baton command', async () => {
   for (const unit of UNITS) {
     const text = await readFile(join(DEPLOY, 'systemd', unit), 'utf8')
     const command = /^ExecStart=\/usr\/bin\/env baton (\S+)/m.exec(text)?.[1] ?? 'none'
@@ -106,7 +106,7 @@ describe('the fencing examples', () => {
     target_address: 'nn1.example.com/192.0.2.1:8020',
   }
 
-  test('can be executed', async () => {
+  test('are executable', async () => {
     const directoryOfScripts = join(DEPLOY, 'fencing')
     for (const script of await readdir(directoryOfScripts)) {
       expect((await stat(join(directoryOfScripts, script))).mode & 0o111).toBe(0o111)
@@ -142,7 +142,7 @@ describe('the fencing examples', () => {
       await writeFile(list(), row('nn1.example.com'))
     })
 
-    test('switches the host off and reads it back', async () => {
+    test('powers the host off, and verifies the power state', async () => {
       expect(run('ipmi-power-off.sh', variables())).toMatchObject({
         exitCode: 0,
         all: 'nn1.example.com is off',
@@ -152,7 +152,7 @@ describe('the fencing examples', () => {
       )
     })
 
-    test('the list may be saved on Windows; of UTF-16 it says so', async () => {
+    test('accepts a BMC list saved on Windows, and reports one in UTF-16', async () => {
       const text = `\ufeff${row('x').replace('\n', '\r\n')}${row('nn1.example.com').trim()}`
       await writeFile(list(), text)
       expect(run('ipmi-power-off.sh', variables()).all).toBe('nn1.example.com is off')
@@ -161,7 +161,7 @@ describe('the fencing examples', () => {
       expect([exitCode, all]).toEqual([1, `${list()} is in UTF-16: save it as UTF-8`])
     })
 
-    test('a password that others may read is used, with a word on it', async () => {
+    test('warns about a password file that others may read', async () => {
       const secret = join(directory, 'secret')
       await writeFile(secret, 'x', { mode: 0o644 })
       await writeFile(list(), row('nn1.example.com').replace('/etc/secret', secret))
@@ -169,7 +169,7 @@ describe('the fencing examples', () => {
       expect([exitCode, all]).toEqual([0, expect.stringContaining(`chmod 600 ${secret}`)])
     })
 
-    test('a rehearsal asks for the power state, and leaves it', async () => {
+    test('only reads the power state in a rehearsal', async () => {
       const rehearsal = { ...variables(), BATON_FENCING_REHEARSAL: 'true' }
       expect(run('ipmi-power-off.sh', rehearsal)).toMatchObject({
         exitCode: 0,
@@ -180,12 +180,12 @@ describe('the fencing examples', () => {
       expect(run('ipmi-power-off.sh', rehearsal)).toMatchObject({ exitCode: 1 })
     })
 
-    test('a host that is off already is fenced', async () => {
+    test('succeeds for a host that is already off', async () => {
       await writeFile(join(directory, 'power'), 'off')
       expect(run('ipmi-power-off.sh', variables()).all).toContain('off already')
     })
 
-    test('a BMC that does not obey is a failure', async () => {
+    test('fails if the BMC does not power the host off', async () => {
       await writeFile(join(directory, 'power.stuck'), '')
       const { exitCode, all } = run('ipmi-power-off.sh', variables())
       expect(exitCode).toBe(1)
@@ -209,13 +209,13 @@ describe('the fencing examples', () => {
       expect(durationMs).toBeLessThan(9000)
     })
 
-    test('a host that is not in the list is not touched', async () => {
+    test('does not touch a host that is not in the list', async () => {
       await writeFile(list(), row('other.example.com'))
       expect(run('ipmi-power-off.sh', variables()).exitCode).toBe(1)
       expect(await readdir(directory)).not.toContain('power.calls')
     })
 
-    test('never the host it runs on', async () => {
+    test('never powers off the host that it runs on', async () => {
       await writeFile(list(), row(hostname()))
       const { exitCode, all } = run('ipmi-power-off.sh', {
         ...variables(),
@@ -247,7 +247,7 @@ describe('the fencing examples', () => {
     test.each([
       ['An error occurred (DryRunOperation)', 0, 'i-1 (192.0.2.1) may be stopped'],
       ['An error occurred (UnauthorizedOperation)', 1, 'may not be stopped'],
-    ])('a rehearsal only asks whether it may: %s', async (said, expected, words) => {
+    ])('only checks the permission in a rehearsal: %s', async (said, expected, words) => {
       await program(
         'aws',
         `${cloud('i-1', 'running')}\ncase "$*" in *stop-instances*) echo "${said}"; exit 254 ;; esac`,
@@ -265,14 +265,14 @@ describe('the fencing examples', () => {
       ['', 'stopped', 'no instance'],
       ['i-1\\ti-2', 'stopped', 'more than one'],
       ['i-1', 'stopping', 'not stopped'],
-    ])('instances "%s" in state %s are a failure', async (instances, state, words) => {
+    ])('fails for the instances "%s" in the state %s', async (instances, state, words) => {
       await program('aws', cloud(instances, state))
       const { exitCode, all } = run('cloud-stop-instance.sh', variables)
       expect(exitCode).toBe(1)
       expect(all).toContain(words)
     })
 
-    test('an address that could not be resolved is a failure', async () => {
+    test('fails for an address that could not be resolved', async () => {
       await program('aws', cloud('i-1', 'stopped'))
       const unresolved = { ...variables, target_address: 'nn1.example.com/<unresolved>:8020' }
       expect(run('cloud-stop-instance.sh', unresolved).exitCode).toBe(1)

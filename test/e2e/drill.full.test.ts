@@ -17,7 +17,7 @@ afterAll(() => rig.stop())
 const drill = (kind: string, answer: string) =>
   rig.baton(['drill', kind, '-ns', 'mycluster', '--json'], answer)
 
-test('without a yes nothing is done', async () => {
+test('a drill does nothing unless the operator confirms it', async () => {
   const { exitCode, stderr } = await drill('kill', 'N')
   expect(stderr).toMatch(/The drill will kill the NameNode nn1 \(process \d+\)/)
   expect(stderr).toMatch(/Nothing was done: you did not agree/)
@@ -25,7 +25,7 @@ test('without a yes nothing is done', async () => {
   expect(await rig.probe.active()).toEqual(['nn1'])
 })
 
-test('a NameNode that hangs is replaced, while a writer measures', async () => {
+test('a hanging NameNode is replaced, and the drill measures the write outage', async () => {
   const { exitCode, stdout, text } = await drill('hang', 'Y')
   expect(exitCode, text).toBe(0)
   const row = { from: 'nn1', to: 'nn2', kept: true, falseFailoverCount: 0 }
@@ -38,14 +38,14 @@ test('a NameNode that hangs is replaced, while a writer measures', async () => {
   expect(['', 'nn1']).toContain(rig.fenced.join())
 })
 
-test('the last NameNode that is well is left alone', async () => {
+test('a drill refuses to kill the last healthy NameNode', async () => {
   const { exitCode, stderr } = await drill('kill', 'Y')
   expect(stderr).toMatch(/Nothing was done: a drill needs a cluster in which a failover would work/)
   expect(exitCode).toBe(1)
   expect(await rig.probe.active()).toEqual(['nn2'])
 })
 
-test('a move on purpose needs no process of this host', async () => {
+test('a switchover drill needs no NameNode process on this host', async () => {
   rig.startNameNode('nn1')
   await rig.untilState('nn1', 'standby')
   await rig.untilSettled()

@@ -13,7 +13,7 @@ afterAll(() => teardown.run())
 /** The digest of `super:admin`, as Java's `generateDigest` writes it. */
 const SUPER = 'super:xQJmxLMiHGwaqBvst5y6rkB6HQs='
 
-test('a server is added, takes the place of another, and is removed, each after its checks', async () => {
+test('baton ensemble adds, replaces and removes servers, after checking each change', async () => {
   const { path, remove } = temporaryDirectory('ensemble-command')
   teardown.add(remove)
   const ensemble = await Ensemble.create({
@@ -70,7 +70,7 @@ test('a server is added, takes the place of another, and is removed, each after 
   expect((await baton('remove', '7', '--auth-file', authFile)).exitCode).toBe(1)
 })
 
-test('a server that is down has to go first, where the next failure would else be fatal', async () => {
+test('a healthy server cannot be removed before a dead one if the next failure would be fatal', async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble-spare')
   teardown.add(remove)
   const extra = ['reconfigEnabled=true', 'skipACL=yes']
@@ -85,7 +85,7 @@ test('a server that is down has to go first, where the next failure would else b
   expect((await takeOut(down)).stdout).toMatch(/4 of 4 voting servers are up/)
 })
 
-test('servers of one host, whose lines name no port for clients, are told apart', async () => {
+test('baton ensemble tells apart servers on one host whose lines have no client port', async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble-show')
   teardown.add(remove)
   const ensemble = await Ensemble.start({ directory, servers: servers('bbb'), teardown })

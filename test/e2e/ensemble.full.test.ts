@@ -102,14 +102,14 @@ async function startWrong(row: Row, ports: readonly number[]): Promise<Ended> {
   }
 }
 
-describe.concurrent('a member of an ensemble is refused for', () => {
+describe.concurrent('a member of an ensemble refuses to start with', () => {
   test.each(ROWS)('$name', async row => {
     const ended = await startWrong(row, await freePorts(8))
     expect(ended.exitCode, ended.text).toBe(row.code)
     for (const part of row.says) expect(ended.stderr).toMatch(part)
   })
 
-  test('a port of its own line that another process has', async () => {
+  test('a quorum port that another process uses', async () => {
     const ports = await freePorts(8)
     const taken = createServer(link => link.on('error', () => {}))
     await new Promise<void>(resolve => taken.listen(ports[2], '127.0.0.1', resolve))
@@ -191,7 +191,7 @@ const isAlive = (pid: number): boolean => {
 }
 
 describe.concurrent('baton server --ensemble', () => {
-  test('bears a kill of its leader, goes on with its data, ends whole when killed', async () => {
+  test('survives a killed leader, keeps its data across restarts, and stops all servers when killed', async () => {
     const teardown = new Teardown()
     const { path, remove } = temporaryDirectory('e2e-trial')
     teardown.add(remove)
@@ -246,7 +246,7 @@ describe.concurrent('baton server --ensemble', () => {
     }
   })
 
-  test('a port that is taken ends it with 1, and it says which', async () => {
+  test('exits with 1 and names a port that is in use', async () => {
     const { path, remove } = temporaryDirectory('e2e-trial')
     const clientPort = await freeClientPort(3)
     const taken = createServer(link => link.on('error', () => {}))

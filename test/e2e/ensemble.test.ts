@@ -15,7 +15,7 @@ function clientOf(connectString: string): ZooKeeper {
   return client
 }
 
-test('the leader is killed: sessions live, writes go on, and it catches up once back', async () => {
+test('sessions and writes survive a killed leader, which catches up after its restart', async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble')
   teardown.add(remove)
   const ensemble = await Ensemble.start({ directory, servers: serversOf('bbb'), teardown })

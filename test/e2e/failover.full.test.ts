@@ -13,7 +13,7 @@ const RESTART = unitSetting(UNIT, 'RestartKillSignal') as NodeJS.Signals
 const STOP = unitSetting(UNIT, 'KillSignal') as NodeJS.Signals
 
 /** All tests share one cluster, and each continues where the previous one ended. */
-describe.concurrent('a cluster as deploy/ starts it', () => {
+describe.concurrent('a cluster started with the files of deploy/', () => {
   let rig: Rig
   beforeAll(async () => {
     rig = await Rig.start('e2e-failover')
@@ -35,14 +35,14 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     const before = await lockNow()
     // The session is stored right after the lock is taken, which may have been just now.
     await until('its session is stored', () => isStored(id, before.owner))
-    const told = rig.events(id).length
+    const eventCount = rig.events(id).length
     const code = await end(rig.controller(id))
     rig.startController(id, extra)
-    await rig.untilHeard(id, 'sessionReattach', told)
-    await rig.untilHeard(id, 'healthChanged', told)
+    await rig.untilHeard(id, 'sessionReattach', eventCount)
+    await rig.untilHeard(id, 'healthChanged', eventCount)
     await rig.untilActive(id)
     expect(await lockNow()).toEqual(before)
-    const since = rig.events(id).slice(told)
+    const since = rig.events(id).slice(eventCount)
     expect(since.filter(e => /^(activation|standby|fencing)/.test(e.kind))).toEqual([])
     return { code, since }
   }
@@ -54,7 +54,7 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
       .some(name => readFileSync(join(directory, name), 'utf8').includes(sessionId))
   }
 
-  test.sequential('systemctl restart keeps the role, and the log says by when to be back', async () => {
+  test.sequential('systemctl restart keeps the role, and the log says by when the controller must be back', async () => {
     const { code, since } = await restartKeepsRole('nn1', async old => {
       old.signal(RESTART)
       return old.exited
@@ -87,17 +87,17 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     expect(await rig.snapshot()).toEqual(before)
   })
 
-  test.sequential('the server killed and started again costs nobody the role', async () => {
+  test.sequential('killing and restarting the coordination server causes no failover', async () => {
     const before = await rig.snapshot()
-    const told = { nn1: rig.events('nn1').length, nn2: rig.events('nn2').length }
+    const eventCount = { nn1: rig.events('nn1').length, nn2: rig.events('nn2').length }
     await rig.server.kill()
     rig.startServer()
     await rig.untilServes()
-    for (const id of ['nn1', 'nn2'] as const) await connectedSince(id, told[id])
+    for (const id of ['nn1', 'nn2'] as const) await connectedSince(id, eventCount[id])
     expect(await rig.snapshot()).toEqual(before)
     const kinds = rig
       .events('nn1')
-      .slice(told.nn1)
+      .slice(eventCount.nn1)
       .map(event => event.kind)
     expect(kinds).not.toContain('lockLost')
     expect(kinds).not.toContain('electionLeft')
@@ -113,15 +113,15 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     await until(`the controller of ${id} is connected again`, connected, options)
   }
 
-  test.sequential('the active NameNode killed: the other is active, one fence at most', async () => {
-    const told = rig.events('nn1').length
+  test.sequential('the standby replaces a killed NameNode, with at most one fencing', async () => {
+    const eventCount = rig.events('nn1').length
     await rig.nameNode('nn1').kill()
     await rig.untilActive('nn2')
     // Its own controller proves that the process is gone, unless the dying process still accepted a
     // connection.
     const proven = rig
       .events('nn1')
-      .slice(told)
+      .slice(eventCount)
       .some(event => event.kind === 'breadcrumbDeleted')
     expect(rig.fenced).toEqual(proven ? [] : ['nn1'])
   })
@@ -146,7 +146,7 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
   /** Stops the controller of the active NameNode, and restarts it after the role has moved. */
   async function handsOver(id: NameNodeId, signal: NodeJS.Signals): Promise<void> {
     const { fenced } = rig
-    const told = rig.events(id).length
+    const eventCount = rig.events(id).length
     const old = rig.controller(id)
     old.signal(signal)
     expect(await old.exited).toBe(0)
@@ -154,18 +154,20 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     await rig.untilState(id, 'standby')
     expect(rig.fenced).toEqual(fenced)
     const kinds = rig.events(id).map(event => event.kind)
-    const steps = kinds.slice(told).filter(kind => /^(standbyEnded|breadcrumbDeleted)$/.test(kind))
+    const steps = kinds
+      .slice(eventCount)
+      .filter(kind => /^(standbyEnded|breadcrumbDeleted)$/.test(kind))
     expect(steps).toEqual(['standbyEnded', 'breadcrumbDeleted'])
     rig.startController(id)
     await rig.untilHeard(id, 'lockHeldByOther', kinds.length)
   }
 
-  test.sequential('a lost state file: it waits, and is active until the old lock expires', async () => {
+  test.sequential('a controller without its state file waits for its old lock to expire, and its NameNode stays active', async () => {
     const { fenced } = rig
     const before = await lockNow()
     await rig.controller('nn1').kill()
     rmSync(rig.stateDirectory('nn1'), { recursive: true })
-    const told = rig.events('nn1').length
+    const eventCount = rig.events('nn1').length
     rig.startController('nn1')
     await until('the old lock expired', () => oldLockGone(before.czxid))
     const again = (): ReturnType<typeof rig.lock.read> => rig.lock.read()
@@ -176,7 +178,7 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     expect(
       rig
         .events('nn1')
-        .slice(told)
+        .slice(eventCount)
         .some(e => e.kind === 'sessionReattach'),
     ).toBe(false)
     await until('the standby watches', () => inElection(otherThan(active)))
@@ -192,13 +194,13 @@ describe.concurrent('a cluster as deploy/ starts it', () => {
     return false
   }
 
-  test.sequential('SIGTERM hands the role over, too, where on-stop says so', async () => {
+  test.sequential('SIGTERM hands the role over if baton.zkfc.on-stop says so', async () => {
     const active = await rig.untilSettled()
     await restartKeepsRole(active, killed, ['-D', 'baton.zkfc.on-stop=hand-over'])
     await handsOver(active, 'SIGTERM')
   })
 
-  test.sequential('NameNode and controller gone at once: the other fences, once', async () => {
+  test.sequential('the other controller fences once when NameNode and controller are killed together', async () => {
     const { fenced } = rig
     const active = await rig.untilSettled()
     rig.controller(active).signal('SIGKILL')

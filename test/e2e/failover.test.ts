@@ -41,10 +41,10 @@ test('the standby replaces a killed NameNode, and `explain` says why on both hos
 
 test('a stopped controller exits although a timer is left, so its restart is not late', async () => {
   await rig.controller('nn1').kill()
-  const told = rig.events('nn1').length
+  const eventCount = rig.events('nn1').length
   const endlessTimer = 'NODE_OPTIONS=--import=data:text/javascript,setInterval(()=>{},1000)'
   rig.startController('nn1', [], ['env', endlessTimer])
-  await rig.untilHeard('nn1', 'electionJoined', told)
+  await rig.untilHeard('nn1', 'electionJoined', eventCount)
   const controller = rig.controller('nn1')
   controller.signal('SIGTERM')
   expect(await controller.exited).toBe(0)

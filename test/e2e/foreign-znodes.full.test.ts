@@ -44,9 +44,9 @@ const isActivationEnd = (event: ControllerEvent): boolean => event.kind === 'act
 const isFoundActive = (event: ControllerEvent): boolean =>
   event.kind === 'decision' && event.text.endsWith('is active already: it is not told again')
 
-describe.concurrent('a disk or a znode that is not as it should be', () => {
+describe.concurrent('with a failing disk or a foreign znode', () => {
   /** A file size limit also applies to root, and needs no right to mount. */
-  test('a server that can write no more ends with 1 and keeps what it acknowledged', async () => {
+  test('a server that cannot write any more exits with 1, and keeps what it acknowledged', async () => {
     const { path, remove } = temporaryDirectory('e2e-full')
     const port = await freePort()
     const file = join(path, 'zoo.cfg')
@@ -93,7 +93,7 @@ describe.concurrent('a disk or a znode that is not as it should be', () => {
     }
   })
 
-  test('foreign lock, foreign breadcrumb, no state directory: wait and harm nobody', async () => {
+  test('a controller without a state directory waits at a foreign lock and breadcrumb, and fences nothing', async () => {
     const rig = await Rig.create('e2e-foreign')
     const other = client(rig.connectString)
     try {
@@ -134,7 +134,7 @@ describe.concurrent('a disk or a znode that is not as it should be', () => {
     ['an unlisted NameNode', { namenodeId: 'nn9' }, 'does not list'],
   ]
   test.each(foreignCrumbs)(
-    'a breadcrumb of %s: no activation, no fence, one error',
+    'a breadcrumb of %s causes one error, and neither activation nor fencing',
     async (...row) => {
       const [, changed, says] = row
       const rig = await Rig.create('e2e-foreign')
@@ -170,7 +170,7 @@ describe.concurrent('a disk or a znode that is not as it should be', () => {
     },
   )
 
-  test('a state directory that became read-only costs the role to nobody', async () => {
+  test('a state directory that became read-only causes no failover', async () => {
     const rig = await Rig.create('e2e-read-only')
     const directory = join(rig.stateDirectory('nn1'), 'baton-zkfc')
     try {

@@ -151,8 +151,8 @@ async function lost(zookeeper: ZooKeeper, made: ReadonlyMap<string, number>): Pr
   return missing
 }
 
-describe.concurrent('a disk without room', () => {
-  test.sequential('a server answers reads, has writes wait for room, and loses none', async () => {
+describe.concurrent('on a full disk', () => {
+  test.sequential('a server answers reads, makes writes wait for space, and loses none', async () => {
     const server = await ServerOnSmallDisk.create()
     try {
       const first = await server.startServing('first')
@@ -197,7 +197,7 @@ describe.concurrent('a disk without room', () => {
     }
   })
 
-  test.sequential('a snapshot without room costs nothing: the log has it all', async () => {
+  test.sequential('a snapshot that cannot be written loses nothing, because the txn log has all writes', async () => {
     const server = await ServerOnSmallDisk.create(['dataLogDir=HERE/log', 'snapCount=100'])
     try {
       const first = await server.startServing('first')
@@ -217,7 +217,7 @@ describe.concurrent('a disk without room', () => {
     }
   })
 
-  test.sequential('a server whose log lines find no room serves on, and stops when asked', async () => {
+  test.sequential('a server that cannot write its log lines keeps serving, and stops on request', async () => {
     const server = await ServerOnSmallDisk.create(['dataLogDir=HERE/log'])
     try {
       await (await server.startServing('first')).stop()
@@ -233,7 +233,7 @@ describe.concurrent('a disk without room', () => {
     }
   })
 
-  test.sequential('a full state directory: the role is kept, and nobody alive is fenced', async () => {
+  test.sequential('a controller that cannot write its state file keeps the role, and fences no running NameNode', async () => {
     const rig = await Rig.create('e2e-full-state')
     const disk = await SmallDisk.create(join(rig.directory, 'state'), MIB)
     const start = (id: NameNodeId): Child => rig.startController(id, [], disk.command(AS_ONESELF))
@@ -275,7 +275,7 @@ describe.concurrent('a disk without room', () => {
     }
   })
 
-  test.sequential('a controller that nobody can hear keeps its NameNode active', async () => {
+  test.sequential('a controller that cannot write its log keeps its NameNode active', async () => {
     const rig = await Rig.create('e2e-full-log')
     const directory = join(rig.directory, 'small')
     mkdirSync(directory)

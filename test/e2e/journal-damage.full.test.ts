@@ -154,7 +154,7 @@ describe('damaged files', () => {
   test.each<readonly [what: string, damage: Damage, className: string, why: RegExp]>([
     ['an empty VERSION', put('VERSION', ''), INCONSISTENT, /VERSION lacks storageType/],
     ['a cut VERSION', cut('VERSION', 60), INCONSISTENT, /VERSION (lacks|is of a)/],
-    ['VERSION without sense', put('VERSION', '\0\xff\n=\n'), INCONSISTENT, /VERSION lacks/],
+    ['garbage in VERSION', put('VERSION', '\0\xff\n=\n'), INCONSISTENT, /VERSION lacks/],
     ['no VERSION', remove('VERSION'), NOT_FORMATTED, /not formatted/],
     [
       'the VERSION of a NameNode',
@@ -174,25 +174,75 @@ describe('damaged files', () => {
       INCORRECT_VERSION,
       /VERSION has layout version -55, -56 or a newer one \(they count downwards\) is expected/,
     ],
-    ['an empty promise', put('last-promised-epoch', ''), INCONSISTENT, /epoch holds no epoch/],
-    ['a promise in words', put('last-promised-epoch', 'two\n'), INCONSISTENT, /holds no epoch/],
-    ['a promise below 0', put('last-promised-epoch', '-1\n'), INCONSISTENT, /holds no epoch/],
-    ['no promise', remove('last-promised-epoch'), INCONSISTENT, /is missing though edits were/],
+    [
+      'an empty promised epoch',
+      put('last-promised-epoch', ''),
+      INCONSISTENT,
+      /epoch holds no epoch/,
+    ],
+    [
+      'a promised epoch that is not a number',
+      put('last-promised-epoch', 'two\n'),
+      INCONSISTENT,
+      /holds no epoch/,
+    ],
+    [
+      'a negative promised epoch',
+      put('last-promised-epoch', '-1\n'),
+      INCONSISTENT,
+      /holds no epoch/,
+    ],
+    [
+      'no promised epoch',
+      remove('last-promised-epoch'),
+      INCONSISTENT,
+      /is missing though edits were/,
+    ],
     ['a damaged writer epoch', put('last-writer-epoch', '1x'), INCONSISTENT, /holds no epoch/],
-    ['an empty decision', put('paxos/6', ''), INCONSISTENT, /Bad persisted data for segment 6/],
-    ['a cut decision', cut('paxos/6', 9), INCONSISTENT, /Bad persisted data for segment 6/],
-    ['a decision of another', flip('paxos/6', 4), INCONSISTENT, /Bad persisted data for segment 6/],
-    ['a decision without edits', remove(OPEN), INCONSISTENT, /accepted to end with txid 8 but is/],
+    [
+      'an empty recovery decision',
+      put('paxos/6', ''),
+      INCONSISTENT,
+      /Bad persisted data for segment 6/,
+    ],
+    [
+      'a truncated recovery decision',
+      cut('paxos/6', 9),
+      INCONSISTENT,
+      /Bad persisted data for segment 6/,
+    ],
+    [
+      'the recovery decision of another segment',
+      flip('paxos/6', 4),
+      INCONSISTENT,
+      /Bad persisted data for segment 6/,
+    ],
+    [
+      'a recovery decision without its segment',
+      remove(OPEN),
+      INCONSISTENT,
+      /accepted to end with txid 8 but is/,
+    ],
     ['a cut segment', cut(FINALIZED, 60), INCONSISTENT, /read up to txid 2 only, then it ends/],
     ['an empty segment', cut(FINALIZED, 0), INCONSISTENT, /can be read up to txid 0 only/],
-    ['a flipped bit in it', flip(FINALIZED, IN_LATER_OP), INCONSISTENT, /wrong checksum at txid 2/],
     [
-      'one in its header',
+      'a flipped bit in a finalized segment',
+      flip(FINALIZED, IN_LATER_OP),
+      INCONSISTENT,
+      /wrong checksum at txid 2/,
+    ],
+    [
+      'a flipped bit in a segment header',
       flip(FINALIZED, IN_HEADER),
       INCONSISTENT,
       /layout version -67 with flags/,
     ],
-    ['a flipped bit below a decision', flip(OPEN, IN_LATER_OP), INCONSISTENT, /accepted to end/],
+    [
+      'a flipped bit in a recovered segment',
+      flip(OPEN, IN_LATER_OP),
+      INCONSISTENT,
+      /accepted to end/,
+    ],
     [
       'a damaged first op before whole ones',
       both(remove('paxos/6'), flip(OPEN, IN_OP)),
@@ -206,12 +256,12 @@ describe('damaged files', () => {
       /with flags in its header with ops behind it: the file is damaged/,
     ],
     [
-      'two segments with one begin',
+      'two segments with the same first txid',
       path => cpSync(path(FINALIZED), path(FINALIZED.replace(/5$/, '4'))),
       INCONSISTENT,
       /More than one log segment starting at txid 1/,
     ],
-  ])('%s', async (_, damage, className, why) => {
+  ])('a journal with %s is refused and left unchanged', async (_, damage, className, why) => {
     const name = copy()
     damage(file => join(node.directoryOf(name), 'current', file))
     const before = node.files(name)
@@ -227,7 +277,7 @@ describe('damaged files', () => {
     expect(node.files(name)).toEqual(before)
   })
 
-  test('a committed txid that cannot be read is none, and the journal serves', async () => {
+  test('an unreadable committed txid counts as missing, and the journal still serves', async () => {
     const name = copy()
     put('committed-txid', 'x')(file => join(node.directoryOf(name), 'current', file))
     const before = node.files(name)
@@ -236,7 +286,7 @@ describe('damaged files', () => {
     expect(node.files(name)).toEqual(before)
   })
 
-  test('of a segment in progress counts what stands before the damage', async () => {
+  test('an in-progress segment counts only up to the damage', async () => {
     const name = copy()
     const path = (file: string): string => join(node.directoryOf(name), 'current', file)
     both(remove('paxos/6'), flip(OPEN, IN_LATER_OP))(path)
@@ -286,7 +336,7 @@ const finish =
   (startTxId: number, endTxId: number): Ask =>
   name => ['finalizeLogSegment', { reqInfo: info(name, 2), startTxId, endTxId }]
 
-describe('what may not be', () => {
+describe('forbidden requests', () => {
   test.each<readonly [what: string, ask: Ask, className: string, why: RegExp]>([
     [
       'a writer of another namespace',
@@ -301,9 +351,14 @@ describe('what may not be', () => {
       /Incompatible clusterID .* NameNode has clusterId 'c2' but storage has clusterId 'c1'/,
     ],
     ['an epoch that was promised', epochOf(2), IO, /Proposed epoch 2 <= last promise 2/],
-    ['an epoch below it', epochOf(-3), IO, /Proposed epoch -3 <= last promise 2/],
+    ['an epoch below the promised one', epochOf(-3), IO, /Proposed epoch -3 <= last promise 2/],
     ['an old writer', write(1), IO, /epoch 1 is less than the last promised epoch 2/],
-    ['a writer that began nothing', write(2), IO, /epoch 2 is not the current writer epoch {2}1/],
+    [
+      'a writer that has not started a segment',
+      write(2),
+      IO,
+      /epoch 2 is not the current writer epoch {2}1/,
+    ],
     [
       'to rewind what is committed',
       name => ['heartbeat', { reqInfo: info(name, 2, 3) }],
@@ -311,14 +366,34 @@ describe('what may not be', () => {
       /Client trying to move committed txid backward from 8 to 3/,
     ],
     ['to begin a finalized segment', start(1), ILLEGAL_STATE, /Already have a finalized segment/],
-    ['to begin one that has edits', start(6), ILLEGAL_STATE, /seems to contain valid transactions/],
+    [
+      'to start a segment that has edits',
+      start(6),
+      ILLEGAL_STATE,
+      /seems to contain valid transactions/,
+    ],
     ['a layout without lengths', start(9, -55), INCORRECT_VERSION, /layout version -55/],
-    ['a layout that is none', start(9, 5), INCORRECT_VERSION, /layout version 5/],
+    ['an invalid layout version', start(9, 5), INCORRECT_VERSION, /layout version 5/],
     ['to begin at a txid below 1', start(0), ILLEGAL_ARGUMENT, /a segment begins with txid 0/],
     ['to end a segment too early', finish(6, 7), OUT_OF_SYNC, /only contains up to txid 8/],
-    ['to end it too late', finish(6, 9), OUT_OF_SYNC, /only contains up to txid 8/],
-    ['to end what is not there', finish(50, 60), OUT_OF_SYNC, /No log file to finalize at/],
-    ['to end a finalized one anew', finish(1, 4), ILLEGAL_ARGUMENT, /with different endTxId 4/],
+    [
+      'to finalize a segment past its last txid',
+      finish(6, 9),
+      OUT_OF_SYNC,
+      /only contains up to txid 8/,
+    ],
+    [
+      'to finalize a segment that does not exist',
+      finish(50, 60),
+      OUT_OF_SYNC,
+      /No log file to finalize at/,
+    ],
+    [
+      'to finalize a segment again with another end',
+      finish(1, 4),
+      ILLEGAL_ARGUMENT,
+      /with different endTxId 4/,
+    ],
     ['to accept an end before the begin', accept(6, 5), ILLEGAL_ARGUMENT, /bad recovery state/],
     ['to replace a finalized segment', accept(1, 3), ASSERTION, /committed|finalized/],
     [
@@ -345,7 +420,7 @@ describe('what may not be', () => {
       ILLEGAL_STATE,
       /previous.tmp directory must exist for upgrade/,
     ],
-  ])('%s', async (_, ask, className, why) => {
+  ])('refuses %s, and changes no file', async (_, ask, className, why) => {
     const name = copy()
     await call('getJournalState', jidOf(name))
     const before = node.files(name)
@@ -370,16 +445,16 @@ describe('what may not be', () => {
     ['a txid that is not due', batch(editOps(11, 2)), IO, /has txid 11 where 10 is due/],
     ['a txid twice', batch(Buffer.concat([editOp(10), editOp(10)])), IO, /txid 10 where 11 is due/],
     ['ops that end too early', batch(editOps(10, 2).subarray(0, 30)), IO, /ends before txid 11/],
-    ['fewer ops than told', batch(editOps(10, 1)), IO, /ends before txid 11/],
-    ['more ops than told', batch(editOps(10, 3)), IO, /goes on after its 2 txns/],
+    ['fewer ops than announced', batch(editOps(10, 1)), IO, /ends before txid 11/],
+    ['more ops than announced', batch(editOps(10, 3)), IO, /goes on after its 2 txns/],
     ['padding', batch(new Uint8Array(40).fill(0xff)), IO, /ends before txid 10/],
     ['no op at all', batch(new Uint8Array(0)), IO, /ends before txid 10/],
     ['a gap', batch(editOps(12, 2), { firstTxnId: 12 }), OUT_OF_SYNC, /txid 12 expecting .*=10/],
     ['a step back', batch(editOps(9, 2), { firstTxnId: 9 }), OUT_OF_SYNC, /txid 9 expecting .*=10/],
     ['another segment', batch(editOps(10, 2), { segmentTxnId: 1 }), OUT_OF_SYNC, /segment 1 but/],
-    ['fewer than no ops', batch(editOps(10, 2), { numTxns: -2 }), IO, /-2 txns/],
-    ['none, and fewer', batch(new Uint8Array(0), { numTxns: -2 }), IO, /-2 txns/],
-  ])('a batch with %s', async (_, request, className, why) => {
+    ['a negative count of ops', batch(editOps(10, 2), { numTxns: -2 }), IO, /-2 txns/],
+    ['no ops and a negative count', batch(new Uint8Array(0), { numTxns: -2 }), IO, /-2 txns/],
+  ])('refuses a batch with %s', async (_, request, className, why) => {
     const name = copy()
     await call('finalizeLogSegment', { reqInfo: info(name, 2), startTxId: 6, endTxId: 8 })
     await call(...start(9)(name))

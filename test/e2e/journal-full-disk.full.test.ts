@@ -35,7 +35,7 @@ interface Stage {
   readonly disk: Pick<SmallDisk, 'fill' | 'makeRoom'>
 }
 
-const KINDS = ['a full file system', 'a limit of files'] as const
+const KINDS = ['a full file system', 'a file size limit'] as const
 type Kind = (typeof KINDS)[number]
 
 /** A full file system gives ENOSPC, and a file size limit gives EFBIG. */
@@ -137,8 +137,8 @@ async function isRefusedAtFull(
   return refusal !== undefined
 }
 
-test.each<Kind>(['a full file system', 'a limit of files'])(
-  'the only JournalNode, %s: its writer is told, the next one has every edit',
+test.each<Kind>(['a full file system', 'a file size limit'])(
+  'a single JournalNode with %s refuses its writer, and the next writer has every edit',
   async kind => {
     const { nodes, disk } = await stage(kind, 1)
     const [node] = nodes
@@ -170,7 +170,7 @@ test.each<Kind>(['a full file system', 'a limit of files'])(
   },
 )
 
-test.each(KINDS)('one of three, %s: writing goes on, and it is whole again', async kind => {
+test.each(KINDS)('one of three JournalNodes with %s later rejoins the quorum', async kind => {
   const { nodes, disk } = await stage(kind, 3)
   const [node] = nodes
   if (node === undefined) throw new Error('three were started')

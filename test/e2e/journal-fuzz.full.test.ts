@@ -152,7 +152,7 @@ async function answered(work: Promise<unknown>): Promise<void> {
 }
 
 describe('the RPC port', () => {
-  test('garbage', async () => {
+  test('survives random bytes', async () => {
     const bytes = fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 20, maxLength: 20 })
     await fc.assert(
       fc.asyncProperty(bytes, all => sendAll(node.rpc.port, all)),
@@ -160,7 +160,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('frames that end too early, at any byte', async () => {
+  test('survives frames that are cut off at any byte', async () => {
     const [first] = CAPTURED_CALLS
     if (first === undefined) throw new Error('nothing was recorded')
     const whole = frames(first)
@@ -168,7 +168,7 @@ describe('the RPC port', () => {
     await sendAll(node.rpc.port, cuts)
   })
 
-  test('lengths that nobody means take no memory', async () => {
+  test('allocates no memory for absurd frame lengths', async () => {
     const residentBytes = node.child.residentBytes()
     const lengths = [0, 1, -1, -(2 ** 31), 2 ** 31 - 1, 128 << 20, (128 << 20) + 1]
     const all = lengths.flatMap(length => {
@@ -180,7 +180,7 @@ describe('the RPC port', () => {
     expect(node.child.residentBytes() - residentBytes).toBeLessThan(128 << 20)
   })
 
-  test('recorded frames with flipped bits', async () => {
+  test('survives recorded frames with flipped bits', async () => {
     const call = fc.constantFrom(...CAPTURED_CALLS)
     const batch = fc.array(fc.tuple(call, flips), { minLength: 20, maxLength: 20 })
     await fc.assert(
@@ -194,7 +194,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('recorded requests with flipped bits are answered or refused by class', async () => {
+  test('answers recorded requests with flipped bits, or refuses them with an exception class', async () => {
     const call = fc.constantFrom(...CAPTURED_CALLS)
     await fc.assert(
       fc.asyncProperty(call, flips, ({ method, request }, where) => {
@@ -206,7 +206,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('calls with values out of their wits are answered or refused by class', async () => {
+  test('answers calls with absurd values, or refuses them with an exception class', async () => {
     let serial = 0
     const calls = fc.array(fuzzedCall(), { minLength: 1, maxLength: 12 })
     await fc.assert(
@@ -220,7 +220,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('many connections that say nothing, or half a frame', async () => {
+  test('keeps serving beside many connections that send nothing or half a frame', async () => {
     const sockets = await Promise.all(
       Array.from({ length: LORIS_COUNT }, () => open(node.rpc.port)),
     )
@@ -250,7 +250,7 @@ async function statusOf(request: Uint8Array | string): Promise<number | undefine
 const get = (target: string): string => `GET ${target} HTTP/1.1\r\nHost: x\r\n\r\n`
 
 describe('the web port', () => {
-  test('garbage', async () => {
+  test('survives random bytes', async () => {
     const bytes = fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 20, maxLength: 20 })
     await fc.assert(
       fc.asyncProperty(bytes, all => sendAll(node.http.port, all)),
@@ -260,28 +260,28 @@ describe('the web port', () => {
 
   test.each([
     ['a method that is not for reading', `POST /getJournal HTTP/1.1\r\nHost: x\r\n\r\n`, 405],
-    ['one that is none', `EAT /getJournal HTTP/1.1\r\nHost: x\r\n\r\n`, 400],
+    ['an unknown method', `EAT /getJournal HTTP/1.1\r\nHost: x\r\n\r\n`, 400],
     ['a header of a megabyte', `GET / HTTP/1.1\r\nX: ${'a'.repeat(1 << 20)}\r\n\r\n`, 431],
     ['a path of a megabyte', get(`/${'a'.repeat(1 << 20)}`), 431],
     ['ten thousand headers', `GET / HTTP/1.1\r\n${'a: b\r\n'.repeat(10_000)}\r\n`, 431],
-    ['a version of the future', 'GET / HTTP/9.9\r\n\r\n', 400],
+    ['an unknown HTTP version', 'GET / HTTP/9.9\r\n\r\n', 400],
     ['a target of another host', get('http://other/getJournal?jid=ledger&segmentTxId=99'), 404],
     ['a path out of the directory', get('/../../etc/passwd'), 404],
     ['a journal out of the directory', get('/getJournal?jid=..%2f..&segmentTxId=1'), 500],
     ['a NUL in a journal', get('/getJournal?jid=%00&segmentTxId=1'), 500],
     ['a line break in a journal', get('/getJournal?jid=a%0ab&segmentTxId=1'), 500],
-    ['a journal as long as a book', get(`/getJournal?jid=${'j'.repeat(5_000)}&segmentTxId=1`), 500],
+    ['a very long journal id', get(`/getJournal?jid=${'j'.repeat(5_000)}&segmentTxId=1`), 500],
     ['broken escapes', get('/getJournal?jid=ledger&segmentTxId=%zz%'), 500],
-    ['a txid below all', get('/getJournal?jid=ledger&segmentTxId=-1'), 500],
-    ['a txid beyond all', get('/getJournal?jid=ledger&segmentTxId=9999999999999999'), 404],
+    ['a negative txid', get('/getJournal?jid=ledger&segmentTxId=-1'), 500],
+    ['a huge txid', get('/getJournal?jid=ledger&segmentTxId=9999999999999999'), 404],
     ['no txid', get('/getJournal?jid=ledger'), 500],
     ['a foreign cluster', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=-67:7:0:c2'), 403],
-    ['storage that is none', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=::::'), 403],
-  ])('%s', async (_, request, status) => {
+    ['invalid storage info', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=::::'), 403],
+  ])('answers %s with an error status', async (_, request, status) => {
     expect(await statusOf(request)).toBe(status)
   })
 
-  test('any target is answered, and serves none but the files of segments', async () => {
+  test('answers any target, and serves no files except segments', async () => {
     const word = fc.oneof(
       fc.constantFrom('jid', 'segmentTxId', 'storageInfo', LEDGER, '1', '%', '..', '%2f', '%00'),
       fc.string({ maxLength: 8 }).map(encodeURIComponent),
@@ -301,7 +301,7 @@ describe('the web port', () => {
     )
   })
 
-  test('a name of a journal cannot speak for another in what dashboards read', async () => {
+  test('escapes journal ids in its metrics and on its page', async () => {
     // The restart clears the remembered journal ids, which earlier tests may have filled up.
     expect(await node.child.stop(STOP_MS), node.child.log.slice(-2_000)).toBe(0)
     await node.start()
@@ -314,7 +314,7 @@ describe('the web port', () => {
     expect(await (await node.get('/')).text()).not.toContain('<b>')
   })
 
-  test('connections that say half a header leave a place for who asks', async () => {
+  test('keeps serving beside many connections that send half a header', async () => {
     const sockets = await Promise.all(
       Array.from({ length: LORIS_COUNT }, () => open(node.http.port)),
     )
@@ -325,7 +325,7 @@ describe('the web port', () => {
   })
 })
 
-test('names of journals that nobody has do not keep out one that is there', async () => {
+test('requests for many unknown journals do not block an existing journal', async () => {
   const state = methodOf('isFormatted')
   const names = Array.from({ length: UNKNOWN_JOURNALS_COUNT }, (_, at) => `unknown-${at}`)
   const asked = names.map(identifier =>
@@ -343,7 +343,7 @@ test('names of journals that nobody has do not keep out one that is there', asyn
   expect(found).toEqual({ isFormatted: true })
 })
 
-test('afterwards a writer takes over, and every edit is there', async () => {
+test('after all this, a writer takes over and finds every edit', async () => {
   const writer = journalWriter([node.rpc], LEDGER)
   try {
     await writer.recoverUnfinalizedSegments()
@@ -364,7 +364,7 @@ test('afterwards a writer takes over, and every edit is there', async () => {
   before = node.files(LEDGER)
 })
 
-test('SIGTERM ends it in order with a writer in the middle of a segment', async () => {
+test('SIGTERM stops the JournalNode cleanly in the middle of a segment', async () => {
   const writer = journalWriter([node.rpc], LEDGER)
   await writer.recoverUnfinalizedSegments()
   await writeSegment(writer, 12, 3)

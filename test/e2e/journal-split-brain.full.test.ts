@@ -28,7 +28,7 @@ beforeAll(async () => {
 
 afterAll(() => teardown.run())
 
-test('of two writers that both believe they are active one is acknowledged', async () => {
+test('only one of two competing writers is acknowledged at a time', async () => {
   const drill = new SplitBrain(
     nodes.map(({ rpc }) => rpc),
     'ns1',

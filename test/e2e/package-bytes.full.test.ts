@@ -8,7 +8,7 @@ const { path: folder, remove } = temporaryDirectory('package-bytes')
 afterAll(() => remove())
 
 /** Anybody can then verify a package by building the same commit and comparing checksums. */
-test('packages that two people make of one commit are the same bytes', async () => {
+test('two builds of the same commit produce identical packages', async () => {
   const make = async (clone: string, umask: string) => {
     const script = `umask ${umask}
       git clone -q '${ROOT}' '${clone}' && cp -a '${ROOT}/node_modules' '${clone}'

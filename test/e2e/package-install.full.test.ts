@@ -89,7 +89,7 @@ let image: Promise<Image> | undefined
 const makeImage = () =>
   (image ??= Image.build(join(ROOT, 'deploy/container/Dockerfile'), made, join(folder, 'image')))
 
-testInstall('each processor has its packages, and their checksums are signed', async () => {
+testInstall('each architecture has its packages, and their checksums are signed', async () => {
   expect(readdirSync(made).sort()).toEqual([
     'SHA256SUMS',
     'SHA256SUMS.asc',
@@ -122,7 +122,7 @@ testInstall('a build that is interrupted leaves no package', async () => {
 const UNITS = ['baton-journalnode', 'baton-server', 'baton-zkfc-nn2', 'baton-zkfc']
 const services = UNITS.map(name => `${name}.service`)
 
-testInstall('the deb: an upgrade and a downgrade restart what runs and move no role', async () => {
+testInstall('upgrading or downgrading the deb restarts services without a failover', async () => {
   const root = await createRoot('debian')
   const systemd = new StandInSystemd(root, folder)
   undo.push(() => systemd.close())
@@ -256,7 +256,7 @@ testInstall('the deb: an upgrade and a downgrade restart what runs and move no r
 })
 
 testInstall(
-  'the rpm: runs the demo for an ordinary user, names what beats it, and is upgraded',
+  'the rpm runs the demo as an ordinary user, names leftovers that override it, and upgrades',
   async () => {
     const root = await createRoot('rpm')
     root.write('/etc/systemd/system/baton-console.service', '[Service]\nExecStart=/bin/true\n')
@@ -306,7 +306,7 @@ testInstall(
 )
 
 testInstall(
-  'the tar.gz runs where it is unpacked; a system that is too old is told so',
+  'the tar.gz runs wherever it is unpacked, and reports a system that is too old',
   async () => {
     const at = await unpackTar('unpacked')
     const command = [join(at, 'bin/baton'), '--version']
@@ -319,7 +319,7 @@ testInstall(
   },
 )
 
-testInstall('the image runs a coordination server for anybody who starts it', async () => {
+testInstall('the image runs a coordination server by default', async () => {
   const image = await makeImage()
   const node = await Namespace.create(NETWORK, 'ip link set lo up')
   undo.push(() => node.close())
@@ -327,19 +327,19 @@ testInstall('the image runs a coordination server for anybody who starts it', as
     const enter = ['chroot', `--userspec=${image.user}`, image.root, '/usr/bin/env', '-i']
     return node.command([...enter, `PATH=${PATH}`, ...command])
   }
-  const isWell = async () => (await run(inside(['sh', '-c', image.healthCheck]))).exitCode === 0
-  expect(await isWell()).toBe(false)
+  const isHealthy = async () => (await run(inside(['sh', '-c', image.healthCheck]))).exitCode === 0
+  expect(await isHealthy()).toBe(false)
   const server = new Child({
     name: 'container',
     command: inside([...image.entryPoint, ...image.defaultArguments]),
     logFile: join(folder, 'container.log'),
   })
-  await until('the health check succeeds', isWell, { everyMs: 500, watch: [server] })
+  await until('the health check succeeds', isHealthy, { everyMs: 500, watch: [server] })
   expect(await server.stop(), server.log).toBe(0)
 })
 
 testInstall(
-  'the manifests run a cluster that outlives a NameNode, and pods that move',
+  'the manifests run a cluster that survives a killed NameNode and replaced pods',
   async () => {
     const standIn = (pod: string, { name }: Container) => {
       const conf = '/opt/hadoop/etc/hadoop'

@@ -13,7 +13,7 @@ beforeAll(async () => {
 })
 afterAll(() => remove())
 
-test('the package has the program, its pages, deploy/, licences and the native part, and no more', () => {
+test('the npm package contains only the program, the manual, licenses and native bindings', () => {
   const kinds = [
     /^(package\.json|LICENSE)$/,
     /^((packages|packages\/[\w-]+|test\/bench)\/)?README\.md$/,
@@ -30,7 +30,7 @@ test('the package has the program, its pages, deploy/, licences and the native p
   expect(packed.bytes).toBeLessThan(3_500_000)
 })
 
-test('`baton --version` of an installed package names version and commit', async () => {
+test('`baton --version` of an installed package prints the version and the commit', async () => {
   const { stdout } = await run([join(folder, 'node_modules/.bin/baton'), '--version'])
   expect(stdout).toMatch(/^\d+\.\d+\.\d+ \((commit [0-9a-f]{40}.*, .* UTC|unknown commit)\)\n$/)
 })
@@ -40,15 +40,18 @@ const FOREIGN_PART = join(ROOT, 'node_modules/@koromix/koffi-linux-arm64')
 const MACHINES = { x64: 0x3e, arm64: 0xb7 }
 
 // The arm64 binding exists only if `npm ci` could download it.
-test.runIf(existsSync(FOREIGN_PART))('it can use Kerberos on x64 and on arm64', () => {
-  const parts = packed.files.filter(file => file.endsWith('.node') && file.includes('/koffi-'))
-  const machines = parts.map(file =>
-    readFileSync(join(folder, 'node_modules/baton-ha', file)).readUInt16LE(18),
-  )
-  expect(new Set(machines)).toEqual(new Set(Object.values(MACHINES)))
-})
+test.runIf(existsSync(FOREIGN_PART))(
+  'the npm package has the Kerberos binding for x64 and arm64',
+  () => {
+    const parts = packed.files.filter(file => file.endsWith('.node') && file.includes('/koffi-'))
+    const machines = parts.map(file =>
+      readFileSync(join(folder, 'node_modules/baton-ha', file)).readUInt16LE(18),
+    )
+    expect(new Set(machines)).toEqual(new Set(Object.values(MACHINES)))
+  },
+)
 
-test('an installed package can use Kerberos, or says what this host lacks', async () => {
+test('an installed package can use Kerberos, or says which library is missing', async () => {
   const nameNodes = {
     'hadoop.security.authentication': 'kerberos',
     'dfs.nameservices': 'ns',
@@ -62,7 +65,7 @@ test('an installed package can use Kerberos, or says what this host lacks', asyn
   expect(stderr).toMatch(/ECONNREFUSED|refused|install libgssapi-krb5-2/)
 })
 
-test("a program writes and reads a znode by `import … from 'baton-ha/client'`", async () => {
+test('a program that imports `baton-ha/client` writes and reads a znode', async () => {
   const server = await startServer()
   const program = `
     import { ZooKeeper } from 'baton-ha/client'

@@ -207,7 +207,7 @@ class Pod {
   async failedProbes(): Promise<readonly string[]> {
     const asked = this.#lasting.flatMap(container =>
       [container.readinessProbe, container.livenessProbe].map(async probe => {
-        if (probe === undefined || (await this.#isWell(container, probe))) return []
+        if (probe === undefined || (await this.#passesProbe(container, probe))) return []
         return [`${this.name}/${container.name}: ${JSON.stringify(probe)}`]
       }),
     )
@@ -215,7 +215,7 @@ class Pod {
   }
 
   /** Runs a probe from the node, as the kubelet does. */
-  async #isWell({ ports = [] }: Container, { httpGet, tcpSocket }: Probe): Promise<boolean> {
+  async #passesProbe({ ports = [] }: Container, { httpGet, tcpSocket }: Probe): Promise<boolean> {
     const wanted = httpGet?.port ?? tcpSocket?.port
     const port = ports.find(({ name }) => name === wanted)?.containerPort
     const ask =

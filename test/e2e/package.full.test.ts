@@ -16,7 +16,7 @@ function emptyFolder(): string {
   return path
 }
 
-test('the demo runs from the packed file alone', async () => {
+test('the demo runs from the npm tarball alone', async () => {
   const folder = emptyFolder()
   await installPacked(folder)
   const command = [join(folder, 'node_modules/.bin/baton'), 'demo', '--json']
@@ -35,7 +35,7 @@ export const version: number = (await zk.getData('/a', told)).stat.version
 export const code = (error: unknown) => error instanceof ZooKeeperError && error.codeName
 `
 
-test('`npm install -g git+file:` gives the program and the types of what it exports', async () => {
+test("`npm install -g git+file:` installs the program and the library's types", async () => {
   const folder = emptyFolder()
   await npm(['npm', 'install', '-g', '--prefix', folder, `git+file://${ROOT}`], folder)
   const { stdout } = await run([join(folder, 'bin/baton'), '--version'])
@@ -57,7 +57,7 @@ test('`npm install -g git+file:` gives the program and the types of what it expo
   }
 })
 
-test('a JournalNode whose program was taken away still looks up who may call it', async () => {
+test('a JournalNode whose program files were removed still checks its ACL', async () => {
   const folder = emptyFolder()
   await installPacked(folder)
   const [rpc = 0, http = 0] = await freePorts(2)

@@ -21,7 +21,7 @@ const movesSince = (id, from) =>
     .slice(from)
     .filter(({ kind }) => /^(activation|standby|fencing|gracefulFence)Started$/.test(kind))
 
-test('a pause is told to every controller, and seen everywhere', async () => {
+test('a pause reaches every controller, and status and haadmin report it', async () => {
   const { exitCode, stdout } = await rig.baton(['pause', '--reason', 'new disks', '--for', '2h'])
   expect(stdout).toMatch(/^mycluster is paused until [-\d]+ [:\d]+ UTC: new disks\n {2}nn1: told\n/)
   expect(exitCode).toBe(0)
@@ -37,7 +37,7 @@ test('a pause is told to every controller, and seen everywhere', async () => {
   expect(failover.stderr).toMatch(/paused until .*new disks/)
 })
 
-test('meanwhile the coordination service and all controllers may go, and roles stay', async () => {
+test('during a pause, restarting the server and all controllers changes no role', async () => {
   const from = { nn1: mark('nn1'), nn2: mark('nn2') }
   await rig.server.kill()
   for (const id of IDS) await rig.controller(id).kill()
@@ -60,7 +60,7 @@ test('meanwhile the coordination service and all controllers may go, and roles s
   expect(rig.fenced).toEqual([])
 })
 
-test('one that is down when it ends hears of it later; the active NameNode stays active', async () => {
+test('a controller that is down during resume learns of it later, and no role changes', async () => {
   await rig.controller('nn2').kill()
   const { exitCode, stdout } = await rig.baton(['resume'])
   expect(exitCode).toBe(1)
@@ -73,7 +73,7 @@ test('one that is down when it ends hears of it later; the active NameNode stays
   await until('a failover would work', async () => (await rig.baton(['status'])).exitCode === 0)
 })
 
-test('one that is set while no NameNode is active says so', async () => {
+test('baton pause warns if no NameNode is active', async () => {
   const from = { nn1: mark('nn1'), nn2: mark('nn2') }
   for (const id of IDS) await rig.nameNode(id).kill()
   for (const id of IDS) await rig.untilHeard(id, 'healthChanged', from[id])

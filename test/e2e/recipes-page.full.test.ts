@@ -11,7 +11,7 @@ import { ROOT } from '../harness/paths.ts'
 const page = readFileSync(join(ROOT, 'packages/recipes/README.md'), 'utf8')
 const programs = [...page.matchAll(/```js\n(.*?)```\n\nprints\n\n```text\n(.*?)```/gs)]
 
-test("the page's programs print what it says", async () => {
+test('the example programs print what the README says', async () => {
   expect(programs.length).toBeGreaterThan(0)
   const server = await startServer()
   try {

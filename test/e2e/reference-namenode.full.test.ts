@@ -41,7 +41,7 @@ function writeConf(rpcPort: number, sharedEdits: string): void {
   writeFileSync(join(directory, 'hdfs-site.xml'), `<configuration>${xml.join('')}</configuration>`)
 }
 
-test('refuses wrong options with 2 and a configuration that is not there with 1', async () => {
+test('the reference NameNode exits with 2 for wrong options, and with 1 for a missing configuration', async () => {
   const options = await nameNode('--id', 'nn1')
   expect(options).toMatchObject({ exitCode: 2 })
   expect(options.stderr).toContain("required option '--conf <directory>' not specified")
@@ -53,14 +53,14 @@ test('refuses wrong options with 2 and a configuration that is not there with 1'
   expect(configuration.stderr).toContain('/none')
 })
 
-test('without JournalNodes it names the key', async () => {
+test('the reference NameNode names the key if the shared edits are not on JournalNodes', async () => {
   writeConf(await freePort(), 'file:///edits')
   const ended = await nameNode('--conf', directory, '--id', 'nn1')
   expect(ended.exitCode).toBe(1)
   expect(ended.stderr).toMatch(/dfs\.namenode\.shared\.edits\.dir.*expected qjournal:\/\//)
 })
 
-test('formats once, serves, and ends with 0 on SIGTERM', async () => {
+test('the reference NameNode formats only once, serves, and exits with 0 on SIGTERM', async () => {
   const address = { host: '127.0.0.1', port: await freePort() }
   writeConf(address.port, `qjournal://127.0.0.1:${journalNode.rpc.port}/mycluster`)
   const args = ['--conf', directory, '--id', 'nn1']

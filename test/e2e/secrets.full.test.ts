@@ -36,7 +36,7 @@ let ports
 let server
 let rig
 /** The output of every program and page, by its source. */
-const told = new Map()
+const outputs = new Map()
 const at = name => join(directory, name)
 
 beforeAll(async () => {
@@ -164,19 +164,19 @@ const BY_HTTPS = ['-D', 'dfs.http.policy=HTTPS_ONLY']
 /** Runs a command with only TLS and HTTPS, and records its output. */
 async function ask(...args) {
   const ended = await rig.baton([...BY_HTTPS, ...args])
-  told.set(args.join(' '), ended.text)
+  outputs.set(args.join(' '), ended.text)
   return ended
 }
 
 async function get(url) {
   const text = await (await fetch(url)).text()
   expect(text, url).not.toBe('')
-  told.set(url, text)
+  outputs.set(url, text)
   return text
 }
 
 // The tests wait, because on a busy machine a single answer may come too late.
-test('status sees all of a cluster by TLS and HTTPS', async () => {
+test('baton status reaches every daemon over TLS and HTTPS', async () => {
   await until('a failover would work', async () => {
     const { stdout } = await ask('status', '--json')
     const [{ verdict, nameNodes }] = JSON.parse(stdout).nameservices
@@ -185,14 +185,14 @@ test('status sees all of a cluster by TLS and HTTPS', async () => {
   })
 })
 
-test('check does', async () => {
+test('baton check reaches every daemon over TLS and HTTPS', async () => {
   await until('everybody is asked', async () => {
     const { findings } = JSON.parse((await ask('check', '--json')).stdout)
     return !findings.some(({ why }) => /cannot be asked/.test(why))
   })
 })
 
-test('the console does', async () => {
+test('the console reaches every daemon over TLS and HTTPS', async () => {
   const command = [...BATON, ...BY_HTTPS, 'console', '--http', String(ports.page)]
   const env = { HADOOP_CONF_DIR: rig.conf }
   const child = teardown.start({ name: 'console', command, logFile: at('console.log'), env })
@@ -202,10 +202,10 @@ test('the console does', async () => {
     JSON.parse(await get(url)).nameservices[0]?.verdict.outcome === 'ready'
   await until('a failover would work', isReady, { watch: [child], everyMs: 500 })
   expect(await child.stop()).toBe(0)
-  told.set('console', child.log)
+  outputs.set('console', child.log)
 })
 
-test('no secret is told: not in a log, an answer, or a complaint', async () => {
+test('no secret appears in a log, an answer or an error', async () => {
   // A failover with fencing makes the controller log the most.
   const passwords = [sessionPasswordOf('nn1')]
   await rig.nameNode('nn1').kill()
@@ -221,16 +221,16 @@ test('no secret is told: not in a log, an answer, or a complaint', async () => {
   await askController()
   await askWrongly()
   for (const name of readdirSync(join(rig.directory, 'logs'))) {
-    told.set(name, readFileSync(join(rig.directory, 'logs', name), 'utf8'))
+    outputs.set(name, readFileSync(join(rig.directory, 'logs', name), 'utf8'))
   }
-  told.set('server.log', server.log)
-  expect(told.get('zkfc-nn2.log')).toContain('Fencing successful')
-  expect(told.get('journalnode.log')).toContain('serves NameNodes')
-  expect(told.get('zkfc-nn2.log')).toContain('events cannot be written')
+  outputs.set('server.log', server.log)
+  expect(outputs.get('zkfc-nn2.log')).toContain('Fencing successful')
+  expect(outputs.get('journalnode.log')).toContain('serves NameNodes')
+  expect(outputs.get('zkfc-nn2.log')).toContain('events cannot be written')
 
   const secrets = [...Object.values(SECRETS).map(text => Buffer.from(text)), ...passwords]
   const forms = secrets.flatMap(bytes => ['latin1', 'hex', 'base64'].map(as => bytes.toString(as)))
-  const leaks = [...told].flatMap(([where, text]) =>
+  const leaks = [...outputs].flatMap(([where, text]) =>
     forms
       .filter(form => text.includes(form))
       .map(form => `${where}: ${text.split('\n').find(line => line.includes(form))}`),
@@ -263,7 +263,7 @@ async function askController() {
   }
   for (const [name, answer] of Object.entries(answers)) {
     expect(answer.kind, name).toBe('told')
-    told.set(name, JSON.stringify(answer))
+    outputs.set(name, JSON.stringify(answer))
   }
 }
 
@@ -285,8 +285,8 @@ async function askWrongly() {
   const all = wrong.flatMap(entry => ['-D', entry])
   const checked = await run([...BATON, ...all, 'check'], { env })
   expect(checked.exitCode, checked.text).not.toBe(0)
-  told.set('check of wrong settings', checked.text)
+  outputs.set('check of wrong settings', checked.text)
   const started = await rig.baton(['-D', 'dfs.ha.namenode.id=nn1', '-D', methods, 'zkfc'])
   expect(started.text).toContain('dfs.ha.fencing.methods')
-  told.set('zkfc with wrong settings', started.text)
+  outputs.set('zkfc with wrong settings', started.text)
 }

@@ -39,8 +39,8 @@ const PORTS: readonly (readonly [string, (rig: Rig) => number])[] = [
   ['the active NameNode', rig => rig.ports.nn1.rpc],
 ]
 
-describe.concurrent('an unidentified connection', () => {
-  test.each(PORTS)('%s ends every bad link and goes on', async (_, portOf) => {
+describe.concurrent('after invalid input', () => {
+  test.each(PORTS)('%s closes the connection and keeps running', async (_, portOf) => {
     await undisturbed(async rig => {
       await Promise.all(INPUTS.map(([, bytes]) => send(portOf(rig), bytes)))
       for (const child of [rig.server, rig.controller('nn1'), rig.controller('nn2')]) {
@@ -49,7 +49,7 @@ describe.concurrent('an unidentified connection', () => {
     })
   })
 
-  test('the daemons still do their work afterwards', async () => {
+  test('the daemons still answer valid requests', async () => {
     await undisturbed(async rig => {
       await Promise.all(
         PORTS.flatMap(([, portOf]) => INPUTS.map(([, bytes]) => send(portOf(rig), bytes))),

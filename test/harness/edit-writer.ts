@@ -3,7 +3,7 @@ import { until } from './child.ts'
 import type { NameNodeProbe } from './name-node-probe.ts'
 
 /** How many paths `missingOn` looks up concurrently. */
-const QUESTIONS = 32
+const CONCURRENT_LOOKUPS = 32
 
 /** After this time without an answer, the writer tries the other NameNode. */
 const REQUEST_TIMEOUT_MS = 5_000
@@ -124,7 +124,7 @@ export class EditWriter {
         if (!(await this.#probe.exists(id, path))) missing.push(path)
       }
     }
-    await Promise.all(Array.from({ length: QUESTIONS }, ask))
+    await Promise.all(Array.from({ length: CONCURRENT_LOOKUPS }, ask))
     return missing
   }
 }

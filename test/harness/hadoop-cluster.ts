@@ -34,7 +34,7 @@ const TOOLS: ReadonlySet<keyof typeof MAIN> = new Set(['haadmin', 'dfsadmin', 'o
  * Short write timeouts, only for the JournalNodes. A JournalNode with an empty disk waits for the
  * longest of them before it rejoins.
  */
-const BACK_SOON = Object.fromEntries(
+const SHORT_WRITE_TIMEOUTS = Object.fromEntries(
   [
     'start-segment',
     'prepare-recovery',
@@ -437,7 +437,7 @@ export class HadoopCluster {
   ): Promise<Child> {
     // The JournalNodes have no HTTPS address in this harness.
     const plain = { 'dfs.http.policy': undefined }
-    const hdfs = { ...BACK_SOON, ...this.#options.hdfs, ...plain, ...this.#sharedEdits }
+    const hdfs = { ...SHORT_WRITE_TIMEOUTS, ...this.#options.hdfs, ...plain, ...this.#sharedEdits }
     return this.#journalNode(index).start({ kind, hdfs, core: this.#options.core ?? {} })
   }
 

@@ -156,7 +156,7 @@ export class NameNodeProbe {
       if (!isTrue(await this.#ask(id, complete, named, timeoutMs))) return false
       return isTrue(await this.#ask(id, rename, { from: part, to: path }, timeoutMs))
     } catch {
-      return false // refused or not answered: whoever asks is told by that
+      return false // The request was refused or timed out.
     }
   }
 

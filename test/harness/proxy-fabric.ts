@@ -21,7 +21,7 @@ const DIAL_EVERY_MS = 10
 const ELECTION_HEADER_BYTES = 20
 
 /** The faults on the path from one server to another. */
-class Road {
+class Path {
   isCut = false
   delayMs = 0
   lossShare = 0
@@ -47,7 +47,7 @@ export class ProxyFabric implements CuttableFabric {
   readonly name = 'proxy'
   readonly #count: number
   readonly #ports: readonly number[]
-  readonly #roads = new Map<string, Road>()
+  readonly #roads = new Map<string, Path>()
   readonly #listeners: Server[] = []
   readonly #sockets = new Set<Socket>()
 
@@ -116,9 +116,9 @@ export class ProxyFabric implements CuttableFabric {
     return sids.flatMap(from => sids.filter(to => to !== from).map(to => [from, to] as const))
   }
 
-  #road(from: number, to: number): Road {
+  #road(from: number, to: number): Path {
     const key = `${from}>${to}`
-    const road = this.#roads.get(key) ?? new Road()
+    const road = this.#roads.get(key) ?? new Path()
     this.#roads.set(key, road)
     return road
   }
@@ -180,7 +180,7 @@ export class ProxyFabric implements CuttableFabric {
  * Forwards data in order, with the delay that applied when it arrived, and returns the function
  * that accepts the data. Closes and errors are delayed in the same way.
  */
-function carry(source: Socket, target: Socket, road: Road): (bytes: Buffer) => void {
+function carry(source: Socket, target: Socket, road: Path): (bytes: Buffer) => void {
   const steps: { readonly dueAt: number; readonly run: () => void }[] = []
   let timer: NodeJS.Timeout | undefined
   const move = (): void => {

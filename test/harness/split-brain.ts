@@ -20,7 +20,7 @@ interface Acknowledged {
 }
 
 /** The error with which a writer was refused. */
-interface Told {
+interface Refusal {
   readonly epoch: number
   readonly kind: string
   readonly text: string
@@ -38,7 +38,7 @@ export class SplitBrain {
   readonly #journalNodes: readonly Address[]
   readonly #journalId: string
   readonly acknowledged: Acknowledged[] = []
-  readonly told: Told[] = []
+  readonly refusals: Refusal[] = []
   /** For each epoch, the time when its writer had taken over the journal. */
   readonly taken = new Map<number, number>()
   #endMs = 0
@@ -80,7 +80,7 @@ export class SplitBrain {
         await this.#write(name, journal, knownTxid + 1)
       } catch (error) {
         if (!(error instanceof QuorumError)) throw error
-        this.told.push({ epoch: journal.epoch ?? 0, kind: error.kind, text: error.message })
+        this.refusals.push({ epoch: journal.epoch ?? 0, kind: error.kind, text: error.message })
       } finally {
         journal.close()
       }
@@ -141,8 +141,8 @@ export class SplitBrain {
 
   /** Checks that every refusal names the newer epoch. */
   expectToldWhy(): void {
-    expect(this.told.length).toBeGreaterThan(3)
-    for (const { epoch, kind, text } of this.told) {
+    expect(this.refusals.length).toBeGreaterThan(3)
+    for (const { epoch, kind, text } of this.refusals) {
       // A JournalNode that is fetching a segment refuses the old writer before it promises the new
       // epoch.
       const isEarly = text.includes('came ; journal id')

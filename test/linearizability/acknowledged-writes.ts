@@ -12,7 +12,7 @@ export function acknowledgedWriteProblems(
   return [
     ...zxidsUsedTwice(history),
     ...zxidsAgainstTime(history),
-    ...differentTruths(history, finals),
+    ...conflictingValues(history, finals),
     ...serversThatDiffer(finals),
     ...finals.flatMap(final => lostOn(final, history)),
   ]
@@ -61,13 +61,16 @@ function zxidsAgainstTime(history: ClientHistory): readonly string[] {
 }
 
 /** Every client and server must see the same data for one znode at one zxid. */
-function differentTruths(history: ClientHistory, finals: readonly FinalTree[]): readonly string[] {
-  const truths = new Map<string, { readonly value: string; readonly version: number }>()
+function conflictingValues(
+  history: ClientHistory,
+  finals: readonly FinalTree[],
+): readonly string[] {
+  const values = new Map<string, { readonly value: string; readonly version: number }>()
   const problems: string[] = []
   const tell = (path: string, stat: StatSeen, value: string, who: string): void => {
     const key = `${path} at ${hex(stat.mzxid)}`
-    const known = truths.get(key)
-    truths.set(key, known ?? { value, version: stat.version })
+    const known = values.get(key)
+    values.set(key, known ?? { value, version: stat.version })
     if (known === undefined) return
     if (known.value === value && known.version === stat.version) return
     const was = `${known.value} (version ${known.version})`

@@ -2,7 +2,7 @@
 import { acknowledgedWriteProblems } from './acknowledged-writes.ts'
 import type { ClientHistory, FinalTree } from './client-history.ts'
 import { connectionOrderProblems } from './connection-order.ts'
-import type { DoorClosers } from './connection-order.ts'
+import type { OrderedAnswers } from './connection-order.ts'
 import { ephemeralProblems } from './ephemeral-owner.ts'
 import { BUDGET, checkZnode } from './linearizability.ts'
 import type { Budget } from './linearizability.ts'
@@ -22,7 +22,7 @@ export function checkHistory(
   history: ClientHistory,
   finals: readonly FinalTree[] = [],
   budget: Budget = BUDGET,
-  closers: DoorClosers = 'ordered',
+  closers: OrderedAnswers = 'ordered',
 ): Judgement {
   const problems = [
     ...sessionOrderProblems(history),

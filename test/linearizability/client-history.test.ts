@@ -10,29 +10,29 @@ import { watchOrderProblems } from './watch-order.ts'
 
 const start = (): HistoryBuilder => new HistoryBuilder()
 
-describe('the order a session may rely on', () => {
-  test('answers in the order of the calls pass', () => {
+describe('the check of the order within a session', () => {
+  test('accepts answers in the order of the calls', () => {
     const { history } = start()
       .create('a', '/x', 'v', { czxid: 5 })
       .get('a', '/x', 'v', { czxid: 5 })
     expect(sessionOrderProblems(history)).toEqual([])
   })
 
-  test('an answer that overtakes an earlier one is found', () => {
+  test('detects an answer that overtakes an earlier one', () => {
     const { history } = start()
       .call('a', { kind: 'sync', path: '/' }, { kind: 'ok' }, { called: 9 })
       .call('a', { kind: 'sync', path: '/' }, { kind: 'ok' }, { called: 8 })
     expect(sessionOrderProblems(history)[0]).toContain('another order than the calls')
   })
 
-  test('writes that take effect in another order are found', () => {
+  test('detects writes that take effect out of order', () => {
     const { history } = start()
       .create('a', '/x', 'v', { czxid: 5 })
       .create('a', '/y', 'v', { czxid: 4 })
     expect(sessionOrderProblems(history)[0]).toContain('writes of one session')
   })
 
-  test('a server with an older view is found', () => {
+  test('detects a server that shows the session an older view', () => {
     const { history } = start()
       .create('b', '/x', 'v', { czxid: 3 })
       .set('b', '/x', 'w', { czxid: 3, mzxid: 6 })
@@ -42,7 +42,7 @@ describe('the order a session may rely on', () => {
     expect(sessionOrderProblems(history)[0]).toContain('misses the change 0x6')
   })
 
-  test('a stale read of a session that saw nothing newer is no offence', () => {
+  test('accepts a stale read if the session has seen nothing newer', () => {
     const { history } = start()
       .create('b', '/x', 'v', { czxid: 3 })
       .set('b', '/x', 'w', { czxid: 3, mzxid: 6 })
@@ -50,12 +50,12 @@ describe('the order a session may rely on', () => {
     expect(sessionOrderProblems(history)).toEqual([])
   })
 
-  test('a znode that the session knew of and that is gone without a delete is found', () => {
+  test('detects a znode that disappears without a delete', () => {
     const { history } = start().create('a', '/x', 'v', { czxid: 3 }).exists('a', '/x', null)
     expect(sessionOrderProblems(history)[0]).toContain('never deleted')
   })
 
-  test('an event counts as seen', () => {
+  test('counts a watch event as a change that the session has seen', () => {
     const { history } = start()
       .create('b', '/x', 'v', { czxid: 3 })
       .event('a', 'created', '/x', 3)
@@ -64,7 +64,7 @@ describe('the order a session may rely on', () => {
   })
 })
 
-describe("the order of a session's connections", () => {
+describe("the check of the order across a session's connections", () => {
   const SET: Request = { kind: 'set', path: '/x', value: 'late', version: -1 }
   const UNKNOWN: Answer = { kind: 'unknown' }
   /**
@@ -81,17 +81,17 @@ describe("the order of a session's connections", () => {
   const late = (builder: HistoryBuilder, mzxid: number): HistoryBuilder =>
     builder.get('b', '/x', 'late', { czxid: 3, mzxid, version: 1 })
 
-  test('what was sent over the older one and took effect before the newer one spoke passes', () => {
+  test("accepts an old connection's write that takes effect before the new one is used", () => {
     const { history } = late(moved().create('a', '/y', 'v', { czxid: 6 }), 5)
     expect(connectionOrderProblems(history)).toEqual([])
   })
 
-  test('what takes effect after a write over the newer one is found', () => {
+  test("detects an old connection's write that takes effect after a write on the new one", () => {
     const { history } = late(moved().create('a', '/y', 'v', { czxid: 6 }), 7)
     expect(connectionOrderProblems(history)[0]).toContain('0x7, after what its session did')
   })
 
-  test('what takes effect after a read over the newer one is found, where reads are judged', () => {
+  test('detects a write that takes effect after a read on the new connection, if reads count', () => {
     const read: Request = { kind: 'exists', path: '/other', watch: false }
     const { history } = late(
       moved().call('a', read, { kind: 'ok', stat: null }, { seenZxid: 6 }),
@@ -101,13 +101,13 @@ describe("the order of a session's connections", () => {
     expect(connectionOrderProblems(history, [], 'ordered')).toEqual([])
   })
 
-  test('the tree at the end tells it as well', () => {
+  test('detects a late write from the final tree', () => {
     const builder = moved().create('a', '/y', 'v', { czxid: 6 })
     const final = builder.final('s1', { '/x': ['late', { czxid: 3, mzxid: 7 }] })
     expect(connectionOrderProblems(builder.history, [final])).toHaveLength(1)
   })
 
-  test('a later write over the very connection says nothing of it', () => {
+  test('accepts a late write if the session stayed on the same connection', () => {
     const { history } = late(
       start()
         .session('a', 'connected')
@@ -119,7 +119,7 @@ describe("the order of a session's connections", () => {
     expect(connectionOrderProblems(history)).toEqual([])
   })
 
-  test('a late delete, which shows no value, is found by what the znode answers', () => {
+  test('detects a late delete through the linearizability of its znode', () => {
     const planted = (): HistoryBuilder =>
       start()
         .session('a', 'connected')
@@ -137,8 +137,8 @@ describe("the order of a session's connections", () => {
   })
 })
 
-describe('the order of watches', () => {
-  test('the event before the change passes', () => {
+describe('the check of the order of watch events', () => {
+  test('accepts an event that arrives before the change is read', () => {
     const { history } = start()
       .get('a', '/x', 'v', { czxid: 1 }, true)
       .event('a', 'dataChanged', '/x', 2)
@@ -146,96 +146,96 @@ describe('the order of watches', () => {
     expect(watchOrderProblems(history)).toEqual([])
   })
 
-  test('the change before the event is found', () => {
+  test('detects a change that is read before its event', () => {
     const { history } = start()
       .get('a', '/x', 'v', { czxid: 1 }, true)
       .get('a', '/x', 'w', { czxid: 1, mzxid: 2 })
     expect(watchOrderProblems(history)[0]).toContain('before the event of the watch')
   })
 
-  test('a znode seen before the event of its creation is found', () => {
+  test('detects a znode that is read before the event of its creation', () => {
     const { history } = start().exists('a', '/x', null, true).get('a', '/x', 'v', { czxid: 1 })
     expect(watchOrderProblems(history)).toHaveLength(1)
   })
 
-  test('an own write answered before its event is found', () => {
+  test("detects a session's own write that is answered before its event", () => {
     const { history } = start()
       .get('a', '/x', 'v', { czxid: 1 }, true)
       .set('a', '/x', 'w', { czxid: 1, mzxid: 2 })
     expect(watchOrderProblems(history)).toHaveLength(1)
   })
 
-  test('events against the order of changes are found', () => {
+  test('detects events that arrive in another order than their changes', () => {
     const { history } = start().event('a', 'created', '/x', 5).event('a', 'created', '/y', 4)
     expect(watchOrderProblems(history)[0]).toContain('after created /x (0x5)')
   })
 })
 
-describe('ephemerals', () => {
+describe('the check of ephemeral znodes', () => {
   const taken = (): HistoryBuilder =>
     start()
       .create('a', '/lock', 'a', { czxid: 3, owner: 'a' })
       .create('b', '/lock', 'b', { czxid: 5, owner: 'b' })
 
-  test('a lock that went over while its owner lived is found', () => {
+  test('detects a lock that changes its owner while the first session is alive', () => {
     const { history } = taken().create('a', '/y', 'v', { czxid: 6 })
     expect(ephemeralProblems(history)[0]).toContain('while the first lived')
   })
 
-  test('a lock that goes over after its owner was last heard of is no offence', () => {
+  test('accepts a lock that changes its owner after the last answer to the first session', () => {
     expect(ephemeralProblems(taken().session('a', 'expired').history)).toEqual([])
   })
 
-  test('two owners of one lock are found', () => {
+  test('detects two owners of one lock', () => {
     const { history } = start()
       .get('a', '/lock', 'a', { czxid: 3, owner: 'a' })
       .get('b', '/lock', 'a', { czxid: 3, owner: 'b' })
     expect(ephemeralProblems(history)[0]).toContain('two owners')
   })
 
-  test('what is left of a session that is gone is found', () => {
+  test('detects an ephemeral that outlives its session', () => {
     const builder = start().create('a', '/e', 'v', { czxid: 3, owner: 'a' }).session('a', 'expired')
     const final = builder.final('s1', { '/e': ['v', { czxid: 3, owner: 'a' }] })
     expect(ephemeralProblems(builder.history, [final])[0]).toContain('which is gone')
   })
 
-  test('an ephemeral that vanished from under its session is found', () => {
+  test('detects an ephemeral that disappears while its session is alive', () => {
     const builder = start().create('a', '/e', 'v', { czxid: 3, owner: 'a' })
     const final = builder.final('s1', {})
     expect(ephemeralProblems(builder.history, [final])[0]).toContain('though its session lives')
   })
 })
 
-describe('acknowledged writes', () => {
+describe('the check of acknowledged writes', () => {
   const problems = (builder: HistoryBuilder, ...finals: FinalTree[]): string =>
     acknowledgedWriteProblems(builder.history, finals).join('\n')
 
-  test('one zxid for two writes is found', () => {
+  test('detects two writes with the same zxid', () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 3 })
       .create('b', '/y', 'v', { czxid: 3 })
     expect(problems(builder)).toContain('have one zxid 0x3')
   })
 
-  test('a zxid against the order of time is found, over clients', () => {
+  test('detects zxids that contradict the real-time order of two clients', () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 4 })
       .create('b', '/y', 'v', { czxid: 3 })
     expect(problems(builder)).toContain('smaller zxid than one answered before')
   })
 
-  test('one change with two values is found', () => {
+  test('detects two values for the same change', () => {
     const builder = start().set('a', '/x', 'v', { mzxid: 4 }).get('b', '/x', 'w', { mzxid: 4 })
     expect(problems(builder)).toContain('/x at 0x4 was v (version 0) and is w')
   })
 
-  test('servers that differ at the end are found', () => {
+  test('detects servers whose final trees differ', () => {
     const builder = start()
     const finals = [builder.final('s1', { '/x': ['v', { czxid: 1 }] }), builder.final('s2', {})]
     expect(problems(builder, ...finals)).toContain('servers differ at /x')
   })
 
-  test('a lost create and a lost set are found', () => {
+  test('detects a lost create and a lost set', () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 1 })
       .create('a', '/y', 'v', { czxid: 2 })
@@ -244,7 +244,7 @@ describe('acknowledged writes', () => {
     expect(acknowledgedWriteProblems(builder.history, [final])).toHaveLength(2)
   })
 
-  test('what was deleted meanwhile is not lost', () => {
+  test('accepts a missing znode that a client may have deleted', () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 1 })
       .delete('b', '/x', { kind: 'unknown' })
@@ -252,7 +252,7 @@ describe('acknowledged writes', () => {
   })
 })
 
-test('all checkers together: a whole history passes, and a lost delete is found', () => {
+test('checkHistory accepts a correct history, and detects a lost delete', () => {
   const builder = start()
     .session('a', 'connected')
     .create('a', '/x', 'v', { czxid: 1 })
@@ -267,7 +267,7 @@ test('all checkers together: a whole history passes, and a lost delete is found'
   expect(checkHistory(builder.history, [bad]).problems.join('\n')).toContain('not linearizable')
 })
 
-test('an answer without a stat, a refusal and a call never sent prove nothing wrong', () => {
+test('checkHistory accepts answers without a stat, refusals, and calls that were never sent', () => {
   const set = { kind: 'set', path: '/x', value: 'w', version: 7 } as const
   const builder = start()
     .call('a', { kind: 'sync', path: '/x' }, { kind: 'ok' })

@@ -17,7 +17,7 @@ import type { Call, ClientHistory, FinalTree } from './client-history.ts'
  * arrives. `all` includes reads: every answer must then reflect the old write, if that happened at
  * all.
  */
-export type DoorClosers = 'ordered' | 'all'
+export type OrderedAnswers = 'ordered' | 'all'
 
 /** A write of unknown outcome, and the first answer over a newer connection of its session. */
 export interface Overtaken {
@@ -28,7 +28,7 @@ export interface Overtaken {
 const ANSWERS: ReadonlySet<string> = new Set(['noNode', 'nodeExists', 'badVersion'])
 
 /** Returns each write of unknown outcome that was followed by an answer on a newer connection. */
-export function overtaken(history: ClientHistory, closers: DoorClosers): readonly Overtaken[] {
+export function overtaken(history: ClientHistory, closers: OrderedAnswers): readonly Overtaken[] {
   const sessions = new Map<string, OpenWrites>()
   const found: Overtaken[] = []
   for (const entry of history) {
@@ -50,7 +50,7 @@ class OpenWrites {
     this.#present = []
   }
 
-  onCall(call: Call, closers: DoorClosers): readonly Overtaken[] {
+  onCall(call: Call, closers: OrderedAnswers): readonly Overtaken[] {
     if (call.answer.kind === 'unknown') {
       if (isWrite(call.request)) this.#present.push(call)
       return []
@@ -78,7 +78,7 @@ function isOrdered({ request }: Call): boolean {
 export function connectionOrderProblems(
   history: ClientHistory,
   finals: readonly FinalTree[] = [],
-  closers: DoorClosers = 'ordered',
+  closers: OrderedAnswers = 'ordered',
 ): readonly string[] {
   const happened = zxidsOfValues(history, finals)
   const problems: string[] = []
@@ -100,7 +100,7 @@ export function connectionOrderProblems(
 }
 
 /** Returns whether a call was answered from a state older than `zxid`. */
-function precedes(call: Call, zxid: number, closers: DoorClosers): boolean {
+function precedes(call: Call, zxid: number, closers: OrderedAnswers): boolean {
   // A client can learn that its session is closed without an answer, and so without a zxid.
   const isView = closers === 'all' && call.request.kind !== 'close'
   const seenZxid = isView ? call.seenZxid : undefined

@@ -15,8 +15,8 @@ export function ephemeralProblems(
   const lives = sessionLives(history)
   return [
     ...differentOwners(history),
-    ...takenFromTheLiving(history, lives),
-    ...leftByTheDead(finals, lives),
+    ...takenFromLiveSessions(history, lives),
+    ...leftByEndedSessions(finals, lives),
     ...vanished(history, finals, lives),
   ]
 }
@@ -52,7 +52,7 @@ function differentOwners(history: ClientHistory): readonly string[] {
 /**
  * Finds paths whose first owner's session was still served after a second session had created them.
  */
-function takenFromTheLiving(
+function takenFromLiveSessions(
   history: ClientHistory,
   lives: ReadonlyMap<string, SessionLife>,
 ): readonly string[] {
@@ -88,7 +88,7 @@ function deletedPaths(history: ClientHistory): ReadonlySet<string> {
   return new Set(deletes.map(({ request }) => request.path))
 }
 
-function leftByTheDead(
+function leftByEndedSessions(
   finals: readonly FinalTree[],
   lives: ReadonlyMap<string, SessionLife>,
 ): readonly string[] {

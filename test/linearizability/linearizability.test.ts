@@ -29,7 +29,7 @@ function lost(calledMs: number, latestMs: number, op: ZnodeOp): ZnodeCall {
   return { client: `c${calledMs}`, op, calledMs, returnedMs: latestMs, outcome: UNKNOWN }
 }
 
-describe('histories that one znode could have answered', () => {
+describe('linearizable histories', () => {
   const good: Readonly<Record<string, readonly ZnodeCall[]>> = {
     'nothing at all': [],
     'one after the other': [
@@ -55,7 +55,7 @@ describe('histories that one znode could have answered', () => {
       call(3, 4, set('b'), UNKNOWN),
       call(5, 6, set('c'), saw('c', 1)),
     ],
-    'a write of unknown outcome that took effect before its door was closed': [
+    'a write of unknown outcome that took effect before its deadline': [
       call(1, 2, create('a'), OK),
       lost(3, 6, set('b')),
       call(4, 5, READ, saw('a', 0)),
@@ -73,12 +73,12 @@ describe('histories that one znode could have answered', () => {
       call(6, 7, create('b', 's2'), OK),
     ],
   }
-  test.each(Object.entries(good))('%s', (_name, calls) => {
+  test.each(Object.entries(good))('accepts: %s', (_name, calls) => {
     expect(checkZnode(calls)).toMatchObject({ kind: 'ok' })
   })
 })
 
-describe('planted violations', () => {
+describe('histories with a planted violation', () => {
   const bad: Readonly<Record<string, readonly ZnodeCall[]>> = {
     'an acknowledged write is lost': [
       call(1, 2, create('a'), OK),
@@ -111,7 +111,7 @@ describe('planted violations', () => {
       call(3, 4, READ, saw('b', 1)),
       call(5, 6, set('b'), UNKNOWN),
     ],
-    'an unknown write takes effect after its door was closed': [
+    'an unknown write takes effect after its deadline': [
       call(1, 2, create('a'), OK),
       lost(3, 4, set('b')),
       call(5, 6, READ, saw('a', 0)),
@@ -123,12 +123,12 @@ describe('planted violations', () => {
       call(5, 20, { kind: 'sessionEnd', owner: 's1' }, OK),
     ],
   }
-  test.each(Object.entries(bad))('%s', (_name, calls) => {
+  test.each(Object.entries(bad))('rejects: %s', (_name, calls) => {
     expect(checkZnode(calls)).toMatchObject({ kind: 'violation' })
   })
 })
 
-test('of a long history only what shows the violation is printed', () => {
+test('prints only the calls of a long history that show the violation', () => {
   const calls: ZnodeCall[] = [call(0, 1, create('v0'), saw('v0', 0))]
   for (let at = 1; at < 100; at += 1) {
     calls.push(call(at * 10, at * 10 + 5, set(`v${at}`), saw(`v${at}`, at)))
@@ -143,7 +143,7 @@ test('of a long history only what shows the violation is printed', () => {
   expect(verdict.calls.filter(({ op }) => op.kind === 'read')).toHaveLength(1)
 })
 
-test('what cannot be judged within the budget is unknown, not a pass', () => {
+test('reports unknown, not success, when the budget runs out', () => {
   const calls = Array.from({ length: 24 }, (_, at) => call(1, 2, set(`v${at}`), UNKNOWN))
   const last = call(3, 4, READ, saw('nobody', 99))
   const verdict = checkZnode([call(0, 0.5, create('a'), OK), ...calls, last], null, {
@@ -186,7 +186,7 @@ function executed(run: typeof runs extends fc.Arbitrary<infer T> ? T : never): Z
   })
 }
 
-test('whatever really happened one by one is accepted', () => {
+test('accepts every history that comes from a sequential execution', () => {
   fc.assert(
     fc.property(runs, run => {
       expect(checkZnode(executed(run))).toMatchObject({ kind: 'ok' })
@@ -218,7 +218,7 @@ function explainable(calls: readonly ZnodeCall[], state: ZnodeState): boolean {
   })
 }
 
-test('it agrees with the plain definition on short histories, right and wrong ones', () => {
+test('agrees with the brute-force definition on short histories, both valid and invalid', () => {
   const swap = fc.record({ from: fc.nat(6), to: fc.nat(6) })
   let wrongCount = 0
   fc.assert(

@@ -3,7 +3,7 @@ import { callsOf } from './client-history.ts'
 import type { Call, ClientHistory, FinalTree } from './client-history.ts'
 import type { Outcome, Refusal, Znode, ZnodeCall, ZnodeOp } from './history.ts'
 import { overtaken } from './connection-order.ts'
-import type { DoorClosers } from './connection-order.ts'
+import type { OrderedAnswers } from './connection-order.ts'
 import { sessionLives } from './session-lives.ts'
 import type { SessionLife } from './session-lives.ts'
 
@@ -17,7 +17,7 @@ const REFUSALS: ReadonlySet<string> = new Set(['noNode', 'nodeExists', 'badVersi
 export function znodeCalls(
   history: ClientHistory,
   finals: readonly FinalTree[] = [],
-  closers: DoorClosers = 'ordered',
+  closers: OrderedAnswers = 'ordered',
 ): ReadonlyMap<string, readonly ZnodeCall[]> {
   const paths = new Map<string, ZnodeCall[]>()
   const closed = new Map(

@@ -69,7 +69,7 @@ test.each([
   ...['server_stats', 'set_trace_mask', 'set_trace_mask?traceMask=5', 'stats', 'voting_view'],
   ...['watches', 'watches_by_path', 'watch_summary', 'zabstate', 'nonsense', 'snapshot', 'conf'],
   ...['connection_stat_reset', 'observer_connection_stat_reset', 'stat_reset', 'hash'],
-])('%s has all fields of ZooKeeper', async command => {
+])("the answer to %s has all the fields of ZooKeeper's", async command => {
   const [java, ours] = await Promise.all(KINDS.map(kind => ask(kind, command)))
   expect(ours.status).toBe(java.status)
   const wanted = Object.entries(shapeOf(java.fields)).filter(([name]) => !NOT_OURS.test(name))
@@ -91,7 +91,7 @@ test.each(['False', 'no', 'TRUE'])('streaming=%s means the same as in ZooKeeper'
   expect(await isStreamed('baton')).toBe(await isStreamed('apache'))
 })
 
-test("Java's snapshot is restored, while the server runs", async () => {
+test("Baton restores ZooKeeper's snapshot while it is running", async () => {
   const headers = { Authorization: 'digest super:test' }
   const snapshot = await fetch(`${servers.get('apache').url}/snapshot`, { headers })
   expect(snapshot.headers.get('snapshot_size')).toMatch(/^\d+$/)
@@ -115,7 +115,7 @@ test("Java's snapshot is restored, while the server runs", async () => {
   expect(await next.exists('/app/here')).toBeUndefined()
 })
 
-test("a snapshot that is taken while data changes is whole on Java's server", async () => {
+test('ZooKeeper restores a consistent snapshot that Baton took during writes', async () => {
   const headers = { Authorization: 'digest super:test' }
   const clientOf = kind => {
     const { connectString } = servers.get(kind).server

@@ -19,7 +19,7 @@ const QUERIES = [...read('grafana-dashboard.json').matchAll(/"expr": "((?:[^"\\]
   ([, text]) =>
     JSON.parse(`"${text}"`).replaceAll('$nameservice', '.*').replaceAll('$__rate_interval', '1m'),
 )
-const told = new Set()
+const fired = new Set()
 const answered = new Set()
 
 let teardown
@@ -35,7 +35,7 @@ afterEach(() => teardown.run())
 const expectAlert = (prometheus, name) =>
   until(name, async () => {
     const alerts = await prometheus.alerts()
-    for (const alert of alerts) told.add(alert)
+    for (const alert of alerts) fired.add(alert)
     return alerts.includes(name)
   })
 
@@ -47,7 +47,7 @@ async function askAll(prometheus, kind) {
   }
 }
 
-test('of controllers', async () => {
+test('the alerts about controllers fire', async () => {
   const core = {
     'ha.health-monitor.check-interval.ms': '3000',
     // Otherwise the lease would take the place of the failing fencing method.
@@ -108,7 +108,7 @@ test('of controllers', async () => {
   await expectAlert(prometheus, 'BatonControllerDown')
 })
 
-test('of a coordination server', async () => {
+test('the alerts about a coordination server fire', async () => {
   const [client, metrics, ...peers] = await freePorts(8)
   const file = join(directory, 'zoo.cfg')
   const lines = [
@@ -141,7 +141,7 @@ test('of a coordination server', async () => {
   expect(member.exitCode).toBeUndefined()
 })
 
-test('of JournalNodes', async () => {
+test('the alerts about JournalNodes fire', async () => {
   const nodes = await Promise.all(
     ['a', 'b', 'c'].map(name =>
       JournalNodeProcess.create({ directory: join(directory, name), teardown }),
@@ -172,8 +172,8 @@ test('of JournalNodes', async () => {
   await expectAlert(prometheus, 'BatonJournalOutOfUse')
 })
 
-test('these were all, and the dashboard had an answer to each question', () => {
-  expect([...told].sort()).toEqual([...ALERTS].sort())
+test('the tests above cover every alert and every query of the dashboard', () => {
+  expect([...fired].sort()).toEqual([...ALERTS].sort())
   expect(QUERIES.filter(query => !answered.has(query))).toEqual([])
   const trouble = readFileSync(join(ROOT, 'deploy/trouble.md'), 'utf8')
   expect(ALERTS.filter(name => !trouble.includes(`| \`${name}\` |`))).toEqual([])

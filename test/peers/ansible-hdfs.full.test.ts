@@ -89,7 +89,7 @@ async function running(units: readonly string[]): Promise<readonly (readonly str
   return Promise.all(at.hosts.map(ask))
 }
 
-test('--check tells what would be done to all three parts, and changes nothing', async () => {
+test('--check succeeds for all three components, and changes nothing', async () => {
   const { exitCode, text } = await ansible.play('from-java.yml', '--check')
   expect(exitCode, text).toBe(0)
   expect(await running(JAVA)).toEqual([JAVA, JAVA, JAVA.slice(0, 2)])
@@ -98,17 +98,20 @@ test('--check tells what would be done to all three parts, and changes nothing',
 test.each([
   ['from-java.yml', 'baton-journalnode', 'baton-zkfc'],
   ['to-java.yml', 'hadoop-hdfs-journalnode', 'hadoop-hdfs-zkfc'],
-])('%s exchanges each, and nothing is lost', async (playbook, journalNode, controller) => {
-  const { exitCode, text } = await ansible.play(playbook, '--tags', 'journalnodes,controllers')
-  expect(exitCode, text).toBe(0)
-  const both = [journalNode, controller]
-  const units = ['baton-journalnode', 'baton-zkfc', ...Object.keys(MAIN)]
-  expect(await running(units)).toEqual([both, both, [journalNode]])
-  const active = await cluster.active()
-  expect(await writer.missingOn(active)).toEqual([])
-  // No NameNode has exited for lack of JournalNodes.
-  expect([...cluster.nameNodes.values()].map(({ exitCode: code }) => code)).toEqual([
-    undefined,
-    undefined,
-  ])
-})
+])(
+  '%s replaces every JournalNode and controller, and no edit is lost',
+  async (playbook, journalNode, controller) => {
+    const { exitCode, text } = await ansible.play(playbook, '--tags', 'journalnodes,controllers')
+    expect(exitCode, text).toBe(0)
+    const both = [journalNode, controller]
+    const units = ['baton-journalnode', 'baton-zkfc', ...Object.keys(MAIN)]
+    expect(await running(units)).toEqual([both, both, [journalNode]])
+    const active = await cluster.active()
+    expect(await writer.missingOn(active)).toEqual([])
+    // No NameNode has exited for lack of JournalNodes.
+    expect([...cluster.nameNodes.values()].map(({ exitCode: code }) => code)).toEqual([
+      undefined,
+      undefined,
+    ])
+  },
+)

@@ -15,7 +15,7 @@ import { startCoordination } from '../harness/zookeeper.ts'
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-test('a client tells a limit and a loss of data from an outage, and recipes go on', async () => {
+test('the client tells an oversized request and lost data from an outage, and recipes recover', async () => {
   const { path: directory, remove } = temporaryDirectory('loss')
   teardown.add(remove)
   const server = await startCoordination('apache', { directory, teardown })

@@ -45,7 +45,7 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
   afterEach(() => server.stop())
   const askWord = word => server.word(word)
 
-  describe.each(['apache', 'baton'])('at a server of %s', kind => {
+  describe.each(['apache', 'baton'])('against the %s server', kind => {
     /** Writes a JAAS file, and returns the JVM flag that names it. */
     const jaas = (name, text) => {
       const file = join(directory, `${name}.conf`)
@@ -106,47 +106,50 @@ describe.skipIf(!hasKdc())('login by SASL', () => {
       return /^sasl: (.*)$/m.exec(text)?.[1] ?? text
     }
 
-    test('DIGEST-MD5', async () => {
+    test('DIGEST-MD5 accepts only the right password, and the server reveals no password', async () => {
       await start(`${DIGEST} user_bob="hunter2" user_eve="it's";`)
       expect(await ask(digestMd5Login({ username: 'bob', password: 'hunter2' }))).toBe('bob')
       expect(await ask(digestMd5Login({ username: 'bob', password: 'x' }))).toBe('authFailed')
       expect(await askShell(`${DIGEST} username="bob" password="hunter2";`)).toBe('bob')
       expect(await askJava(`${DIGEST} username="eve" password="it's";`)).toBe('eve')
       expect(await askJava(`${DIGEST} username="eve" password="x";`)).toMatch(/AuthFailed/)
-      const told = [server.child.log, ...(await Promise.all(['conf', 'mntr'].map(askWord)))]
-      expect(told.join('\n'), 'what the server tells').not.toMatch(/hunter2|it's/)
+      const output = [server.child.log, ...(await Promise.all(['conf', 'mntr'].map(askWord)))]
+      expect(output.join('\n'), 'what the server tells').not.toMatch(/hunter2|it's/)
     })
 
-    test.runIf(kind === 'baton')('a controller without Kerberos, by its JAAS file', async () => {
-      await start(`${DIGEST} user_bob="hunter2";`)
-      const { connectString } = server
-      const site = {
-        'dfs.nameservices': 'ns',
-        'dfs.ha.namenodes.ns': 'nn1,nn2',
-        'dfs.ha.namenode.id': 'nn1',
-        'dfs.namenode.rpc-address.ns.nn1': '127.0.0.1:1',
-        'dfs.namenode.rpc-address.ns.nn2': '127.0.0.1:2',
-        'dfs.ha.automatic-failover.enabled': 'true',
-        'dfs.ha.fencing.methods': 'shell(/bin/true)',
-        'ha.zookeeper.quorum': connectString,
-        'ha.zookeeper.acl': 'sasl:bob:rwcda',
-      }
-      const properties = Object.entries(site).map(
-        ([name, value]) => `<property><name>${name}</name><value>${value}</value></property>`,
-      )
-      const xml = `<configuration>${properties.join('')}</configuration>`
-      writeFileSync(join(directory, 'hdfs-site.xml'), xml)
-      const client = `Client { ${DIGEST} username="bob" password="hunter2"; };`
-      const command = [...BATON, '--conf', directory, 'zkfc', '-formatZK', '-nonInteractive']
-      const ended = await run(command, { env: { HDFS_ZKFC_OPTS: jaas('zkfc', client) } })
-      expect(ended.exitCode, ended.text).toBe(0)
-      const nobody = new ZooKeeper({ runtime: createNodeRuntime(), connectString })
-      const refused = nobody.getData('/hadoop-ha/ns')
-      await expect(refused).rejects.toMatchObject({ codeName: 'noAuth' })
-      await nobody.close()
-    })
+    test.runIf(kind === 'baton')(
+      'a controller without Kerberos logs in with its JAAS file',
+      async () => {
+        await start(`${DIGEST} user_bob="hunter2";`)
+        const { connectString } = server
+        const site = {
+          'dfs.nameservices': 'ns',
+          'dfs.ha.namenodes.ns': 'nn1,nn2',
+          'dfs.ha.namenode.id': 'nn1',
+          'dfs.namenode.rpc-address.ns.nn1': '127.0.0.1:1',
+          'dfs.namenode.rpc-address.ns.nn2': '127.0.0.1:2',
+          'dfs.ha.automatic-failover.enabled': 'true',
+          'dfs.ha.fencing.methods': 'shell(/bin/true)',
+          'ha.zookeeper.quorum': connectString,
+          'ha.zookeeper.acl': 'sasl:bob:rwcda',
+        }
+        const properties = Object.entries(site).map(
+          ([name, value]) => `<property><name>${name}</name><value>${value}</value></property>`,
+        )
+        const xml = `<configuration>${properties.join('')}</configuration>`
+        writeFileSync(join(directory, 'hdfs-site.xml'), xml)
+        const client = `Client { ${DIGEST} username="bob" password="hunter2"; };`
+        const command = [...BATON, '--conf', directory, 'zkfc', '-formatZK', '-nonInteractive']
+        const ended = await run(command, { env: { HDFS_ZKFC_OPTS: jaas('zkfc', client) } })
+        expect(ended.exitCode, ended.text).toBe(0)
+        const nobody = new ZooKeeper({ runtime: createNodeRuntime(), connectString })
+        const refused = nobody.getData('/hadoop-ha/ns')
+        await expect(refused).rejects.toMatchObject({ codeName: 'noAuth' })
+        await nobody.close()
+      },
+    )
 
-    test('GSSAPI', async () => {
+    test('GSSAPI logs clients in with Kerberos, and fails for a wrong service or keytab', async () => {
       await start(kerberos('zookeeper/localhost'))
       const credential = { keytab: kdc.keytab('alice'), principal: `alice@${REALM}` }
       expect(await ask(kerberosLogin({ credential }))).toBe('alice')

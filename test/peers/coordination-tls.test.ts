@@ -35,7 +35,7 @@ async function askJava(port, ...args) {
   return text
 }
 
-describe.each(['baton', 'apache'])('a server of %s', kind => {
+describe.each(['baton', 'apache'])('the %s server', kind => {
   let server
   let port
   const keyStore = () => join(directory, `${kind}.pem`)
@@ -82,7 +82,7 @@ describe.each(['baton', 'apache'])('a server of %s', kind => {
     }
   }
 
-  test('takes clients by their certificates', async () => {
+  test('identifies clients by their certificates', async () => {
     expect(await ask()).toBe(SUBJECT)
     expect(await askJava(port, 'whoami')).toContain(`x509: ${SUBJECT}`)
     // The plain port still works.
@@ -96,7 +96,7 @@ describe.each(['baton', 'apache'])('a server of %s', kind => {
     expect(await ask({ file })).toMatch(/certificate|connection|reset|closed/)
   })
 
-  test('takes a controller, by the keys of core-site.xml', async () => {
+  test('accepts a controller that is configured for TLS in core-site.xml', async () => {
     const conf = join(directory, `conf-${kind}`)
     const core = {
       'ha.zookeeper.quorum': `localhost:${port}`,
@@ -117,7 +117,7 @@ describe.each(['baton', 'apache'])('a server of %s', kind => {
 
   const isOurs = kind === 'baton'
   test.runIf(isOurs)(
-    'shows a renewed certificate without a restart, and no client takes a wrong one',
+    'presents a replaced certificate without a restart, and clients refuse a wrong one',
     async () => {
       const shown = async (owner, answer) => {
         writeFileSync(keyStore(), pemOf(owner))

@@ -41,7 +41,7 @@ async function untilReady() {
   await until('a failover would work', isReady, { everyMs: 500 })
 }
 
-test('one that is killed leaves nobody standing still, and the role where it was', async () => {
+test('a drill that is killed leaves no process stopped, and the same NameNode active', async () => {
   await untilReady()
   const drill = teardown.start({
     name: 'drill',
@@ -67,7 +67,7 @@ test('one that is killed leaves nobody standing still, and the role where it was
 })
 
 test.each(['isolate', 'hang', 'kill'])(
-  '%s: the other one takes over once, and no acknowledged write is lost',
+  'drill %s: the standby takes over once, and no acknowledged write is lost',
   async kind => {
     const from = await cluster.active()
     const to = otherThan(from)

@@ -8,7 +8,7 @@ afterEach(() => teardown.run())
 
 const java = { jars: 'zookeeper-3.4' } as const
 
-test('ours leads two servers of 3.4, and follows one of them on a copy of its tree', async () => {
+test('Baton leads two ZooKeeper 3.4 servers, and follows one of them after a snapshot sync', async () => {
   const ensemble = await startLedBy('jjb', 3, teardown, { java })
   const client = clientOf(teardown, ensemble)
   await client.create('/old', null)

@@ -84,13 +84,13 @@ function listen(): (said: string, also?: readonly EnsembleServer[]) => Promise<v
   }
 }
 
-describe('myid', () => {
+describe('a wrong myid file', () => {
   test.each([
     { what: 'names a server that is not in the list', text: '9\n' },
     { what: 'is a word', text: 'one\n' },
     { what: 'is empty', text: '' },
     { what: 'is missing', text: undefined },
-  ])('that $what ends the server with a word about the file', async ({ text }) => {
+  ])('stops the server with an error about the file if it $what', async ({ text }) => {
     const calm = await Calm.of(ensemble)
     const server = await serverOutside(4, own => [lineOf(1), lineOf(2), lineOf(3), own])
     const file = join(server.dataDirectory, 'myid')
@@ -101,8 +101,8 @@ describe('myid', () => {
   })
 })
 
-describe('a server outside the list', () => {
-  test('that lists itself beside the three follows them, and has no vote', async () => {
+describe('a server that is not in the configuration', () => {
+  test('follows without a vote if its own zoo.cfg lists it with the three members', async () => {
     const calm = await Calm.of(ensemble)
     const server = await serverOutside(9, own => [lineOf(1), lineOf(2), lineOf(3), own])
     server.start()
@@ -115,7 +115,7 @@ describe('a server outside the list', () => {
     { kind: OURS, sid: 2 },
     { kind: 'apache', sid: 1 },
   ] as const)(
-    'of kind $kind with the id of server $sid, which runs, does not disturb the others',
+    'does not disturb the others if it ($kind) has the id of the running server $sid',
     async ({ kind, sid }) => {
       const calm = await Calm.of(ensemble, ensemble.others(sid))
       const hear = listen()
@@ -136,7 +136,7 @@ describe('a server outside the list', () => {
 })
 
 // Nothing listens on the ports used here: the tests' servers get ports from 10000 up.
-describe('lists of servers that disagree', () => {
+describe('quorum configurations that disagree', () => {
   test.each([
     {
       what: 'in an address',
@@ -156,7 +156,7 @@ describe('lists of servers that disagree', () => {
         'server.5=127.0.0.1:9005:9006:participant',
       ],
     },
-  ])('$what are told, and nobody is disturbed', async ({ list, said }) => {
+  ])('$what are logged, and clients are not disturbed', async ({ list, said }) => {
     const healthy = [ensemble.server(1), ensemble.server(LEADER)]
     const odd = ensemble.server(DAMAGED)
     const calm = await Calm.of(ensemble, healthy)
@@ -180,7 +180,7 @@ describe('epoch files', () => {
     { file: 'currentEpoch', text: '-7' },
     { file: 'acceptedEpoch', text: '0' },
     { file: 'acceptedEpoch', text: '\u0000\u0000\u0000' },
-  ])('$file with "$text" ends the server with a word about it', async ({ file, text }) => {
+  ])('$file with "$text" stops the server with an error about the file', async ({ file, text }) => {
     const healthy = [ensemble.server(1), ensemble.server(LEADER)]
     const damaged = ensemble.server(DAMAGED)
     const calm = await Calm.of(ensemble, healthy)

@@ -74,17 +74,17 @@ const CHANGES: readonly Change[] = [
     voters: () => ALL,
   },
   {
-    what: 'clients find a follower at another port, and at the old one again',
+    what: 'a follower moves its client port, and moves it back',
     make: on => moveClients(on, 1),
     voters: () => ALL,
   },
   {
-    what: 'clients find the leader at another port, and at the old one again',
+    what: 'the leader moves its client port, and moves it back',
     make: on => moveClients(on, on.leader),
     voters: () => ALL,
   },
   {
-    what: 'the others find a follower at other ports, and at the old ones again',
+    what: 'a follower moves its quorum and election ports, and moves them back',
     make: async ({ admin, line }) => {
       await admin.reconfig({ joining: [line(1, { ports: await freePorts(2) })] })
       await admin.reconfig({ joining: [line(1)] })
@@ -102,7 +102,7 @@ const CHANGES: readonly Change[] = [
     voters: () => [2, 3, 4],
   },
   {
-    what: 'the others find the leader at other ports',
+    what: 'the leader moves its quorum and election ports',
     make: async ({ admin, line, leader }) =>
       admin.reconfig({ joining: [line(leader, { ports: await freePorts(2) })] }),
     voters: () => [2, 3, 4],
@@ -119,9 +119,9 @@ const CHANGES: readonly Change[] = [
 
 describe.each([
   { what: 'Java alone', word: 'jjjj' },
-  { what: 'ours alone', word: 'bbbb' },
-  { what: 'ours leads Java and ours, and Java joins', word: 'jbbj' },
-  { what: 'Java leads ours and Java, and ours joins', word: 'bjjb' },
+  { what: 'Baton alone', word: 'bbbb' },
+  { what: 'Baton leads a mixed ensemble, and Java joins', word: 'jbbj' },
+  { what: 'Java leads a mixed ensemble, and Baton joins', word: 'bjjb' },
 ])('$what ($word)', ({ word }) => {
   const teardown = new Teardown()
   afterAll(() => teardown.run())
@@ -189,7 +189,8 @@ describe.each([
     present = next
   })
 
-  test('nothing was lost', () => workload.judge(present.map(sid => ensemble.server(sid))))
+  test('no acknowledged write was lost during these changes', () =>
+    workload.judge(present.map(sid => ensemble.server(sid))))
 })
 
 // A Java observer under a Baton leader differs until the first `reconfig`: see deploy/differences.md.

@@ -46,7 +46,7 @@ describe.each(CASES)('$controllers controllers on the ensemble $word', ({ contro
     await until(`${count} more acknowledged edits`, enough)
   }
 
-  test('nobody fails over while each server of the ensemble is killed in turn', async () => {
+  test('no failover happens while the servers of the ensemble are killed one at a time', async () => {
     const active = await cluster.active()
     const first = (await ensemble.leader()).sid
     for (const sid of [first, ...ensemble.others(first).map(server => server.sid)]) {
@@ -63,7 +63,7 @@ describe.each(CASES)('$controllers controllers on the ensemble $word', ({ contro
     expect(await probe.active()).toEqual([active])
   })
 
-  test('the other takes over when the NameNode dies, whoever leads the ensemble', async () => {
+  test('the standby replaces a killed NameNode, whichever server leads the ensemble', async () => {
     for (let round = 0; round < 2; round++) {
       const old = await cluster.active()
       const other = otherThan(old)

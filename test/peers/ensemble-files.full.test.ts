@@ -7,7 +7,7 @@ const teardown = new Teardown()
 afterEach(() => teardown.run())
 
 /** Java reads a snapshot only with the value of `digest.enabled` that it was written with. */
-test('with digest.enabled=false a Java server starts from the snapshots of ours', async () => {
+test("with digest.enabled=false, a Java server starts from Baton's snapshots", async () => {
   const extra = ['digest.enabled=false', 'snapCount=10', 'snapshot.trust.empty=false']
   const ensemble = await startLedBy('bjj', 3, teardown, { extra })
   const ours = ensemble.server(1)
@@ -21,7 +21,7 @@ test('with digest.enabled=false a Java server starts from the snapshots of ours'
   await expectOneTree(teardown, ensemble, '/tree')
 })
 
-test('the last copy is kept aside under a Java leader whose ensemble lost its disks', async () => {
+test('Baton sets the last copy of the data aside when it joins a Java leader that lost its disk', async () => {
   const ensemble = await startLedBy('jjb', 3, teardown)
   const last = ensemble.server(3)
   const client = clientOf(teardown, last)

@@ -2,4 +2,4 @@ import { describe } from 'vitest'
 import { testMixedEnsemble } from './ensemble/mixed.ts'
 
 /** After the leader is killed, a Java server leads, and Baton comes back as its follower. */
-describe('ours leads two Java servers', () => testMixedEnsemble('jjb', 3))
+describe('Baton leads two Java servers', () => testMixedEnsemble('jjb', 3))

@@ -47,7 +47,7 @@ async function scene(word: string, fabric: FaultScene['fabric']): Promise<FaultS
 }
 
 test(
-  `no fault breaks a promise to clients within ${CUT_SECONDS} s (${AGAIN})`,
+  `no fault breaks a guarantee to clients within ${CUT_SECONDS} s (${AGAIN})`,
   async () => {
     const word = 'bbjbj'
     const on = await scene(word, await cuttableFabric(word.length))
@@ -77,7 +77,7 @@ test(
 )
 
 test(
-  `servers that hear each other late, and with losses, stay one service for ${SLOW_SECONDS} s (${AGAIN})`,
+  `the ensemble stays consistent on a slow, lossy network for ${SLOW_SECONDS} s (${AGAIN})`,
   async () => {
     const fabric = await ProxyFabric.create(3)
     const on = await scene('bjb', fabric)

@@ -16,8 +16,8 @@ const teardown = new Teardown()
 afterEach(() => teardown.run())
 
 test.each([
-  ["a Java leader's change is taken up by ours", 'bbjj'],
-  ["our leader's change is taken up by Java's servers", 'jjbb'],
+  ["Baton's servers adopt a reconfig by a Java leader", 'bbjj'],
+  ["Java's servers adopt a reconfig by a Baton leader", 'jjbb'],
 ])('%s', async (_, kinds) => {
   const directory = temporaryDirectory('ensemble-reconfig')
   teardown.add(directory.remove)

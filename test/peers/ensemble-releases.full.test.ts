@@ -7,7 +7,7 @@ const teardown = new Teardown()
 afterEach(() => teardown.run())
 
 test.each(['3.5.10', '3.6.4', '3.7.2', '3.8.4'])(
-  'ours leads two servers of %s, and follows one of them on a copy of its tree',
+  'Baton leads two servers of ZooKeeper %s, and follows one of them after a snapshot sync',
   async release => {
     const java = { jars: `zookeeper@${release}` } as const
     const ensemble = await startLedBy('jjb', 3, teardown, { java })

@@ -11,7 +11,7 @@ import { temporaryDirectory } from '../harness/paths.ts'
 import { expectOneTree, clientOf } from './ensemble/stage.ts'
 
 const LOG_IN = ['quorum.auth.enableSasl=true', 'quorum.auth.learnerRequireSasl=true']
-const BY_DUTY = [...LOG_IN, 'quorum.auth.serverRequireSasl=true']
+const LOGIN_REQUIRED = [...LOG_IN, 'quorum.auth.serverRequireSasl=true']
 
 const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required'
 const DIGEST = `QuorumServer { ${MODULE} user_zk="it's"; };
@@ -70,11 +70,11 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
     await expectOneTree(teardown, ensemble, name)
   }
 
-  test('DIGEST-MD5: from a login that may be to one that must, and a server exchanged', async () => {
+  test('DIGEST-MD5 can go from optional to required, and a server can be replaced afterwards', async () => {
     await start('bjb', DIGEST, LOG_IN)
     await write('/a')
     for (const server of ensemble.servers) {
-      server.configure(BY_DUTY)
+      server.configure(LOGIN_REQUIRED)
       await ensemble.replace(server.sid, server.kind)
     }
     await write('/b')
@@ -82,20 +82,20 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
     await write('/c')
   })
 
-  test('GSSAPI within TLS', async () => {
+  test('GSSAPI works inside TLS between Baton and Java', async () => {
     const principal = `zkquorum/localhost`
     const module = `com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true
       keyTab="${kdc.keytab(principal)}" principal="${principal}@${REALM}";`
     const sections = `QuorumServer { ${module} };\nQuorumLearner { ${module} };\n`
     const name = 'quorum.auth.kerberos.servicePrincipal=zkquorum/_HOST'
     const tls = [...storeLines('ssl.quorum', writeStores(directory)), 'sslQuorum=true']
-    await start('jbj', sections, [...BY_DUTY, name, ...tls])
+    await start('jbj', sections, [...LOGIN_REQUIRED, name, ...tls])
     await write('/a')
     await ensemble.replace(3, 'baton')
     await write('/b')
     expect(ensemble.server(3).child.log).toMatch(/tickets of zkquorum/)
-    const told = ensemble.server(1).child.log
-    expect(told).toMatch(/Accepted TLS connection from|SSL handshake complete with/)
-    expect(told).toMatch(/Successfully completed the authentication using SASL/)
+    const javaLog = ensemble.server(1).child.log
+    expect(javaLog).toMatch(/Accepted TLS connection from|SSL handshake complete with/)
+    expect(javaLog).toMatch(/Successfully completed the authentication using SASL/)
   })
 })

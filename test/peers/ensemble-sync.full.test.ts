@@ -12,8 +12,8 @@ import { clientOf, expectOneTree, startLedBy, treeOf } from './ensemble/stage.ts
  * shows which method was used, and equal trees show that Baton handled it correctly.
  */
 const PAIRS = [
-  { what: 'a Java server is brought up to date by ours', word: 'jbb' },
-  { what: 'ours is brought up to date by a Java server', word: 'bjj' },
+  { what: 'a Java server is brought up to date by Baton', word: 'jbb' },
+  { what: 'Baton is brought up to date by a Java server', word: 'bjj' },
 ] as const
 
 const BACK = 1
@@ -61,7 +61,7 @@ async function comesBack(
 }
 
 describe.each(PAIRS)('$what', ({ word }) => {
-  test('by a DIFF when it missed a little', async () => {
+  test('by a DIFF when it missed a few txns', async () => {
     const ensemble = await startLedBy(word, LEADER, teardown)
     await fill(ensemble, 100, 100)
     await ensemble.server(BACK).stop()
@@ -75,7 +75,7 @@ describe.each(PAIRS)('$what', ({ word }) => {
   test.each([
     { from: 'a SNAP', way: 'snap', factor: -1 },
     { from: 'a DIFF from the log on disk', way: 'diff', factor: 100_000 },
-  ] as const)('by $from when it missed a lot, killed where it stood', async ({ way, factor }) => {
+  ] as const)('by $from when it was killed and missed many txns', async ({ way, factor }) => {
     const ensemble = await startLedBy(word, LEADER, teardown, {
       extra: [`snapshotSizeFactor=${factor}`],
     })
@@ -97,7 +97,7 @@ describe.each(PAIRS)('$what', ({ word }) => {
     await expectOneTree(teardown, ensemble, '/load-0')
   })
 
-  test('and what it took over outlives a restart of all', async () => {
+  test('and the synchronized data survives a restart of all servers', async () => {
     const ensemble = await startLedBy(word, LEADER, teardown)
     await fill(ensemble, 1_000, 500)
     await ensemble.server(BACK).kill()
@@ -116,9 +116,9 @@ describe.each(PAIRS)('$what', ({ word }) => {
 
 /** The old leader is of one kind, and the two servers that continue without it are of the other. */
 describe.each([
-  { what: 'of ours, below Java servers', word: 'jjb' },
-  { what: 'of a Java server, below ours', word: 'bbj' },
-])('the uncommitted tail $what', ({ word }) => {
+  { what: 'of a Baton leader with Java followers', word: 'jjb' },
+  { what: 'of a Java leader with Baton followers', word: 'bbj' },
+])('the uncommitted txn $what', ({ word }) => {
   test.each([
     { when: 'at once', way: 'trunc' },
     { when: 'after the others went on to write', way: 'snap' },

@@ -18,7 +18,7 @@ const STEPS = [
   ['portUnification=false', 'sslQuorum=true'],
 ]
 
-test('a rolling switch-over loses nothing, whoever leads', async () => {
+test('a rolling switch to quorum TLS loses no write', async () => {
   const { path, remove } = temporaryDirectory('ensemble-tls')
   teardown.add(remove)
   const stores = storeLines('ssl.quorum', writeStores(path))

@@ -46,7 +46,7 @@ test('zkCli shows the configuration of the ensemble on every server', async () =
   }
 })
 
-test('zkCli keeps its connection, and its write waits, while ours elect a leader', async () => {
+test("zkCli keeps its connection, and its write waits, while Baton's servers elect a leader", async () => {
   const held = ['baton.server.holdMs=10000']
   const three = await startLedBy('bbb', 3, teardown, { extra: held })
   const [survivor, other] = [three.server(1), three.server(2)]

@@ -8,7 +8,7 @@ const teardown = new Teardown()
 afterEach(() => teardown.run())
 
 test.each(['2.10.2', '3.3.6', '3.5.0'])(
-  'NameNodes of %s: one that is killed is replaced, and no acknowledged edit is lost',
+  'Hadoop %s: the standby replaces a killed NameNode, and no acknowledged edit is lost',
   async release => {
     const journalNodes = ['baton', 'baton', 'baton'] as const
     const cluster = await HadoopCluster.start({ teardown, release, journalNodes })

@@ -106,7 +106,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       process.stdout.write(`${kind}: ${lookCount} looks, ${JSON.stringify(called)}\n`)
     }
 
-    test('the other takes over when the active NameNode is killed', async () => {
+    test('the standby takes over when the active NameNode is killed', async () => {
       const old = await cluster.active()
       cluster.nameNodes.get(old)?.signal('SIGKILL')
       await cluster.untilActive(otherThan(old))
@@ -114,7 +114,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       await restartNameNode(old)
     })
 
-    test('the other takes over when the active NameNode hangs', async () => {
+    test('the standby takes over when the active NameNode hangs', async () => {
       const old = await cluster.active()
       cluster.nameNodes.get(old)?.signal('SIGSTOP')
       await cluster.untilActive(otherThan(old))
@@ -132,7 +132,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       })
     })
 
-    test('a controller ended by SIGTERM keeps the role for its restart', async () => {
+    test('a controller that gets SIGTERM keeps the role for its restart', async () => {
       await nothingMoves(async active => {
         expect(await cluster.controllers.get(active)?.stop()).toBe(0)
         cluster.startController('baton', active)
@@ -169,7 +169,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       cluster.startController('baton', otherThan(active))
     })
 
-    test('the other takes over when a controller is killed for good', async () => {
+    test("the standby takes over when the active NameNode's controller is killed and stays down", async () => {
       const old = await cluster.active()
       await cluster.controllers.get(old)?.kill()
       await cluster.untilActive(otherThan(old))
@@ -229,7 +229,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       return now !== undefined && now.czxid !== before?.czxid
     }
 
-    test.each(TOOLS)('formatting by force under a controller at work: %s', async tool => {
+    test.each(TOOLS)('a controller survives a forced format by %s', async tool => {
       const active = await cluster.active()
       await cluster.controllers.get(otherThan(active))?.kill()
       const before = await lock.read()
@@ -253,7 +253,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       cluster.startController('baton', otherThan(active))
     })
 
-    test('formatting by force leaves the znodes that Java leaves, and others alone', async () => {
+    test("a forced format leaves the same znodes as Java's, and keeps other nameservices", async () => {
       const active = await cluster.active()
       for (const id of IDS) await cluster.controllers.get(id)?.kill()
       const foreign = '/hadoop-ha/theirs'

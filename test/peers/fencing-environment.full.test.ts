@@ -47,29 +47,32 @@ const isOfSite = name => namesOfSite.includes(name) || name.startsWith('target_'
 test.each([
   ['3.4', 'hadoop', () => true],
   ['3.5', 'hadoop@3.5.0', isOfSite],
-])('all that Hadoop %s hands to a script is there', async (release, peer, isMeant) => {
-  const [javas, ours] = ['java', 'ours'].map(name => join(directory, `${name}-${release}`))
-  const method = file => ({ 'dfs.ha.fencing.methods': `shell(env -0 > ${file})` })
-  const properties = Object.entries({ ...entries, ...method(javas) }).map(
-    ([key, value]) => `<property name="${key}" value="${value}"/>`,
-  )
-  writeFileSync(
-    join(directory, 'core-site.xml'),
-    `<configuration>${properties.join('')}</configuration>`,
-  )
-  const program = join(ROOT, 'test/peers/java/FencingEnvironment.java')
-  const java = javaCommand(peer, program)
-  const ended = await run([...java, directory])
-  expect(ended.exitCode, ended.stderr).toBe(0)
+])(
+  'a fencing script gets all the variables that Hadoop %s gives it',
+  async (release, peer, isMeant) => {
+    const [javas, ours] = ['java', 'ours'].map(name => join(directory, `${name}-${release}`))
+    const method = file => ({ 'dfs.ha.fencing.methods': `shell(env -0 > ${file})` })
+    const properties = Object.entries({ ...entries, ...method(javas) }).map(
+      ([key, value]) => `<property name="${key}" value="${value}"/>`,
+    )
+    writeFileSync(
+      join(directory, 'core-site.xml'),
+      `<configuration>${properties.join('')}</configuration>`,
+    )
+    const program = join(ROOT, 'test/peers/java/FencingEnvironment.java')
+    const java = javaCommand(peer, program)
+    const ended = await run([...java, directory])
+    expect(ended.exitCode, ended.stderr).toBe(0)
 
-  const conf = Configuration.fromEntries(Object.entries({ ...entries, ...method(ours) }))
-  const own = promoteKeys(conf, 'mycluster', 'nn1')
-  const fencer = NodeFencer.create(own, createNodeRuntime(), { environment: process.env })
-  const target = { nameserviceId: 'mycluster', namenodeId: 'nn1', host: 'localhost', port: 8020 }
-  const { signal } = new AbortController()
-  await fencer.fence({ ...target, addressText: '/127.0.0.1:8020' }, { signal })
+    const conf = Configuration.fromEntries(Object.entries({ ...entries, ...method(ours) }))
+    const own = promoteKeys(conf, 'mycluster', 'nn1')
+    const fencer = NodeFencer.create(own, createNodeRuntime(), { environment: process.env })
+    const target = { nameserviceId: 'mycluster', namenodeId: 'nn1', host: 'localhost', port: 8020 }
+    const { signal } = new AbortController()
+    await fencer.fence({ ...target, addressText: '/127.0.0.1:8020' }, { signal })
 
-  const expected = Object.entries(seen(javas)).filter(([name]) => isMeant(name) && !OWN.has(name))
-  expect(expected.length).toBeGreaterThan(release === '3.4' ? 900 : 9)
-  expect(seen(ours)).toMatchObject(Object.fromEntries(expected))
-})
+    const expected = Object.entries(seen(javas)).filter(([name]) => isMeant(name) && !OWN.has(name))
+    expect(expected.length).toBeGreaterThan(release === '3.4' ? 900 : 9)
+    expect(seen(ours)).toMatchObject(Object.fromEntries(expected))
+  },
+)

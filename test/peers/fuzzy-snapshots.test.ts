@@ -21,7 +21,7 @@ const SEEDS_COUNT = 100
 const { path: directory, remove } = temporaryDirectory('peers-fuzzy')
 afterAll(() => remove())
 
-test('txns over a fuzzy snapshot of ZooKeeper end in the tree that ZooKeeper had', async () => {
+test('replaying the log over a fuzzy snapshot of ZooKeeper gives the tree that ZooKeeper had', async () => {
   const flags = ['-Dzookeeper.extendedTypesEnabled=true', '-Dzookeeper.preAllocSize=64']
   const program = javaCommand('zookeeper', PROGRAM, { flags })
   const { exitCode, stdout, stderr } = await run([...program, directory, '1', `${SEEDS_COUNT}`])

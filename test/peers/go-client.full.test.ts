@@ -23,7 +23,7 @@ async function fetchClient(): Promise<{ readonly sources?: string; readonly faul
   }
 }
 
-test('the Go client changes the list of servers', async ({ skip }) => {
+test("the Go client's own reconfig tests pass", async ({ skip }) => {
   const { sources, fault } = await fetchClient()
   if (sources === undefined) return skip(fault)
   const cwd = join(directory, 'zk')

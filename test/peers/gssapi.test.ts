@@ -53,26 +53,29 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
   })
   afterAll(() => teardown.run())
 
-  test.each(['ticket cache', 'keytab'])('both sides know each other: %s', async source => {
-    const keytab = { keytab: keytabs.alice, principal: `alice@${REALM}` }
-    const client = gssapi.initiate(service, source === 'keytab' ? keytab : 'ticketCache')
-    const server = gssapi.accept(keytabs.service)
-    await client.step(await server.step(await client.step()))
-    expect([client.isEstablished, server.isEstablished]).toEqual([true, true])
-    expect([client.initiator, server.initiator]).toEqual([`alice@${REALM}`, `alice@${REALM}`])
-    const secret = new TextEncoder().encode('what nobody else may read')
-    const encrypted = client.wrap(secret, { encrypted: true })
-    expect(Buffer.from(encrypted).includes(secret)).toBe(false)
-    expect(server.unwrap(encrypted)).toEqual({ bytes: secret, encrypted: true })
-    expect(() => server.unwrap(encrypted), 'it comes again').toThrow(/replayed/)
-    const signed = client.wrap(secret, { encrypted: false })
-    signed[signed.length - 1] = (signed.at(-1) ?? 0) ^ 1
-    expect(() => server.unwrap(signed), 'it was changed').toThrow(/Integrity|integrity/)
-    client.release()
-    server.release()
-  })
+  test.each(['ticket cache', 'keytab'])(
+    'client and server authenticate each other with a %s',
+    async source => {
+      const keytab = { keytab: keytabs.alice, principal: `alice@${REALM}` }
+      const client = gssapi.initiate(service, source === 'keytab' ? keytab : 'ticketCache')
+      const server = gssapi.accept(keytabs.service)
+      await client.step(await server.step(await client.step()))
+      expect([client.isEstablished, server.isEstablished]).toEqual([true, true])
+      expect([client.initiator, server.initiator]).toEqual([`alice@${REALM}`, `alice@${REALM}`])
+      const secret = new TextEncoder().encode('what nobody else may read')
+      const encrypted = client.wrap(secret, { encrypted: true })
+      expect(Buffer.from(encrypted).includes(secret)).toBe(false)
+      expect(server.unwrap(encrypted)).toEqual({ bytes: secret, encrypted: true })
+      expect(() => server.unwrap(encrypted), 'it comes again').toThrow(/replayed/)
+      const signed = client.wrap(secret, { encrypted: false })
+      signed[signed.length - 1] = (signed.at(-1) ?? 0) ^ 1
+      expect(() => server.unwrap(signed), 'it was changed').toThrow(/Integrity|integrity/)
+      client.release()
+      server.release()
+    },
+  )
 
-  test('the console, where others reach it, shows itself to who has a ticket', async () => {
+  test('a console on a public address requires a Kerberos ticket', async () => {
     const keytab = kdc.keytab('HTTP/localhost')
     const conf = Configuration.fromEntries([
       ['hadoop.security.authentication', 'kerberos'],
@@ -102,7 +105,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     expect((await ask({ cookie })).status).toBe(200)
   })
 
-  test('a service takes tickets for itself alone, and its keytab must have its key', async () => {
+  test('a service accepts only tickets for itself, and its keytab must contain its key', async () => {
     const other = `zookeeper/localhost@${REALM}`
     const keytab = kdc.keytab('nn/localhost', 'zookeeper/localhost')
     const alice = gssapi.initiate(service, 'ticketCache')
@@ -114,7 +117,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await expect(gssapi.checkKeytab('/none', other)).rejects.toThrow(/\/none/)
   })
 
-  test('a login is by Kerberos, wrapped by SPNEGO only where that is asked for', async () => {
+  test('a SPNEGO token is accepted only if the service asks for SPNEGO', async () => {
     const alice = gssapi.initiate(service, 'ticketCache')
     const ticket = await alice.step()
     const wrapped = negotiating(ticket)
@@ -129,7 +132,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     }
   })
 
-  test('a ticket that is over counts as none, and what began with it goes on', async () => {
+  test('an expired ticket counts as missing, but established contexts keep working', async () => {
     await kdc.logIn('alice', keytabs.alice, '6s')
     const client = gssapi.initiate(service, 'ticketCache')
     const server = gssapi.accept(keytabs.service)
@@ -144,7 +147,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await kdc.logIn('alice', keytabs.alice)
   })
 
-  test('tickets of a keytab serve on while the KDC is gone', async () => {
+  test('tickets from a keytab keep working while the KDC is down', async () => {
     const credential = { keytab: keytabs.alice, principal: `alice@${REALM}` }
     const nobody = `xx/localhost@${REALM}`
     const { lifeMs, refused } = await gssapi.renew(credential, [service, nobody])
@@ -163,7 +166,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await kdc.begin()
   })
 
-  test('two keytabs of one principal have tickets of their own', async () => {
+  test('two keytabs of one principal have separate tickets', async () => {
     const copy = join(directory, 'copy.keytab')
     copyFileSync(keytabs.service, copy)
     const first = { keytab: keytabs.service, principal: service }
@@ -178,7 +181,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await kdc.begin()
   })
 
-  test('a KDC that takes connections and is silent holds up nothing else', async () => {
+  test('a KDC that accepts connections but never answers does not block file access', async () => {
     const sockets = new Set<Socket>()
     const silent = createServer(socket => void sockets.add(socket.on('error', () => {})))
     await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))

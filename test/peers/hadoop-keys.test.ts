@@ -123,7 +123,7 @@ const PROTECTS = new RegExp(
   'i',
 )
 
-test('what becomes of every key by which Hadoop protects something is written down', () => {
+test("every security key of Hadoop is classified as supported, a detail, or not Baton's concern", () => {
   const known = [...SWITCHES, ...HADOOP_SETTINGS].map(({ key }) => key)
   const rows = [...known, ...DETAILS, ...ELSEWHERE]
   const protecting = keys.filter(key => PROTECTS.test(key))

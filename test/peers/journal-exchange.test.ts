@@ -73,7 +73,7 @@ async function takeOver(): Promise<void> {
   expect(await writer.missingOn(next)).toEqual([])
 }
 
-test('ordinary restarts of Java leave a finalized segment beside one in progress', async () => {
+test('a restarted Java JournalNode can have a segment both finalized and in progress', async () => {
   for (const index of INDEXES) {
     const isDouble = (): boolean => {
       const { finalized, inProgress } = heldBy(index)
@@ -93,7 +93,7 @@ test('ordinary restarts of Java leave a finalized segment beside one in progress
   }
 })
 
-test('each is exchanged for ours, and nothing is lost', async () => {
+test('Baton replaces each Java JournalNode, and no edit is lost', async () => {
   for (const index of INDEXES) await restart(index, 'baton')
   const dead = await cluster.active()
   await takeOver()
@@ -101,7 +101,7 @@ test('each is exchanged for ours, and nothing is lost', async () => {
   await cluster.untilStandby(dead)
 })
 
-test('each of ours is exchanged for Java again', async () => {
+test('Java replaces each Baton JournalNode again, and no edit is lost', async () => {
   await restart(0, 'baton')
   for (const index of INDEXES) await restart(index, 'java')
   await takeOver()

@@ -88,7 +88,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
         : []
     }
 
-    test('the offline viewer of Hadoop reads our finalized files', async () => {
+    test("Hadoop's offline edits viewer reads Baton's finalized segments", async () => {
       await activate('nn1')
       await write('nn1', ['/before', '/before/this'])
       await roll('nn1')
@@ -117,7 +117,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
     }
 
     if (kinds.includes('java')) {
-      test('dashboards find at ours what they find at Java’s', async () => {
+      test("Baton's /jmx has the attributes of Java's, with the same types", async () => {
         const [mine, theirs] = [await beans(ours), await beans(kinds.indexOf('java'))]
         for (const name of ['Journal-mycluster', 'JournalNodeInfo']) {
           const due = typesOf(theirs.get(SERVICE + name))
@@ -135,7 +135,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
         }
       })
 
-      test('and Prometheus finds it by the same names and labels', async () => {
+      test("Baton's /prom has the names and labels of Java's", async () => {
         const [mine, theirs] = [await series(ours), await series(kinds.indexOf('java'))]
         const ofJournal = theirs.filter(one => one.startsWith('journal_node_'))
         expect(ofJournal.length).toBeGreaterThan(20)
@@ -147,7 +147,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
     }
 
     // This is what `baton journal compare` advises for a damaged file.
-    test('a finalized file that is moved away is fetched again, by either kind', async () => {
+    test('both kinds of JournalNode fetch a removed finalized segment again', async () => {
       for (const index of new Set([ours, kinds.lastIndexOf('java')].filter(at => at >= 0))) {
         const [name = ''] = finalized(index).slice(-1)
         const file = join(current(index), name)
@@ -175,7 +175,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       })
     }
 
-    test('a JournalNode with a new disk is brought back, and votes again', async () => {
+    test('a JournalNode with a new disk restores its journal, and counts for the majority again', async () => {
       await cluster.journalNodes.get(ours)?.kill()
       rmSync(cluster.journalDirectory(ours), { recursive: true, force: true })
       await write('nn1', ['/while-it-was-away'])
@@ -202,7 +202,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await roll('nn1')
     })
 
-    test('the shared edits are made anew from the files of a NameNode', async () => {
+    test("-initializeSharedEdits rebuilds the journal from a NameNode's files", async () => {
       for (const id of ['nn1', 'nn2'] as const) await cluster.nameNodes.get(id)?.stop()
       const args = ['-initializeSharedEdits', '-nonInteractive', '-force']
       const { exitCode, stdout, stderr } = await cluster.java('nn', 'nn1', args, false)
@@ -219,7 +219,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       expect(await probe.exists('nn2', '/on-the-new-journal')).toBe(true)
     })
 
-    test('an upgrade is rolled back on all of them', async () => {
+    test('an upgrade is rolled back on all JournalNodes', async () => {
       await write('nn2', ['/before-the-upgrade'])
       await roll('nn2')
       for (const id of ['nn1', 'nn2'] as const) await cluster.nameNodes.get(id)?.stop()

@@ -141,7 +141,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await edits(20)
     }
 
-    test('segments roll, the standby applies them, and they are the same everywhere', async () => {
+    test('segments roll, the standby applies them, and all JournalNodes have the same bytes', async () => {
       const lastTxid = await rolled()
       const standby = (await cluster.active()) === 'nn1' ? 'nn2' : 'nn1'
       const hasIt = async (): Promise<boolean> =>
@@ -165,7 +165,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await failOver()
     })
 
-    test('one of ours comes back with a blank disk', async () => {
+    test('a Baton JournalNode with an empty disk catches up', async () => {
       await cluster.journalNodes.get(0)?.kill()
       rmSync(cluster.journalDirectory(0), { recursive: true, force: true })
       await edits(20)
@@ -175,7 +175,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await failOver()
     })
 
-    test('nothing is acknowledged without two of them, and writing goes on after', async () => {
+    test('no edit is acknowledged while two JournalNodes are down, and writing resumes afterwards', async () => {
       await Promise.all([1, 2].map(index => cluster.journalNodes.get(index)?.kill()))
       await fallenSilent()
       const before = writer.acknowledged.length
@@ -193,7 +193,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await failOver()
     })
 
-    test('NameNodes that start again have every acknowledged path', async () => {
+    test('restarted NameNodes have every acknowledged path', async () => {
       const isLongEnough = (): boolean => writer.elapsedMs >= LOAD_MS
       await until('a minute of load', isLongEnough)
       await writer.stop()

@@ -96,7 +96,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     await until(`it has ${begin}`, () => filesOf(node).some(name => name.startsWith(begin)))
   }
 
-  test('ours serves the directory of one that was restarted in a segment', async () => {
+  test('Baton serves the directory of a JournalNode that was restarted in the middle of a segment', async () => {
     const [node] = nodes as [JournalNodeProcess]
     const writer = open()
     await writer.format(false)
@@ -122,7 +122,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     next.close()
   })
 
-  test('ours comes back from a lost disk, with the layout of the cluster', async () => {
+  test('Baton recovers from a lost disk with the layout version of the cluster', async () => {
     const [, node] = nodes as [JournalNodeProcess, JournalNodeProcess]
     await node.stop()
     rmSync(node.edits, { recursive: true })
@@ -145,15 +145,18 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     writer.close()
   })
 
-  test.runIf(release === '3.5.0')('a blank one of Java is formatted from ours', async () => {
-    const [, , node] = nodes as [JournalNodeProcess, JournalNodeProcess, JournalNodeProcess]
-    await node.stop()
-    rmSync(node.edits, { recursive: true })
-    await start(node, 'java', { 'dfs.journalnode.enable.sync.format': 'true' })
-    const path = join(node.directoryOf(JOURNAL), 'current', 'VERSION')
-    const hasCluster = (): boolean => readFileSync(path, 'latin1').includes('clusterID=c1\n')
-    await until('it is formatted', () => existsSync(path) && hasCluster())
-  })
+  test.runIf(release === '3.5.0')(
+    'an empty Java JournalNode formats itself from Baton',
+    async () => {
+      const [, , node] = nodes as [JournalNodeProcess, JournalNodeProcess, JournalNodeProcess]
+      await node.stop()
+      rmSync(node.edits, { recursive: true })
+      await start(node, 'java', { 'dfs.journalnode.enable.sync.format': 'true' })
+      const path = join(node.directoryOf(JOURNAL), 'current', 'VERSION')
+      const hasCluster = (): boolean => readFileSync(path, 'latin1').includes('clusterID=c1\n')
+      await until('it is formatted', () => existsSync(path) && hasCluster())
+    },
+  )
 
   test('Java takes both directories back', async () => {
     for (const node of nodes.slice(0, 2)) {

@@ -81,7 +81,7 @@ function framesOf(bytes: Buffer): readonly string[] {
 }
 
 test.each(CAPTURED_DIALOGUES)(
-  'Hadoop RPC: $name',
+  'Hadoop RPC is answered as by Java: $name',
   async ({ client: pieces, server, serverEnds }) => {
     const bytes = Buffer.from(pieces.join(''), 'hex')
     const count = serverEnds
@@ -217,7 +217,7 @@ function filesOf(node: JournalNodeProcess): readonly (readonly [string, string])
   return [...files]
 }
 
-test('the calls of writers and readers, from format to purge', async () => {
+test("the calls of writers and readers, from format to purge, give Java's answers and files", async () => {
   const theirs: string[] = []
   const ours: string[] = []
   for (const [name, request] of CALLS) {

@@ -20,7 +20,7 @@ const teardown = new Teardown()
 afterEach(() => teardown.run())
 
 test.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
-  'of two writers that both believe they are active one is acknowledged, on $name',
+  'only one of two competing writers is acknowledged at a time, on $name',
   async ({ kinds }) => {
     const directory = temporaryDirectory('journal-split-brain')
     teardown.add(directory.remove)

@@ -68,11 +68,11 @@ async function expectTailed(prefix: string): Promise<void> {
   expect(await fileCount('nn2')).toBe(await fileCount('nn1'))
 }
 
-test('a standby has the edits of the active without a roll', async () => {
+test('a standby gets the edits of the active NameNode without a roll', async () => {
   await expectTailed('standby')
 })
 
-test('they were served from memory, by a majority', async () => {
+test('a majority of the JournalNodes served those edits from memory', async () => {
   const served = await Promise.all(
     [0, 1, 2].map(async index => {
       const port = cluster.journalHttpPort(index)
@@ -85,13 +85,13 @@ test('they were served from memory, by a majority', async () => {
   expect(served.filter(count => count >= 30).length, served.join(' ')).toBeGreaterThanOrEqual(2)
 })
 
-test('so has an observer', async () => {
+test('an observer gets the edits without a roll', async () => {
   await change('-transitionToObserver', 'nn2')
   await expectTailed('observer')
   await change('-transitionToStandby', 'nn2')
 })
 
-test('one JournalNode less is no matter', async () => {
+test('tailing continues while one JournalNode is down', async () => {
   await cluster.journalNodes.get(1)?.kill()
   await write('nn1', 'two-of-three')
   const written = await lastTxid('nn1')
@@ -99,7 +99,7 @@ test('one JournalNode less is no matter', async () => {
   await cluster.startJournalNode(1)
 })
 
-test('after a failover every acknowledged path is there, and writing goes on', async () => {
+test('after a failover, every acknowledged path exists and writing continues', async () => {
   const names = await write('nn1', 'last')
   await cluster.nameNodes.get('nn1')?.kill()
   await change('-transitionToActive', 'nn2', ['--forceactive'])

@@ -11,7 +11,7 @@ beforeAll(async () => {
   fault = await installKazoo(directory).catch((error: Error) => error.message)
 })
 
-test('the suite of kazoo passes', { timeout: 1_900_000 }, async ({ skip }) => {
+test("kazoo's whole test suite passes", { timeout: 1_900_000 }, async ({ skip }) => {
   if (fault !== undefined) skip(fault)
   const { failed, passedCount, text } = await runKazoo(directory, ['--pyargs', 'kazoo.tests'])
   expect(failed, text).toEqual([])

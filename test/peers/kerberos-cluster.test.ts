@@ -115,7 +115,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     }
   }
 
-  test("the role goes to the side of Java's controller, and back by a drill that writes", async () => {
+  test("a failover to Hadoop's controller works, and a drill that writes moves the role back", async () => {
     const { cluster } = parts
     await cluster.failOver('java', 'nn2')
     await cluster.untilWatches('nn1')
@@ -126,7 +126,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(JSON.parse(stdout)).toMatchObject({ rows: [row], lostCount: 0 })
   })
 
-  test('status reads who holds the lock, with the ticket of whoever asks', async () => {
+  test("status reads the holder of the lock with the caller's ticket", async () => {
     const { stdout } = await parts.cluster.baton('status', [])
     expect(stdout).toContain('nn1')
     expect(stdout).not.toContain('does not say who holds the lock')
@@ -161,9 +161,9 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
       [ZKFCProtocol.cedeActive, { millisToCede: 1 }, controllers],
       [ZKFCProtocol.gracefulFailover, {}, controllers],
     ] as unknown as [Method<object, unknown>, object, () => number[]][])(
-      '$name',
+      'a call of $name gets the same answer as from Java',
       async (method, request, portsOf) => {
-        const told: string[] = []
+        const answers: string[] = []
         for (const port of portsOf()) {
           const ask = async () => {
             await parts.cluster.active()
@@ -171,15 +171,15 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
             // An authorized caller gets this exception while the election is not ready.
             return !answer.includes('ServiceFailedException') && answer
           }
-          told.push(await until(`an answer to ${method.name}`, ask, { everyMs: 500 }))
+          answers.push(await until(`an answer to ${method.name}`, ask, { everyMs: 500 }))
         }
-        const [java, ours] = told
+        const [java, ours] = answers
         expect(ours).toBe(java)
         expect(java === 'let in', java).toBe(allowed.includes(method.name))
       },
     )
 
-    test('haadmin at a NameNode', async () => {
+    test('haadmin reads the state of a NameNode, but only the superuser may check its health', async () => {
       const { kdc, cluster } = parts
       const cache = join(cluster.directory, name.replace('/', '-'))
       await kdc.logIn(`${name}@${REALM}`, keytabs[name] ?? '', '1h', cache)
@@ -215,10 +215,10 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
       { args: ['-D', `dfs.namenode.kerberos.principal=jn/_HOST@${REALM}`] },
       /invalid Kerberos principal: nn\/localhost@.*, expecting: jn\/localhost@/,
     ],
-    ['a clock that is off', { wrap: ['faketime', '-f', '+30m'] }, /rejected the ticket.*clocks/],
-    ['a ticket that is over', { cache: 'over' }, /there is no valid Kerberos ticket/],
+    ['a skewed clock', { wrap: ['faketime', '-f', '+30m'] }, /rejected the ticket.*clocks/],
+    ['an expired ticket', { cache: 'over' }, /there is no valid Kerberos ticket/],
     ['no ticket', { cache: 'none' }, /there is no valid Kerberos ticket/],
-  ])('%s: one line, and no role moves', async (_what, caller, message) => {
+  ])('with %s, haadmin fails with one line', async (_what, caller, message) => {
     const { kdc, cluster, keytabs: files } = parts
     const { wrap = [], args = [], cache } = caller
     const env: Record<string, string> = {}
@@ -236,7 +236,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(await cluster.active()).toBe('nn1')
   })
 
-  test('with privacy nobody on the way reads what is asked', async () => {
+  test('with privacy, an eavesdropper cannot read the calls', async () => {
     const { cluster } = parts
     const { port, heard } = await eavesdrop(cluster.ports.nn1.rpc, teardown)
     const at = `dfs.namenode.rpc-address.${cluster.nameservice}.nn1=127.0.0.1:${port}`
@@ -246,7 +246,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(heard()).not.toContain('HAServiceProtocol')
   })
 
-  test('baton journal shows what the JournalNodes of both kinds hold', async () => {
+  test('baton journal ls reads both kinds of JournalNode', async () => {
     const { exitCode, stdout, stderr } = await parts.cluster.baton('journal', ['ls', '--json'])
     expect(exitCode, stderr).toBe(0)
     expect(stdout).not.toContain('"why"')
@@ -262,13 +262,13 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     return answer.status
   }
 
-  test('metrics of a controller are for who has a ticket, and its health for everybody', async () => {
+  test("a controller's metrics need a ticket, but its health routes do not", async () => {
     expect(await webStatus(web, '/metrics')).toBe(401)
     expect(await webStatus(web, '/metrics', 'alice')).toBe(200)
     expect(await webStatus(web, '/health/active')).toBe(200)
   })
 
-  test('the edits are for NameNodes and JournalNodes, and a name alone opens nothing', async () => {
+  test('only NameNodes and JournalNodes may fetch edits, and user.name does not replace a ticket', async () => {
     const port = parts.cluster.journalHttpPort(0)
     const get = (target: string, name?: string) => webStatus(port, target, name)
     const edits = '/getJournal?jid=mycluster&segmentTxId=1'
@@ -279,7 +279,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(await get(edits, 'nn/localhost')).toBe(200)
   })
 
-  test('no key and no password is in a log, a metric or a page', async () => {
+  test('no key or password appears in a log, a metric or a page', async () => {
     const { cluster, keytabs: files } = parts
     const ticket = await openWebTickets(as('nn/localhost'))
     const pages = ['/jmx', '/prom', '/'].map(async target => {
@@ -297,13 +297,13 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     }
   })
 
-  test("a JournalNode of ours takes the place of Java's, and gives it back", () =>
+  test("Baton's JournalNode replaces Java's, and Java's replaces it again", () =>
     swapJournalNode(parts.cluster))
 
-  test('a NameNode that is killed is replaced by one that read all edits from ours', () =>
+  test("the standby replaces a killed NameNode after reading all edits from Baton's JournalNodes", () =>
     killActiveNameNode(parts.cluster))
 
-  test('a JournalNode whose disk was lost comes back from the others', async () => {
+  test('a JournalNode whose disk was lost restores its journal from the others', async () => {
     const { cluster } = parts
     await cluster.startJournalNode(1)
     const current = join(cluster.journalDirectory(0), 'mycluster', 'current')
@@ -317,12 +317,12 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
 
   test.each([
     [
-      'a keytab of somebody else',
+      'the keytab of another principal',
       () => keytabs['alice'],
       /nn\/localhost@.*: the keytab has keys only for alice@/,
     ],
     ['no keytab', () => '/no/such/file', /nn\/localhost@.* with \/no\/such\/file: there is no/],
-  ])('%s: one line, and exit code 1', async (_what, keytab, message) => {
+  ])('with %s, the controller prints one line and exits with 1', async (_what, keytab, message) => {
     const { configuration } = parts.cluster
     const key = `dfs.namenode.keytab.file=${keytab()}`
     const args = ['--conf', configuration, '-D', key, '-D', 'dfs.ha.namenode.id=nn1', 'zkfc']

@@ -47,32 +47,35 @@ describe.skipIf(!hasKdc())('haadmin with Kerberos', () => {
   const haadmin = (...args: string[]): Promise<Ended> =>
     run([...BATON, '--conf', cluster.configuration, 'haadmin', ...args])
 
-  test.each(['authentication', 'integrity', 'privacy'])('%s', async protection => {
-    const args = ['-D', `hadoop.rpc.protection=${protection}`, '-getServiceState', 'nn1']
-    expect(await haadmin(...args)).toMatchObject({ exitCode: 0, text: 'standby\n' })
-  })
+  test.each(['authentication', 'integrity', 'privacy'])(
+    'reads the state of a NameNode with the protection %s',
+    async protection => {
+      const args = ['-D', `hadoop.rpc.protection=${protection}`, '-getServiceState', 'nn1']
+      expect(await haadmin(...args)).toMatchObject({ exitCode: 0, text: 'standby\n' })
+    },
+  )
 
-  test('the role goes to a NameNode, and from it to the other', async () => {
+  test('makes a NameNode active, and fails over to the other', async () => {
     expect(await haadmin('-transitionToActive', 'nn1')).toMatchObject({ exitCode: 0, text: '' })
     expect(await haadmin('-failover', 'nn1', 'nn2')).toMatchObject({ exitCode: 0 })
     expect((await haadmin('-getAllServiceState')).stdout).toMatch(/standby *\n.* active *\n$/)
     expect(await haadmin('-checkHealth', 'nn2')).toMatchObject({ exitCode: 0, text: '' })
   })
 
-  test('baton status reads how they stand, and says so where it has no ticket', async () => {
+  test('baton status reads the states, and reports a missing ticket', async () => {
     const status = [...BATON, '--conf', cluster.configuration, 'status']
-    const told = await run(status)
-    expect(told.stdout).toMatch(
+    const withTicket = await run(status)
+    expect(withTicket.stdout).toMatch(
       /^mycluster: nn2 is active\. .*shell\(\/bin\/true\) fences nothing\n/,
     )
-    expect(told.exitCode).toBe(1)
-    const untold = await run(status, { env: { KRB5CCNAME: '/no/such/cache' } })
-    expect(untold.stdout).toMatch(/^mycluster: it is unknown whether HDFS is available/)
-    expect(untold.exitCode).toBe(3)
+    expect(withTicket.exitCode).toBe(1)
+    const withoutTicket = await run(status, { env: { KRB5CCNAME: '/no/such/cache' } })
+    expect(withoutTicket.stdout).toMatch(/^mycluster: it is unknown whether HDFS is available/)
+    expect(withoutTicket.exitCode).toBe(3)
   })
 
   test.each(['authentication', 'privacy'])(
-    "Java's haadmin at a server of ours: %s",
+    "Java's haadmin logs in to Baton's RPC server with the protection %s",
     async protection => {
       const conf = Configuration.fromEntries([['hadoop.rpc.protection', protection]])
       const identity = { keytab: superuser, principal: `nn/localhost@${REALM}` }
@@ -106,7 +109,7 @@ describe.skipIf(!hasKdc())('haadmin with Kerberos', () => {
     },
   )
 
-  test('a user who may not, and one without a ticket, read what Java says', async () => {
+  test("an unauthorized user and a user without a ticket get Java's error messages", async () => {
     await kdc.logIn('alice', kdc.keytab('alice'))
     const refused = await haadmin('-checkHealth', 'nn1')
     expect(refused).toMatchObject({ exitCode: 255, stdout: '' })

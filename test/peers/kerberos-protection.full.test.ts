@@ -27,15 +27,15 @@ describe.skipIf(!hasKdc()).each(['integrity', 'authentication'] as const)(
     })
     afterAll(() => teardown.run())
 
-    test('who asks for more protection than there is, reads so', async () => {
+    test('a client that requires more protection than the server offers gets a clear error', async () => {
       const args = ['-D', 'hadoop.rpc.protection=privacy', '-getServiceState', 'nn1']
       const { exitCode, stderr } = await cluster.baton('haadmin', args)
       expect(exitCode).toBe(255)
       expect(stderr).toContain('No common protection layer between client and server')
     })
 
-    test('the role goes to the other side and back', () => failOverAndBack(cluster))
-    test('a JournalNode is replaced by one of the other kind', () => swapJournalNode(cluster))
-    test('a NameNode that is killed is replaced', () => killActiveNameNode(cluster))
+    test('a failover works in both directions', () => failOverAndBack(cluster))
+    test('a JournalNode can be replaced by one of the other kind', () => swapJournalNode(cluster))
+    test('the standby replaces a killed NameNode', () => killActiveNameNode(cluster))
   },
 )

@@ -92,7 +92,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
   ]
   const LET_IN = /Unknown protocol/
 
-  test.each(DAEMONS)('%s of a wrong realm: one line, and exit code 1', async name => {
+  test.each(DAEMONS)('%s with a wrong realm prints one line and exits with 1', async name => {
     const part = name === 'zkfc' ? 'namenode' : 'journalnode'
     const key = `dfs.${part}.kerberos.principal=nn/_HOST@OTHER.TEST`
     const ended = await run([...BATON, '--conf', directory, '-D', key, name])
@@ -100,7 +100,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     expect(ended.stderr).toMatch(/nn\/localhost@OTHER\.TEST/)
   })
 
-  test('with a clock that is off it lets nobody in, and its log says why', async () => {
+  test('a JournalNode with a skewed clock refuses every login, and logs why', async () => {
     const { stdout } = await run(['faketime', '-f', '+30m', 'printenv', 'LD_PRELOAD'])
     // The library is preloaded directly, because the program `faketime` does not forward signals.
     const env = { LD_PRELOAD: stdout.trim(), FAKETIME: '+30m', FAKETIME_DONT_FAKE_MONOTONIC: '1' }
@@ -118,7 +118,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     test.each([
       ['by the keytab', () => []],
       ['by a JAAS file', () => byJaas()],
-    ])('formatZK %s: one line, and exit code 1', async (_how, args) => {
+    ])('formatZK %s prints one line and exits with 1', async (_how, args) => {
       const command = ['zkfc', '-formatZK', '-nonInteractive']
       const { exitCode, stderr } = await run([
         ...BATON,
@@ -129,7 +129,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     })
   })
 
-  test('a controller that logs in by a JAAS file waits for a KDC', async () => {
+  test('a controller that logs in with a JAAS file waits for a KDC', async () => {
     await kdc.stop()
     const controller = start('zkfc', {}, byJaas())
     const says = (what: string) =>
@@ -142,7 +142,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     await controller.stop()
   })
 
-  test('while no KDC answers both wait for one, and let in who has a ticket', async () => {
+  test('both daemons wait for a KDC that is down, and accept callers that have a ticket', async () => {
     await kdc.stop()
     const [controller, node] = [start('zkfc'), start('journalnode')]
     const watch = [controller, node]

@@ -70,7 +70,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   }
 
   test(
-    'they are renewed, the active one stays active, and a failover works',
+    'renew their tickets, keep the same NameNode active, and can fail over',
     PATIENCE,
     async () => {
       const endsMs = Date.now() + PERIOD_S * 1_000
@@ -85,7 +85,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   )
 
   test(
-    'with no KDC the log says until when they serve, and till then they do',
+    'log when their tickets will expire while the KDC is down, and can fail over until then',
     PATIENCE,
     async () => {
       await kdc.stop()
@@ -98,7 +98,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   )
 
   test(
-    'once they have ended the active one stays active, and nobody is fenced',
+    'keep the same NameNode active, and fence nothing, after their tickets have expired',
     PATIENCE,
     async () => {
       const isOver = (): boolean =>
@@ -108,7 +108,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
     },
   )
 
-  test('with the KDC back they come by themselves, and a failover works', PATIENCE, async () => {
+  test('get new tickets when the KDC is back, and can fail over again', PATIENCE, async () => {
     const before = count('nn2', 'are valid until')
     await kdc.begin()
     const now = (): number => count('nn2', 'are valid until')
@@ -119,7 +119,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   })
 
   test(
-    'an active one that dies when they have ended is replaced with the next',
+    'replace a NameNode that died while the tickets were expired, once the KDC is back',
     PATIENCE,
     async () => {
       const isOver = (): number => count('nn2', 'Because the Kerberos tickets of')

@@ -51,7 +51,7 @@ const COMMANDS = [
   ['-ns', 'mycluster', '-getServiceState', 'nn1'],
 ]
 
-test('either haadmin says the same, and ends alike', async () => {
+test("Baton's haadmin and Java's have the same output and exit codes", async () => {
   for (const args of COMMANDS) {
     const java = await cluster.haadmin('java', args)
     const baton = await cluster.haadmin('baton', args)
@@ -59,7 +59,7 @@ test('either haadmin says the same, and ends alike', async () => {
   }
 })
 
-test("ours takes the place of Java's, whose lock spells the host in another way", async () => {
+test("Baton's controller replaces Java's, whose lock spells the host name differently", async () => {
   // Java has written `localhost`. Processes that start from now on write `127.0.0.1`.
   cluster.configure({ core: { 'hadoop.security.token.service.use_ip': 'false' } })
   const before = await lock.read()
@@ -76,8 +76,8 @@ test("ours takes the place of Java's, whose lock spells the host in another way"
 })
 
 test.each<readonly [string, NameNodeId]>([
-  ['the Java controller takes over from ours when our NameNode is killed', 'nn1'],
-  ['our controller takes over from the Java one when its NameNode is killed', 'nn2'],
+  ["Java's controller takes over when the NameNode of Baton's is killed", 'nn1'],
+  ["Baton's controller takes over when the NameNode of Java's is killed", 'nn2'],
 ])('%s', async (_, id) => {
   await cluster.nameNodes.get(id)?.kill()
   await cluster.untilActive(otherThan(id))
@@ -85,12 +85,12 @@ test.each<readonly [string, NameNodeId]>([
   await cluster.untilStandby(id)
 })
 
-test('the role moves from ours to Java and back, asked by either haadmin', async () => {
+test("either haadmin can fail over between Baton's controller and Java's", async () => {
   await cluster.failOver('java', 'nn2')
   await cluster.failOver('baton', 'nn1')
 })
 
-test("while ours pauses Java's haadmin moves no role, and Java's controller is named", async () => {
+test("a pause blocks a failover by Java's haadmin, and names Java's controller as not paused", async () => {
   const paused = await cluster.baton('pause', ['--reason', 'new disks'])
   expect(paused.stdout).toMatch(/^ {2}nn1: told\n {2}nn2: NOT TOLD, .* is Hadoop's own/m)
   expect(paused.exitCode).toBe(1)
@@ -110,7 +110,7 @@ test("while ours pauses Java's haadmin moves no role, and Java's controller is n
   await cluster.failOver('baton', 'nn1')
 })
 
-test("moved by hand in a pause while Java's controller is down, which finds whom to fence", async () => {
+test("the breadcrumb follows a manual transition during a pause, while Java's controller is down", async () => {
   await cluster.controllers.get('nn2')?.kill()
   await cluster.baton('pause', ['--reason', 'new disks'])
   const before = await lock.breadcrumb()
@@ -130,7 +130,7 @@ test("moved by hand in a pause while Java's controller is down, which finds whom
   await cluster.failOver('java', 'nn1')
 })
 
-test("Java's takes its place back, and writes znodes of the same bytes", async () => {
+test("Java's controller replaces Baton's again, and writes identical znodes", async () => {
   const ours = { lock: (await lock.read())?.data, breadcrumb: await lock.breadcrumb() }
   expect(ours.lock).toBe(ours.breadcrumb)
   await cluster.controllers.get('nn1')?.kill()
@@ -141,7 +141,7 @@ test("Java's takes its place back, and writes znodes of the same bytes", async (
   expect({ lock: (await lock.read())?.data, breadcrumb: await lock.breadcrumb() }).toEqual(ours)
 })
 
-test('no acknowledged edit was lost, and never were two active', async () => {
+test('no acknowledged edit was lost, and two NameNodes were never active at once', async () => {
   await writer.stop()
   expect(writer.acknowledged.length).toBeGreaterThan(0)
   expect(await writer.missingOn('nn1')).toEqual([])

@@ -95,7 +95,7 @@ const ONLY_OURS = /every weight is 0/
 const seed = Number(process.env['BATON_SEED'] ?? randomInt(2 ** 31))
 const again = `BATON_SEED=${seed} npm run test:peers:all -- quorum-config`
 
-test(`Java and Baton make the same of the same zoo.cfg (again: ${again})`, async () => {
+test(`Java and Baton interpret the same zoo.cfg in the same way (again: ${again})`, async () => {
   const texts = fc.sample(files, { numRuns: FILES_COUNT, seed }).map((file, index) => {
     const dataDir = join(directory, `${index}`)
     mkdirSync(dataDir)

@@ -55,7 +55,7 @@ function problems() {
   return found
 }
 
-test('a Curator program and ours share locks, latch, counter, queue and names, with kills', async () => {
+test("Curator and Baton's recipes share locks, a latch, a counter, a queue and discovery across kills", async () => {
   const server = await startCoordination('apache', { directory, teardown })
   const running = {}
   const start = (kind, turn) => {

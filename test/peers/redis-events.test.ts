@@ -114,7 +114,7 @@ async function drained(made: RedisEventSink): Promise<void> {
 
 const range = (to: number): readonly number[] => Array.from({ length: to }, (_, at) => at + 1)
 
-test('a Redis killed, hung and restarted under events ends with all of them', async () => {
+test('Redis has all events in the end, although it was stopped, killed and restarted', async () => {
   const made = makeSink({
     'baton.events.redis.queue-max': '10000',
     'baton.events.redis.command-timeout.ms': '200',
@@ -134,12 +134,12 @@ test('a Redis killed, hung and restarted under events ends with all of them', as
   expect(firstSeen(await readStream())).toEqual(range(source.count))
   // Reads the events as `baton history` does.
   const conf = { getTrimmed: key => ({ 'baton.events.redis.url': redis.url })[key] }
-  const told = new Set((await readSharedEvents(conf, 'mycluster')).map(({ text }) => text))
-  expect(told.size).toBe(source.count)
+  const texts = new Set((await readSharedEvents(conf, 'mycluster')).map(({ text }) => text))
+  expect(texts.size).toBe(source.count)
   expect(await readSharedEvents(conf, 'unknown')).toEqual([])
 })
 
-test('what a full queue dropped during an outage is counted in the stream', async () => {
+test('the stream counts the events that a full queue dropped during an outage', async () => {
   const made = makeSink({ 'baton.events.redis.queue-max': '20' })
   const source = new EventSource(made.listener)
   await source.pass(10)
@@ -159,7 +159,7 @@ test('what a full queue dropped during an outage is counted in the stream', asyn
   expect(seen.length + droppedCount).toBeGreaterThanOrEqual(source.count)
 })
 
-test('close ends in time while Redis hangs', async () => {
+test('close returns while Redis hangs', async () => {
   const made = makeSink({ 'baton.events.redis.close-timeout.ms': '100' })
   const source = new EventSource(made.listener)
   await source.pass(5)
@@ -170,7 +170,7 @@ test('close ends in time while Redis hangs', async () => {
   expect(lines.join('\n')).toContain('not written')
 })
 
-test('a wrong password is said plainly and shown nowhere', async () => {
+test('a wrong password is reported, but never printed', async () => {
   const wrong = redis.url.replace(PASSWORD, `${PASSWORD}-wrong`)
   const made = makeSink({ 'baton.events.redis.url': wrong })
   new EventSource(made.listener).stop()
@@ -185,7 +185,7 @@ test('a wrong password is said plainly and shown nowhere', async () => {
   expect(lines.join('\n')).not.toContain(PASSWORD)
 })
 
-test('baton history tells of all controllers on a host that has none', async () => {
+test('baton history shows the events of all controllers on a host that runs none', async () => {
   const made = makeSink()
   const tell = (namenodeId, kind, more = {}) =>
     made.listener({
@@ -219,7 +219,7 @@ test('baton history tells of all controllers on a host that has none', async () 
   expect(without.rc).toBe(1)
 })
 
-test('the stream is kept near its length', async () => {
+test('the stream is trimmed to about its configured length', async () => {
   const made = makeSink({
     'baton.events.redis.stream-length-max': '200',
     'baton.events.redis.queue-max': '5000',
@@ -233,7 +233,7 @@ test('the stream is kept near its length', async () => {
   expect(entries.at(-1)?.sequence).toBe(source.count)
 })
 
-test('whoever follows the events gets those of every nameservice, each once, also after a restart', async () => {
+test('a reader gets each event of every nameservice once, also after Redis restarts', async () => {
   const listener = makeSink({ 'baton.events.redis.stream-prefix': 'a[b]*:' }).listener
   const tell = (nameserviceId: string, text: string): void =>
     listener({ at: 1, nameserviceId, namenodeId: 'nn1', kind: 'decision', text })
@@ -245,7 +245,7 @@ test('whoever follows the events gets those of every nameservice, each once, als
   }
   const reader = createSharedEventReader({ getTrimmed: key => conf[key] }, { clock: nodeClock })
   const read = async (): Promise<object> => {
-    await reader?.follow().catch(() => {}) // as while Redis is away
+    await reader?.follow().catch(() => {}) // It fails while Redis is down.
     const all = [...(reader?.events ?? [])].sort()
     return Object.fromEntries(all.map(([id, events]) => [id, events.map(({ text }) => text)]))
   }

@@ -111,7 +111,7 @@ function checkHistoryOf(id: NameNodeId, history: readonly Entry[]): number {
   return missingCount
 }
 
-test('failovers succeed whatever Redis does, and leave one history', async () => {
+test('failovers succeed in every state of Redis, and leave one consistent history', async () => {
   await failOver()
   const whole = await untilWritten()
   expect(IDS.map(id => checkHistoryOf(id, whole))).toEqual([0, 0])
@@ -132,7 +132,7 @@ test('failovers succeed whatever Redis does, and leave one history', async () =>
   for (const id of IDS) expect(rig.controller(id).log).not.toContain(PASSWORD)
 })
 
-test('a controller ends although Redis hangs, long before its commands time out', async () => {
+test('a controller exits while Redis hangs, without waiting for the command timeout', async () => {
   const id = otherThan(await rig.untilSettled())
   await rig.controller(id).stop()
   const told = rig.events(id).length

@@ -33,7 +33,7 @@ async function namesOf(server: EnsembleServer): Promise<readonly string[]> {
   return [...(await client.getChildren('/')).children].sort()
 }
 
-test('and clients of before begin anew', async () => {
+test('restoring one server of a ZooKeeper ensemble returns all three to the backup', async () => {
   const { path: directory, remove } = temporaryDirectory('restore')
   teardown.add(remove)
   const ensemble = await Ensemble.start({ directory, servers: serversOf('jjj'), teardown })

@@ -85,7 +85,7 @@ const LISTS: Readonly<Record<string, readonly ACL[] | null>> = {
 }
 
 describe('ACL lists', () => {
-  it('are taken, refused and rewritten alike, with and without authentication', async () => {
+  it('are accepted, refused and expanded as in ZooKeeper, with and without authentication', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -105,7 +105,7 @@ describe('ACL lists', () => {
 })
 
 describe('permissions', () => {
-  it('guard each operation with the same one', async () => {
+  it('are required for each operation as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const owner = await side.connect('owner')
@@ -126,7 +126,7 @@ describe('permissions', () => {
 })
 
 describe('authentication', () => {
-  it('adds up, expands and refuses alike', async () => {
+  it('accumulates identities, expands `auth` and refuses as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(whoAmI(), auth('digest', 'ann:secret'), whoAmI(), auth('digest', 'bob:x'))
@@ -158,7 +158,7 @@ describe('authentication', () => {
     })
   })
 
-  it('as the super user passes every ACL but no other rule', async () => {
+  it('lets the super user bypass every ACL, but no other check', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/mine', { acl: [acl(1, 'digest', 'x:y')] }), getAcl('/mine'))
@@ -175,7 +175,7 @@ describe('authentication', () => {
     })
   })
 
-  it('is answered outside of the order of requests', async () => {
+  it('is answered outside the order of requests, as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       a.sendRaw(OpCode.auth, bytes('not a packet'), -4)
@@ -197,7 +197,7 @@ describe('authentication', () => {
 })
 
 describe('extended types', () => {
-  it('are taken and shown alike', async () => {
+  it('are accepted and reported as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/ttl'))

@@ -42,7 +42,7 @@ function linesOf({ directory, kind }: EnsembleServer): string[] {
 
 const END = /znode=\/end\t.*success/
 
-test('who made which change is told in the same lines', async () => {
+test("the audit log has the same lines as ZooKeeper's", async () => {
   await compare(pair, async side => {
     const a = await side.connect('a')
     await a.do(

@@ -39,7 +39,7 @@ beforeAll(async () => {
 afterAll(() => pair.stop())
 
 describe('a fresh tree', () => {
-  it('holds the same nodes with the same stats', async () => {
+  it('has the same znodes and stats as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       for (const path of ['/', '', '/zookeeper', '/zookeeper/quota', '/zookeeper/config']) {
@@ -53,7 +53,7 @@ describe('a fresh tree', () => {
 })
 
 describe('create', () => {
-  it('answers alike in every mode, with a stat after every step', async () => {
+  it('answers as ZooKeeper does in every mode, with the same stats after each step', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/modes'), create2('/modes2'), exists('/modes'), exists('/modes2'))
@@ -71,7 +71,7 @@ describe('create', () => {
     })
   })
 
-  it('counts sequential names by creates of any kind', async () => {
+  it('numbers sequential znodes by all earlier creates below the parent', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const flags = CreateMode.persistentSequential
@@ -85,7 +85,7 @@ describe('create', () => {
     })
   })
 
-  it('keeps null apart from empty', async () => {
+  it('distinguishes null data from empty data', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/null', { data: null }), create2('/empty', { data: bytes('') }))
@@ -98,7 +98,7 @@ describe('create', () => {
 })
 
 describe('errors', () => {
-  it('come in the same order of checks', async () => {
+  it('follow the same order of checks as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const closed = [acl(1, 'world', 'anyone')]
@@ -121,7 +121,7 @@ describe('errors', () => {
     })
   })
 
-  it('refuse and take the same paths', async () => {
+  it('are returned for the same invalid paths as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/p'))
@@ -142,7 +142,7 @@ describe('errors', () => {
     })
   })
 
-  it('are the same for versions, the root and the system nodes', async () => {
+  it("match ZooKeeper's for versions, the root and the system znodes", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/v'), create('/v/child'))
@@ -162,7 +162,7 @@ describe('errors', () => {
     })
   })
 
-  it('are the same for containers that clients delete', async () => {
+  it("match ZooKeeper's when a client deletes a container", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/box'), createContainer('/box/c', { flags: 4 }), exists('/box/c'))
@@ -177,7 +177,7 @@ describe('errors', () => {
 })
 
 describe('multi', () => {
-  it('is atomic and shows later parts what earlier ones did', async () => {
+  it('is atomic, and later operations see the effects of earlier ones', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(
@@ -230,7 +230,7 @@ describe('multi', () => {
     })
   })
 
-  it('takes each way to create with each flag', async () => {
+  it('accepts each kind of create with each flag, as ZooKeeper does', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/k'))
@@ -246,7 +246,7 @@ describe('multi', () => {
     })
   })
 
-  it('takes no operation that is none of its own', async () => {
+  it('refuses the operations that it may not contain', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/o'), multi(getData('/o')), multi(create('/o/x'), getChildren('/o')))
@@ -260,7 +260,7 @@ describe('multi', () => {
 })
 
 describe('children', () => {
-  it('move cversion, pzxid and numChildren, and their own changes do not', async () => {
+  it("change the parent's cversion, pzxid and numChildren only when created or deleted", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/t'), exists('/t'), create('/t/a'), exists('/t'), create('/t/a/b'))
@@ -275,7 +275,7 @@ describe('children', () => {
     })
   })
 
-  it('of a session are its ephemerals, and nobody else sees them as theirs', async () => {
+  it('that are ephemeral are listed by getEphemerals only for their own session', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')

@@ -37,8 +37,8 @@ async function answers(
   return { apache: pick(apache.lines), baton: pick(baton.lines) }
 }
 
-describe('on purpose', () => {
-  it('a wrong password does not close the connection that has the session', async () => {
+describe('unlike in ZooKeeper', () => {
+  it('a wrong password does not close the connection that owns the session', async () => {
     const found = await answers(/^owner < (?!version)/, async side => {
       const owner = await side.connect('owner')
       const thief = await side.connect('thief', { session: owner.sessionId })
@@ -48,7 +48,7 @@ describe('on purpose', () => {
     expect(found).toEqual({ apache: ['owner < closed'], baton: ['owner < reply -2 zxid +1 err 0'] })
   })
 
-  it('deleteContainer needs the permission that delete needs', async () => {
+  it('deleteContainer needs the same permission as delete', async () => {
     const found = await answers(/^a < reply 4 /, async side => {
       const a = await side.connect('a')
       await a.do(create('/locked'), create('/locked/box'))
@@ -60,7 +60,7 @@ describe('on purpose', () => {
     })
   })
 
-  it('createSession is no request of a client', async () => {
+  it('createSession is refused as an ordinary request', async () => {
     const found = await answers(/^a </, async side => {
       const a = await side.connect('a')
       a.sendRaw(OpCode.createSession, Buffer.from('00001388', 'hex'))
@@ -70,7 +70,7 @@ describe('on purpose', () => {
     expect(found.apache[1]).not.toBe(found.baton[1])
   })
 
-  it('a multiRead with a write in it has no body', async () => {
+  it('the error for a multiRead that contains a write has no body', async () => {
     const found = await answers(/^a < reply 1 /, async side => {
       const a = await side.connect('a')
       await a.do(multiRead(create('/no')), ping())
@@ -89,7 +89,7 @@ describe('on purpose', () => {
     })
   })
 
-  it('a SASL packet without a token is taken for an empty one', async () => {
+  it('a SASL packet without a token is treated as an empty token', async () => {
     const found = await answers(/^a < (?!version)/, async side => {
       await (await side.connect('a')).do(sasl(null))
     })
@@ -99,7 +99,7 @@ describe('on purpose', () => {
     })
   })
 
-  it('a container made with the flags of an ephemeral may have children at once', async () => {
+  it('a container created with the ephemeral flag may have children at once', async () => {
     const found = await answers(/^a < reply 1 /, async side => {
       const a = await side.connect('a')
       await a.do(multi(createContainer('/box', { flags: 1 }), create('/box/a')))
@@ -108,7 +108,7 @@ describe('on purpose', () => {
     expect(found.baton[0]).toContain('"path":"/box/a"')
   })
 
-  it('a createTTL without TTL mode and TTL is refused, and the server goes on', async () => {
+  it('a createTTL without a TTL mode and TTL is refused, and the server keeps serving', async () => {
     const found = await answers(/^a < /, async side => {
       const a = await side.connect('a')
       await a.do(createTtl('/no', { flags: 0, ttl: -1 }), getData('/no'), ping())

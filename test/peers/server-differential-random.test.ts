@@ -29,7 +29,7 @@ afterAll(() => pair.stop())
 const more = 'more: BATON_SEED=1000000 BATON_SECONDS=1200'
 
 test(
-  `random requests are answered alike for ${seconds} s from seed ${seed} on (${more})`,
+  `random requests get ZooKeeper's answers for up to ${seconds} s from seed ${seed} (${more})`,
   () => compareRandomly(pair, { seed, forMs: seconds * 1_000, streamsMax }),
   (seconds + 600) * 1_000,
 )

@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => pair.stop())
 
 describe('a connect request', () => {
-  it('has its time-out clamped and its version and flags answered', async () => {
+  it('has its timeout clamped, and its version and flags answered, as in ZooKeeper', async () => {
     await compare(pair, async side => {
       for (const timeoutMs of [
         -1,
@@ -62,7 +62,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('may have requests behind it', async () => {
+  it('may be followed by requests in the same write', async () => {
     await compare(pair, async side => {
       const early = [create('/early'), getData('/early', true), setData('/early'), ping()]
       const a = await side.connect('a', { early })
@@ -71,7 +71,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('of a client that has seen more than the server is not answered', async () => {
+  it('is not answered if the client has seen a newer zxid than the server', async () => {
     await compare(pair, async side => {
       const first = await side.connect('first')
       await first.do(create('/seen'), ping())
@@ -83,7 +83,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('re-attaches a session, and only with its password', async () => {
+  it('reattaches a session only with the right password', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/again', { flags: 1 }), getData('/again', true))
@@ -107,7 +107,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('for an expired session is told so, and its ephemerals are gone', async () => {
+  it("for an expired session is refused, and the session's ephemerals are gone", async () => {
     await compare(pair, async side => {
       const other = await side.connect('other')
       const a = await side.connect('a', { timeoutMs: 2 * TICK_MS })
@@ -131,7 +131,7 @@ describe('a connect request', () => {
 })
 
 describe('a session', () => {
-  it('ends with its closeSession, and what came behind that is dropped', async () => {
+  it('ends with its closeSession, and later requests are dropped', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/last', { flags: 1 }))
@@ -153,7 +153,7 @@ describe('a session', () => {
     })
   })
 
-  it('gets every xid back, also odd and repeated ones', async () => {
+  it('gets every xid back, including unusual and repeated ones', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       for (const xid of [0, 7, 7, 6, -3, 2 ** 31 - 1, -(2 ** 31)]) {
@@ -182,32 +182,38 @@ const KNOWN_READS = [3, 4, 6, 8, 12, 17, 18, 22, 101, 103, 104, 105, 106]
 const KNOWN_WRITES = [1, 2, 5, 7, 14, 15, 19, 20, 21]
 
 describe('operations that do not exist or are not for clients', () => {
-  it.each([0, 10, 13, 23, 99, 108, 1000, -1, -2, -12, -(2 ** 31)])('%d', async type => {
-    for (const body of [Buffer.alloc(0), bytes('\0\0\0\u0002/x\0\0\0\0')]) {
-      await compare(pair, async side => {
-        const a = await side.connect('a')
-        a.sendRaw(type, body)
-        await a.untilClosed()
-      })
-    }
-  })
+  it.each([0, 10, 13, 23, 99, 108, 1000, -1, -2, -12, -(2 ** 31)])(
+    'opcode %d closes the connection as in ZooKeeper',
+    async type => {
+      for (const body of [Buffer.alloc(0), bytes('\0\0\0\u0002/x\0\0\0\0')]) {
+        await compare(pair, async side => {
+          const a = await side.connect('a')
+          a.sendRaw(type, body)
+          await a.untilClosed()
+        })
+      }
+    },
+  )
 })
 
-describe('bodies that cannot be read', () => {
-  it.each([...KNOWN_READS, ...KNOWN_WRITES, 9])('of operation %d', async type => {
-    const bodies = [
-      Buffer.alloc(0),
-      Buffer.from('000000', 'hex'),
-      Buffer.from('00000002', 'hex'),
-      Buffer.from('0000000200', 'hex'),
-      Buffer.from('fffffffe2f', 'hex'),
-      Buffer.from('7fffffff2f', 'hex'),
-      Buffer.from('000000022f78', 'hex'),
-    ]
-    for (const body of bodies) await compare(pair, side => probe(side, type, body))
-  })
+describe('request bodies that cannot be parsed', () => {
+  it.each([...KNOWN_READS, ...KNOWN_WRITES, 9])(
+    'are handled as in ZooKeeper for opcode %d',
+    async type => {
+      const bodies = [
+        Buffer.alloc(0),
+        Buffer.from('000000', 'hex'),
+        Buffer.from('00000002', 'hex'),
+        Buffer.from('0000000200', 'hex'),
+        Buffer.from('fffffffe2f', 'hex'),
+        Buffer.from('7fffffff2f', 'hex'),
+        Buffer.from('000000022f78', 'hex'),
+      ]
+      for (const body of bodies) await compare(pair, side => probe(side, type, body))
+    },
+  )
 
-  it('of a read with more bytes than it needs', async () => {
+  it('are handled as in ZooKeeper if a read has extra bytes', async () => {
     await compare(pair, async side => {
       for (const type of [3, 4, 6, 8, 12, 9]) {
         await probe(side, type, Buffer.from('000000022f7800ffffffff', 'hex'))
@@ -225,17 +231,20 @@ describe('hostile frames', () => {
     ['an empty frame', Buffer.from('00000000', 'hex')],
     ['a frame of half a header', frame(Buffer.alloc(4))],
     ['a connect request cut short', frame(Buffer.alloc(20))],
-    ['a connect request with a lying password', frame(Buffer.alloc(24, 0x7f))],
-    ['a word that is none', Buffer.from('haha')],
+    ['a connect request with a wrong password length', frame(Buffer.alloc(24, 0x7f))],
+    ['an unknown four-letter word', Buffer.from('haha')],
   ]
-  it.each(cases)('%s instead of a connect request', async (_, hostile) => {
-    await compare(pair, async side => {
-      const a = await side.open('a')
-      a.write(hostile)
-      await a.connectResponse()
-    })
-  })
-  it.each(cases)('%s behind one', async (_, hostile) => {
+  it.each(cases)(
+    '%s instead of a connect request is handled as in ZooKeeper',
+    async (_, hostile) => {
+      await compare(pair, async side => {
+        const a = await side.open('a')
+        a.write(hostile)
+        await a.connectResponse()
+      })
+    },
+  )
+  it.each(cases)('%s after a connect request is handled as in ZooKeeper', async (_, hostile) => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       a.write(hostile)
@@ -243,7 +252,7 @@ describe('hostile frames', () => {
     })
   })
 
-  it('as large as is allowed are taken', async () => {
+  it('do not include a frame of the largest allowed size, which is accepted', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const overhead = 8 + 4 + 4 + 4 + 4 + 4 + 5 + 4 + 6 + 4
@@ -273,7 +282,7 @@ function shapeOf(text: string): string {
 }
 
 describe('four-letter words', () => {
-  it('are answered alike', async () => {
+  it('are answered as in ZooKeeper', async () => {
     await compare(
       pair,
       async side => {
@@ -301,7 +310,7 @@ describe('four-letter words', () => {
     )
   })
 
-  it('are answered alike where the whitelist has them', async () => {
+  it('are answered as in ZooKeeper when the whitelist allows all of them', async () => {
     const open = await startPair('words', ['4lw.commands.whitelist=*'])
     try {
       await compare(open, async side => {
@@ -327,7 +336,7 @@ describe('four-letter words', () => {
     }
   })
 
-  it('mntr has no key that ZooKeeper has not, and those that monitors read', async () => {
+  it('mntr has only keys that ZooKeeper has, including those that monitors read', async () => {
     const keys = await Promise.all(
       [pair.apache, pair.baton].map(async ({ client }) => {
         const text = await new Side(client.port).word('mntr')

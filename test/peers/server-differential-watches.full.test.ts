@@ -65,7 +65,7 @@ const READS: readonly (readonly [string, (path: string) => Operation])[] = [
 ]
 
 describe('one-shot watches', () => {
-  it('fire alike for every change, to the watcher itself and to others', async () => {
+  it('fire as in ZooKeeper for every change, by the watcher itself or by another client', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -87,7 +87,7 @@ describe('one-shot watches', () => {
     })
   })
 
-  it('of data and children on one node give one event at its end', async () => {
+  it('on both data and children give one event when the znode is deleted', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -102,7 +102,7 @@ describe('one-shot watches', () => {
     })
   })
 
-  it('come before the replies that a pipeline gets behind the change', async () => {
+  it('fire before the replies to later requests of a pipeline', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const set = setData('/pipe')
@@ -116,7 +116,7 @@ describe('one-shot watches', () => {
     })
   })
 
-  it('of a closing session and of its ephemerals end alike', async () => {
+  it('behave as in ZooKeeper when a session closes and its ephemerals are deleted', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -132,7 +132,7 @@ describe('one-shot watches', () => {
 })
 
 describe('persistent watches', () => {
-  it('fire alike in both modes, beside one-shot ones and each other', async () => {
+  it('fire as in ZooKeeper in both modes, also combined with other watches', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/keep'))
@@ -157,7 +157,7 @@ describe('persistent watches', () => {
     })
   })
 
-  it('are removed and checked with the same errors', async () => {
+  it("are removed and checked with ZooKeeper's error codes", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/rm'))
@@ -184,7 +184,7 @@ describe('persistent watches', () => {
 })
 
 describe('events', () => {
-  it('of nodes that a connection may not read are withheld alike', async () => {
+  it('are withheld as in ZooKeeper for znodes that the client may not read', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const owner = await side.connect('owner')
@@ -204,7 +204,7 @@ describe('events', () => {
 })
 
 describe('setWatches', () => {
-  it('catches up before its reply, and re-arms the rest', async () => {
+  it('sends missed events before its reply, and sets the remaining watches again', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/set'), create('/set/same'), create('/set/gone'), create('/set/data'))

@@ -60,14 +60,14 @@ async function exchangeAll(kind: CoordinationKind): Promise<void> {
 
 test.each<readonly [string, CoordinationKind]>([
   ['Java servers are restarted', 'apache'],
-  ['they are exchanged for ours', 'baton'],
-  ['ours are restarted', 'baton'],
-  ['they are exchanged for Java again', 'apache'],
-])('%s, and the role stays', async (_, kind) => {
+  ["Java's servers are replaced by Baton's", 'baton'],
+  ["Baton's servers are restarted", 'baton'],
+  ["Baton's servers are replaced by Java's again", 'apache'],
+])('%s, and the same NameNode stays active', async (_, kind) => {
   await exchangeAll(kind)
 })
 
-test('nothing that was written is lost, and no session', async () => {
+test('no write and no session was lost', async () => {
   expect(workload.expiredSessions).toBe(0)
   await workload.judge()
   await cluster.failOver('java', 'nn2')

@@ -26,30 +26,33 @@ afterAll(async () => {
   await pair.stop()
 })
 
-test.each(['apache', 'baton'] as const)('%s refuses what waited for too long', async kind => {
-  const clients = Array.from({ length: CLIENTS_COUNT }, () => clientOf(teardown, pair[kind]))
-  // Java also throttles reads, so even an idle server may refuse the first ones.
-  const names = async (client = clients[0]) => {
-    const found = await client?.getChildren('/').catch(() => undefined)
-    return found?.children.map(name => `/${name}`).sort()
-  }
-  // Every client opens its session before the flood.
-  for (const client of clients) await expect.poll(() => names(client)).toBeDefined()
-  const write = async (at: number, n: number): Promise<string | undefined> => {
-    const path = `/${at}-${n}`
-    try {
-      await clients[at]?.create(path, Buffer.alloc(100))
-      return path
-    } catch (error) {
-      expect((error as ZooKeeperError).codeName).toBe('throttledOp')
-      return undefined
+test.each(['apache', 'baton'] as const)(
+  'the %s server refuses requests that have waited too long',
+  async kind => {
+    const clients = Array.from({ length: CLIENTS_COUNT }, () => clientOf(teardown, pair[kind]))
+    // Java also throttles reads, so even an idle server may refuse the first ones.
+    const names = async (client = clients[0]) => {
+      const found = await client?.getChildren('/').catch(() => undefined)
+      return found?.children.map(name => `/${name}`).sort()
     }
-  }
-  const writes = clients.flatMap((_client, at) =>
-    Array.from({ length: WRITES_COUNT }, (_write, n) => write(at, n)),
-  )
-  const made = (await Promise.all(writes)).filter(path => path !== undefined)
-  expect(made.length).toBeGreaterThan(0)
-  expect(made.length).toBeLessThan(writes.length)
-  await expect.poll(() => names()).toEqual([...made, '/zookeeper'].sort())
-})
+    // Every client opens its session before the flood.
+    for (const client of clients) await expect.poll(() => names(client)).toBeDefined()
+    const write = async (at: number, n: number): Promise<string | undefined> => {
+      const path = `/${at}-${n}`
+      try {
+        await clients[at]?.create(path, Buffer.alloc(100))
+        return path
+      } catch (error) {
+        expect((error as ZooKeeperError).codeName).toBe('throttledOp')
+        return undefined
+      }
+    }
+    const writes = clients.flatMap((_client, at) =>
+      Array.from({ length: WRITES_COUNT }, (_write, n) => write(at, n)),
+    )
+    const made = (await Promise.all(writes)).filter(path => path !== undefined)
+    expect(made.length).toBeGreaterThan(0)
+    expect(made.length).toBeLessThan(writes.length)
+    await expect.poll(() => names()).toEqual([...made, '/zookeeper'].sort())
+  },
+)

@@ -85,7 +85,7 @@ async function ours(folder) {
   }
 }
 
-test('site files give the values that Hadoop reads in them', async () => {
+test('Baton reads the same values from site files as Hadoop', async () => {
   const folders = Object.entries(FILES).map(([name, content]) => write(content, name))
   const program = join(ROOT, 'test/peers/java/SiteFiles.java')
   const { stdout } = await run([...javaCommand('hadoop', program), ...folders])

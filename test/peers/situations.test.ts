@@ -27,14 +27,14 @@ afterAll(() => teardown.run())
 
 /** Checks that `explain --why-not`, `history` and the web page agree with the status. */
 async function onShown({ text, advice }: Shown): Promise<void> {
-  const [, newest = ''] = (await stage.desk.baton('history')).stdout.split('\n')
+  const [, newest = ''] = (await stage.operatorHost.baton('history')).stdout.split('\n')
   const isOutage = text.includes('was the last active') && newest.includes('-> none known')
   if (isOutage) expect(newest).toContain(' so far')
   // Details may still be settling, so both are asked again until they agree.
   await vi.waitFor(
     async () => {
-      const judgement = (await stage.look()).text.split(/\n\nNAMENODE/)[0] ?? ''
-      const whyNot = await stage.desk.baton('explain --why-not')
+      const judgement = (await stage.readStatus()).text.split(/\n\nNAMENODE/)[0] ?? ''
+      const whyNot = await stage.operatorHost.baton('explain --why-not')
       expect(withoutTimes(whyNot.stdout)).toContain(withoutTimes(judgement))
     },
     { timeout: 60_000 },
@@ -54,8 +54,8 @@ async function withPage(look: (page: Page) => Promise<void>): Promise<void> {
   const server = own.start({
     name: 'console',
     command: [...BATON, 'console', '--http', '127.0.0.1:0'],
-    logFile: `${stage.desk.directory}/logs/console.${Date.now()}.log`,
-    env: stage.desk.environment,
+    logFile: `${stage.operatorHost.directory}/logs/console.${Date.now()}.log`,
+    env: stage.operatorHost.environment,
   })
   try {
     const listens = (): string | undefined => /http:\S+/.exec(server.log)?.[0]
@@ -76,7 +76,7 @@ function withoutTimes(text: string): string {
 }
 
 test.each(played.map(one => [one.title, one] as const))('%s', async (_, situation) => {
-  const { says, deeds, last } = await stage.play(situation)
+  const { says, actions, last } = await stage.play(situation)
   expect(asInTable(says, situation.says)).toBe(asInTable(situation.says))
-  expect(last.isWell, `after ${deeds.join(', ')}:\n${last.text}`).toBe(true)
+  expect(last.isHealthy, `after ${actions.join(', ')}:\n${last.text}`).toBe(true)
 })

@@ -15,14 +15,14 @@ beforeEach(async () => {
 })
 afterEach(() => teardown.run())
 
-test('a hung process is killed as well', async () => {
+test('sshfence kills a stopped process', async () => {
   await host.startSshd()
   const listening = await host.startListener()
   listening.child.signal('SIGSTOP')
   expect((await host.fence(listening.port)).ok).toBe(true)
 })
 
-test('without fuser there it is done by hand', async () => {
+test('sshfence finds the process without fuser', async () => {
   const tools = join(host.directory, 'tools')
   mkdirSync(tools)
   for (const tool of ['cat', 'ls', 'grep', 'sleep', 'tr', 'sh', 'timeout']) {
@@ -36,7 +36,7 @@ test('without fuser there it is done by hand', async () => {
   expect(attempt.ok).toBe(true)
 })
 
-test('an account restricted to a command that ends with 0 has not fenced', async () => {
+test('an account with a forced command that exits with 0 does not count as fenced', async () => {
   await host.startSshd(['ForceCommand /bin/true'])
   const listening = await host.startListener()
   const attempt = await host.fence(listening.port)
@@ -45,7 +45,7 @@ test('an account restricted to a command that ends with 0 has not fenced', async
   expect(listening.child.exitCode).toBeUndefined()
 })
 
-test('a key that is not authorized is a refused login', async () => {
+test('a key that is not authorized is reported as a refused login', async () => {
   await host.startSshd()
   await host.makeKey('other')
   const keys = { 'dfs.ha.fencing.ssh.private-key-files': join(host.directory, 'other') }
@@ -54,14 +54,14 @@ test('a key that is not authorized is a refused login', async () => {
   expect(attempt.cause).toContain('the login was refused')
 })
 
-test('a key file that others may read, which ssh itself ignores, fences all the same', async () => {
+test('sshfence works with a world-readable key file, which ssh itself would ignore', async () => {
   await host.startSshd()
   chmodSync(join(host.directory, 'client'), 0o644)
   const { port } = await host.startListener()
   expect(await host.fence(port)).toMatchObject({ ok: true })
 })
 
-test('a host that was installed anew is fenced, as by Hadoop', async () => {
+test('a reinstalled host with a new host key is fenced, as in Hadoop', async () => {
   const nobodyKnown = { 'baton.fencing.ssh.known-hosts-file': '' }
   const sshd = await host.startSshd()
   expect(await host.fence(1, nobodyKnown)).toMatchObject({ ok: true })
@@ -71,13 +71,13 @@ test('a host that was installed anew is fenced, as by Hadoop', async () => {
   expect(await host.fence(1, nobodyKnown)).toMatchObject({ ok: true })
 })
 
-test('a host of long ago, which signs by RSA with SHA-1 alone, is fenced', async () => {
+test('an old host that signs only with RSA and SHA-1 is fenced', async () => {
   await host.makeKey('host', 'rsa')
   await host.startSshd(['HostKeyAlgorithms ssh-rsa'])
   expect(await host.fence(1)).toMatchObject({ ok: true })
 })
 
-test('a rehearsal logs in and runs nothing there, unless it is allowed to', async () => {
+test('a rehearsal logs in, and runs commands only if it is configured to', async () => {
   const ran = join(host.directory, 'ran')
   const sshd = await host.startSshd([`ForceCommand touch ${ran}`])
   const { signal } = new AbortController()
@@ -102,7 +102,7 @@ test('a rehearsal logs in and runs nothing there, unless it is allowed to', asyn
   expect(await rehearse(1, commands)).toMatchObject({ outcome: 'proven' })
 })
 
-test('a changed host key is refused where known hosts count, an unknown one by strict', async () => {
+test('a changed host key is refused unless checking is off, and strict also refuses an unknown one', async () => {
   await host.startSshd()
   const strict = await host.fence(1, { 'baton.fencing.ssh.known-hosts': 'strict' })
   expect(strict.cause).toContain('host key is not known')
@@ -116,7 +116,7 @@ test('a changed host key is refused where known hosts count, an unknown one by s
   expect(off.ok).toBe(true)
 })
 
-test('an ssh port that refuses, and one that says nothing, are failures in time', async () => {
+test('fencing fails in time if the ssh port refuses connections or stays silent', async () => {
   const refused = await host.fence(1)
   expect(refused.cause).toContain('nothing listens on its ssh port')
   const silent = createServer()
@@ -127,7 +127,7 @@ test('an ssh port that refuses, and one that says nothing, are failures in time'
   expect(attempt.cause).toMatch(/did not answer in time|failed or was lost/)
 })
 
-test('an ssh port whose packets are dropped is a failure in time', async () => {
+test('fencing fails in time if packets to the ssh port are dropped', async () => {
   const listening = await host.startListener()
   listening.child.signal('SIGSTOP')
   // Linux queues one connection more than the backlog, and then drops the packets of new ones.
@@ -148,7 +148,7 @@ test('an ssh port whose packets are dropped is a failure in time', async () => {
   )
 })
 
-test('a remote side that hangs after the login is given up within the limits', async () => {
+test('fencing times out if the remote side hangs after the login', async () => {
   await host.startSshd(['ForceCommand sleep 60'])
   const limits = {
     'dfs.ha.fencing.ssh.connect-timeout': '1000',

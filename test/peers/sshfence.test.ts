@@ -11,7 +11,7 @@ beforeEach(async () => {
 })
 afterEach(() => teardown.run())
 
-test('the process on the port is killed, and gone before it is called fenced', async () => {
+test('sshfence kills the process on the port, and succeeds only once it is gone', async () => {
   await host.startSshd()
   const { child, port } = await host.startListener()
   const attempt = await host.fence(port)
@@ -23,7 +23,7 @@ test('the process on the port is killed, and gone before it is called fenced', a
   expect(again.cause).toContain('no process holds the port')
 })
 
-test('an account without rights is a failure, and nothing is killed', async () => {
+test('sshfence fails and kills nothing if the account lacks the rights', async () => {
   const command = 'setpriv --reuid=65534 --regid=65534 --clear-groups'
   await host.startSshd([`ForceCommand ${command} sh -c "$SSH_ORIGINAL_COMMAND"`])
   const { child, port } = await host.startListener()

@@ -19,15 +19,15 @@ beforeAll(async () => {
 })
 afterAll(() => teardown.run())
 
-async function look() {
+async function readStatus() {
   const { exitCode, stdout } = await cluster.baton('status', ['--json'])
   const [status] = JSON.parse(stdout).nameservices
   const rules: string[] = status.findings.map(({ rule }: { rule: string }) => rule)
   return { exitCode, rules, ...status }
 }
 
-test('it reads the same numbers as they write', async () => {
-  const before = await look()
+test("baton status reports the states, txids and epochs of Hadoop's daemons", async () => {
+  const before = await readStatus()
   expect(before).toMatchObject({
     exitCode: 0,
     // Hadoop's controllers have no lease, and the fencing method is shell(/bin/true).
@@ -40,27 +40,27 @@ test('it reads the same numbers as they write', async () => {
   })
   expect(before.nameNodes[0].controller.lock.session).toMatch(/^0x[0-9a-f]{15,16}$/)
   for (const path of ['/a', '/b', '/c']) await cluster.probe.makeDirectory('nn1', path)
-  const after = await look()
+  const after = await readStatus()
   const txid = before.nameNodes[0].lastTxid + 3
   expect(after.nameNodes[0].lastTxid).toBe(txid)
   const held = { lastTxid: txid, epoch: 1, isBehind: false }
   // The NameNode acknowledges an edit before the slowest JournalNode has it.
-  await expect.poll(async () => (await look()).journalNodes).toMatchObject([held, held, held])
+  await expect.poll(async () => (await readStatus()).journalNodes).toMatchObject([held, held, held])
 })
 
-test('baton check finds nothing grave in their files, nor in what they say', async () => {
+test('baton check finds no error in a working Hadoop cluster', async () => {
   const { stdout } = await cluster.baton('check', ['--json'])
   const { findings } = JSON.parse(stdout)
   expect(findings.filter(({ severity }: { severity: string }) => severity === 'error')).toEqual([])
 })
 
-test("baton switchover has Java's controllers move the role", async () => {
+test("baton switchover works with Hadoop's controllers", async () => {
   const { exitCode, text } = await cluster.baton('switchover', ['--reason', 'disks'])
   expect(text).toContain('nn2 is active, nn1 is standby')
   expect(exitCode).toBe(0)
 })
 
-test('baton drill moves it back while it writes by WebHDFS, and leaves nothing there', async () => {
+test('baton drill moves the role back while it writes through WebHDFS, and leaves no files', async () => {
   const args = ['switchover', '-ns', 'mycluster', '--json']
   const { exitCode, stdout, text } = await cluster.baton('drill', args, 'Y')
   expect(exitCode, text).toBe(0)
@@ -72,11 +72,16 @@ test('baton drill moves it back while it writes by WebHDFS, and leaves nothing t
   expect(listed.FileStatuses.FileStatus).toEqual([])
 })
 
-test('it names a NameNode in safe mode, and a controller that is gone', async () => {
+test('baton status reports a NameNode in safe mode, and a controller that is down', async () => {
   await cluster.java('dfsadmin', 'nn1', ['-safemode', 'enter'])
-  expect((await look()).rules).toEqual([...['not-ready', 'fences-nothing', 'active-in-safe-mode']])
+  expect((await readStatus()).rules).toEqual([
+    ...['not-ready', 'fences-nothing', 'active-in-safe-mode'],
+  ])
   await cluster.java('dfsadmin', 'nn1', ['-safemode', 'leave'])
-  await until('a failover would work again', async () => (await look()).exitCode === 0)
+  await until('a failover would work again', async () => (await readStatus()).exitCode === 0)
   await cluster.controllers.get('nn2')?.kill()
-  expect(await look()).toMatchObject({ exitCode: 1, rules: ['controller-down', 'fences-nothing'] })
+  expect(await readStatus()).toMatchObject({
+    exitCode: 1,
+    rules: ['controller-down', 'fences-nothing'],
+  })
 })

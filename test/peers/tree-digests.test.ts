@@ -27,7 +27,7 @@ async function tamper(dataDir: string, path: string): Promise<void> {
   await writeSnapshot(disk, files.snapshots, tree, sessions)
 }
 
-test('one that differs says so, and one that does not is silent', async () => {
+test("only the follower whose tree differs from the leader's logs a digest mismatch", async () => {
   const { path: directory, remove } = temporaryDirectory('tree-digests')
   teardown.add(remove)
   const ensemble = await Ensemble.create({ directory, servers: serversOf('bbj'), teardown })
@@ -53,10 +53,10 @@ test('one that differs says so, and one that does not is silent', async () => {
   odd.start()
   await ensemble.serving([odd])
   let count = 0
-  const isTold = async (): Promise<boolean> => {
+  const isLogged = async (): Promise<boolean> => {
     await client.setData('/a/n-0000000001', Buffer.from(`${count++}`))
     return odd.child.log.includes(DIFFERS)
   }
-  await until('the odd one tells of it', isTold, { watch: [odd.child] })
+  await until('the odd one tells of it', isLogged, { watch: [odd.child] })
   expect(even.child.log).not.toContain(DIFFERS)
 })

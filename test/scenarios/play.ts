@@ -18,7 +18,7 @@ export async function play(file, run) {
   const text = readFileSync(file, 'utf8')
   const found = await playText(text, run)
   if (process.env['UPDATE_SCENARIOS'] === '1') writeFileSync(file, found)
-  else expect(found, 'UPDATE_SCENARIOS=1 writes what came').toBe(text)
+  else expect(found, 'UPDATE_SCENARIOS=1 writes the actual output into the file').toBe(text)
 }
 
 async function playText(text, run) {

@@ -43,6 +43,9 @@ export async function bundle(entry, patches = []) {
     logLevel: 'silent',
     plugins: patches.length === 0 ? [] : [patch],
   })
-  if (left.size > 0) throw new Error(`not part of it: ${[...left].map(([file]) => file).join()}`)
+  if (left.size > 0)
+    throw new Error(
+      `these patched files are not part of the bundle: ${[...left].map(([file]) => file).join()}`,
+    )
   return { path, remove: () => rm(path, { force: true }) }
 }

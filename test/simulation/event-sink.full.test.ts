@@ -98,7 +98,7 @@ test.each([
       if (kind === 'fencingStarted') store.kill()
     },
   ],
-])('a sink whose store %s changes no moment of a failover', async (name, onEvent) => {
+])('a sink whose store %s does not change the timing of a failover', async (name, onEvent) => {
   const store = new FakeStore()
   store.mood = 'up'
   let queuedMax = 0
@@ -122,7 +122,7 @@ test.each([
   else expect(queuedMax).toBe(QUEUE_LENGTH_MAX)
 })
 
-test('a listener that throws does not reach the failover either', async () => {
+test('a listener that throws does not change the timing of a failover', async () => {
   const listener = () => {
     throw new Error('a listener with a defect')
   }
@@ -133,7 +133,7 @@ test.each([
   ['fails', disk => disk.fail({ code: 'EIO', pathPart: '.events' })],
   ['is full', disk => disk.fail({ code: 'ENOSPC', kinds: ['append'], pathPart: '.events' })],
   ['hangs', disk => disk.setLatency({ minMs: 1e6, maxMs: 1e6, syncMinMs: 1e6, syncMaxMs: 1e6 })],
-])('an event file whose disk %s changes no moment of a failover', async (_name, harm) => {
+])('an event file whose disk %s does not change the timing of a failover', async (_name, harm) => {
   const story = await runStory(NO_SINK, { harm })
   // `controllerStopped` comes after the release of the state file's lock, which is on the same
   // disk.
@@ -148,36 +148,39 @@ test.each([
   ['answers', () => ENDED],
   ['hangs', () => new Promise(() => {})],
   ['is killed', () => ({ ...ENDED, exitCode: 137 })],
-])('a rehearsal of the fencing that %s changes no moment of a failover', async (name, rehearse) => {
-  const runs = []
-  const story = await runStory(NO_SINK, {
-    entries: [
-      ['dfs.ha.fencing.methods', 'shell(/fence)'],
-      ['baton.zkfc.fencing-rehearsal.interval.ms', '500'],
-    ],
-    run: (_command, { env }, context) => {
-      const { caller } = context
-      const isRehearsal = env['BATON_FENCING_REHEARSAL'] !== undefined
-      const isFence = !isRehearsal && env['target_host'] !== undefined
-      const answer = isRehearsal ? rehearse() : ENDED
-      // A rehearsal that hangs ends only when it is killed.
-      const isOver = () => !(answer instanceof Promise) || context.killed
-      const own = runs.filter(run => run.caller === caller)
-      if (isFence) expect(own.map(run => run.isOver())).not.toContain(false)
-      runs.push({ caller, isRehearsal, isFence, isOver })
-      return answer
-    },
-  })
-  // Events contain the text of the fencing method, which names a different program here. The events
-  // of rehearsals go to the disk of the state file, so they may delay `controllerStopped`.
-  const told = events =>
-    events
-      .filter(({ kind }) => kind !== 'fencingRehearsed' && kind !== 'controllerStopped')
-      .map(event => JSON.parse(JSON.stringify(event).replaceAll('shell(/fence)', 'shell(fence)')))
-  expectSame({ turns: story.turns, events: without.events })
-  expect(told(story.events)).toEqual(told(without.events))
-  expect(runs.filter(({ isFence }) => isFence)).toHaveLength(1)
-  expect(runs.filter(({ isRehearsal }) => isRehearsal).length).toBeGreaterThan(
-    name === 'hangs' ? 1 : 5,
-  )
-})
+])(
+  'a fencing rehearsal that %s does not change the timing of a failover',
+  async (name, rehearse) => {
+    const runs = []
+    const story = await runStory(NO_SINK, {
+      entries: [
+        ['dfs.ha.fencing.methods', 'shell(/fence)'],
+        ['baton.zkfc.fencing-rehearsal.interval.ms', '500'],
+      ],
+      run: (_command, { env }, context) => {
+        const { caller } = context
+        const isRehearsal = env['BATON_FENCING_REHEARSAL'] !== undefined
+        const isFence = !isRehearsal && env['target_host'] !== undefined
+        const answer = isRehearsal ? rehearse() : ENDED
+        // A rehearsal that hangs ends only when it is killed.
+        const isOver = () => !(answer instanceof Promise) || context.killed
+        const own = runs.filter(run => run.caller === caller)
+        if (isFence) expect(own.map(run => run.isOver())).not.toContain(false)
+        runs.push({ caller, isRehearsal, isFence, isOver })
+        return answer
+      },
+    })
+    // Events contain the text of the fencing method, which names a different program here. The events
+    // of rehearsals go to the disk of the state file, so they may delay `controllerStopped`.
+    const told = events =>
+      events
+        .filter(({ kind }) => kind !== 'fencingRehearsed' && kind !== 'controllerStopped')
+        .map(event => JSON.parse(JSON.stringify(event).replaceAll('shell(/fence)', 'shell(fence)')))
+    expectSame({ turns: story.turns, events: without.events })
+    expect(told(story.events)).toEqual(told(without.events))
+    expect(runs.filter(({ isFence }) => isFence)).toHaveLength(1)
+    expect(runs.filter(({ isRehearsal }) => isRehearsal).length).toBeGreaterThan(
+      name === 'hangs' ? 1 : 5,
+    )
+  },
+)

@@ -20,7 +20,7 @@ const STORIES = [
 ]
 
 test.each(STORIES)(
-  '%s: %s, with every fault at every step',
+  '%s: the story "%s" survives every fault at every step',
   { timeout: 0 },
   async (world, story) => {
     const [clean] = await runMany([{ world, story }])
@@ -43,6 +43,6 @@ test.each(STORIES)(
     expect(failures.length, failures.slice(0, SHOWN).map(report).join('\n\n')).toBe(0)
     const missed = results.filter(({ task, hitCount }) => task.faults.length > hitCount + 1)
     process.stdout.write(`${world} ${story}: ${faults.length} faults, ${PAIRS} pairs\n`)
-    expect(missed, 'every fault comes to its turn').toEqual([])
+    expect(missed, 'runs in which the injected faults were never reached').toEqual([])
   },
 )

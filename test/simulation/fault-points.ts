@@ -1,15 +1,15 @@
 import { DiskError, NetworkError } from '@baton/runtime'
 
 /*
- * Counts what a process asks of its world (an RPC or a ZooKeeper request as it goes out on a link,
- * a program, an operation of a disk) and makes chosen ones fail:
+ * Counts the operations of a process (sending an RPC or a ZooKeeper request, running a program,
+ * using a disk), and makes chosen ones fail in one of three ways:
  *
  * | how   | link                         | program              | disk                      |
  * | error | reset in place of sending    | exit code 1, not run | EIO, not done             |
  * | never | sent, then silence both ways | hangs                | nothing until the healing |
  * | lost  | sent; reset with the answer  | run; ends with 1     | done, then EIO            |
  *
- * Connecting: refused, timed out, reset once it stands. What is silent is reset by the healing.
+ * A connect is refused, times out, or is reset after it succeeds. `heal` resets silent links.
  */
 export const HOWS = ['error', 'never', 'lost']
 

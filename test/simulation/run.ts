@@ -14,15 +14,19 @@ function json(text) {
 }
 
 const { world, seed, story, ...options } = program('sim')
-  .description('Whole clusters in virtual time. Exits with 1 where a check failed.')
+  .description('Runs whole clusters in virtual time. Exits with 1 if a check fails.')
   .addOption(new Option('--world <name>').choices(WORLDS).default('controllers'))
-  .option('--seed <seed>', 'one run, always the same')
-  .option('--seeds <count>', 'many', wholeNumber, 200)
-  .option('--from <number>', 'the first of them, in place of a random one', wholeNumber)
-  .option('--threads <count>', 'in place of one for each processor', wholeNumber)
-  .option('--directed <json>', `in place of what the seed samples: '{"kinds":["cut"]}'`, json)
-  .option('--story <name>', 'as a failed test of faults at every point says it')
-  .option('--faults <json>', 'of the story', json)
+  .option('--seed <seed>', 'repeat the run with this seed')
+  .option('--seeds <count>', 'the number of seeds to run', wholeNumber, 200)
+  .option('--from <number>', 'the first seed (default: a random one)', wholeNumber)
+  .option(
+    '--threads <count>',
+    'the number of threads (default: one for each processor)',
+    wholeNumber,
+  )
+  .option('--directed <json>', `override sampled parameters, such as '{"kinds":["cut"]}'`, json)
+  .option('--story <name>', 'run a story, as named by a failure of every-fault.full.test.ts')
+  .option('--faults <json>', 'the faults to inject into the story', json)
   .parse()
   .opts()
 const { directed, faults, threads, from: base = Math.floor(Math.random() * 1e9) } = options

@@ -7,7 +7,7 @@ import type { Host, Hosts } from './hosts.ts'
  */
 
 /** One action of the operator on one host. */
-export interface Deed {
+export interface Action {
   /** For example `host1: systemctl start baton-zkfc`. */
   readonly name: string
   readonly run: () => Promise<void>
@@ -45,12 +45,12 @@ const FOR_OTHERS = / \(Hadoop's own: [^)]*\)| If it is intended: .*/g
  * Returns the actions that a piece of advice asks for. `operatorHost` is the default host for
  * commands.
  */
-export function deedsOf(advice: string, hosts: Hosts, desk: Host): readonly Deed[] {
+export function actionsFor(advice: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
   const text = advice.replaceAll(FOR_OTHERS, '')
-  return [...commandsIn(text, hosts, desk), ...correctionsIn(text, hosts, desk)]
+  return [...commandsIn(text, hosts, operatorHost), ...correctionsIn(text, hosts, operatorHost)]
 }
 
-function commandsIn(text: string, hosts: Hosts, desk: Host): readonly Deed[] {
+function commandsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
   const found = [...text.matchAll(ANY)]
   return found.flatMap(({ 0: command, index }, at) => {
     const [pattern, run] = COMMANDS.find(([one]) => one.test(command)) ?? []
@@ -59,7 +59,7 @@ function commandsIn(text: string, hosts: Hosts, desk: Host): readonly Deed[] {
     const before = text.slice(0, index).match(HOST)?.slice(-1)
     const after = text.slice(index + command.length, found[at + 1]?.index)
     const named = /^ (?:on|\(on)/.test(after) ? after.match(HOST) : before
-    const places = named?.map(address => hosts.host(address)) ?? [desk]
+    const places = named?.map(address => hosts.host(address)) ?? [operatorHost]
     return places.map(host => ({
       name: `${host.name}: ${hosts.named(command)}`,
       run: async () => void (await run(host, words)),
@@ -68,8 +68,8 @@ function commandsIn(text: string, hosts: Hosts, desk: Host): readonly Deed[] {
 }
 
 /** Returns an action for each wrong key that the advice names. */
-function correctionsIn(text: string, hosts: Hosts, desk: Host): readonly Deed[] {
-  const places = text.includes('of this host') ? [desk] : hosts.all
+function correctionsIn(text: string, hosts: Hosts, operatorHost: Host): readonly Action[] {
+  const places = text.includes('of this host') ? [operatorHost] : hosts.all
   return [...new Set(text.match(KEY))].flatMap(key =>
     places
       .filter(host => host.isWrong(key))

@@ -289,7 +289,7 @@ export class Host {
     this.writeFiles()
   }
 
-  makeRight(): void {
+  restoreConfiguration(): void {
     this.#wrong.clear()
     this.writeFiles()
   }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until, type Teardown } from '../harness/child.ts'
-import { deedsOf } from './hands.ts'
+import { actionsFor } from './hands.ts'
 import { DAEMONS, Hosts } from './hosts.ts'
 import type { Host } from './hosts.ts'
 import { isAsExpected, type Says, type Situation } from './read-table.ts'
@@ -10,7 +10,7 @@ import { isAsExpected, type Says, type Situation } from './read-table.ts'
  * `baton status` says, and then follows the advice.
  */
 
-const LOOK_EVERY_MS = 400
+const POLL_EVERY_MS = 400
 const WHOLE_HISTORY = 'history --limit 1000'
 
 export interface Shown {
@@ -18,13 +18,13 @@ export interface Shown {
   readonly text: string
   /** The advice of each finding, the most severe first. */
   readonly advice: readonly string[]
-  readonly isWell: boolean
+  readonly isHealthy: boolean
 }
 
 /** The output during a situation, and the actions that resolved it. */
 export interface Played {
   readonly says: Says
-  readonly deeds: readonly string[]
+  readonly actions: readonly string[]
   /** The status after those actions. */
   readonly last: Shown
 }
@@ -51,7 +51,7 @@ export class Stage {
   }
 
   /** The host on which the operator runs commands: that of nn2. */
-  get desk(): Host {
+  get operatorHost(): Host {
     return this.hosts.host('host2')
   }
 
@@ -61,18 +61,18 @@ export class Stage {
     for (const step of steps) await this.#do(step)
     const shown = await this.#untilShown(expected)
     await this.#options.onShown?.(shown)
-    const { deeds, last } = await this.#follow()
+    const { actions, last } = await this.#follow()
     const history = await this.#newChanges(oldCount, expected)
-    return { says: { ...this.#told(shown), history }, deeds, last }
+    return { says: { ...this.#summarize(shown), history }, actions, last }
   }
 
-  async look(): Promise<Shown> {
-    const { exitCode, text } = await this.desk.baton('status')
+  async readStatus(): Promise<Shown> {
+    const { exitCode, text } = await this.operatorHost.baton('status')
     const advice = [...text.matchAll(/^ {2}-> (.*)$/gm)].map(([, line = '']) => line)
-    return { exitCode, text, advice, isWell: exitCode === 0 && advice.length === 0 }
+    return { exitCode, text, advice, isHealthy: exitCode === 0 && advice.length === 0 }
   }
 
-  #told({ exitCode, text, advice }: Shown): Omit<Says, 'history'> {
+  #summarize({ exitCode, text, advice }: Shown): Omit<Says, 'history'> {
     const { hosts } = this
     const [first = ''] = text.split('\n')
     const status = `${exitCode}  ${hosts.named(first.replace(/^mycluster: /, ''))}`
@@ -81,7 +81,7 @@ export class Stage {
 
   /** Brings the cluster into a healthy state in which nn1 is active. */
   async #makeReady(given: readonly string[]): Promise<void> {
-    for (const host of this.hosts.all) host.makeRight()
+    for (const host of this.hosts.all) host.restoreConfiguration()
     if (this.#given.join() !== given.join()) {
       this.#given = given
       for (const host of this.hosts.all) {
@@ -92,17 +92,17 @@ export class Stage {
     }
     const { last } = await this.#follow()
     if (!last.text.startsWith('mycluster: nn2 is active')) return
-    await this.desk.baton('switchover --to nn1')
+    await this.operatorHost.baton('switchover --to nn1')
     await this.#follow()
   }
 
   async #untilShown(expected: Says): Promise<Shown> {
     const endAt = Date.now() + this.#options.patienceMs
     for (;;) {
-      const shown = await this.look()
-      const found = { ...this.#told(shown), history: expected.history }
+      const shown = await this.readStatus()
+      const found = { ...this.#summarize(shown), history: expected.history }
       if (isAsExpected(found, expected) || Date.now() > endAt) return shown
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_EVERY_MS)
     }
   }
 
@@ -111,26 +111,28 @@ export class Stage {
    * only after the first sentence of the status has changed: a NameNode that was started too early
    * may have been fenced.
    */
-  async #follow(): Promise<{ readonly deeds: readonly string[]; readonly last: Shown }> {
-    const deeds: string[] = []
+  async #follow(): Promise<{ readonly actions: readonly string[]; readonly last: Shown }> {
+    const actions: string[] = []
     let done = new Set<string>()
     let serving = ''
     const endAt = Date.now() + this.#options.patienceMs * 2
     for (;;) {
-      const last = await this.look()
-      if (last.isWell || Date.now() > endAt) return { deeds, last }
+      const last = await this.readStatus()
+      if (last.isHealthy || Date.now() > endAt) return { actions, last }
       const [now = ''] = last.text.split('. ')
       if (now !== serving) done = new Set()
       serving = now
       const next = last.advice
-        .map(line => deedsOf(line, this.hosts, this.desk).filter(({ name }) => !done.has(name)))
+        .map(line =>
+          actionsFor(line, this.hosts, this.operatorHost).filter(({ name }) => !done.has(name)),
+        )
         .find(found => found.length > 0)
       for (const { name, run } of next ?? []) {
         done.add(name)
-        deeds.push(name)
+        actions.push(name)
         await run()
       }
-      if (next === undefined) await sleep(LOOK_EVERY_MS)
+      if (next === undefined) await sleep(POLL_EVERY_MS)
     }
   }
 
@@ -140,11 +142,11 @@ export class Stage {
    */
   async #countChanges(): Promise<number> {
     const count = async (): Promise<number | false> => {
-      const { stdout } = await this.desk.baton(`${WHOLE_HISTORY} --json`)
+      const { stdout } = await this.operatorHost.baton(`${WHOLE_HISTORY} --json`)
       const { changes } = JSON.parse(stdout)
       return changes[0]?.to === 'nn1' && changes.length
     }
-    const options = { withinMs: this.#options.patienceMs, everyMs: LOOK_EVERY_MS }
+    const options = { withinMs: this.#options.patienceMs, everyMs: POLL_EVERY_MS }
     return until('the history says that nn1 became active', count, options)
   }
 
@@ -155,7 +157,7 @@ export class Stage {
   async #newChanges(oldCount: number, expected: Says): Promise<readonly string[]> {
     const endAt = Date.now() + this.#options.patienceMs
     for (;;) {
-      const { stdout } = await this.desk.baton(WHOLE_HISTORY)
+      const { stdout } = await this.operatorHost.baton(WHOLE_HISTORY)
       const history = stdout
         .split('\n')
         .slice(1, -1)
@@ -166,7 +168,7 @@ export class Stage {
           this.hosts.named(`${moved}, none for ${noneFor}: ${why}`),
         )
       if (isAsExpected({ ...expected, history }, expected) || Date.now() > endAt) return history
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_EVERY_MS)
     }
   }
 
@@ -176,7 +178,7 @@ export class Stage {
   async #do(step: string): Promise<void> {
     const [, where, what = ''] = /^(host\d|each host): (.*)$/.exec(step) ?? []
     if (where === undefined) {
-      const { exitCode, text } = await this.desk.baton(this.hosts.real(step.slice(6)), 'Y')
+      const { exitCode, text } = await this.operatorHost.baton(this.hosts.real(step.slice(6)), 'Y')
       if (exitCode !== 0) throw new Error(`${step}: ${exitCode}\n${text}`)
       return
     }

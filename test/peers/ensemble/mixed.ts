@@ -22,7 +22,7 @@ export function testMixedEnsemble(word: string, leader: number): void {
 
   afterAll(() => teardown.run())
 
-  test('each server has the role it was given', async () => {
+  test('each server has its expected role', async () => {
     const modes = await ensemble.serving()
     const expected = [...word].map((letter, at) => {
       if (at + 1 === leader) return 'leader'
@@ -31,7 +31,7 @@ export function testMixedEnsemble(word: string, leader: number): void {
     expect(modes).toEqual(expected)
   })
 
-  test('what is written through any server is the same on all', async () => {
+  test('writes through any server give the same tree on all servers', async () => {
     for (const server of ensemble.servers) {
       const client = clientOf(teardown, server)
       const path = `/mixed/by-${server.sid}`
@@ -49,7 +49,7 @@ export function testMixedEnsemble(word: string, leader: number): void {
     await expectOneTree(teardown, ensemble, '/mixed')
   })
 
-  test('what a quota limits is counted alike on all', async () => {
+  test('all servers count the same usage for a quota', async () => {
     const client = clientOf(teardown, ensemble)
     const quota = '/zookeeper/quota/mixed-quota'
     await client.create('/mixed-quota', Buffer.from('root'))
@@ -67,22 +67,22 @@ export function testMixedEnsemble(word: string, leader: number): void {
     await expectOneTree(teardown, ensemble, '/zookeeper/quota')
   })
 
-  test('a watch left on any server fires for a write through any other', async () => {
+  test('a watch on any server fires for a write through any other', async () => {
     for (const watching of ensemble.servers) {
       for (const writing of ensemble.servers) {
         const path = `/mixed/watch-${watching.sid}-${writing.sid}`
         const watcher = clientOf(teardown, watching)
-        const told: WatchedEvent[] = []
-        await watcher.exists(path, event => told.push(event))
+        const events: WatchedEvent[] = []
+        await watcher.exists(path, event => events.push(event))
         await clientOf(teardown, writing).create(path, null)
-        await until(`the event of ${path}`, () => told.length > 0)
-        expect(told[0]).toMatchObject({ type: EventType.nodeCreated, path })
+        await until(`the event of ${path}`, () => events.length > 0)
+        expect(events[0]).toMatchObject({ type: EventType.nodeCreated, path })
         await watcher.close()
       }
     }
   })
 
-  test('a session and its ephemeral move from server to server', async () => {
+  test('a session keeps its ephemeral when it moves from server to server', async () => {
     const [first] = ensemble.servers
     if (first === undefined) throw new Error('no server')
     let client = clientOf(teardown, first)
@@ -101,7 +101,7 @@ export function testMixedEnsemble(word: string, leader: number): void {
     }
   })
 
-  test('who stays behind when a session moves is cut off, its write undone by nobody', async () => {
+  test('a write on the old connection of a moved session is not applied', async () => {
     const ownSid = word.toLowerCase().indexOf('b') + 1
     const [other] = ensemble.others(ownSid)
     if (other === undefined) throw new Error('too few servers')
@@ -116,7 +116,7 @@ export function testMixedEnsemble(word: string, leader: number): void {
     await moved.close()
   })
 
-  test('the others elect when the leader is killed, and it follows once back', async () => {
+  test('the others elect a new leader when the leader is killed, and it rejoins as a follower', async () => {
     const client = clientOf(teardown, ensemble)
     await client.create('/mixed/lives', null, { mode: CreateMode.ephemeral })
     const id = client.session?.id
