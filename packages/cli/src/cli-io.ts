@@ -2,13 +2,13 @@ import type { Cancel, Logger, Runtime } from '@baton/runtime'
 
 export type Signal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 
-/** By which a person, a service manager or a terminal that closes ends a command. */
+/** The signals with which a user, a service manager or a closing terminal stops a command. */
 export const INTERRUPTS: readonly Signal[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
 
-/** All that a command sees of the process it runs in, so that a test can run it in its own. */
+/** A command's view of its process. Tests pass a fake, so that they can run commands in-process. */
 export interface CliIo {
   readonly env: Readonly<Record<string, string | undefined>>
-  /** What others wrote in it steers no terminal, unless it is said to be `raw`. */
+  /** Writes to standard output. Control characters are escaped unless `how` is `raw`. */
   readonly stdout: (text: string, how?: 'raw') => void
   readonly stderr: (text: string) => void
   /** Writes a progress message to standard error if that is a terminal, so cron sends no mail. */
@@ -19,30 +19,32 @@ export interface CliIo {
    * if the reader of standard output has exited (`| head`).
    */
   readonly waitForReader: (signal?: AbortSignal) => Promise<boolean>
-  /** The next line of standard input without its end; undefined once it is closed. */
+  /**
+   * Reads the next line of standard input, without the line break. Returns undefined at the end.
+   */
   readonly readLine: () => Promise<string | undefined>
-  /** How wide the terminal is that shows standard output; undefined where none does. */
+  /** Returns the width of the terminal, or undefined if standard output is not a terminal. */
   readonly columns: () => number | undefined
-  /** How high it is. */
+  /** Returns the height of the terminal, or undefined if it is unknown. */
   readonly rows: () => number | undefined
-  /** Runs each time it has another size. */
+  /** Calls `run` whenever the terminal is resized. */
   readonly onResize: (run: () => void) => Cancel
-  /** Lines asked of a person, with history and completion; plain lines of a pipe. */
+  /** Opens a line reader: with history and completion on a terminal, or plain for a pipe. */
   readonly openShell: (options: ShellOptions) => Promise<Shell>
-  /** Name of the user of this process; HADOOP_USER_NAME wins over it, as in Hadoop. */
+  /** The user name of this process. HADOOP_USER_NAME takes precedence over it, as in Hadoop. */
   readonly processUser: string
-  /** Read where neither `--conf` nor HADOOP_CONF_DIR names a directory, and it has site files. */
+  /** The directory of the site files if neither `--conf` nor HADOOP_CONF_DIR names one. */
   readonly defaultConfDirectory: string
-  /** Compared with the others where it is there. */
+  /** The zoo.cfg that `baton check` includes in its comparison if the file exists. */
   readonly defaultZooCfg: string
-  /** Program and first arguments of a command line that runs this very program. */
+  /** The executable and leading arguments that start another `baton` process. */
   readonly program: readonly string[]
   readonly process: ProcessInfo
-  /** IP literals of this machine's interfaces. */
+  /** Returns the IP addresses of this machine's network interfaces. */
   readonly localAddresses: () => readonly string[]
-  /** The world, loaded only by the commands that need it; silent without a logger. */
+  /** Loads the runtime (clock, disk, network) on demand. Without a logger, it logs nothing. */
   readonly runtime: (logger?: Logger) => Promise<Runtime>
-  /** Runs at each of these signals, which then no longer end the process. */
+  /** Calls `run` on each of these signals, which then no longer terminate the process. */
   readonly onSignal: (names: readonly Signal[], run: (name: Signal) => void) => Cancel
   /**
    * Replaces the default handler of SIGQUIT, which prints one line about the process. `report`
@@ -51,29 +53,29 @@ export interface CliIo {
   readonly onQuit: (report: (processSummary: string) => void) => void
 }
 
-/** This process among those of its machine. */
+/** Identifies this process, and checks for other processes on the same machine. */
 export interface ProcessInfo {
   readonly id: number
   readonly host: string
-  /** Whether this machine has a process of that id, whoever's it is. */
+  /** Returns true if a process with this id exists on this machine, whichever user owns it. */
   readonly isRunning: (id: number) => boolean
 }
 
 export interface ShellOptions {
-  /** What the end of a line, up to the cursor, may become; and that end. */
+  /** Returns the completions for the last word before the cursor, and that word. */
   readonly complete: (line: string) => Promise<readonly [readonly string[], string]>
-  /** Names what keeps the lines for the next shell of this kind. */
+  /** The name of the shell, which is part of the name of its history file. */
   readonly name: string
-  /** Whether a line has something that is not to be kept. */
+  /** Returns true for a line that contains a secret and must stay out of the history file. */
   readonly isSecret: (line: string) => boolean
-  /** The interrupt key while no question is open. */
+  /** Called when the user presses Ctrl-C while a command is running. */
   readonly onInterrupt: () => void
 }
 
 export interface Shell {
   /**
-   * The next line; undefined at the end. The question is shown to a person only, and asked for anew
-   * when its line is.
+   * Reads the next line, or returns undefined at the end of the input. The prompt is shown only on
+   * a terminal, and `question` is called again whenever the prompt is redrawn.
    */
   ask(question: () => string): Promise<string | undefined>
   /** Lets `print` write above the line that is being typed. */
@@ -81,13 +83,13 @@ export interface Shell {
   close(): void
 }
 
-/** The user name of simple authentication. */
+/** Returns the user name for Hadoop's simple authentication. */
 export function userName(io: Pick<CliIo, 'env' | 'processUser'>): string {
   const named = io.env['HADOOP_USER_NAME']
   return named === undefined || named === '' ? io.processUser : named
 }
 
-/** Resolves with the first of these signals that comes; the next one is not heeded here. */
+/** Waits for the first of these signals, and then removes the handler. */
 export function untilSignal(
   { onSignal }: Pick<CliIo, 'onSignal'>,
   names: readonly Signal[],
@@ -100,7 +102,10 @@ export function untilSignal(
   })
 }
 
-/** `over` is aborted at an interrupt. undefined: `run` has rejected after that. */
+/**
+ * Calls `run` with a signal that aborts when the command is interrupted. Returns undefined if `run`
+ * rejects after the interrupt.
+ */
 export async function unlessInterrupted<T>(
   { onSignal }: Pick<CliIo, 'onSignal'>,
   run: (over: AbortSignal) => Promise<T>,

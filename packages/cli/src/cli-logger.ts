@@ -1,6 +1,6 @@
 import type { Logger } from '@baton/runtime'
 
-/** Log lines of what a command calls, for people: `WARN: text` on standard error. */
+/** Creates a logger that writes plain lines such as `WARN: text` to standard error. */
 export function cliLogger(stderr: (text: string) => void): Logger {
   const line = (level: string) => (_: object, message: string) => stderr(`${level}: ${message}\n`)
   const logger: Logger = {

@@ -1,20 +1,22 @@
 /**
- * Options that stand in front of a command or right behind it: our own `--conf DIR`, Hadoop's generic
- * options (`-D k=v`, `-conf`, `-fs`, …; only at the front, as in Java's GenericOptionsParser), and what
- * Hadoop's `hdfs` script takes, so that start scripts written for it go on working.
+ * Parses the options that may appear before a command or directly after its name:
+ * - Baton's own `--conf DIR`;
+ * - Hadoop's generic options (`-D k=v`, `-conf`, `-fs`, …), which must come first, as in Java's
+ *   GenericOptionsParser;
+ * - the options of Hadoop's `hdfs` script, so that existing start scripts keep working.
  */
 import type { LogLevel } from '@baton/runtime/node'
 
 export interface GenericOptions {
-  /** Directory of the site files, or one file that is read after them. */
+  /** The directory of the site files, or a single file that is read after them. */
   readonly conf: string | undefined
-  /** Every `--conf` given, for the command that compares several. */
+  /** All values of `--conf`, for `baton check`, which compares several configurations. */
   readonly confs: readonly string[]
   readonly overrides: readonly (readonly [string, string])[]
   readonly logLevel: LogLevel | undefined
   /** The command's own arguments. */
   readonly rest: readonly string[]
-  /** Options that are taken and mean nothing here. */
+  /** Options that are accepted for compatibility and have no effect. */
   readonly ignored: readonly string[]
 }
 
@@ -29,14 +31,14 @@ interface Taking {
   ignored: string[]
 }
 
-/** What an option does with its value. */
+/** The handler of each option, by option name. */
 const OPTIONS: Readonly<Record<string, (taking: Taking, value: string, arg: string) => void>> = {
   D: ({ overrides }, value) => overrides.push(keyAndValue(value)),
   conf: ({ confs }, value) => confs.push(value),
   config: ({ confs }, value) => confs.push(value),
   fs: ({ overrides }, value) => overrides.push(['fs.defaultFS', value]),
   loglevel: (taking, value) => (taking.logLevel = levelOf(value)),
-  // Taken for the sake of scripts; they concern MapReduce jobs.
+  // These options concern MapReduce jobs. They are accepted so that scripts keep working.
   ...Object.fromEntries(
     ['jt', 'files', 'libjars', 'archives'].map(name => [
       name,
@@ -45,7 +47,7 @@ const OPTIONS: Readonly<Record<string, (taking: Taking, value: string, arg: stri
   ),
 }
 
-/** log4j's names. */
+/** Maps the level names of log4j to Baton's log levels. */
 const LEVELS: Readonly<Record<string, LogLevel>> = {
   all: 'debug',
   trace: 'debug',
@@ -60,7 +62,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
 const OTHER_HOSTS = 'a command runs on this host alone; call it by ssh on the others'
 const OF_SCRIPTS = "it is of Hadoop's own scripts and means nothing here; leave it out"
 
-/** What the `hdfs` script takes in front of a command, and what to do instead. */
+/** Options of the `hdfs` script that Baton does not support, with advice on what to do instead. */
 const REFUSED: Readonly<Record<string, string>> = {
   '--daemon':
     'baton runs in the foreground. Have systemd start and stop it (systemctl start, stop, status; the' +
@@ -90,7 +92,7 @@ export function parseGenericOptions(argv: readonly string[]): GenericOptions {
   return { ...taking, conf: taking.confs.at(-1), rest: argv.slice(at) }
 }
 
-/** Throws `UsageError` where `arg`, which stands in front of the command, is one of the `hdfs` script. */
+/** Throws `UsageError` if `arg` is an option of the `hdfs` script that Baton does not support. */
 export function refuseScriptOption(arg = ''): void {
   const [name = ''] = arg.split('=')
   const why = Object.hasOwn(REFUSED, name) ? REFUSED[name] : undefined

@@ -2,8 +2,9 @@ import { IpcClient, openKerberosLogIn, type Configuration } from '@baton/hadoop'
 import { userName, type CliIo } from './cli-io.ts'
 
 /**
- * Each call makes a client for Hadoop RPC that is taken for whoever runs the command, and has to be
- * closed. Rejects with `ConfigurationError` or `GssError`. `callerContext`: for the logs of servers.
+ * Returns a factory for Hadoop RPC clients that authenticate as the user who runs the command. The
+ * caller must close each client. `callerContext` appears in the servers' logs. Rejects with
+ * `ConfigurationError` or `GssError`.
  */
 export async function ipcClients(
   io: CliIo,

@@ -32,7 +32,7 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
     io.stderr('baton journalnode runs until a signal ends it: systemctl stop, or kill, stops it\n')
     return EXIT.problem
   }
-  // Start scripts of containers say "journalnode start", which Hadoop's takes, too.
+  // Container start scripts often run "journalnode start", which Hadoop accepts too.
   if (word !== undefined) io.stderr(`WARN: baton journalnode ignores the word "${word}"\n`)
   try {
     return await serve(io, generic)
@@ -49,7 +49,7 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
 
 async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const conf = await loadConfiguration(io, generic)
-  // Every key has a default, so it would serve from a directory that nobody chose.
+  // Every key has a default, so without a warning the edits would silently go to /tmp.
   const hint = await hintWhereNoneWasRead(io, generic)
   if (hint !== '') io.stderr(`WARN: ${hint}`)
   if (conf.sourceOf(EDITS_DIR) === 'default') {

@@ -1,4 +1,4 @@
-/** Baton's own keys of the site files, those of all its parts, and a warning for any other. */
+/** Lists all `baton.*` keys of the site files, and warns about unknown ones. */
 import { REDIS_KEYS, REDIS_URL } from '@baton/console/settings'
 import { getNameNodeIds, getNameServiceIds, type Configuration } from '@baton/hadoop'
 import { TRUSTS_USER_NAME } from '@baton/journal/settings'
@@ -6,14 +6,14 @@ import { nearest } from '@baton/runtime'
 import { row, text, word, type Setting } from '@baton/runtime/settings'
 import { ZKFC_SETTINGS } from '@baton/zkfc/settings'
 
-/** How much controller and JournalNode log. */
+/** The log level of the controller and the JournalNode. */
 export const LOG_LEVEL = row(
   'baton.log.level',
   word('debug', 'info', 'warn', 'error', 'silent'),
   'info',
 )
 
-/** Whom a controller tells of what somebody should know at once. */
+/** The command or URL to which a controller sends notifications. */
 export const NOTIFY = row('baton.zkfc.notify', text, undefined, {
   unit: 'a command for the shell, http://… or https://…, or @ and a file that has it',
   since: '0.2',
@@ -29,10 +29,12 @@ export const SITE_SETTINGS: readonly Setting[] = [
 ]
 const KNOWN_KEYS = SITE_SETTINGS.map(({ key }) => key)
 
-/** A JournalNode serves every nameservice. */
+/**
+ * Keys with this prefix take no nameservice suffix, because a JournalNode serves all nameservices.
+ */
 const WITHOUT_SUFFIX = 'baton.journalnode.'
 
-/** One text for each `baton.*` key that is no key of ours, naming the one that was meant. */
+/** Returns a warning for each unknown `baton.*` key, with a suggestion if a similar key exists. */
 export function unknownKeyWarnings(conf: Configuration): readonly string[] {
   const suffixes = getNameServiceIds(conf).flatMap(nameserviceId => [
     `.${nameserviceId}`,

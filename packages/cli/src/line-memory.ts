@@ -1,15 +1,15 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 
-/** Lines that were typed, kept from one shell to the next. */
+/** The command history of a shell, which is kept between runs. */
 export interface LineMemory {
-  /** The newest first. */
+  /** The stored lines, newest first. */
   readonly lines: readonly string[]
   add(line: string): void
 }
 
 const LINES_MAX = 1000
 
-/** A file of the user's own, which nobody else may read. */
+/** Opens a history file. A new file is readable only by its owner. */
 export function lineMemory(file: string): LineMemory {
   const found = readLines(file)
   const lines = found.slice(-LINES_MAX)
@@ -26,7 +26,7 @@ function readLines(file: string): readonly string[] {
       .split('\n')
       .filter(line => line !== '')
   } catch {
-    return [] // the first shell of this user, or one without a home
+    return [] // The file does not exist yet, or the user has no home directory.
   }
 }
 
@@ -34,6 +34,6 @@ function attempt(write: () => void): void {
   try {
     write()
   } catch {
-    // A home that cannot be written costs this comfort, not the command.
+    // If the home directory is not writable, the command still works without a history.
   }
 }

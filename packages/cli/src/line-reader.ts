@@ -1,7 +1,10 @@
-/** Lines of a byte stream, asked for one at a time; longer ones than the limit end it. */
+/** A line that is longer than this is treated as the end of the input. */
 const LINE_LENGTH_MAX = 1_048_576
 
-/** undefined once the stream has ended. A last line without an end counts as a line. */
+/**
+ * Returns a function that reads one line per call, and returns undefined at the end of the stream.
+ * The last line does not need a line break.
+ */
 export function lineReader(
   open: () => AsyncIterable<Uint8Array | string>,
 ): () => Promise<string | undefined> {

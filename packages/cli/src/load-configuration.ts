@@ -11,13 +11,13 @@ const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const NOTHING_READ =
   'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
   ' (a directory with core-site.xml and hdfs-site.xml)\n'
-/** Whoever gives one of these by -D has given a configuration. */
+/** If one of these keys is set with -D, the user has supplied a configuration without files. */
 const ENOUGH: ReadonlySet<string> = new Set(['dfs.nameservices', 'dfs.journalnode.edits.dir'])
 
 /**
- * The configuration a command works with: `--conf DIR`, else HADOOP_CONF_DIR, else the default
- * directory where it has a site file; `--conf FILE` is one more file, read after the site files.
- * Warnings go to standard error, or to `warn`.
+ * Loads the Hadoop configuration from `--conf DIR`, else from HADOOP_CONF_DIR, else from the
+ * default directory if that contains a site file. `--conf FILE` adds a file that is read after the
+ * site files. Warnings go to `warn`, or by default to standard error.
  */
 export async function loadConfiguration(
   io: CliIo,
@@ -29,7 +29,7 @@ export async function loadConfiguration(
   return conf
 }
 
-/** The same without a look for misspelt keys. */
+/** Like `loadConfiguration`, but does not warn about misspelled keys. */
 export async function readConfiguration(
   io: CliIo,
   options: Named,
@@ -51,8 +51,8 @@ export async function readConfiguration(
 }
 
 /**
- * What to add to a complaint about the configuration: a line for those who did not know that none
- * was read, else nothing.
+ * Returns a hint to append to a configuration error if no configuration was found at all. Otherwise
+ * returns an empty string.
  */
 export async function hintWhereNoneWasRead(io: CliIo, options: Named): Promise<string> {
   const { disk } = await io.runtime()
@@ -66,7 +66,7 @@ export interface Places {
   readonly files?: readonly string[]
 }
 
-/** Where the files are; nothing where none is found. */
+/** Finds the configuration directory and any extra file. The result is empty if there are none. */
 export async function placesOf(disk: Disk, io: CliIo, { conf: named }: Named): Promise<Places> {
   const fromEnvironment = io.env['HADOOP_CONF_DIR']
   const otherwise = fromEnvironment === '' ? undefined : fromEnvironment

@@ -3,7 +3,10 @@ import type { CliIo } from './cli-io.ts'
 import type { GenericOptions } from './generic-options.ts'
 import { hintWhereNoneWasRead, loadConfiguration } from './load-configuration.ts'
 
-/** As `loadConfiguration`; where there is none to read, that of a demo which runs on this machine. */
+/**
+ * Like `loadConfiguration`, but falls back to the configuration of a demo that is running on this
+ * machine if no other configuration is found.
+ */
 export async function loadNearest(
   io: CliIo,
   options: Pick<GenericOptions, 'conf' | 'overrides'>,

@@ -1,6 +1,7 @@
 /**
- * The `baton` program: global options, then the command's name, then its own arguments. Each command
- * is loaded when it is called, so that a short one such as haadmin starts quickly.
+ * The entry point of `baton`. The command line has global options, a command name, and the
+ * command's arguments. Each command is loaded on demand, so that short commands such as haadmin
+ * start quickly.
  */
 import { BUILD, nearest } from '@baton/runtime'
 import { Command, CommanderError } from 'commander'
@@ -12,7 +13,7 @@ import { DEPLOY_DIRECTORY, versionText } from './package/about.ts'
 
 const EXIT_USAGE = 1
 
-/** A command that takes its arguments as Hadoop's or ZooKeeper's own program does. */
+/** An entry in the table of commands. Each command parses its own arguments. */
 interface CommandRow {
   readonly name: string
   readonly usage: string
@@ -459,14 +460,14 @@ async function act(name: 'pause' | 'resume' | 'retry', ...given: Parameters<Run>
   return (await import('./acts/acts.ts')).runAct(name, ...given)
 }
 
-/** Runs one command to its end; the exit code of the process. Never rejects. */
+/** Runs one command and resolves with the exit code of the process. Never rejects. */
 export async function main(argv: readonly string[], io: CliIo): Promise<number> {
   try {
     const { rest } = parseGenericOptions(argv)
     refuseScriptOption(rest[0])
     const row = COMMANDS.find(({ name }) => name === rest[0])
     if (row === undefined || rest[1] === '--help') return await help(rest, io)
-    // In front of the command's name and right behind it options count alike; the latter win.
+    // Global options may come before or directly after the command name. Later ones win.
     const generic = parseGenericOptions(argv.toSpliced(argv.length - rest.length, 1))
     const showHelp = (): Promise<number> => main([row.name, '--help'], io)
     return await row.run(io, saying(row.name, generic), showHelp)
@@ -479,9 +480,9 @@ export async function main(argv: readonly string[], io: CliIo): Promise<number> 
   }
 }
 
-/** `--help`, `help`, `--version`, and what is none of our commands. Rejects with `CommanderError`. */
+/** Handles `--help`, `help`, `--version` and unknown commands. Rejects with `CommanderError`. */
 async function help(argv: readonly string[], io: CliIo): Promise<number> {
-  // Looked for first: `nope --help` would show the general help and end with 0.
+  // Check the name first, or `nope --help` would print the general help and exit with 0.
   const unknown = argv.find(arg => !arg.startsWith('-') && arg !== 'help') ?? 'help'
   const names = [...COMMANDS.map(({ name }) => name), 'help']
   if (!names.includes(unknown)) {
@@ -502,7 +503,7 @@ Start scripts for hdfs keep working: --config <dir> means --conf <dir>, and --lo
 The manual, systemd units, sample configuration and fencing scripts:
   ${DEPLOY_DIRECTORY}`
 
-/** Of which only the help is used. */
+/** Builds a commander program, which is used only to print help and the version. */
 function createProgram(io: CliIo): Command {
   const program = new Command('baton')
     .description('Keeps HDFS available when a NameNode fails.')
@@ -527,7 +528,7 @@ function createProgram(io: CliIo): Command {
   return program
 }
 
-/** Tells those that log how much; what they are told in their own words comes later, and wins. */
+/** Passes `--loglevel` on to the daemons. A daemon's own option or -D key takes precedence. */
 function saying(name: string, generic: GenericOptions): GenericOptions {
   const { rest, overrides, logLevel: level } = generic
   const isHelp = rest.length === 1 && /^--?h(elp)?$/.test(rest[0] ?? '')

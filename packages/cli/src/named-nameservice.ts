@@ -1,6 +1,6 @@
 import { ConfigurationError, getNameServiceIds, type Configuration } from '@baton/hadoop'
 
-/** What is wrong with the nameservice that `-ns` names; undefined: nothing, or none is named. */
+/** Returns an error if `-ns` names a nameservice that is not in the configuration. */
 export function problemOfNameservice(
   conf: Configuration,
   named: string | undefined,
@@ -9,7 +9,10 @@ export function problemOfNameservice(
   return conf.problem('dfs.nameservices', `does not name ${named} (-ns)`)
 }
 
-/** The one that is named, or else this host's, or the only one. Throws `ConfigurationError`. */
+/**
+ * Chooses the nameservice: the one given with `-ns`, else this host's (`dfs.nameservice.id`), else
+ * the only one. Throws `ConfigurationError` if the choice is unclear.
+ */
 export function oneNameservice(conf: Configuration, named: string | undefined): string {
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown

@@ -8,9 +8,9 @@ import { Output } from './output.ts'
 import { terminalShell } from './terminal-shell.ts'
 import { shownText, widthOf } from './text-page.ts'
 
-/** Where Hadoop's packages put the site files. */
+/** The directory in which Hadoop's packages put the site files. */
 const DEFAULT_CONF_DIRECTORY = '/etc/hadoop/conf'
-/** Where this package's unit for the coordination service reads it. */
+/** The file that the systemd unit of the coordination server reads. */
 const DEFAULT_ZOO_CFG = '/etc/baton/zoo.cfg'
 const MIB = 1024 * 1024
 
@@ -40,7 +40,7 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
     },
     readLine,
     columns: () => (process.stdout.isTTY ? widthOf(process.stdout.columns) : undefined),
-    // A terminal that does not know its size says 0.
+    // A terminal that does not know its size reports 0.
     rows: () => (process.stdout.isTTY && process.stdout.rows > 0 ? process.stdout.rows : undefined),
     onResize: run => {
       process.stdout.on('resize', run)
@@ -89,29 +89,32 @@ function summarizeProcess(): string {
 }
 
 function memoryOf(name: string): LineMemory {
-  const home = process.env['HOME'] // a uid without an entry, as in containers, may have none
+  // In a container, a uid without a passwd entry may have no home directory.
+  const home = process.env['HOME']
   if (home === undefined || home === '') return { lines: [], add() {} }
   return lineMemory(join(home, `.baton_${name}_history`))
 }
 
-/** Where a person types: not in a file that only the answers are for. */
+/** Returns the stream for the prompt, which must not end up in redirected output. */
 function screen(): NodeJS.WriteStream {
   return process.stdout.isTTY ? process.stdout : process.stderr
 }
 
 /**
- * Whether somebody can hang up. What `nohup` starts has to outlive its terminal, but Node sets all
- * signals back to their defaults before this program runs, so that it cannot see SIGHUP ignored.
- * It sees what else `nohup` does: none of the three streams is a terminal. To be asked at the
- * start, since a terminal that hung up is none.
+ * Returns true if any standard stream is a terminal, in which case SIGHUP should stop the command.
+ *
+ * A command started with `nohup` must outlive its terminal. Node resets all signal handlers at
+ * startup, so we cannot see that SIGHUP was ignored. We can see the other effect of `nohup`: no
+ * standard stream is a terminal. Call this at startup, because a terminal that has hung up is no
+ * longer recognized as one.
  */
 function hasTerminal(): boolean {
   return [0, 1, 2].some(descriptor => isatty(descriptor))
 }
 
 /**
- * A reader that has seen enough (`| head`) is no error of ours. An answer that could not be
- * written, as to a file on a full disk, may not pass for a success.
+ * Ignores a reader that has exited (`| head`). Any other write error, such as a full disk, ends the
+ * process with code 1, so that truncated output does not look like a success.
  */
 function onOutputError({ code, message }: NodeJS.ErrnoException): void {
   if (code === 'EPIPE') return
@@ -123,7 +126,7 @@ function isRunning(id: number): boolean {
   try {
     return process.kill(id, 0)
   } catch (error) {
-    // Without the right to signal it, it is there.
+    // EPERM means that the process exists but belongs to another user.
     return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }
@@ -132,6 +135,6 @@ function nameOfUser(): string {
   try {
     return userInfo().username
   } catch {
-    return process.env['USER'] ?? 'unknown' // a uid without an entry, as in containers
+    return process.env['USER'] ?? 'unknown' // In a container, the uid may have no passwd entry.
   }
 }

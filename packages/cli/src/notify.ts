@@ -1,4 +1,4 @@
-/** `baton.zkfc.notify`: whom a controller tells of what somebody should know at once. */
+/** Sets up a controller's notifications from `baton.zkfc.notify`. */
 import type { Deliver, Notifier } from '@baton/console/node'
 import type { NameserviceStatus } from '@baton/console/status'
 import {
@@ -24,7 +24,9 @@ interface Notifying {
   readonly nameservice: string
 }
 
-/** undefined where the key is not set, or wrong: a controller does its work all the same. */
+/**
+ * Returns undefined if the key is unset or invalid. The controller then runs without notifications.
+ */
 export async function createNotifier(given: Notifying): Promise<Notifier | undefined> {
   try {
     const whom = ((await getIndirect(given.conf, KEY, given.runtime.disk)) ?? '').trim()
@@ -51,7 +53,7 @@ async function notifierOf(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
   )
   const look = async (): Promise<NameserviceStatus | undefined> => {
-    // A process of its own: whatever becomes of it, the controller goes on.
+    // `baton status` runs in a separate process, so that its failure cannot affect the controller.
     const overrides = generic.overrides.flatMap(([key, value]) => ['-D', `${key}=${value}`])
     const files = generic.confs.flatMap(path => ['--conf', path])
     const command = [...io.program, ...files, ...overrides, 'status', '--json']
@@ -73,14 +75,14 @@ function addressOf(conf: Configuration, text: string): URL {
     return new URL(text)
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
-    // Such an address is often a secret in itself.
+    // The message leaves out the URL, because webhook URLs often contain a secret.
     throw new ConfigurationError([
       `${KEY} (${conf.sourceOf(KEY)}): it begins as a URL, and is none`,
     ])
   }
 }
 
-/** undefined: it ended early, or had nothing to say. */
+/** Parses the output of `baton status --json`. Returns undefined if it is truncated or empty. */
 function statusIn(stdout: string): NameserviceStatus | undefined {
   try {
     const told = JSON.parse(stdout) as { readonly nameservices?: readonly NameserviceStatus[] }

@@ -1,4 +1,4 @@
-/** What commands without a twin do alike: their help, their arguments, and what is told of a failure. */
+/** Help, argument parsing and error reporting for the commands that have no Java counterpart. */
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
@@ -8,7 +8,7 @@ import { hintWhereNoneWasRead } from './load-configuration.ts'
 import { readOptions } from './read-options.ts'
 import { parserOf, type Readers } from './usage-parser.ts'
 
-/** Resolves with the exit code. `showHelp` prints what `--help` does. */
+/** Runs a command and resolves with its exit code. `showHelp` prints the same text as `--help`. */
 export type Run = (
   io: CliIo,
   generic: GenericOptions,
@@ -23,20 +23,20 @@ export interface Given<Options> extends GenericOptions {
 }
 
 export interface OwnCommand<Options> {
-  /** As it is typed, without `baton`. */
+  /** The command's name as the user types it, without `baton`. */
   readonly name: string
-  /** Its arguments and options, as `parserOf` reads them. */
+  /** The usage line, from which the argument parser is built (see `usage-parser.ts`). */
   readonly usage: string
   readonly readers?: Readers
-  /** Of one of a group, below its usage; absent: `main.ts` has it. */
+  /** The help text of a subcommand. Top-level commands have theirs in `main.ts`. */
   readonly help?: string
   /** May throw `UsageError` and `InputError`. */
   readonly run: (given: Given<Options>) => Promise<number>
-  /** The exit code for wrong arguments and for a configuration that does not do. Default 2. */
+  /** The exit code for wrong arguments or an unusable configuration. The default is 2. */
   readonly exitWrong?: number
 }
 
-/** What was given cannot be used; the message says what to give instead. */
+/** The user's input cannot be used. The message says what to provide instead. */
 export class InputError extends Error {
   override readonly name = 'InputError'
 }
@@ -80,7 +80,7 @@ export function ownCommand<Options extends object>(command: OwnCommand<Options>)
   }
 }
 
-/** Runs the one that is named first; shows the help where none is. */
+/** Dispatches to the subcommand that the first argument names. Shows the help if there is none. */
 export function oneOf(group: string, commands: Readonly<Record<string, Run>>): Run {
   return async (io, generic, showHelp) => {
     const [word, ...rest] = generic.rest

@@ -1,23 +1,24 @@
 /**
- * Daemons of this program that run for one command, and end with it. Each is in a process group of its
- * own: a Ctrl-C at the terminal reaches that command alone, which then ends them in order. Where it is
- * killed, the pipe to their standard input ends.
+ * Manages the daemons that a command starts as child processes and stops when it ends.
+ *
+ * Each child has its own process group, so Ctrl-C reaches only the command, which then stops the
+ * children in order. If the command is killed, the children see their standard input end.
  */
 import { createInterface } from 'node:readline'
 import { execa } from 'execa'
 
 const STOP_WITHIN_MS = 10_000
 
-/** Neither: it did not start. */
+/** How a process ended. Both fields are undefined if it could not be started. */
 export interface ProcessEnd {
   readonly exitCode: number | undefined
   readonly signal: string | undefined
 }
 
 export interface OwnProcess {
-  /** undefined: it did not start. */
+  /** The process id, or undefined if the process could not be started. */
   readonly pid: number | undefined
-  /** Resolves once its last line is told, too. */
+  /** Resolves after the process has exited and its last output line has been delivered. */
   readonly whenEnded: Promise<ProcessEnd>
 }
 
@@ -57,14 +58,16 @@ export class OwnProcesses {
     return own
   }
 
-  /** To all, and to what they have started; the newest first. */
+  /** Sends a signal to the process group of every child, newest first. */
   signal(signal: NodeJS.Signals): void {
     for (const { pid } of [...this.#running].reverse()) {
       if (pid !== undefined) signalProcess(-pid, signal)
     }
   }
 
-  /** Ends all, and waits for that. */
+  /**
+   * Stops all children and waits until they have exited. Uses SIGKILL if SIGTERM takes too long.
+   */
   async stop(): Promise<void> {
     this.signal('SIGTERM')
     const limit = setTimeout(() => this.signal('SIGKILL'), STOP_WITHIN_MS)
@@ -77,7 +80,7 @@ export class OwnProcesses {
   }
 }
 
-/** False: it has ended. 0 sends nothing. */
+/** Sends a signal, and returns false if the process is gone. Signal 0 only checks for that. */
 export function signalProcess(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(pid, signal)

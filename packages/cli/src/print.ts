@@ -1,4 +1,4 @@
-/** What a command answers, as data or as a table. */
+/** Prints the result of a command as JSON or as a table. */
 import type { CliIo } from './cli-io.ts'
 import { tableLines } from './text-page.ts'
 

@@ -2,8 +2,9 @@ import { CommanderError } from 'commander'
 import type { Command } from 'commander'
 
 /**
- * Has commander read `given` and print nothing, end nothing. Returns what is wrong with it; options
- * and arguments then stand in `parser`. `-ns` is `--ns`: Hadoop's programs have one dash.
+ * Parses `given` with commander, without letting commander print or exit. Returns an error message,
+ * or undefined on success; the results are then in `parser`. Long options may have one dash
+ * (`-ns`), as in Hadoop's programs.
  */
 export function readOptions(parser: Command, given: readonly string[]): string | undefined {
   parser

@@ -1,6 +1,6 @@
 /**
- * A server whose data somebody replaces while it runs: it ends, and another begins with what is
- * there then. To those who hold it, it is one server.
+ * Wraps a coordination server so that its data can be replaced at run time: the server stops, the
+ * data changes, and a new server starts. Callers see one continuous server.
  */
 import type { RunningServer, ServerEnd } from '@baton/server'
 
@@ -19,12 +19,12 @@ export class RestorableServer {
     return new RestorableServer(start, await start())
   }
 
-  /** That runs, or ran last. */
+  /** The server that is running, or that ran last. */
   get current(): RunningServer {
     return this.#current
   }
 
-  /** Resolves once it serves no more, and none follows. */
+  /** Resolves when the server has ended and will not be restarted for a restore. */
   async whenEnded(): Promise<ServerEnd> {
     for (;;) {
       const server = this.#current
@@ -44,8 +44,8 @@ export class RestorableServer {
   }
 
   /**
-   * Runs `change` while no server has the directories. Where that rejects, so does this, once a
-   * server goes on with what was there.
+   * Stops the server, runs `change` on its directories, and starts it again. If `change` fails, the
+   * server restarts with the existing data, and then the error is rethrown.
    */
   async replace<T>(change: () => Promise<T>): Promise<T> {
     const replacing = this.#replace(change)

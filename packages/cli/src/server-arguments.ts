@@ -6,27 +6,29 @@ import { readOptions } from './read-options.ts'
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent']
 const PORT_MAX = 65_535
 
-/** Enough for a trial on one machine; a bigger ensemble only costs writes. */
+/** This is enough for tests on one machine. A larger ensemble only makes writes slower. */
 export const VOTERS_MAX = 9
 export const OBSERVERS_MAX = 9
 
-/** `baton server zoo.cfg` */
+/** The arguments of `baton server zoo.cfg`. */
 export interface OneServerArguments {
   readonly kind: 'one'
   readonly file: string
   readonly level: LogLevel
-  /** Stops, too, when standard input ends: whoever holds its other end is gone. */
+  /** Also stop when standard input ends, which means that the parent process has exited. */
   readonly untilStdinEnds: boolean
 }
 
-/** `baton server --ensemble 3 --dir DIR` */
+/** The arguments of `baton server --ensemble 3 --dir DIR`. */
 export interface EnsembleArguments {
   readonly kind: 'ensemble'
   readonly votersCount: number
   readonly observersCount: number
-  /** Absolute. */
+  /** An absolute path. */
   readonly directory: string
-  /** Of server 1, the others follow; undefined: as it was, else 2181. */
+  /**
+   * The client port of server 1; the others use the next ports. Default: the last run's, or 2181.
+   */
   readonly clientPort: number | undefined
   readonly json: boolean
   readonly level: LogLevel
@@ -48,7 +50,7 @@ interface Options {
   readonly json?: true
 }
 
-/** Options that mean nothing without `--ensemble`. */
+/** The options that require `--ensemble`. */
 const OF_ENSEMBLE = {
   dir: '--dir',
   clientPort: '--client-port',
@@ -81,7 +83,7 @@ function directory(text: string): string {
   return resolve(text)
 }
 
-/** A text: what is wrong with the arguments. */
+/** Returns the parsed arguments, or an error message. */
 export function parseServerArguments(
   given: readonly string[],
 ): OneServerArguments | EnsembleArguments | string {

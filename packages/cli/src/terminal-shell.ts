@@ -4,9 +4,8 @@ import type { Shell, ShellOptions } from './cli-io.ts'
 import type { LineMemory } from './line-memory.ts'
 
 /**
- * Lines of a person at a terminal, with history and completion. Lines that were typed or pasted
- * while a command ran wait until it has ended: what is read at once bounds them, since nothing more is
- * read meanwhile.
+ * Reads lines from a terminal, with history and completion. Lines that are typed or pasted while a
+ * command runs are queued. The queue is bounded, because input is paused while it is not empty.
  */
 export function terminalShell(
   input: NodeJS.ReadableStream,
@@ -43,7 +42,7 @@ export function terminalShell(
   })
   reader.on('SIGINT', () => {
     early.length = 0
-    // From the end of the line, which may be rows below.
+    // Move to the end of the input first, which may be several rows below the cursor.
     if (take !== undefined) reader.write(null, { ctrl: true, name: 'e' })
     output.write('^C\n')
     if (take === undefined) return onInterrupt()
@@ -52,7 +51,7 @@ export function terminalShell(
   })
   reader.once('close', () => {
     closed = true
-    if (take !== undefined) output.write('\n') // after the key that ends the input
+    if (take !== undefined) output.write('\n') // Ctrl-D leaves the cursor after the prompt.
     give(undefined)
   })
   return {
@@ -76,7 +75,7 @@ export function terminalShell(
       cursorTo(output, 0)
       clearScreenDown(output)
       print()
-      // Where the reader believes its line to begin.
+      // Make readline redraw the prompt at the current row.
       Object.assign(reader, { prevRows: 0 })
       reader.setPrompt(question())
       reader.prompt(true)

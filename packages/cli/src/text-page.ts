@@ -1,9 +1,9 @@
-/** Lines for a person, as wide as the terminal and in colours where it has them. */
+/** Formats text for people: wraps it to the terminal's width, and adds colours if supported. */
 import { visibleLine, visibleText } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
 
 export interface Page {
-  /** undefined: as wide as it gets, for a file or a pipe. */
+  /** The width, or undefined for a file or a pipe, where lines are not wrapped. */
   readonly columns: number | undefined
   readonly hasColours: boolean
 }
@@ -19,12 +19,14 @@ export type Colour = keyof typeof COLOURS
  */
 let colourMark: string | undefined
 
-/** What a terminal says where it knows no width: a serial console, `ssh -tt` from a script. */
+/**
+ * The width to assume if a terminal reports none, such as a serial console or a scripted `ssh -tt`.
+ */
 const COLUMNS_UNKNOWN = 80
-/** Less holds no word. The terminal itself breaks what is wider than it is. */
+/** Narrower pages would be unreadable. A narrower terminal wraps the lines by itself. */
 const COLUMNS_MIN = 20
 
-/** Of the page that is written for a terminal that says it is so wide. */
+/** Returns the page width to use for the width that a terminal reports. */
 export function widthOf(columns: number | undefined): number {
   return columns === undefined || columns <= 0 ? COLUMNS_UNKNOWN : Math.max(columns, COLUMNS_MIN)
 }
@@ -38,13 +40,13 @@ export function pageOf({ env, columns }: Pick<CliIo, 'env' | 'columns'>): Page {
   }
 }
 
-/** Breaks between words, and inside those that are wider than the page. */
+/** Wraps text at spaces. A word that is wider than the page is split. */
 export function wrap(
   text: string,
   { columns = Infinity }: Page,
   indent: string,
 ): readonly string[] {
-  // Each line has to take something beside its indent, or there would be no end of them.
+  // Each line must hold at least one character after the indent, or the loop would never end.
   const width = Math.max(columns, indent.length + 1)
   const lines: string[] = []
   let rest = plain(text)
@@ -58,13 +60,13 @@ export function wrap(
   return [...lines, rest]
 }
 
-/** What others said, on one line. It does not steer the terminal. */
+/** Puts untrusted text on one line and escapes its control characters. */
 export const plain = visibleLine
 
-/** Columns as wide as their widest cell, two spaces apart. */
+/** Formats a table. Each column is as wide as its widest cell, and columns are two spaces apart. */
 export function tableLines(rows: readonly (readonly string[])[]): readonly string[] {
   const shown = rows.map(row => row.map(plain))
-  // There may be more rows than a call takes arguments.
+  // Math.max(...rows) could exceed the limit on the number of arguments.
   const widths = (rows[0] ?? []).map((_, at) =>
     shown.reduce((widest, row) => Math.max(widest, row[at]?.length ?? 0), 0),
   )
@@ -82,7 +84,9 @@ export function paint(text: string, colour: Colour, { hasColours }: Page): strin
   return `${colourMark}${COLOURS[colour]}m${text}${colourMark}0m`
 }
 
-/** The first word of `head` is its severity, and gets the colour; `details` stand below it. */
+/**
+ * Formats a finding. The first word of `head` is the severity and is coloured. `details` follow.
+ */
 export function findingLines(
   head: string,
   colour: Colour,
@@ -97,7 +101,10 @@ export function findingLines(
   ]
 }
 
-/** All that a command writes passes here on its way out. Only a terminal gets colours. */
+/**
+ * Escapes the control characters in a command's output, and turns the marks from `paint` into
+ * colours if the output goes to a terminal.
+ */
 export function shownText(text: string, isTerminal: boolean): string {
   if (colourMark === undefined) return visibleText(text)
   const [first = '', ...painted] = text.split(colourMark).map(part => visibleText(part))

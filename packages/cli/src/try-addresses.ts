@@ -3,7 +3,9 @@ import { quorumBindAddresses, secureClientAddress, type ServerConfig } from '@ba
 import type { CliIo } from './cli-io.ts'
 import { startFailure, tellingError } from './server-errors.ts'
 
-/** Why a server with this zoo.cfg could not listen now, in words; undefined: it could. */
+/**
+ * Returns the reason why a server with this zoo.cfg could not listen now, or undefined if it could.
+ */
 export async function whyNotToListen(
   config: ServerConfig,
   { network, disk }: Runtime,
@@ -21,8 +23,8 @@ export async function whyNotToListen(
 }
 
 /**
- * Binds every address of a server for a moment, before any file is made: one that cannot listen is
- * to leave none. Rejects with the `NetworkError` of the first that is not to be had.
+ * Briefly binds every address of a server. This runs before any file is created, so that a server
+ * that cannot listen leaves no files behind. Rejects with the first `NetworkError`.
  */
 export async function tryAddresses(network: Network, config: ServerConfig): Promise<void> {
   for (const address of addressesOf(config)) {

@@ -3,15 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 const LOOK_EVERY_MS = 10
 const WITHIN_MS = 30_000
 
-/** undefined or false: not yet. */
+/** Checks a condition. The results undefined and false mean "not yet". */
 export type Look<T> = () => Promise<T | undefined | false> | T | undefined | false
 
-/** A demo, a drill or the start of an ensemble cannot go on; the message says all that a person needs. */
+/**
+ * A demo, a drill or the start of an ensemble has failed. Only the message is shown to the user.
+ */
 export class RunFailure extends Error {}
 
 /**
- * Waits until `look` finds something, which it returns. Rejects with `what` where that takes too long,
- * and once `over` is aborted.
+ * Polls until the check returns a value, and returns that value. Rejects with a `RunFailure` that
+ * mentions `what` after `withinMs`, and rejects as soon as the signal aborts.
  */
 export async function until<T>(
   what: string,

@@ -1,13 +1,20 @@
 import { Argument, Command, Option } from 'commander'
 
-/** What makes a value of the text of an option or an argument, by its name; throws `InvalidArgumentError`. */
+/**
+ * Value parsers by option or argument name. A parser throws `InvalidArgumentError` on bad input.
+ */
 export type Readers = Readonly<Record<string, (text: string) => unknown>>
 
-/** `--at <time>`, `--method a|b`, `--json`, `-f|--follow`, with or without the brackets around it. */
+/**
+ * Matches an option such as `--at <time>`, `--method a|b` or `-f|--follow`, optionally in brackets.
+ */
 const OPTION = /\[?(-[a-z]\|)?--([a-z-]+)(?: (<[^>]+>|\w+(?:\|\w+)+))?[^\s\]]*\]?/g
 const ARGUMENT = /(\[)?<([^>]+)>(\.\.\.)?/g
 
-/** The parser that a usage describes: `<file> [<more>...] [--at <time>] [--json]`. Arguments are in its first line. */
+/**
+ * Builds a parser from a usage such as `<file> [<more>...] [--at <time>] [--json]`. Positional
+ * arguments are taken only from the first line of the usage.
+ */
 export function parserOf(usage: string, readers: Readers = {}): Command {
   const parser = new Command()
   for (const [, short = '', name = '', value = ''] of usage.matchAll(OPTION)) {

@@ -14,7 +14,7 @@ import { logStateOnQuit } from './state-report.ts'
 const EXIT_FAILED = 1
 const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 
-/** `baton zkfc`: gives `runZkfc`, which does the work, the process around it. */
+/** `baton zkfc`: connects `runZkfc`, which does the work, to the real process. */
 export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
     const exitCode = await runWith(io, generic)
@@ -38,7 +38,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   const runtime = await io.runtime(logger)
   const describeState = await logStateOnQuit(io, 'zkfc')
   await loadExec()
-  // The client of the shared history is loaded only where it is asked for.
+  // The Redis client is loaded only if a shared event history is configured.
   const sink =
     own.read(REDIS_URL) === undefined
       ? undefined
@@ -74,7 +74,10 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
   }
 }
 
-/** With the keys of this NameNode alone; where it is not clear which that is, `runZkfc` says why. */
+/**
+ * Returns the configuration with the keys of the local NameNode promoted. If the local NameNode
+ * cannot be identified, returns it unchanged; `runZkfc` then reports the error.
+ */
 async function ownView(
   conf: Configuration,
   io: CliIo,
@@ -90,17 +93,17 @@ async function ownView(
   }
 }
 
-/** Help needs no files, and must be had where they are broken. */
+/** Loads the configuration, except for `-help`, which must work even if the files are broken. */
 async function configurationOf(io: CliIo, generic: GenericOptions): Promise<Configuration> {
   const [arg = ''] = generic.rest
   const onlyHelp = generic.rest.length === 1 && HELP.has(arg) && !hadGenericOptions(generic)
   if (onlyHelp) return Configuration.fromEntries([])
-  // What stands in front of the command beats the variables.
+  // -D options on the command line take precedence over environment variables.
   const overrides = [...loginProperties(io.env), ...generic.overrides]
   return loadConfiguration(io, { ...generic, overrides })
 }
 
-/** `--conf` is our own and does not count: Java gets its directory by other means. */
+/** `--conf` does not count: it is Baton's own option, and not one of Hadoop's generic options. */
 function hadGenericOptions(generic: GenericOptions): boolean {
   return generic.overrides.length > 0 || generic.ignored.length > 0
 }

@@ -1,4 +1,4 @@
-/** `baton pause`, `baton resume` and `baton retry`: acts on the controllers of a nameservice. */
+/** `baton pause`, `baton resume` and `baton retry`, which send requests to the controllers. */
 import { requireOffered } from '@baton/hadoop'
 import { sleep, type Address } from '@baton/runtime'
 import { PAUSE_MS_MAX, type ControlClient, type ControllerReport } from '@baton/zkfc'
@@ -29,7 +29,7 @@ interface Options {
 
 interface Asked extends Options {
   readonly namenodeId: string | undefined
-  /** Of a pause. */
+  /** The wall-clock time at which the pause ends. Only `pause` uses it. */
   readonly untilMs: number
 }
 
@@ -63,7 +63,7 @@ async function carryOut(
   }
 }
 
-/** Throws `UsageError`. */
+/** Computes the end of the pause from `--for` or `--until`. Throws `UsageError`. */
 function endOf({ for: length, until }: Options, nowMs: number): number {
   if (length !== undefined && until !== undefined) {
     throw new UsageError('give either --for or --until, not both')
@@ -116,7 +116,7 @@ const NONE_ACTIVE =
   'BUT NO NAMENODE IS ACTIVE NOW. A failover that has begun continues, unless it needs fencing. ' +
   'Check `baton status`. If nothing changes, run `baton resume`'
 
-/** Surely: all have said what their NameNode is. */
+/** Returns true only if every controller has answered that its NameNode is not active. */
 function isNoneActive(answered: readonly Answered[]): boolean {
   return answered.every(one => (reportOf(one)?.nameNode.reported ?? 'active') !== 'active')
 }
@@ -151,7 +151,7 @@ interface Shown {
   readonly head: string
   readonly answered: readonly Answered[]
   readonly foot: readonly string[]
-  /** What follows from one that was not told. */
+  /** Describes the consequence for a controller that did not accept the request. */
   readonly problemOf: (answered: Answered) => string
 }
 
@@ -194,7 +194,7 @@ function whyNotResumed({ answer }: Answered): string {
 const LOOK_EVERY_MS = 500
 const FOLLOW_MS = 30_000
 
-/** Says what came of it, too, where that is soon known. */
+/** Asks the controllers to retry, and waits up to 30 s to report the outcome. */
 async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
   const { clock } = await io.runtime()
   const chosen = controllers.all.filter(
@@ -202,7 +202,7 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   )
   const before = await controllers.ask(askStatus, chosen)
   const answered = await controllers.ask((control, address) => control.retry(address), chosen)
-  // One that is at it already is followed, too.
+  // Also wait for a controller that refused because its retry is already in progress.
   const begun = answered.flatMap(one => {
     const earlier = before.find(({ namenodeId }) => namenodeId === one.namenodeId)
     if (one.answer.kind === 'told') return one
@@ -234,24 +234,26 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   return isWell && !answered.some(isDenied) ? EXIT.ok : EXIT.problem
 }
 
-/** As who may not ask for it. That nothing had failed is no refusal. */
+/**
+ * Returns true if the request was denied. "There is nothing to retry" does not count as a denial.
+ */
 function isDenied({ answer }: Answered): boolean {
   return answer.kind === 'refused' && answer.error.className !== SERVICE_FAILED
 }
 
-/** What had failed is being tried just now, so that it refuses to begin. */
+/** Returns true if the controller is retrying a failed failover right now. */
 function isTrying(one: Answered): boolean {
   const report = reportOf(one)
   return (report?.failure ?? null) !== null && report?.retryAtMs === null
 }
 
-/** Then there is nothing to try again. */
+/** Returns true if the NameNode is healthy, has a role and is not paused, so no retry is needed. */
 function wasWell(one: Answered): boolean {
   const report = reportOf(one)
   return hasRole(one) && report?.health.state === 'healthy' && report.pauses.length === 0
 }
 
-/** It waits for no other try. */
+/** Returns true if the controller is active or standby, and so is not waiting for a retry. */
 function hasRole(one: Answered): boolean {
   const role = reportOf(one)?.role
   return role === 'active' || role === 'standby'
@@ -266,7 +268,9 @@ function isUnderWay(begun: readonly Answered[]): (now: Answered) => boolean {
   }
 }
 
-/** `before`: why it is as it is, where it refused to try. */
+/**
+ * Describes one controller's result. If it refused, its earlier status `before` gives the reason.
+ */
 function outcomeOf(
   { namenodeId, answer }: Answered,
   before: Answered['answer'] | undefined,
@@ -277,7 +281,7 @@ function outcomeOf(
 } {
   if (answer.kind !== 'told') {
     const why = before?.kind === 'told' ? before.value.why.reason : ''
-    // Of a pause both say the same.
+    // During a pause, the refusal already contains the reason.
     if (why === '' || answer.why.startsWith(why)) {
       return { namenodeId, isActive: false, text: answer.why }
     }

@@ -1,4 +1,4 @@
-/** The controllers of one nameservice, as those who act on them reach them. */
+/** An RPC client for all controllers of one nameservice. */
 import {
   getNameNodeIds,
   isAutomaticFailoverEnabled,
@@ -41,7 +41,9 @@ export class Controllers {
     this.#control = new ControlClient(ipc, limits)
   }
 
-  /** Connects to nobody yet. Rejects with `ConfigurationError` or `GssError`. */
+  /**
+   * Looks up the controllers without connecting. Rejects with `ConfigurationError` or `GssError`.
+   */
   static async find(
     io: CliIo,
     conf: Configuration,
@@ -56,7 +58,7 @@ export class Controllers {
     return new Controllers(conf, nameservice, makeClient())
   }
 
-  /** Asks all at once. */
+  /** Sends the request to all given controllers in parallel. */
   ask(
     question: (control: ControlClient, address: Address) => Promise<Answered['answer']>,
     controllers = this.all,

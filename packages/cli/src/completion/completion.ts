@@ -1,6 +1,5 @@
 /**
- * `baton completion`: what a shell needs to complete `baton`, and its manual page, all made of the
- * help that the program prints.
+ * `baton completion`: generates shell completion scripts and the manual page from the help texts.
  */
 import { BUILD } from '@baton/runtime'
 import { DEPLOY_DIRECTORY } from '../package/about.ts'
@@ -8,7 +7,7 @@ import { rowsOf, wordsOf, type CommandHelp, type ProgramHelp } from './help-text
 import { manualPage } from './manual-page.ts'
 import { bashScript, zshScript } from './scripts.ts'
 
-/** What `baton` prints for these arguments. */
+/** Runs `baton` with these arguments and returns its output. */
 export type Ask = (args: readonly string[]) => Promise<string>
 
 const KINDS: Readonly<Record<string, (program: ProgramHelp) => string>> = {
@@ -17,10 +16,10 @@ const KINDS: Readonly<Record<string, (program: ProgramHelp) => string>> = {
   man: manualPage,
 }
 
-/** Commands that list their own commands, by the argument that makes them do so. */
+/** Commands that have subcommands, with the argument that makes them list those. */
 const OWN_COMMANDS: Readonly<Record<string, string>> = { haadmin: '-help', zkcli: 'help' }
 
-/** undefined: there is no such kind. */
+/** Generates the script or manual page. Returns undefined if `kind` is unknown. */
 export async function completion(kind = '', ask: Ask): Promise<string | undefined> {
   const write = Object.hasOwn(KINDS, kind) ? KINDS[kind] : undefined
   if (write === undefined) return undefined

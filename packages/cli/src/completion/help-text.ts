@@ -1,11 +1,11 @@
-/** The help of a command as data: what the shells' completion and the manual page are made of. */
+/** Parses help texts into data, from which the completion scripts and the manual page are built. */
 import type { Build } from '@baton/runtime'
 
 export interface CommandHelp {
   readonly name: string
   readonly description: string
   readonly help: string
-  /** What may stand behind the command. */
+  /** The subcommands and options that may follow the command. */
   readonly words: readonly string[]
 }
 
@@ -21,7 +21,7 @@ export interface HelpRow {
   readonly text: string
 }
 
-/** A title with rows, or a paragraph. */
+/** A block of a help text: either a title with rows, or a paragraph. */
 export type HelpBlock =
   | { readonly kind: 'rows'; readonly title: string; readonly rows: readonly HelpRow[] }
   | { readonly kind: 'text'; readonly text: string }
@@ -43,7 +43,7 @@ function readBlock(block: string): HelpBlock {
   for (const line of rest) {
     const [, first = '', text = ''] = /^ {2}(\S.*?)(?: {2,}(\S.*))?$/.exec(line) ?? []
     const before = rows.at(-1)
-    // A text that goes on stands far to the right, below its own.
+    // A deeply indented line continues the text of the previous row.
     if (first !== '') rows.push({ first, text })
     else if (before !== undefined) {
       rows[rows.length - 1] = { ...before, text: `${before.text} ${line.trim()}`.trim() }
@@ -58,14 +58,14 @@ export function rowsOf(help: string, title: string): readonly HelpRow[] {
   )
 }
 
-/** Words that may stand behind a command: what its first line has to choose from, and options. */
+/** Extracts the words to complete: the subcommands in the usage line, and all options. */
 export function wordsOf(help: string): readonly string[] {
   const [usage = ''] = help.split('\n')
   const ways = usage.replace(/^Usage: baton \S+ /, '').split(' | ')
   const choices = ways.map(way => way.split(' ')[0] ?? '').filter(word => /^[a-z]+$/.test(word))
   const own = help
     .replaceAll(/<[^>]*>/g, '')
-    // Behind a pipe stands another program.
+    // In the examples, options after a pipe belong to another program.
     .replaceAll(/(?<=^ .*) \| .*/gm, '')
   const options = own.match(/(?<![\w/=.-])--?(?!D\w)[A-Za-z][\w-]*/g) ?? []
   return [...new Set([...choices, ...options])]

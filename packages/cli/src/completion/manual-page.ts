@@ -1,6 +1,6 @@
 import { readHelp, type HelpBlock, type ProgramHelp } from './help-text.ts'
 
-/** For `man baton`, in the language of man(7). */
+/** Generates the page for `man baton` in man(7) format. */
 export function manualPage({ build, help, commands }: ProgramHelp): string {
   const date = (build.commitDate ?? '').slice(0, 'YYYY-MM-DD'.length)
   const [usage, about, ...rest] = readHelp(help)
@@ -31,7 +31,7 @@ function block(found: HelpBlock): readonly string[] {
   return ['.PP', text(found.title), ...rows]
 }
 
-/** A dot or a quote at the begin of a line would be a request. */
+/** Escapes a line for roff, which treats a leading dot or quote as a request. */
 function text(line: string): string {
   return line
     .replaceAll('\\', '\\e')

@@ -1,6 +1,6 @@
 import type { ProgramHelp } from './help-text.ts'
 
-/** Where no word fits, a file may: zoo.cfg, a directory. */
+/** Generates the bash script. If no word matches, bash completes file names, such as zoo.cfg. */
 export function bashScript({ words, commands }: ProgramHelp): string {
   const names = commands.map(({ name }) => name)
   const cases = commands.map(row => `    ${row.name}) words='${row.words.join(' ')}' ;;\n`)

@@ -1,4 +1,4 @@
-/** Who may look at the console, and whether by HTTPS: Hadoop's keys and the command's own flags. */
+/** Sets up the console's authentication and HTTPS from Hadoop's keys and the command's flags. */
 import { stat } from 'node:fs/promises'
 import { PasswordLogIn, isLoopback } from '@baton/console/node'
 import type { ConsoleAccess } from '@baton/console/node'
@@ -21,22 +21,22 @@ const ANY_HOST: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 export interface AccessOptions {
   readonly address: Address
   readonly isSecured: boolean
-  /** PEM; absent: the store of ssl-server.xml. */
+  /** The path of a PEM certificate. If undefined, the key store from ssl-server.xml is used. */
   readonly certificate: string | undefined
   readonly key: string | undefined
   readonly passwordFile: string | undefined
-  /** Everybody who reaches it may look. */
+  /** Allow access to everybody who can reach the address. */
   readonly withoutLogin: boolean
 }
 
 interface World {
   readonly conf: Configuration
   readonly runtime: Runtime
-  /** Of this machine. */
+  /** The host name of this machine. */
   readonly hostName: string
 }
 
-/** Rejects with `InputError`, `ConfigurationError` or `GssError`. */
+/** Sets up login and TLS. Rejects with `InputError`, `ConfigurationError` or `GssError`. */
 export async function openAccess(options: AccessOptions, world: World): Promise<ConsoleAccess> {
   const logIn = await openLogIn(options, world)
   const tls = await openTls(options, world)
@@ -59,11 +59,11 @@ async function openTls(options: AccessOptions, world: World): Promise<TlsSource 
 }
 
 /**
- * | the first that is so                        | who may look                     |
- * | a password file is given                    | whom it names                    |
- * | it is said so, or the address is loopback's | everybody who reaches it         |
- * | Kerberos is on, or asked for on web ports   | who has a ticket                 |
- * | none of these                               | nobody: it does not start        |
+ * Chooses how users log in. The first rule that applies wins:
+ * - With a password file, the users in that file have access.
+ * - With `--without-login`, or on a loopback address, everybody has access.
+ * - If Kerberos is enabled for the cluster or its web ports, users with a ticket have access.
+ * - Otherwise the console refuses to start.
  */
 async function openLogIn(
   { address, passwordFile, withoutLogin }: AccessOptions,

@@ -1,4 +1,4 @@
-/** `baton console`: the page that an operator looks at. A process of its own, which only reads. */
+/** `baton console`: serves the operator's web page. It is a separate, read-only process. */
 import { serveConsole } from '@baton/console/node'
 import { ConsoleFeed } from '@baton/console/web'
 import { requireOffered } from '@baton/hadoop'
@@ -38,7 +38,7 @@ export const runConsole = ownCommand<Given>({
   },
 })
 
-/** Throws `UsageError`. */
+/** Validates the command-line options. Throws `UsageError`. */
 function optionsOf(given: Given): Options {
   const { ns: nameservice, http, https, cert: certificate, key, passwordFile } = given
   const withoutLogin = given.withoutLogin === true

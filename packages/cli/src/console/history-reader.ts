@@ -7,20 +7,22 @@ import type { Runtime } from '@baton/runtime'
 import { mergeEvents, type ControllerEvent } from '@baton/zkfc'
 import { collectEvents, type Collected } from '../history/collect-events.ts'
 
-/** All that is kept is much to read, and has only what controllers that run tell at once. */
+/** Stored events are expensive to read, and running controllers report the same events sooner. */
 const COLLECT_EVERY_MS = 10_000
-/** What a controller that hangs tells later is in a later answer. */
+/** How long to wait for controllers. The events of a slow controller appear in a later update. */
 const FOLLOW_WITHIN_MS = 300
 
 export interface HistoryReaderOptions {
   readonly conf: Configuration
   readonly runtime: Runtime
-  /** undefined: all, those of other clusters too where Redis has them. */
+  /**
+   * If undefined, all nameservices are shown, including those of other clusters that are in Redis.
+   */
   readonly nameservice: string | undefined
   readonly watches: readonly NameserviceWatch[]
 }
 
-/** What all controllers told: those that run by themselves, the others by what was kept of it. */
+/** Merges the events of all controllers: live from running ones, and stored for the others. */
 export class HistoryReader {
   readonly #options: HistoryReaderOptions
   readonly #tails: readonly EventTail[]
@@ -48,7 +50,7 @@ export class HistoryReader {
     return new HistoryReader(options, createSharedEventReader(conf, runtime))
   }
 
-  /** undefined: nothing was told since the last call. */
+  /** Returns the history, or undefined if nothing has changed since the last call. */
   async read(): Promise<ConsoleHistory | undefined> {
     const [kept, problem] = await Promise.all([
       this.#collect(),
@@ -57,7 +59,7 @@ export class HistoryReader {
     ])
     const told = this.#tails.map(({ events }) => events)
     const lists = [kept.events, ...told, ...this.#sharedEvents()]
-    // Who answers has told all that its files have.
+    // If every controller answers, unreadable event files do not matter: they hold nothing more.
     const problems = told.every(events => events.length > 0) ? [] : [...kept.problems]
     if (problem !== undefined) problems.push(problem)
     const gist = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])
@@ -76,7 +78,7 @@ export class HistoryReader {
     await Promise.race([Promise.all(this.#tails.map(tail => tail.follow())), late])
   }
 
-  /** A text: why it cannot be read. */
+  /** Reads new events from Redis. Returns an error message if that fails. */
   async #followShared(): Promise<string | undefined> {
     try {
       await this.#shared?.follow()

@@ -33,18 +33,18 @@ export type NameNodeId = 'nn1' | 'nn2'
 export const NAMENODES: readonly NameNodeId[] = ['nn1', 'nn2']
 export const NAMESERVICE = 'demo'
 export const SESSION_TIMEOUT_MS = 6_000
-/** By then a session that nobody keeps alive has ended: the server looks once in a tick of 1 s. */
+/** An abandoned session has expired after this time. The server checks once per tick of 1 s. */
 export const SESSION_GONE_MS = SESSION_TIMEOUT_MS + 1_500
 export const HEALTH_TIMEOUT_MS = 3_000
 export const GRACEFUL_FENCE_MS = 1_000
 export const PROOF_MS = 1_000
 
-/** Of the log of a process that did not start. */
+/** The number of log lines to show for a process that failed to start. */
 const LAST_LINES = 5
 const LOOK_EVERY_MS = 10
 const BEAN_LIMITS = { withinMs: 2_000, bytesMax: 1024 * 1024 }
 const ANSWER = { rpcTimeoutMs: 1_000, connectTimeoutMs: 1_000 }
-/** A process that was killed just now may still make a file. */
+/** Removal is retried, because a process that has just been killed may still create a file. */
 const REMOVE_RETRIES_MAX = 10
 
 export function otherThan(id: NameNodeId): NameNodeId {
@@ -55,14 +55,14 @@ export type ServerName = `server${number}`
 export type JournalNodeName = `journalnode${number}`
 export type DaemonName = ServerName | JournalNodeName | NameNodeId | `zkfc-${NameNodeId}`
 
-/** Of the coordination service. */
+/** The coordination servers. */
 export const SERVERS: readonly ServerName[] = ['server1', 'server2', 'server3']
 export const JOURNALNODES: readonly JournalNodeName[] = [
   'journalnode1',
   'journalnode2',
   'journalnode3',
 ]
-/** Who needs another one stands behind it. */
+/** All daemons in start order: each comes after the daemons that it depends on. */
 const DAEMONS: readonly DaemonName[] = [
   ...SERVERS,
   ...JOURNALNODES,
@@ -72,37 +72,37 @@ const DAEMONS: readonly DaemonName[] = [
 const PORTS_EACH = 3
 
 export interface DemoClusterOptions {
-  /** Program and first arguments of a command line of `baton`. */
+  /** The executable and leading arguments that start a `baton` process. */
   readonly program: readonly string[]
-  /** Once it is aborted every process is killed, and none is started any more. */
+  /** When this signal aborts, all processes are killed and no new ones are started. */
   readonly over: AbortSignal
   readonly onEvent: (event: ControllerEvent) => void
   readonly runtime: Runtime
 }
 
 /**
- * Servers, JournalNodes, NameNodes and controllers as real processes, all below one temporary
- * directory, of which each has its own part.
+ * Runs coordination servers, JournalNodes, NameNodes and controllers as real processes. Their files
+ * are in one temporary directory.
  */
 export class DemoCluster {
   readonly directory: string
   readonly #ports: readonly number[]
   readonly #options: DemoClusterOptions
   readonly #processes: OwnProcesses
-  /** Of the daemons that run, those too that somebody started by hand. */
+  /** The process ids of the running daemons, including those that the user started by hand. */
   readonly #pids = new Map<DaemonName, number>()
   readonly #ipc: IpcClient
   readonly #control: ControlClient
-  /** What runs on the host without power. */
+  /** The daemons on the host that is powered off. */
   #dark: readonly DaemonName[] = []
-  /** The first process that did not end well. */
+  /** The name of the first process that exited with an error. */
   #failed: string | undefined
 
   private constructor(ports: readonly number[], options: DemoClusterOptions) {
     this.#ports = ports
     this.#options = options
     this.directory = mkdtempSync(join(tmpdir(), DIRECTORY_PREFIX))
-    // Node reads those certificates at each start, for long; nobody here speaks TLS.
+    // Loading extra certificates slows down every start of Node, and the demo does not use TLS.
     const env = { HADOOP_CONF_DIR: this.configuration, NODE_EXTRA_CA_CERTS: undefined }
     this.#processes = new OwnProcesses({ ...process.env, ...env })
     this.#ipc = new IpcClient(options.runtime, { user: 'demo' })
@@ -110,7 +110,7 @@ export class DemoCluster {
     options.over.addEventListener('abort', () => this.#killAll())
   }
 
-  /** Makes the directory; nothing is in it, and nothing runs. */
+  /** Reserves ports and creates the empty directory. Starts no process. */
   static async create(options: DemoClusterOptions): Promise<DemoCluster> {
     return new DemoCluster(await freePorts(PORTS_EACH * DAEMONS.length), options)
   }
@@ -119,7 +119,9 @@ export class DemoCluster {
     return join(this.directory, CONFIGURATION)
   }
 
-  /** Where others ask for it; `which`: 1 is its web port, and that of a server's quorum. */
+  /**
+   * Returns an address of a daemon. `which` is 0 for its main port, 1 for its web or quorum port.
+   */
   addressOf(name: DaemonName, which = 0): Address {
     const port = this.#ports[PORTS_EACH * DAEMONS.indexOf(name) + which] ?? 0
     return { host: '127.0.0.1', port }
@@ -157,12 +159,14 @@ export class DemoCluster {
       : [...conf, '-D', `dfs.ha.namenode.id=${id}`, 'zkfc']
   }
 
-  /** undefined: it does not run. */
+  /** Returns the process id, or undefined if the daemon is not running. */
   pidOf(name: DaemonName): number | undefined {
     return this.#pids.get(name)
   }
 
-  /** False: it does not run. 0 sends nothing. */
+  /**
+   * Sends a signal, and returns false if the daemon is not running. Signal 0 only checks for that.
+   */
   signal(name: DaemonName, signal: NodeJS.Signals | 0): boolean {
     const pid = this.#pids.get(name)
     return pid !== undefined && signalProcess(pid, signal)
@@ -178,10 +182,10 @@ export class DemoCluster {
     this.start(name)
   }
 
-  /** All of its host stands still, that coordination server included. */
+  /** Simulates a power loss: freezes all daemons on the NameNode's host, including `server`. */
   powerOff(id: NameNodeId, server: ServerName): void {
     writeFileSync(this.#darkness(id), '')
-    // The controller first, which watches the others.
+    // The controller is frozen first, so that it cannot react to the others.
     const journalNode = JOURNALNODES[NAMENODES.indexOf(id)] ?? 'journalnode1'
     this.#dark = [`zkfc-${id}`, id, journalNode, server]
     for (const name of this.#dark) this.signal(name, 'SIGSTOP')
@@ -193,19 +197,21 @@ export class DemoCluster {
     for (const name of this.#dark.toReversed()) this.start(name)
   }
 
-  /** A file by which the fence of this cluster sees that it cannot reach a host. */
+  /**
+   * Returns the path of the marker file that tells the fencing script that a host is unreachable.
+   */
   #darkness(id: NameNodeId): string {
     return `${join(this.directory, FENCE)}.${id}`
   }
 
   /**
-   * After somebody has tried things by hand: starts what was killed, and takes what was started in
-   * its place for its own. Says so, a line each.
+   * Repairs the cluster after the user's experiments: restarts killed daemons, and adopts daemons
+   * that were started by hand. Returns one line for each repair.
    */
   async mend(): Promise<readonly string[]> {
     const found: string[] = []
     for (const name of DAEMONS) {
-      // One that was stopped by hand.
+      // The user may have stopped the daemon with SIGSTOP.
       if (this.signal(name, 'SIGCONT')) continue
       const listener = await createProcLocalProcesses().listener([this.addressOf(name).port])
       if (listener === undefined) {
@@ -219,7 +225,7 @@ export class DemoCluster {
     return found
   }
 
-  /** Makes the journal on the JournalNodes, and the election znode. */
+  /** Formats the journal on the JournalNodes, and creates the election znode. */
   async format(): Promise<void> {
     const znode = [...this.#argumentsOf('zkfc-nn1'), '-formatZK', '-nonInteractive']
     await Promise.all([
@@ -232,17 +238,19 @@ export class DemoCluster {
     await this.#run('haadmin', ['--conf', this.configuration, 'haadmin', '-failover', from, to])
   }
 
-  /** What all controllers told, those too that somebody started by hand; the oldest first. */
+  /** Returns the events of all controllers, including those started by hand, oldest first. */
   events(): Promise<readonly ControllerEvent[]> {
     return readEventFiles(this.#options.runtime.disk, this.#stateDirectory)
   }
 
-  /** undefined: it does not serve. */
+  /** Returns the server's mode, or undefined if it is not serving. */
   modeOf(server: ServerName): Promise<string | undefined> {
     return serverMode(this.#options.runtime, this.addressOf(server))
   }
 
-  /** Edits since the start of a JournalNode; undefined as long as it does not answer. */
+  /**
+   * Returns the number of edits written since the JournalNode started, or undefined if it is down.
+   */
   async txnsWrittenBy(name: JournalNodeName): Promise<number | undefined> {
     const web = `http://${this.#place(name, 1)}`
     const url = `${web}/jmx?qry=Hadoop:service=JournalNode,name=Journal-${NAMESERVICE}`
@@ -255,7 +263,7 @@ export class DemoCluster {
     }
   }
 
-  /** Of the controllers that answer. */
+  /** Returns the status reports of the controllers that answer. */
   async reports(): Promise<readonly ControllerReport[]> {
     const addresses = NAMENODES.map(id => this.addressOf(`zkfc-${id}`))
     const answers = addresses.map(address => this.#control.getControllerStatus(address))
@@ -271,7 +279,7 @@ export class DemoCluster {
     return join(this.directory, 'state')
   }
 
-  /** While the cluster starts nobody may end: whoever does has said why. */
+  /** Throws with the last log lines if a process has failed. Used while the cluster starts. */
   throwIfEnded(): void {
     if (this.#failed !== undefined) throw this.#failureOf(this.#failed)
   }
@@ -291,7 +299,7 @@ export class DemoCluster {
     for (const name of DAEMONS) this.signal(name, 'SIGKILL')
   }
 
-  /** Runs a command to its end; it has to succeed. */
+  /** Runs a command to completion, and throws if it fails. */
   async #run(name: string, argv: readonly string[]): Promise<void> {
     const { exitCode } = await this.#start(name, argv).whenEnded
     this.#options.over.throwIfAborted()
@@ -318,7 +326,7 @@ export class DemoCluster {
     return join(this.directory, 'logs', `${name}.log`)
   }
 
-  /** With what the process said last, in words where it wrote its log as data. */
+  /** Builds an error that includes the last lines of the process's log as plain text. */
   #failureOf(name: string): RunFailure {
     const lines = readFileSync(this.#logOf(name), 'utf8').trimEnd().split('\n').slice(-LAST_LINES)
     return new RunFailure([`${name} did not start:`, ...lines.map(textOf)].join('\n  '))
@@ -371,7 +379,7 @@ export class DemoCluster {
         [QJOURNAL_KEYS.isTailed.key]: true,
         [`dfs.ha.namenodes.${NAMESERVICE}`]: NAMENODES.join(','),
         [COMMON_KEYS.isAutomatic.key]: true,
-        // One for both: `baton explain` then tells what both saw.
+        // Both controllers share the directory, so `baton explain` shows the events of both.
         [STATE_DIRECTORY.key]: this.#stateDirectory,
         [FENCING_METHODS_KEY]: `shell(${fence})`,
       },
@@ -383,7 +391,7 @@ export class DemoCluster {
 const IN_ELECTION: ReadonlySet<string> = new Set(['active', 'standby'])
 
 const FENCE = 'fence.sh'
-/** Really fences: kills the process that listens there, and waits until it is gone. */
+/** The fencing script kills the process that listens on the port, and waits until it is gone. */
 const FENCE_SCRIPT = `#!/bin/sh
 # fence.sh ID PORT: exit 0 only when nobody listens there any more.
 [ ! -e "$0.$1" ] || { echo "that host does not answer" >&2; exit 2; }

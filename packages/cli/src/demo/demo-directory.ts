@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import type { Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
 
-/** Below the directory for temporary files; `baton drill` looks for it there. */
+/** The name prefix of a demo's temporary directory, by which `baton drill` finds it. */
 export const DIRECTORY_PREFIX = 'baton-demo-'
-/** The site files, in it. */
+/** The subdirectory with the site files. */
 export const CONFIGURATION = 'conf'
 
-/** What starts a NameNode of a demo; undefined where these are the files of another cluster. */
+/** If `conf` belongs to a demo, returns a function that builds the command to start a NameNode. */
 export function startInDemo(conf: Configuration): ((namenodeId: string) => string) | undefined {
   const file = conf.sourceOf('dfs.nameservices')
   if (!file.startsWith(join(tmpdir(), DIRECTORY_PREFIX))) return undefined

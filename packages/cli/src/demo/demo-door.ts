@@ -1,6 +1,7 @@
 /**
- * How `baton drill` asks a cluster that `baton demo --keep` keeps: its processes belong to the demo,
- * which alone can start them again. A socket in the demo's directory, a line of JSON each way.
+ * The control socket through which `baton drill` runs a drill on the cluster of `baton demo
+ * --keep`. The demo must do the work, because only it can restart its processes. The socket is in
+ * the demo's directory. The request is the name of the drill, and the replies are lines of JSON.
  */
 import { readdir } from 'node:fs/promises'
 import { createConnection, createServer, type Socket } from 'node:net'
@@ -14,12 +15,12 @@ import type { TourResult } from './demo-report.ts'
 const SOCKET = 'drill.sock'
 
 export type DoorAnswer =
-  /** Of the story, as it happens. */
+  /** A piece of narration, the final result, or the reason for a refusal. */
   { readonly text: string } | { readonly result: TourResult } | { readonly refused: string }
 
 export type Tell = (answer: DoorAnswer) => void
 
-/** Runs until the process ends. One drill at a time. */
+/** Listens on the control socket until the process exits. Runs one drill at a time. */
 export async function openDoor(
   directory: string,
   run: (kind: DrillKind, tell: Tell) => Promise<void>,
@@ -35,7 +36,7 @@ export async function openDoor(
     }
   }
   const server = createServer(socket => {
-    // Who asked may go away in the middle: the cluster is put right all the same.
+    // The client may disconnect during the drill. The cluster is repaired anyway.
     socket.on('error', () => {})
     const tell: Tell = answer => void socket.write(`${JSON.stringify(answer)}\n`)
     createInterface({ input: socket }).once('line', line => {
@@ -50,11 +51,11 @@ export async function openDoor(
 
 export interface Door {
   readonly socket: Socket
-  /** The directory of its site files. */
+  /** The directory of the demo's site files. */
   readonly configuration: string
 }
 
-/** The door of a cluster that is kept on this machine; undefined: there is none. */
+/** Connects to a demo that is running on this machine. Returns undefined if there is none. */
 export async function findDoor(): Promise<Door | undefined> {
   const names = await readdir(tmpdir())
   for (const name of names.filter(one => one.startsWith(DIRECTORY_PREFIX))) {
@@ -68,13 +69,13 @@ export async function findDoor(): Promise<Door | undefined> {
 function connect(path: string): Promise<Socket | undefined> {
   return new Promise(resolve => {
     const socket = createConnection(path)
-    // Not kept, another user's, or left behind by a demo that was killed.
+    // The demo runs without --keep, belongs to another user, or was killed.
     socket.once('error', () => resolve(undefined))
     socket.once('connect', () => resolve(socket))
   })
 }
 
-/** Resolves with what it came to; a text: why it was not done. */
+/** Requests a drill, and resolves with its result or with the reason why it did not run. */
 export async function askDoor(
   socket: Socket,
   kind: DrillKind,

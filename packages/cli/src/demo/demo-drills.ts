@@ -1,9 +1,9 @@
-/** The drills on the cluster of the demo: each a step of its tour, put right again afterwards. */
+/** The drills for the demo cluster. Each one is a tour step that also repairs the cluster. */
 import { HANG, KILL, SWITCHOVER, type TourStep } from './demo-tour.ts'
 
 export const DRILL_KINDS = ['kill', 'hang', 'isolate', 'power-off', 'switchover'] as const
 export type DrillKind = (typeof DRILL_KINDS)[number]
-/** On a running cluster nobody but its operators can take the power away. */
+/** The drills for a real cluster, where Baton cannot switch off the power. */
 export type ClusterDrillKind = Exclude<DrillKind, 'power-off'>
 
 const ISOLATE: TourStep = {
@@ -21,7 +21,7 @@ const ISOLATE: TourStep = {
   },
 }
 
-/** Nobody closes a connection of a host that has no power, and no fence reaches it. */
+/** A host without power closes no connections, and no fencing method can reach it. */
 const POWER_OFF: TourStep = {
   name: "active NameNode's host without power",
   says: active =>

@@ -4,7 +4,7 @@ import type { StateWatch } from '../drill/state-watch.ts'
 import { NAMENODES, SERVERS } from './demo-cluster.ts'
 import type { DemoCluster, NameNodeId } from './demo-cluster.ts'
 
-/** What a step of the tour acts on, and waits for. */
+/** The actions and waits that the steps of the tour use. */
 export class DemoHands extends Gauge<NameNodeId> {
   readonly cluster: DemoCluster
   readonly watch: StateWatch<NameNodeId>
@@ -15,7 +15,7 @@ export class DemoHands extends Gauge<NameNodeId> {
     this.watch = instruments.watch
   }
 
-  /** The server that leads the coordination service, and how long it took to find one. */
+  /** Waits for a leader of the ensemble. Returns its id and the time that the wait took. */
   async leader(): Promise<{ readonly id: number; readonly afterMs: number }> {
     const startedAt = performance.now()
     const id = await this.until('a server leads the coordination service', async () => {
@@ -34,7 +34,7 @@ export class DemoHands extends Gauge<NameNodeId> {
     return Promise.all(SERVERS.map(name => this.cluster.modeOf(name)))
   }
 
-  /** It takes edits since its start; resolves with how long that took, in ms. */
+  /** Waits until the JournalNode has written an edit since it started. Returns the wait in ms. */
   async untilJournalNodeWrites(id: number): Promise<number> {
     const startedAt = performance.now()
     await this.until(`JournalNode ${id} takes edits`, async () => {
@@ -44,8 +44,9 @@ export class DemoHands extends Gauge<NameNodeId> {
   }
 
   /**
-   * Should its host be cut off, the active NameNode answers nobody: its controller said so. It knows the
-   * process then, and can also prove its end.
+   * Waits until the active NameNode's controller holds its lease. The controller then knows the
+   * NameNode's process, so it can freeze the process if the host is cut off, and prove that it
+   * died.
    */
   async untilPromised(): Promise<void> {
     const active = await this.active()
@@ -55,7 +56,7 @@ export class DemoHands extends Gauge<NameNodeId> {
     })
   }
 
-  /** Everything on its host stands still, and no fence reaches it. */
+  /** Freezes all daemons on the NameNode's host, and makes the host unreachable for fencing. */
   async powerOff(id: NameNodeId): Promise<void> {
     const leader = await this.leader()
     this.cluster.powerOff(id, leader.id === 1 ? 'server2' : 'server1')
@@ -65,7 +66,7 @@ export class DemoHands extends Gauge<NameNodeId> {
     await this.until(`${id} is ${state}`, () => this.watch.stateOf(id) === state)
   }
 
-  /** One active, one standby, writes flowing, and both controllers in the election. */
+  /** Waits for one active and one standby NameNode, both controllers, and successful writes. */
   async untilSettled(): Promise<void> {
     const isSettled = (): boolean => {
       const states = NAMENODES.map(id => this.watch.stateOf(id)).sort()

@@ -3,7 +3,7 @@ import type { CliIo } from '../cli-io.ts'
 import { printJson } from '../print.ts'
 import { tableLines } from '../text-page.ts'
 
-/** One row of the table at the end. Times in ms; undefined where there was no such step. */
+/** One row of the final table. A duration is undefined if the failover had no such phase. */
 export interface TourRow {
   readonly event: string
   readonly from: string
@@ -12,38 +12,38 @@ export interface TourRow {
   readonly fencingMs: number | undefined
   readonly activationMs: number | undefined
   readonly writeOutageMs: number
-  /** How often the role moved beside the one time that it had to. */
+  /** The number of failovers beyond the expected one. */
   readonly falseFailoverCount: number
   readonly kept: boolean
 }
 
 export interface TourResult {
   readonly rows: readonly TourRow[]
-  /** From the start of the first process to this result, all steps included. */
+  /** The time from the start of the first process to the end of the last step. */
   readonly totalMs: number
   readonly acknowledgedCount: number
   readonly lostCount: number
   readonly twoActiveCount: number
-  /** What was promised and not kept, in words. */
+  /** Descriptions of the guarantees that were violated. */
   readonly broken: readonly string[]
 }
 
-/** What was seen of the whole tour. */
+/** The measurements of the whole tour. */
 export interface TourFindings {
   readonly steps: readonly StepFindings[]
   readonly totalMs: number
   readonly acknowledgedCount: number
-  /** Acknowledged writes that the active NameNode does not know. */
+  /** Acknowledged writes that are missing on the active NameNode. */
   readonly lost: readonly string[]
-  /** Looks in which two NameNodes answered active. */
+  /** The number of polls in which two NameNodes reported that they were active. */
   readonly twoActiveCount: number
 }
 
 export interface StepFindings {
   readonly row: Omit<TourRow, 'kept'>
-  /** Who had to be active after it. */
+  /** The NameNode that should be active after the step. */
   readonly expected: string
-  /** Sessions and places in the election that were lost and should not have been. */
+  /** Events that show an unexpected loss of a session or of the place in the election. */
   readonly losses: readonly string[]
 }
 
@@ -67,7 +67,7 @@ export function exitCodeOf({ broken }: Pick<TourResult, 'broken'>): number {
   return broken.length === 0 ? 0 : 1
 }
 
-/** As data, or in the words of `summary`. Returns the exit code. */
+/** Prints the result as JSON, or as text with `summary`. Returns the exit code. */
 export function tellResult(
   io: CliIo,
   result: TourResult,
@@ -79,7 +79,7 @@ export function tellResult(
   return exitCodeOf(result)
 }
 
-/** The result for a person. */
+/** Formats the result as a table with a summary. */
 export function summaryOf(result: TourResult): string {
   const { totalMs, acknowledgedCount, lostCount, twoActiveCount, broken } = result
   const verdict = broken.length === 0 ? 'Every promise held.' : `BROKEN: ${broken.join('; ')}`
@@ -93,7 +93,7 @@ export function summaryOf(result: TourResult): string {
   ].join('\n')
 }
 
-/** What the controllers told of one fault: the time of each part, on the wall clock they share. */
+/** Computes the duration of each failover phase from the controllers' events after `faultAt`. */
 export function timesOf(
   events: readonly ControllerEvent[],
   faultAt: number,
@@ -114,10 +114,12 @@ export function timesOf(
   }
 }
 
-/** The first sign that a controller acts on: it leaves, is asked to, or finds the lock free. */
+/**
+ * The events that mark detection: a controller leaves the election, is asked to, or gets the lock.
+ */
 const DETECTIONS: ReadonlySet<string> = new Set(['electionLeft', 'cedeRequested', 'lockAcquired'])
 
-/** What a controller tells when its session is gone, or its place in the election. */
+/** Lists the events after `faultAt` that show a lost session or a lost place in the election. */
 export function sessionLossesOf(
   events: readonly ControllerEvent[],
   faultAt: number,
@@ -147,7 +149,7 @@ export function formatTable(rows: readonly TourRow[]): string {
   const widths = HEADINGS.map((heading, column) =>
     Math.max(heading.length, ...cells.map(row => row[column]?.length ?? 0)),
   )
-  // Times stand to the right.
+  // Durations are right-aligned.
   const aligned = [HEADINGS, widths.map(width => '-'.repeat(width)), ...cells].map(row =>
     row.map((cell, column) => (column < 2 ? cell : cell.padStart(widths[column] ?? 0))),
   )
@@ -158,7 +160,7 @@ export function moveText({ from, to }: TourRow): string {
   return from === to ? `${to} keeps it` : `${from} -> ${to}`
 }
 
-/** A line of the story, with the seconds since `startedAt` of `performance.now()`. */
+/** Prefixes a line with the seconds since `startedAt`, which is a value of `performance.now()`. */
 export function stamped(startedAt: number, text: string): string {
   return `${((performance.now() - startedAt) / 1_000).toFixed(2).padStart(7)} s  ${text}`
 }

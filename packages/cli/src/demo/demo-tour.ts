@@ -9,21 +9,21 @@ import type { Fault } from '../drill/gauge.ts'
 import type { DemoHands } from './demo-hands.ts'
 
 export interface TourStep extends Pick<Fault, 'name' | 'isPlanned' | 'keepsSessions'> {
-  /** What the onlooker is told before it happens. */
+  /** Returns the announcement that is printed before the step. */
   readonly says: (active: NameNodeId) => string
-  /** Another NameNode must be active afterwards; absent: the same one. */
+  /** If set, the other NameNode must become active. Otherwise the same one must stay active. */
   readonly moves?: true
-  /** Before it is said and measured. */
+  /** Runs before the announcement and the measurement. */
   readonly prepare?: (hands: DemoHands) => Promise<void>
-  /** Returns what else is worth telling. */
+  /** Causes the fault. May return a note to print with the result. */
   readonly fault: (hands: DemoHands, active: NameNodeId) => Promise<string | void> | void
-  /** Puts the cluster back in order; not part of the measurement. */
+  /** Repairs the cluster. This is not part of the measurement. */
   readonly repair?: (hands: DemoHands, old: NameNodeId) => Promise<void> | void
-  /** The next step does that. */
+  /** Skips the repair, because the next step does it. */
   readonly isLeft?: true
 }
 
-/** The one that is away while NameNodes take over from each other. */
+/** The number of the JournalNode that stays down during the first failovers. */
 const KILLED = 2
 
 export const KILL: TourStep = {
@@ -102,7 +102,7 @@ export const TOUR: readonly TourStep[] = [
       const old = await hands.leader()
       await hands.cluster.kill(`server${old.id}`)
       const next = await hands.leader()
-      // A session that was lost would have expired by then.
+      // Wait long enough for a lost session to expire.
       await hands.quietFor(SESSION_GONE_MS)
       hands.cluster.start(`server${old.id}`)
       return `server ${next.id} leads instead of ${old.id} after ${Math.round(next.afterMs)} ms`

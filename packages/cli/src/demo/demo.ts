@@ -30,24 +30,25 @@ import { Writer } from '../drill/writer.ts'
 import { RunFailure, until, type Look } from '../until.ts'
 
 /*
- * The main job on parts of our own, as a newcomer runs it: an ensemble of
- * three servers, three JournalNodes, two reference NameNodes and two controllers as real processes,
- * a writer that never stops, and faults. The exit code says whether every promise held: the role
- * went where it had to, no acknowledged write was lost, never did two NameNodes answer active, and
- * no session was lost when the leader of the ensemble was.
+ * `baton demo` runs three coordination servers, three JournalNodes, two reference NameNodes and two
+ * controllers as real processes, and causes faults while a client keeps writing. The exit code says
+ * whether these guarantees held:
+ * - the expected NameNode became active;
+ * - no acknowledged write was lost;
+ * - two NameNodes were never active at once;
+ * - no session was lost when the ensemble's leader died.
  *
- * One `AbortController`, `over`, ends it, whether by a signal or because all is done: every wait
- * and every start of a process listens to it. So the tour is never left to itself: it ends first,
- * then the files go.
+ * One `AbortController` ends the demo, after a signal or at the end of the tour. Every wait and
+ * every process start observes it, so the tour always stops before its files are removed.
  */
 
 export interface DemoOptions {
-  /** Stays up after the tour until Ctrl-C. */
+  /** Keep the cluster running after the tour, until Ctrl-C. */
   readonly keep?: boolean
-  /** The result as data on standard output; what happens goes to standard error. */
+  /** Print the result as JSON on standard output, and the narration on standard error. */
   readonly json?: boolean
   readonly tour: readonly TourStep[]
-  /** The result for a person. Default: a table of all steps. */
+  /** Formats the result as text. The default is a table of all steps. */
   readonly summary?: (result: TourResult) => string
 }
 
@@ -67,11 +68,11 @@ export const runDemoCommand = ownCommand<Pick<DemoOptions, 'keep' | 'json'>>({
   run: ({ io, options }) => runDemo(io, { ...options, tour: TOUR }),
 })
 
-/** Runs the tour. Resolves with the exit code: 0 every promise held, 1 not, 130 interrupted. */
+/** Runs the tour. The exit code is 0 if all guarantees held, 1 if not, and 130 if interrupted. */
 export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> {
   const over = new AbortController()
   const { signal } = over
-  // For good: npm passes on the Ctrl-C that the terminal has sent already, and that may come late.
+  // The handler is never removed: npm forwards Ctrl-C a second time, and that signal may come late.
   io.onSignal(INTERRUPTS, () => over.abort())
   const story = new Story(options.json ? io.stderr : io.stdout)
   const onEvent = (event: ControllerEvent): void => story.event(event)
@@ -110,7 +111,7 @@ interface Stage {
   readonly over: AbortSignal
 }
 
-/** The cluster, the tour and its result; rejects where it is interrupted. */
+/** Starts the cluster, runs the tour and prints the result. Rejects if interrupted. */
 async function play(stage: Stage): Promise<number> {
   const { io, cluster, runtime, story, options, over } = stage
   story.say(OPENING)
@@ -194,14 +195,14 @@ async function announce(story: Story, hands: DemoHands, step: TourStep): Promise
   }
 }
 
-/** Only ever rejects, at the interruption. */
+/** Keeps the cluster running and serves drills. Rejects when the demo is interrupted. */
 async function stayUp(stage: Stage, hands: DemoHands): Promise<never> {
   const { cluster, story, over } = stage
   let drillsCount = 0
   await openDoor(cluster.directory, async (kind, tell) => {
     drillsCount += 1
     await drillOnce(stage, hands.watch, { kind, tell, prefix: `drill${drillsCount}-` })
-    // Another NameNode may be active now, and its processes are new ones.
+    // The drill may have changed the active NameNode and the process ids in the suggestions.
     const { active } = hands.watch
     if (!over.aborted && active !== undefined) story.say(thingsToTry(stage, active))
   })
@@ -232,11 +233,11 @@ function thingsToTry({ io, cluster }: Stage, active: NameNodeId): string {
 interface Asked {
   readonly kind: DrillKind
   readonly tell: Tell
-  /** Of the names that its writer makes. */
+  /** The prefix of the directory names that the drill's writer creates. */
   readonly prefix: string
 }
 
-/** What cannot be done is told to whoever asked: the cluster stays up. */
+/** Runs one drill. A failure is reported to the client, and the cluster keeps running. */
 async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Asked): Promise<void> {
   const { cluster, story, over } = stage
   const { kind, tell, prefix } = asked
@@ -246,7 +247,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
   const writer = startWriter(stage, prefix)
   const hands = new DemoHands(cluster, { watch, writer, over })
   try {
-    // Who paused it may have killed what is missing, and needs it so.
+    // During a pause, the user may have killed daemons on purpose, so they must not be restarted.
     const [pause] = (await cluster.reports()).flatMap(({ pauses }) => pauses)
     if (pause !== undefined) {
       const remedy = `End that with baton --conf ${cluster.configuration} resume`
@@ -264,7 +265,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
   }
 }
 
-/** What the onlooker reads, each line with the seconds since the start. */
+/** Prints the narration of the demo, with the seconds since the start on each line. */
 class Story {
   readonly #readers: Set<(text: string) => void>
   readonly startedAt = performance.now()
@@ -273,7 +274,7 @@ class Story {
     this.#readers = new Set([write])
   }
 
-  /** Tells another one, too, until it is called off. */
+  /** Also sends the narration to `write`, until the returned function is called. */
   listen(write: (text: string) => void): () => void {
     this.#readers.add(write)
     return () => void this.#readers.delete(write)
@@ -287,7 +288,7 @@ class Story {
     this.#write(`${text}\n`)
   }
 
-  /** The next thing that is done to the cluster. */
+  /** Announces the next action on the cluster. */
   act(text: string): void {
     this.#write('\n')
     this.#line(`>> ${text}`)
@@ -310,7 +311,7 @@ class Story {
   }
 }
 
-/** Kinds that tell an onlooker nothing that another line does not. */
+/** Event kinds that are not printed, because other lines give the same information. */
 const QUIET: ReadonlySet<string> = new Set([
   'sessionChanged',
   'threadDump',

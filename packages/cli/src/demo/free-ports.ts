@@ -3,22 +3,24 @@ import { createServer } from 'node:net'
 import type { Server } from 'node:net'
 
 /**
- * Below the range from which the kernel takes the source ports of connections (32768 and up on
- * Linux): whoever connects again and again to a closed port of that range may end up connected to
- * itself, and the daemon can then not take the port.
+ * Ports are taken from below the kernel's ephemeral range (32768 and up on Linux). A client that
+ * repeatedly connects to a closed port in that range can end up connected to itself, and the daemon
+ * then cannot bind the port.
  */
 const FIRST_PORT = 10_000
 const BLOCK_PORTS = 50
 const BLOCKS = 400
 const TRIES_MAX = 1_000
 
-/** What is left of the blocks of this process, next port first. */
+/** The unused ports of this process's blocks, in the order in which they are handed out. */
 const left: number[] = []
 
 /**
- * Loopback ports that are free now, all different, and never given out again. Another process that
- * asks here gets others as long as this one lives, also while nobody listens on them yet, or the
- * daemon that did was killed: ports come from blocks, and whoever has a block listens on its first.
+ * Returns distinct loopback ports that are free now, and never returns a port twice.
+ *
+ * Ports come in blocks, and a process reserves a block by listening on its first port. Other
+ * processes that call this function therefore get different ports, even while a port is unused
+ * because its daemon has not started yet or was killed.
  */
 export async function freePorts(count: number): Promise<number[]> {
   const found: number[] = []
@@ -35,7 +37,7 @@ async function takeBlock(): Promise<number[]> {
     const first = FIRST_PORT + BLOCK_PORTS * randomInt(BLOCKS)
     const holder = await listenOn(first)
     if (holder === undefined) continue
-    // As long as the process lives, and no longer than it has something to do.
+    // Hold the block until the process exits, without keeping the process alive.
     holder.unref()
     return Array.from({ length: BLOCK_PORTS - 1 }, (_, index) => first + 1 + index)
   }
@@ -49,7 +51,9 @@ async function isFree(port: number): Promise<boolean> {
   return true
 }
 
-/** Closes what connects; undefined where another process has the port. */
+/**
+ * Listens on a port and closes all incoming connections. Returns undefined if the port is in use.
+ */
 function listenOn(port: number): Promise<Server | undefined> {
   return new Promise(resolve => {
     const server = createServer(socket => socket.destroy())

@@ -1,4 +1,4 @@
-/** What a drill came to, for a person. */
+/** Formats the result of a drill as text. */
 import { moveText, time, type TourResult } from '../demo/demo-report.ts'
 
 const WIDTH = 30

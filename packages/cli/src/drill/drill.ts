@@ -1,4 +1,4 @@
-/** `baton drill`: a fault on purpose, measured. On the cluster of the demo unless told otherwise. */
+/** `baton drill`: causes a fault and measures it. Without `-ns`, it uses a demo cluster. */
 import type { Socket } from 'node:net'
 import type { CliIo } from '../cli-io.ts'
 import { tellResult } from '../demo/demo-report.ts'
@@ -17,7 +17,7 @@ interface Options {
 }
 
 export const runDrill: Run = (io, generic, showHelp) => {
-  // What it was called first.
+  // --cluster is the former name of -ns.
   const rest = generic.rest.map(arg => arg.replace(/^--?cluster(?==|$)/, '--ns'))
   return drill(io, { ...generic, rest }, showHelp)
 }
@@ -55,7 +55,7 @@ async function drillRunning(
   return withTools(io, generic, { ns, reason: 'drill' }, tools => drillCluster(tools, kind, json))
 }
 
-/** On the cluster that `baton demo --keep` keeps. */
+/** Runs the drill on the cluster that `baton demo --keep` has left running. */
 async function drillThere(
   io: CliIo,
   door: Socket,

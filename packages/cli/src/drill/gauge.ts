@@ -1,4 +1,4 @@
-/** How a fault is measured, on the cluster of the demo as on a running one. */
+/** Measures the effect of a fault, both on the demo cluster and on a real one. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerEvent } from '@baton/zkfc'
 import { judge, sessionLossesOf, timesOf } from '../demo/demo-report.ts'
@@ -11,31 +11,31 @@ const FLOWING_MS = 150
 
 export interface Fault {
   readonly name: string
-  /** The NameNode that is active before it. */
+  /** The NameNode that is active before the fault. */
   readonly from: string
-  /** The one that is likely to take over, though any other will do; `from`: none may. */
+  /** The likely successor; any other is accepted too. Equal to `from` if no failover may happen. */
   readonly next: string
-  /** How long that may take. */
+  /** The time limit for the failover. */
   readonly withinMs?: number
-  /** Nobody has to notice anything: it is asked for. */
+  /** The failover is requested, so there is no detection time. */
   readonly isPlanned?: true
   /** Every controller must keep its session and its place in the election. */
   readonly keepsSessions?: true
   readonly begin: () => Promise<void>
-  /** Once writes flow again, or cannot be waited for any longer. */
+  /** Ends the fault. Called when writes succeed again, or when the wait for them fails. */
   readonly end?: () => void
-  /** How long after that the role is looked at. */
+  /** How long to wait after `end` before checking which NameNode is active. */
   readonly settleMs?: number
-  /** No part of the outage; but where the role moves meanwhile, it does so without need. */
+  /** Runs after the outage is measured. A failover during this call counts as unnecessary. */
   readonly afterwards: (to: string, writeOutageMs: number) => Promise<void> | void
 }
 
 export interface Instruments<Id extends string> {
   readonly watch: StateWatch<Id>
   readonly writer: Writer
-  /** What the controllers have told; the oldest first. */
+  /** Returns the events of the controllers, oldest first. */
   readonly events: () => Promise<readonly ControllerEvent[]>
-  /** Ends every wait. */
+  /** Aborts every wait. */
   readonly over: AbortSignal
 }
 
@@ -46,7 +46,10 @@ export class Gauge<Id extends string> {
     this.#instruments = instruments
   }
 
-  /** Each is made when its time has come. `startedAt`: of `performance.now()`. Ends the writer. */
+  /**
+   * Prepares and measures the faults one after the other, then stops the writer. `startedAt` is a
+   * value of `performance.now()`.
+   */
   async measure(faults: readonly (() => Promise<Fault>)[], startedAt: number): Promise<TourResult> {
     const { watch, writer } = this.#instruments
     const twoActiveBefore = watch.twoActiveCount
@@ -89,7 +92,7 @@ export class Gauge<Id extends string> {
     return { row, expected: moves && to !== from ? to : next, losses }
   }
 
-  /** The one that is active, or will be soon: on a busy machine an answer may be late. */
+  /** Waits for an active NameNode and returns its id. On a busy machine, its answer may be late. */
   active(): Promise<Id> {
     return this.until('a NameNode is active', () => this.#instruments.watch.active)
   }

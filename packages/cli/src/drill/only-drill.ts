@@ -7,20 +7,23 @@ import type { Tools } from '../switchover/tools.ts'
 
 const NAME = 'BatonDrill'
 const WITHIN_MS = 5_000
-/** Servers end a session some seconds after its time-out. */
+/** A server may expire a session a few seconds after its timeout. */
 const SESSION_ENDS_WITHIN_MS = 5_000
 const LOOK_EVERY_MS = 500
 
 interface Drill {
   readonly namenodeId: string
-  /** For others who want to begin one. */
+  /** Identifies the user to others who try to start a drill. */
   readonly who: string
   readonly say: (text: string) => void
-  /** How long the place of a drill that was killed may be taken; absent: by the configuration. */
+  /** How long to wait for the lock of a killed drill. The default follows the session timeout. */
   readonly freeWithinMs?: number
 }
 
-/** Beside the lock of the election: gone with the session, however the drill ends. */
+/**
+ * A lock that allows one drill at a time. It is an ephemeral znode next to the election lock, so it
+ * disappears however the drill ends.
+ */
 export class OnlyDrill {
   readonly #zookeeper: ZooKeeper
 
@@ -28,7 +31,9 @@ export class OnlyDrill {
     this.#zookeeper = zookeeper
   }
 
-  /** A text: why it may not begin. Waits for the place of a drill that was killed. */
+  /**
+   * Takes the lock, or returns the reason why it cannot. Waits for a killed drill's lock to expire.
+   */
   static async begin(
     { conf, runtime, nameservice }: Pick<Tools, 'conf' | 'runtime' | 'nameservice'>,
     { namenodeId, who, say, freeWithinMs }: Drill,
@@ -75,7 +80,9 @@ export class OnlyDrill {
   }
 }
 
-/** `: hdfs at nn1, since 2026-12-21 03:00 UTC`; empty where it has ended meanwhile. */
+/**
+ * Describes the lock's holder, as in `: hdfs at nn1, since 2026-12-21 03:00 UTC`, or returns ''.
+ */
 async function holderOf(zookeeper: ZooKeeper, path: string): Promise<string> {
   try {
     const { data, stat } = await zookeeper.getData(path, { timeoutMs: WITHIN_MS })

@@ -13,13 +13,16 @@ import type { Namespace } from './writer.ts'
 
 export interface OpenedNamespace {
   readonly namespace: Namespace
-  /** Where to write, with `/` at its end. */
+  /** The directory to write to, with a trailing `/`. */
   readonly directory: string
-  /** Removes what was written. */
+  /** Removes the directories that the drill has written. */
   readonly clean: (active: string) => Promise<void>
 }
 
-/** By what the active NameNode speaks; a text: nothing that can be written with. */
+/**
+ * Connects by WebHDFS, or else by the protocol of the reference NameNode. Returns an error message
+ * if the active NameNode supports neither.
+ */
 export async function openNamespace(
   { io, runtime, conf, nameservice }: Tools,
   active: string,

@@ -7,7 +7,7 @@ const WRITE = { rpcTimeoutMs: 400, connectTimeoutMs: 400 }
 const LIST = { rpcTimeoutMs: 10_000, connectTimeoutMs: 1_000 }
 const NOBODY: Address = { host: '127.0.0.1', port: 0 }
 
-/** That of the stand-in NameNodes. */
+/** Accesses the namespace of the reference NameNodes over their own RPC protocol. */
 export function standInNamespace(
   runtime: Runtime,
   nameNodes: ReadonlyMap<string, Address>,

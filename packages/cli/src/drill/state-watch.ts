@@ -6,13 +6,13 @@ const ANSWER_WITHIN_MS = 600
 
 export interface StateWatchOptions<Id> {
   readonly clock: Clock
-  /** Closed with the watch. */
+  /** The watch closes this client when it is closed. */
   readonly client: IpcClient
   readonly nameNodes: ReadonlyMap<Id, Address>
   readonly onActive: (id: Id | undefined) => void
 }
 
-/** Asks all NameNodes for their state again and again, as an onlooker would. */
+/** Polls the HA state of all NameNodes, as an outside observer. */
 export class StateWatch<Id extends string> {
   readonly #options: StateWatchOptions<Id>
   readonly #cancel: () => void
@@ -44,12 +44,12 @@ export class StateWatch<Id extends string> {
     return this.#states.get(id) ?? 'down'
   }
 
-  /** Looks in which more than one answered active. */
+  /** The number of polls in which more than one NameNode reported that it was active. */
   get twoActiveCount(): number {
     return this.#twoActiveCount
   }
 
-  /** How often another NameNode was active than before. */
+  /** The number of times that a different NameNode became active. */
   get movesCount(): number {
     return this.#movesCount
   }
@@ -85,8 +85,9 @@ export class StateWatch<Id extends string> {
   }
 
   /**
-   * Two answers of one look may be from before and after a failover. Here the second is asked
-   * between two answers of the first.
+   * Confirms that the NameNodes are active at the same time. Two answers of one poll may come from
+   * before and after a failover, so this queries the first NameNode both before and after the
+   * others.
    */
   async #areAllActive(ids: readonly Id[]): Promise<boolean> {
     for (const id of [...ids, ...ids.slice(0, 1)]) {

@@ -1,4 +1,4 @@
-/** The processes of this host that a drill acts on, and the promise that they go on again. */
+/** Finds and freezes the local processes that a drill targets, and makes sure that they resume. */
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { execa } from 'execa'
 import { signalProcess } from '../own-processes.ts'
@@ -8,7 +8,7 @@ export interface Victim {
   readonly what: string
 }
 
-/** The one process of this host that listens there, where this account may signal it. */
+/** Finds the local process that listens on `port`, provided that this user may signal it. */
 export async function findVictim(port: number, what: string): Promise<Victim | undefined> {
   const found = await createProcLocalProcesses().listener([port])
   if (found === undefined) return undefined
@@ -16,18 +16,20 @@ export async function findVictim(port: number, what: string): Promise<Victim | u
     process.kill(found.pid, 0)
     return { pid: found.pid, what }
   } catch {
-    return undefined // it belongs to another account
+    return undefined // The process belongs to another user.
   }
 }
 
-/** Ends with its standard input, whose other end the drill has: however that ended. */
+/**
+ * A script that resumes the processes after a timeout, or when the drill closes its input or dies.
+ */
 const GUARD = `trap : HUP INT TERM
 timeout "$0" cat > /dev/null
 kill -CONT "$@"`
 
 /**
- * Has them stand still until `thaw`, at most `withinMs`. Should this process be killed or its
- * terminal close, another one has them go on at once.
+ * Freezes processes with SIGSTOP until `thaw` is called, for at most `withinMs`. If the drill is
+ * killed or its terminal closes, a guard process resumes them immediately.
  */
 export class Freeze {
   readonly #victims: readonly Victim[]

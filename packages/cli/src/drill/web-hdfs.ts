@@ -1,13 +1,13 @@
-/** The namespace of real NameNodes, by WebHDFS: no client of HDFS is needed for it. */
+/** Accesses the namespace of real NameNodes by WebHDFS, so that no HDFS client is needed. */
 import { askHttp, HttpError, type HttpAccess } from '@baton/runtime'
 import { RunFailure } from '../until.ts'
 import type { Namespace } from './writer.ts'
 
-/** A write that takes longer is unknown, and the next NameNode is tried. */
+/** After this timeout, the outcome of a write is unknown and the next NameNode is tried. */
 const WRITE_MS = 1_000
 const READ_MS = 10_000
 const FIRST_MS = 30_000
-/** A list of all that a drill writes has some 300 bytes for each. */
+/** The listing of a drill's directory takes about 300 bytes per entry. */
 const BYTES_MAX = 256 * 1024 * 1024
 
 interface FileStatuses {
@@ -16,9 +16,9 @@ interface FileStatuses {
 
 interface WebHdfsOptions {
   readonly access: HttpAccess
-  /** Their web ports, `scheme://host:port`. */
+  /** The web address of each NameNode, as `scheme://host:port`. */
   readonly nameNodes: ReadonlyMap<string, string>
-  /** Whom the NameNodes believe by name; absent where a ticket says it, beside which they take no name. */
+  /** The user for simple authentication. Undefined with Kerberos, where NameNodes reject a name. */
   readonly user: string | undefined
 }
 
@@ -26,14 +26,14 @@ interface Question {
   readonly method: 'GET' | 'PUT' | 'DELETE'
   readonly withinMs: number
   readonly path: string
-  /** With its parameters. */
+  /** The WebHDFS operation, including its parameters. */
   readonly operation: string
 }
 
 interface Answer {
-  /** Empty where it was no JSON. */
+  /** The parsed response, or an empty object if the response was not JSON. */
   readonly body: Readonly<Record<string, unknown>>
-  /** What else came of it. */
+  /** The message to show if the body lacks the expected result. */
   readonly problem: string
 }
 
@@ -45,8 +45,8 @@ export class WebHdfs implements Namespace {
   }
 
   /**
-   * Why nobody can write to that NameNode so; undefined: it works. The others are asked, too: the
-   * first answer of each takes long, and would be taken for an outage later.
+   * Returns the reason why WebHDFS does not work on this NameNode, or undefined if it works. This
+   * also warms up the other NameNodes, whose slow first answer would later look like an outage.
    */
   async problemOf(nameNode: string): Promise<string | undefined> {
     const question = { path: '/', operation: 'GETFILESTATUS', withinMs: FIRST_MS } as const

@@ -4,28 +4,30 @@ const RETRY_PAUSE_MS = 5
 const WRITE_PAUSE_MS = 25
 const ACKNOWLEDGED_MAX = 200_000
 
-/** Where directories are made, whatever protocol that takes. */
+/** A file system in which the writer creates directories, independent of the protocol. */
 export interface Namespace {
-  /** False: refused, unreachable, or no answer in time; that one is unknown and never counted. */
+  /**
+   * Returns true if the write was acknowledged. After false, the directory may or may not exist.
+   */
   makeDirectory(nameNode: string, path: string): Promise<boolean>
-  /** Names in it. */
+  /** Returns the names of the entries in the directory. */
   list(nameNode: string, directory: string): Promise<ReadonlySet<string>>
   close(): void
 }
 
 export interface WriterOptions {
-  /** Closed with the writer. */
+  /** The writer closes the namespace when it is closed. */
   readonly namespace: Namespace
   readonly nameNodes: readonly string[]
-  /** Below which it writes; `/` at the end. */
+  /** The directory to write to, with a trailing `/`. */
   readonly directory: string
-  /** Of the names, which no other writer there has. */
+  /** A name prefix that no other writer in the directory uses. */
   readonly prefix?: string
 }
 
-/** Makes directories without end at whichever NameNode is active; remembers each acknowledged. */
+/** Keeps creating directories on the active NameNode, and records each acknowledged write. */
 export class Writer {
-  /** Names. */
+  /** The names of the directories whose creation was acknowledged. */
   readonly acknowledged: string[] = []
   readonly #options: WriterOptions
   readonly #done: Promise<void>
@@ -44,7 +46,7 @@ export class Writer {
     this.#lastAckMs = performance.now()
   }
 
-  /** The longest time without an acknowledged write since `mark`, one still running included. */
+  /** The longest time without an acknowledged write since `mark`, including an ongoing pause. */
   get longestPauseMs(): number {
     return Math.max(this.#longestPauseMs, performance.now() - this.#lastAckMs)
   }
@@ -59,7 +61,7 @@ export class Writer {
     this.#options.namespace.close()
   }
 
-  /** Acknowledged names that the NameNode does not list. */
+  /** Returns the acknowledged names that are missing on the NameNode. */
   async lostOn(nameNode: string): Promise<readonly string[]> {
     const { namespace, directory } = this.#options
     const names = await namespace.list(nameNode, directory)

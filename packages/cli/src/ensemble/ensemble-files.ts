@@ -1,6 +1,6 @@
 /**
- * The files of a developer's ensemble: `DIR/server1/zoo.cfg`, `DIR/server1/data/myid` and so on.
- * What is there already is used as it is, edited or not, as long as it is the ensemble asked for.
+ * Creates the files of a local test ensemble: `DIR/server1/zoo.cfg`, `DIR/server1/data/myid` and so
+ * on. Existing files are kept, even if edited, provided that they match the requested ensemble.
  */
 import { formatAddress, replaceFile, type Address, type Disk } from '@baton/runtime'
 import { readZooCfg, type ServerConfig } from '@baton/server'
@@ -9,18 +9,18 @@ export interface Member {
   readonly id: number
   readonly observer: boolean
   readonly directory: string
-  /** Its zoo.cfg. */
+  /** The path of the server's zoo.cfg. */
   readonly file: string
   readonly clientAddress: Address
 }
 
-/** One whose files are to be written. */
+/** A member whose files have yet to be written. */
 interface PlannedMember extends Member {
   readonly quorumPort: number
   readonly electionPort: number
 }
 
-/** One whose files are there. */
+/** A member whose files exist and have been read. */
 export interface PreparedMember extends Member {
   readonly config: ServerConfig
 }
@@ -32,18 +32,18 @@ export interface EnsembleAsked {
   readonly clientPort: number | undefined
 }
 
-/** The directory and the arguments do not fit each other; the message says what to do. */
+/** The directory's contents do not match the arguments. The message says what to do. */
 export class EnsembleError extends Error {
   override readonly name = 'EnsembleError'
 }
 
 const HOST = '127.0.0.1'
 const CLIENT_PORT = 2181
-/** With the usual client port these are the usual 2888 and 3888. */
+/** With the default client port, these offsets give the usual ports 2888 and 3888. */
 const QUORUM_PORT_OFFSET = 707
 const ELECTION_PORT_OFFSET = 1707
 
-/** Writes what is missing. Throws `EnsembleError`, or `ConfigError` of a file that was edited. */
+/** Writes any missing files. Throws `EnsembleError`, or `ConfigError` for an invalid zoo.cfg. */
 export async function prepareEnsemble(
   disk: Disk,
   asked: EnsembleAsked,
@@ -93,9 +93,9 @@ function memberConfig(
     `clientPort=${clientAddress.port}`,
     `clientPortAddress=${clientAddress.host}`,
     '4lw.commands.whitelist=*',
-    // All would ask for the one usual port.
+    // Otherwise all servers would try to bind the same AdminServer port.
     'admin.enableServer=false',
-    // One server line alone would be a standalone server.
+    // By default, a configuration with one server line starts a standalone server.
     ...(voters.length > 1 ? [] : ['standaloneEnabled=false']),
     ...(observer ? ['peerType=observer'] : []),
     ...peers.map(
@@ -107,7 +107,7 @@ function memberConfig(
   ].join('\n')
 }
 
-/** Its myid and zoo.cfg. `peers` are all servers, this one included. */
+/** Writes the member's myid and zoo.cfg unless they exist. `peers` includes the member itself. */
 export async function writeMissing(
   disk: Disk,
   member: Member,
@@ -126,7 +126,7 @@ export async function writeMissing(
   }
 }
 
-/** What server 1 has, where the arguments do not say. */
+/** Returns the requested client port, else the one in server 1's zoo.cfg, else the default. */
 async function knownClientPort(disk: Disk, asked: EnsembleAsked): Promise<number> {
   const file = `${asked.directory}/server1/zoo.cfg`
   if (asked.clientPort !== undefined || (await disk.stat(file)) === undefined) {
@@ -135,7 +135,7 @@ async function knownClientPort(disk: Disk, asked: EnsembleAsked): Promise<number
   return (await readZooCfg(disk, file)).clientAddress.port
 }
 
-/** Servers beyond those asked for: the ensemble of this directory is a bigger one. */
+/** Throws if the directory holds more servers than were requested. */
 async function refuseOthers(disk: Disk, asked: EnsembleAsked, count: number): Promise<void> {
   const names = await disk.list(asked.directory)
   const beyond = names.filter(name => Number(/^server(\d+)$/.exec(name)?.[1] ?? 0) > count)

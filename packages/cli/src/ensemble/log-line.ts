@@ -1,4 +1,4 @@
-/** A server's log line for a person; one that is no JSON object stays as it is. */
+/** Turns a JSON log line of a server into readable text. Other lines are returned unchanged. */
 export function describeLogLine(line: string): string {
   const fields = logFields(line)
   if (fields === undefined) return line
@@ -14,7 +14,7 @@ function valueText(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
-/** undefined: it is no JSON object, or a stop cut it off. */
+/** Parses a log line. Returns undefined if it is not a JSON object or was truncated. */
 export function logFields(line: string): Readonly<Record<string, unknown>> | undefined {
   if (!line.startsWith('{')) return undefined
   try {

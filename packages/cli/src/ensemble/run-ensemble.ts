@@ -1,7 +1,7 @@
 /**
- * `baton server --ensemble`: a whole ensemble on this machine, for developers. Each server is a
- * real process with files of its own; a server that ends is not started again by itself, so that
- * killing one shows what an ensemble does.
+ * `baton server --ensemble`: runs a whole ensemble on this machine, for development. Each server is
+ * a real process with its own files. A server that exits is not restarted, so that users can kill
+ * one and watch how the ensemble reacts.
  */
 import { DiskError, formatAddress } from '@baton/runtime'
 import { ConfigError } from '@baton/server'
@@ -18,7 +18,7 @@ import { serverMode } from './server-mode.ts'
 const SERVE_WITHIN_MS = 60_000
 const LOCK_FILE = 'baton-ensemble.lock'
 
-/** Until a signal, or until every server has ended. Resolves with the exit code. */
+/** Runs until a signal arrives or all servers have exited. Resolves with the exit code. */
 export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<number> {
   const runtime = await io.runtime()
   try {
@@ -27,7 +27,7 @@ export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<
     try {
       const members = await prepareEnsemble(runtime.disk, given)
       for (const { config } of members) {
-        // Whoever has the port might answer in the place of our server.
+        // Check the ports first: another process on a port could be mistaken for our server.
         const why = await whyNotToListen(config, runtime, io)
         if (why === undefined) continue
         io.stderr(`The ensemble could not start: ${why}\n`)
@@ -45,7 +45,7 @@ export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<
   }
 }
 
-/** undefined: an error of our own. */
+/** Returns the message for an expected error, or undefined for a bug. */
 function failureText({ directory }: EnsembleArguments, error: unknown): string | undefined {
   if (error instanceof EnsembleError || error instanceof ConfigError) return error.message
   if (!(error instanceof DiskError)) return undefined
@@ -62,7 +62,7 @@ async function serve(
   const over = new AbortController()
   const processes = new OwnProcesses(io.env)
   const cancelSignals = io.onSignal(INTERRUPTS, () => {
-    // At the second one nothing is waited for.
+    // A second signal kills the servers without waiting.
     if (over.signal.aborted) processes.signal('SIGKILL')
     over.abort()
   })

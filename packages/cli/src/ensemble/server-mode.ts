@@ -1,12 +1,12 @@
 import { askWord, readSrvr } from '@baton/client'
 import type { Address, Runtime } from '@baton/runtime'
 
-/** One that looks for a leader, or has none to write through, does not serve. */
+/** The modes that count as serving. A server in an election or in read-only mode does not count. */
 const SERVING: ReadonlySet<string> = new Set(['leader', 'follower', 'observer', 'standalone'])
 
 /**
- * `leader`, `follower`, `observer` or `standalone`, as a server that serves says to the word
- * `srvr`; undefined where it does not serve, or does not answer in a second.
+ * Returns the mode that a server reports for `srvr`: `leader`, `follower`, `observer` or
+ * `standalone`. Returns undefined if the server is not serving or does not answer within a second.
  */
 export async function serverMode(
   runtime: Pick<Runtime, 'network' | 'clock'>,

@@ -1,9 +1,11 @@
 /**
- * A failover by hand, without controllers: check the target, ask the old active to step down, fence
- * it where it would not (or always, with --forcefence), activate the target, fail back where that
- * did not work and nothing was fenced. Twin of Java's FailoverController, with two differences: the
- * end state is read back, and the failback fences the target, which may have become active after
- * all (an unanswered transitionToActive is *unknown*, not failed).
+ * Performs a manual failover without failover controllers, like Hadoop's FailoverController. It
+ * checks the target, asks the old active NameNode to step down, fences it if that fails (or always,
+ * with --forcefence), and activates the target. If the activation fails and nothing was fenced, it
+ * fails back.
+ *
+ * There are two differences from Hadoop. The final state is read back. And the failback fences the
+ * target, because a target that did not answer transitionToActive may have become active.
  */
 import {
   RemoteException,
@@ -27,7 +29,7 @@ export interface FailoverOptions {
   readonly logger: Logger
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly source: RequestSource
-  /** Ends the fencing method at work, and no step begins after it. */
+  /** Aborts the running fencing method, and prevents further steps. */
   readonly signal: AbortSignal
 }
 
@@ -36,7 +38,7 @@ export interface FailoverForce {
   readonly forceActive: boolean
 }
 
-/** From the beginning of a step on, if it does not come to its end. */
+/** Describes the state of the NameNodes if the failover is interrupted during each step. */
 const LEFT: Readonly<
   Record<'stepDown' | 'fence' | 'activate', (from: string, to: string) => string>
 > = {
@@ -54,12 +56,15 @@ export class FailoverController {
     this.#options = options
   }
 
-  /** In what state things are, if it ends here. */
+  /** Describes the state of the NameNodes if the failover were interrupted now. */
   get left(): string {
     return this.#left
   }
 
-  /** Rejects with `FailoverFailedError` in Java's words; `fencer` is the old active's. */
+  /**
+   * Fences with the methods configured for `from`. Rejects with Hadoop's `FailoverFailedError`
+   * texts.
+   */
   async failover(from: HaTarget, to: HaTarget, force: FailoverForce): Promise<void> {
     const fencer = this.#fencer(from)
     await this.#check(from, to, force.forceActive)
@@ -129,7 +134,7 @@ export class FailoverController {
     }
   }
 
-  /** True only where the old active confirmed that it is standby now. */
+  /** Returns true only if the old active NameNode confirmed the transition to standby. */
   async #tryGracefulFence(from: HaTarget): Promise<boolean> {
     const { calls, logger, source } = this.#options
     try {
@@ -153,7 +158,9 @@ export class FailoverController {
     return (await fencer.fenceBoth(nodes, { signal: this.#options.signal })).ok
   }
 
-  /** What went wrong; undefined once the target itself says that it is active. */
+  /**
+   * Activates the target. Returns an error message, or undefined once it reports that it is active.
+   */
   async #activate(to: HaTarget): Promise<string | undefined> {
     const { calls, logger, source, signal } = this.#options
     try {
@@ -170,7 +177,9 @@ export class FailoverController {
     }
   }
 
-  /** Fences for certain: the target was told to become active and its answer is not known. */
+  /**
+   * Fails back with forced fencing, because the target may have become active without answering.
+   */
   async #failBack(to: HaTarget, from: HaTarget): Promise<string> {
     try {
       await this.failover(to, from, { forceFence: true, forceActive: true })
@@ -195,7 +204,7 @@ export class FailoverController {
   }
 }
 
-/** Of a server's answer its own words only: a Java server adds its stack trace. */
+/** Returns the error's message, without the stack trace that a Java server appends. */
 function messageOf(error: unknown): string {
   if (error instanceof RemoteException) return error.shortMessage
   return error instanceof Error ? error.message : String(error)

@@ -19,7 +19,7 @@ export const HEALTH_CHECK_FAILED = 'org.apache.hadoop.ha.HealthCheckFailedExcept
 
 export type Transition = 'transitionToActive' | 'transitionToStandby' | 'transitionToObserver'
 
-/** The state each transition is to end in. */
+/** The state in which each transition should end. */
 export const END_STATE: Readonly<Record<Transition, ServiceState>> = {
   transitionToActive: 'active',
   transitionToStandby: 'standby',
@@ -29,20 +29,20 @@ export const END_STATE: Readonly<Record<Transition, ServiceState>> = {
 const PAUSES_WITHIN_MS = 1_000
 
 interface Limit {
-  /** 0: none. */
+  /** The value 0 means no timeout. */
   readonly rpcTimeoutMs: number
   readonly connectRetriesOnTimeouts?: number
 }
 
 interface Identity {
   readonly user: string
-  /** Where Kerberos is on: `user` does not count then. */
+  /** The Kerberos login. If it is set, `user` is ignored. */
   readonly logIn?: LogIn
 }
 
 /**
- * The remote calls of haadmin, with the time-outs of Hadoop's keys. A refused connect is reported
- * at once: Java's second try after one second only delays the answer.
+ * The RPC calls of haadmin, with the timeouts from Hadoop's keys. A refused connection is reported
+ * immediately, whereas Hadoop retries after a second, which only delays the answer.
  */
 export class HaCalls {
   readonly #client: IpcClient
@@ -51,7 +51,7 @@ export class HaCalls {
   readonly gracefulFenceRetries: number
   readonly newActiveTimeoutMs: number
 
-  /** Throws `ConfigurationError` where a time-out is no number. */
+  /** Throws `ConfigurationError` if a timeout is not a number. */
   constructor(conf: Configuration, runtime: Runtime, who: Identity) {
     const { hasPings, pingIntervalMs, ...limits } = conf.readAll(HAADMIN_KEYS)
     this.#checkTimeoutMs = limits.checkTimeoutMs
@@ -90,7 +90,9 @@ export class HaCalls {
     return new ControlClient(this.#client, limits).gracefulFailover(zkfcAddress)
   }
 
-  /** What keeps controllers from moving the role; nothing from those that do not say, or too late. */
+  /**
+   * Returns the pauses that the target's controller reports, or none if it does not answer in time.
+   */
   async getPauses(target: HaTarget): Promise<readonly Pause[]> {
     const limits = { rpcTimeoutMs: PAUSES_WITHIN_MS, connectTimeoutMs: PAUSES_WITHIN_MS }
     const control = new ControlClient(this.#client, limits)

@@ -1,4 +1,4 @@
-/** The commands of haadmin, one function each; a failure is thrown. */
+/** The commands of haadmin. Each is one function that throws on failure. */
 import {
   nameNodeHostName,
   ConfigurationError,
@@ -50,7 +50,10 @@ async function getServiceState(run: HaAdminRun): Promise<void> {
   run.io.stdout(run.json ? `${JSON.stringify(stateRecord(target, status))}\n` : `${status.state}\n`)
 }
 
-/** Exit code 0 even where some cannot be reached, as in Java; all are asked at the same time. */
+/**
+ * Queries all NameNodes in parallel. As in Hadoop, an unreachable one does not change the exit
+ * code.
+ */
 async function getAllServiceState(run: HaAdminRun): Promise<void> {
   const targets = allTargets(run)
   if (targets.length === 0) {
@@ -66,7 +69,7 @@ async function getAllServiceState(run: HaAdminRun): Promise<void> {
     const records = answers.map(answer => answer.record)
     printJson(run.io, records)
   } else for (const { line } of answers) run.io.stdout(line)
-  // Hadoop's output stays as it is for those who parse it.
+  // Pauses go to standard error, so that scripts can still parse Hadoop's output format.
   for (const danger of dangers) run.io.stderr(`WARN: ${danger}\n`)
 }
 
@@ -116,7 +119,7 @@ function allTargets(run: HaAdminRun): readonly HaTarget[] {
   const configured = run.conf.getTrimmed('dfs.nameservice.id')
   const nameserviceId = run.nameserviceId ?? configured ?? (ids.length === 1 ? ids[0] : undefined)
   if (nameserviceId === undefined && ids.length > 1) {
-    onlyNameServiceId(run.conf) // says why, and names the option
+    onlyNameServiceId(run.conf) // This throws an error that mentions -ns.
   }
   if (nameserviceId === undefined) return []
   return getNameNodeIds(run.conf, nameserviceId).map(id =>
@@ -145,8 +148,8 @@ async function transitionToActive(run: HaAdminRun): Promise<void> {
 }
 
 /**
- * Asks every other NameNode, as Java: the first that is active, unreachable, or managed by
- * controllers ends the command (the guard names *that* node, not the given one).
+ * Checks every other NameNode, as Hadoop does. The command fails at the first one that is active,
+ * unreachable or managed by controllers. The error names that NameNode, and not the target.
  */
 async function requireNoOtherActive(run: HaAdminRun, id: string): Promise<void> {
   const usage = usageOf('-transitionToActive')
@@ -205,7 +208,10 @@ async function failover(run: HaAdminRun): Promise<void> {
   report(run, to, `Failover to ${await targetText(to, run.runtime.network)} successful`)
 }
 
-/** The NameNode may be well where its controller is not: says whose port it is. */
+/**
+ * Requests a graceful failover. A connection error names the controller, since the NameNode may be
+ * up.
+ */
 async function haveMoved(run: HaAdminRun, to: HaTarget): Promise<void> {
   const answer = await run.calls.gracefulFailover(to)
   if (answer.kind === 'told') return
@@ -222,7 +228,7 @@ async function failoverByHand(
   to: HaTarget,
   force: { readonly forceFence: boolean; readonly forceActive: boolean },
 ): Promise<void> {
-  // Loaded only here: fencing brings the controller package with it.
+  // Loaded on demand, because fencing pulls in the whole controller package.
   const { FailoverController } = await import('./failover-controller.ts')
   const over = new AbortController()
   const controller = new FailoverController({

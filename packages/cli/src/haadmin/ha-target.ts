@@ -7,7 +7,7 @@ import {
 } from '@baton/hadoop'
 import type { Network } from '@baton/runtime'
 
-/** Throws `ConfigurationError`; without `nameserviceId` the sole nameservice is meant. */
+/** Looks up a NameNode, by default in the only nameservice. Throws `ConfigurationError`. */
 export function resolveTarget(
   conf: Configuration,
   nameserviceId: string | undefined,
@@ -17,8 +17,9 @@ export function resolveTarget(
 }
 
 /**
- * `NameNode at localhost/127.0.0.1:8020`; before anything was sent to it, `named` false, Java knows
- * no name for an IP literal and prints `NameNode at /127.0.0.1:8020`.
+ * Names a NameNode as Hadoop does: `NameNode at localhost/127.0.0.1:8020`. Before the first
+ * request, Java has no host name for an IP address and prints `NameNode at /127.0.0.1:8020`; pass
+ * `named = false` for that form.
  */
 export async function targetText(
   { healthAddress }: HaTarget,

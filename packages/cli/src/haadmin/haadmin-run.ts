@@ -1,4 +1,4 @@
-/** One run of haadmin and the steps that several of its commands share. */
+/** The context of a haadmin invocation, and the steps that several commands share. */
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
 import type { Configuration, HaTarget, RequestSource } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
@@ -9,12 +9,12 @@ import { GUARD_TEXT, usageOf } from './haadmin-usage.ts'
 
 export const EXIT_FAILED = 255
 
-/** Ends a command with this line on standard error and exit code 255; the configuration may be at fault. */
+/** Ends a command with exit code 255. If no configuration was found, a hint follows the message. */
 export class HaAdminError extends Error {
   override readonly name = 'HaAdminError'
 }
 
-/** Ends a command with just this text, its last line end included, on standard error. */
+/** Ends a command and prints exactly this text on standard error. The text includes its newline. */
 export class Stop extends Error {
   override readonly name = 'Stop'
   readonly exitCode: number
@@ -25,7 +25,7 @@ export class Stop extends Error {
   }
 }
 
-/** One run: what the command functions work with. */
+/** The context that each command function receives. */
 export interface HaAdminRun {
   readonly io: CliIo
   readonly runtime: Runtime
@@ -40,7 +40,7 @@ export interface HaAdminRun {
   readonly json: boolean
 }
 
-/** The one NameNode a command names. Throws `Stop`. */
+/** Returns the single NameNode that the arguments name. Throws `Stop`. */
 export function onlyTarget(run: HaAdminRun): HaTarget {
   const [id] = run.args
   if (id !== undefined && run.args.length === 1) {
@@ -49,7 +49,9 @@ export function onlyTarget(run: HaAdminRun): HaTarget {
   throw new Stop(`${run.command.slice(1)}: incorrect number of arguments\n${usageOf(run.command)}`)
 }
 
-/** Throws `Stop`, with Java's text, where controllers manage this NameNode and nothing was forced. */
+/**
+ * Throws `Stop` with Hadoop's text if automatic failover is enabled and --forcemanual is not given.
+ */
 export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<void> {
   if (!isAutomaticFailoverEnabled(run.conf, target.nameserviceId)) return
   const text = await targetText(target, run.runtime.network, false)
@@ -64,7 +66,9 @@ export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<
   )
 }
 
-/** What moves the role where controllers decide; the guard may name another NameNode than was given. */
+/**
+ * Suggests the `-failover` command to use instead. `target` may differ from the requested NameNode.
+ */
 function insteadOf({ conf, command, args, nameserviceId }: HaAdminRun, target: HaTarget): string {
   const [to = ''] = args
   const ids = getNameNodeIds(conf, target.nameserviceId)
@@ -74,7 +78,7 @@ function insteadOf({ conf, command, args, nameserviceId }: HaAdminRun, target: H
   return `To move the role: baton haadmin ${ns}-failover ${from} ${to}\n`
 }
 
-/** Sends it to the NameNode that is named, then reads the state back: success is said only of what was seen. */
+/** Requests the transition, then reads the state back, so that only a confirmed change succeeds. */
 export async function transition(run: HaAdminRun, kind: Transition): Promise<void> {
   const target = onlyTarget(run)
   await requireManual(run, target)

@@ -1,9 +1,9 @@
-/** The words of haadmin's help, as DFSHAAdmin of Hadoop 3.4 prints them. */
+/** The help texts of haadmin, exactly as DFSHAAdmin in Hadoop 3.4 prints them. */
 
 export interface CommandUsage {
   readonly args: string | undefined
   readonly help: string
-  /** Options it takes, `-x` and `--x` alike. */
+  /** The accepted options, which may be written as `-x` or `--x`. */
   readonly options: readonly string[]
 }
 
@@ -13,7 +13,7 @@ const row = (args: string | undefined, help: string, ...options: string[]): Comm
   options: [...options, 'json'],
 })
 
-/** Sorted: this is the order in which the usage lists them. */
+/** The commands in alphabetical order, which is the order of the usage text. */
 export const COMMANDS: Readonly<Record<string, CommandUsage>> = {
   '-checkHealth': row(
     '<serviceId>',
@@ -53,7 +53,7 @@ export const COMMANDS: Readonly<Record<string, CommandUsage>> = {
 
 const HEAD = 'Usage: haadmin [-ns <nameserviceId>]'
 
-/** What Hadoop's tools print below their own usage. */
+/** The generic options that Hadoop's tools print after their own usage. */
 const GENERIC_OPTIONS: readonly (readonly [string, string])[] = [
   ['-conf <configuration file>', 'specify an application configuration file'],
   ['-D <property=value>', 'define a value for a given property'],

@@ -1,9 +1,10 @@
 /**
- * `baton haadmin`, twin of `hdfs haadmin` (DFSHAAdmin of Hadoop 3.4): the same commands, texts and
- * exit codes, so that scripts written for it go on working. Exit code 0, or 255 for every failure.
+ * `baton haadmin` replaces `hdfs haadmin` (DFSHAAdmin in Hadoop 3.4). It has the same commands,
+ * texts and exit codes, so existing scripts keep working. The exit code is 0, or 255 for any
+ * failure.
  *
- * Beyond it: `--json` with every command that prints a state, and after a change of state the end
- * state is read back before success is reported.
+ * There are two additions. Every command that prints a state accepts `--json`, and after a
+ * transition the state is read back before success is reported.
  */
 import {
   ConfigurationError,
@@ -22,7 +23,7 @@ import { EXIT_FAILED, HaAdminError, Stop, type HaAdminRun } from './haadmin-run.
 import { COMMANDS, FORCE_MANUAL_QUESTION, fullUsage, helpOf, usageOf } from './haadmin-usage.ts'
 import { parseOptions } from './parse-options.ts'
 
-/** The exit code. `generic` holds what stood in front of the command's own arguments. */
+/** Runs haadmin and resolves with the exit code. */
 export async function runHaAdmin(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
     await runArguments(io, generic)
@@ -91,7 +92,7 @@ async function runArguments(io: CliIo, generic: GenericOptions): Promise<void> {
   }
 }
 
-/** `--json` in front of the command, where other programs have it, counts as behind it. */
+/** Moves a `--json` that precedes the command to after it, so that both positions work. */
 function jsonBehind(argv: readonly string[]): readonly string[] {
   const at = argv[0] === '-ns' ? 2 : 0
   const json = argv[at]
@@ -105,7 +106,7 @@ interface Arguments {
   readonly argv: readonly string[]
 }
 
-/** `-ns <id>` counts only as the first argument. Throws `Stop`. */
+/** Extracts `-ns <id>`, which is recognized only as the first argument. Throws `Stop`. */
 function stripNameservice(argv: readonly string[]): Arguments {
   if (argv.length === 0) throw new Stop(fullUsage())
   if (argv[0] !== '-ns') return { nameserviceId: undefined, argv }
@@ -114,7 +115,7 @@ function stripNameservice(argv: readonly string[]): Arguments {
   return { nameserviceId: argv[1], argv: argv.slice(2) }
 }
 
-/** Throws `Stop`. */
+/** Returns the text for `-help [command]`. Throws `Stop` for an unknown command. */
 function helpText([arg, ...more]: readonly string[]): string {
   if (arg === undefined) return fullUsage()
   if (more.length > 0) throw new Stop(usageOf('-help'))

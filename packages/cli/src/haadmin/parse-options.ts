@@ -1,12 +1,14 @@
-/** Options anywhere, `-x` and `--x` alike, `--` ends them: as commons-cli's GnuParser. */
+/**
+ * Parsed as by commons-cli's GnuParser: options may be anywhere, `-x` equals `--x`, `--` ends them.
+ */
 export interface ParsedArguments {
   readonly options: ReadonlySet<string>
-  /** How many option arguments there were, repeats counted: Java counts them so. */
+  /** The number of options, including repeated ones, as Hadoop counts them. */
   readonly optionCount: number
   readonly args: readonly string[]
 }
 
-/** undefined where an argument is an option that `known` does not have. */
+/** Returns undefined if there is an option that is not in `known`. */
 export function parseOptions(
   argv: readonly string[],
   known: readonly string[],

@@ -17,8 +17,8 @@ const ANSWER_WITHIN_MS = 2_000
 const LIMITS = { rpcTimeoutMs: ANSWER_WITHIN_MS, connectTimeoutMs: ANSWER_WITHIN_MS }
 
 /**
- * All that the controllers of other hosts have kept, too, each in a list of its own. One that does
- * not answer or tell is left out: the story is then told by the others.
+ * Fetches the stored events of every controller over RPC, and returns one list per controller. A
+ * controller that does not answer is skipped, so the history then relies on the others.
  */
 export async function askControllers(
   io: CliIo,

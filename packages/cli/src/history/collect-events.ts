@@ -7,20 +7,20 @@ import type { ControllerEvent, NameNodeIds } from '@baton/zkfc'
 const CONNECT_MS_MAX = 1000
 
 export interface Collected {
-  /** Oldest first, each once. */
+  /** All events without duplicates, oldest first. */
   readonly events: readonly ControllerEvent[]
-  /** Of them those that controllers of this host have kept. */
+  /** The events that were stored by controllers on this host. */
   readonly own: readonly ControllerEvent[]
   readonly nodes: NameNodeIds
-  /** Where controllers of this host may keep what they told. */
+  /** The directories in which controllers on this host may store their events. */
   readonly places: readonly string[]
-  /** What could not be read, and what to do. */
+  /** Messages about sources that could not be read. */
   readonly problems: readonly string[]
 }
 
 /**
- * What the controllers of this host told, and where Redis is configured all others. `asked`: what
- * some have answered.
+ * Merges the events that are stored on this host, the events in Redis if that is configured, and
+ * the events in `asked`, which controllers have returned over RPC.
  */
 export async function collectEvents(
   conf: Configuration,
@@ -76,8 +76,8 @@ async function readShared(
 }
 
 /**
- * Those of this host's controllers that do not run, as `nameservice namenode`: a killed one has told
- * nothing of its end, but nobody answers at its port.
+ * Finds the controllers on this host that are not running, as `nameservice namenode` strings. A
+ * killed controller records no final event, so this checks whether its port refuses connections.
  */
 export async function stoppedControllers(
   own: readonly ControllerEvent[],

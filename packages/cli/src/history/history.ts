@@ -1,4 +1,4 @@
-/** `baton history` and `baton explain`: who became active when and why, out of controllers' events. */
+/** `baton history` and `baton explain`: show which NameNode became active when, and why. */
 import type { Configuration } from '@baton/hadoop'
 import { roleChanges } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
@@ -60,7 +60,7 @@ async function tell(
   return EXIT.problem
 }
 
-/** The newest first. */
+/** Numbers the changes of the active NameNode, newest first. */
 function numbered({ events, nodes }: Collected): readonly Numbered[] {
   const changes = roleChanges(events, nodes).toReversed()
   return changes.map((change, at) => ({ number: at + 1, change }))
@@ -97,7 +97,10 @@ async function list(
   return EXIT.ok
 }
 
-/** Events do not say whether an outage goes on: a controller that stores none may have taken over. */
+/**
+ * Adds the length of an ongoing outage to the newest change. This needs a live status query,
+ * because a controller that stores no events may have taken over.
+ */
 async function withOutage(
   io: CliIo,
   conf: Configuration,

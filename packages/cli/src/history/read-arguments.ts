@@ -4,17 +4,17 @@ import { durationOf, momentOf } from '../moments.ts'
 export interface Arguments {
   readonly ns: string | undefined
   readonly json: boolean
-  /** Wall time. */
+  /** The wall-clock time of the earliest change to show. */
   readonly since: number
   readonly limit: number
   readonly isWhyNot: boolean
-  /** Of a change; the newest is 1. */
+  /** The number of the change to explain. The newest change is 1. */
   readonly number: number
 }
 
 const LIMIT = '20'
 
-/** Throws `UsageError`. `now`: wall time. */
+/** Validates the arguments. `now` is the wall-clock time. Throws `UsageError`. */
 export function readArguments(
   { ns, since, limit = LIMIT, json = false, whyNot = false }: Options,
   args: readonly string[],
@@ -45,7 +45,9 @@ function wholeNumber(text: string, what: string): number {
   throw new UsageError(`${what} is "${text}": expected a whole number from 1`)
 }
 
-/** `90m`, `2h`, `7d`, or a date with or without a time, in UTC. */
+/**
+ * Parses `--since`: a duration such as `90m`, `2h` or `7d`, or a UTC date with an optional time.
+ */
 function sinceOf(text: string, now: number): number {
   const agoMs = durationOf(text)
   const found = agoMs === undefined ? momentOf(text) : now - agoMs

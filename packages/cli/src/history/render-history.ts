@@ -5,14 +5,14 @@ import { table } from '../print.ts'
 import { plain } from '../text-page.ts'
 
 export interface Numbered {
-  /** 1: the newest. */
+  /** The newest change has the number 1. */
   readonly number: number
   readonly change: RoleChange
-  /** Of the newest change, if no NameNode is active now: for how long, as `baton status` has it. */
+  /** The length of the ongoing outage, from `baton status`. Only the newest change can have it. */
   readonly outageMs?: number
 }
 
-/** `2026-12-21 03:12:07`, UTC. */
+/** Formats a time in UTC, as in `2026-12-21 03:12:07`. */
 export function timeText(wallTime: number): string {
   return new Date(wallTime).toISOString().slice(0, 19).replace('T', ' ')
 }
@@ -56,7 +56,9 @@ function moveText({ from, to, withoutActive }: RoleChange): string {
   return `${from ?? 'none'} -> ${to ?? 'none known'}`
 }
 
-/** `isAlone`: no other controller was heard. */
+/**
+ * Describes one change step by step. `isAlone` means that only one controller's events are known.
+ */
 export function renderChange(change: RoleChange, isAlone: boolean): string {
   const { at, endedAt, events } = change
   const took = endedAt === undefined ? '' : `, ${durationText(endedAt - at)} in all`
@@ -71,7 +73,7 @@ export function renderChange(change: RoleChange, isAlone: boolean): string {
   ].join('\n')
 }
 
-/** Of tries that failed one after the other the first and the last are told. */
+/** Returns one row per event. Of three or more attempts, only the first and the last are shown. */
 function stepsOf(events: readonly ControllerEvent[]): readonly (readonly string[])[] {
   const tries = events.flatMap(({ kind }, index) => (kind === 'lockAcquired' ? [index] : []))
   const [, second = 0] = tries

@@ -1,4 +1,7 @@
-/** `baton explain --why-not`: what `baton status` finds, and since when each controller waits for what. */
+/**
+ * `baton explain --why-not`: shows the findings of `baton status`, and what each controller is
+ * waiting for.
+ */
 import type { Configuration } from '@baton/hadoop'
 import { whyNot } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
@@ -9,7 +12,7 @@ import { pageOf } from '../text-page.ts'
 import { stoppedControllers, type Collected } from './collect-events.ts'
 import { renderWhyNot } from './render-history.ts'
 
-/** False: nobody answers, and nothing was kept. */
+/** Prints the explanation. Returns false if there is neither a live status nor a stored event. */
 export async function explainWhyNot(
   io: CliIo,
   conf: Configuration,
@@ -29,7 +32,7 @@ export async function explainWhyNot(
   }
   const page = pageOf(io)
   const judged = nameservices.flatMap(status => [...renderJudgement(status, page), ''])
-  // What to do is said once, by the one who has asked all parts.
+  // The status output already contains advice, so the advice from the events is left out.
   const told = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)
   io.stdout(linesText(judged) + renderWhyNot(told))
   return true

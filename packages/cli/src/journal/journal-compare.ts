@@ -22,10 +22,12 @@ import type { JournalRun } from './journal-run.ts'
 
 const TIMEOUT_MS = 60_000
 const SEGMENT_BYTES_MAX = 2 ** 40
-/** A segment begins and ends on one JournalNode after the other. */
+/**
+ * The delay before a second check. JournalNodes start and finalize a segment at different times.
+ */
 const SECOND_LOOK_MS = 2_000
 
-/** `baton journal compare`: do all JournalNodes hold the same edits, byte for byte? */
+/** `baton journal compare`: checks that all JournalNodes hold the same edits, byte for byte. */
 export async function compare(run: JournalRun): Promise<number> {
   const { io, options } = run
   const peers = await journalOf(run)
@@ -47,7 +49,10 @@ export async function compare(run: JournalRun): Promise<number> {
   return problems.length === 0 ? EXIT.ok : EXIT.problem
 }
 
-/** At a second look counts what is missing still, of what was committed at the first. */
+/**
+ * Lists the segments. If some are missing, checks again after a delay, and reports only the edits
+ * that were committed at the first check and are still missing.
+ */
 async function look(run: JournalRun, tools: PeerTools, peers: JournalPeers): Promise<Overview> {
   const first = await lookOnce(tools, peers)
   if (first.problems.every(({ segment }) => segment === undefined)) return first
@@ -84,7 +89,9 @@ async function compareRange(
   return { firstTxid, lastTxid, isInProgress, parts: there }
 }
 
-/** undefined: it was purged meanwhile, which is no difference. */
+/**
+ * Downloads and hashes one copy of a segment. Returns undefined if it was purged in the meantime.
+ */
 async function partOf(
   tools: PeerTools,
   peers: JournalPeers,
@@ -103,7 +110,7 @@ async function partOf(
     await tools.fetch(url, limits, bytes => {
       pieces.push(bytes)
       scanner.push(bytes)
-      // What is whole is hashed; an op that is cut waits for its rest.
+      // Only complete ops are hashed. A partial op waits for its remaining bytes.
       hashedBytes = hashUpTo(hash, pieces, hashedBytes, scanner.finish().endBytes)
       return Promise.resolve()
     })
@@ -125,7 +132,7 @@ function describe({ journalNode, segment, problem, advice }: Problem): string {
   return `PROBLEM: ${where} ${problem}\n  ${advice}\n`
 }
 
-/** Takes from `pieces` what lies before `endBytes` and was not hashed yet. */
+/** Hashes and removes the bytes of `pieces` up to offset `endBytes`. Returns the new offset. */
 function hashUpTo(
   hash: ReturnType<typeof createHash>,
   pieces: Uint8Array[],

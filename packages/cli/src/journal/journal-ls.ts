@@ -6,15 +6,15 @@ import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 
 /**
- * `baton journal ls`: each JournalNode with what it promised and holds. One that cannot say so is a
- * problem, though the others may be enough to write.
+ * `baton journal ls`: lists the epochs and segments of each JournalNode. The command fails if any
+ * JournalNode does not report them, even if the others still form a quorum.
  */
 export async function ls(run: JournalRun): Promise<number> {
   const { io, options } = run
   const { peers, answers, told } = await askJournal(run)
   if (options.json) printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData) })
   else {
-    // One that started first may wait for the others of a new journal still.
+    // In a new journal all JournalNodes are blank, and none of them has anything to restore.
     const isNew = answers.every(answer => 'why' in answer && answer.isBlank)
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
     const rows = answers.map(answer => rowOf(answer, !isNew && isToBeRestored(answer)))
@@ -41,7 +41,7 @@ function rowOf(answer: PeerJournal | SilentPeer, isWaiting: boolean): readonly s
     return [address, why, '', '', '', '', '']
   }
   const { logs, committedTxid, promisedEpoch, writerEpoch } = answer
-  // Older ones are what writers that died left behind.
+  // Older in-progress segments were left behind by writers that died.
   const open = logs.findLast(({ isInProgress }) => isInProgress === true)
   const last = Math.max(0, ...logs.map(({ endTxId }) => endTxId))
   return [
@@ -61,7 +61,9 @@ function isToBeRestored(answer: PeerJournal | SilentPeer): answer is Waiting {
   return 'why' in answer && answer.waitsFor !== undefined
 }
 
-/** Below the table, which a text as long would tear apart. */
+/**
+ * Formats the reason why a JournalNode waits. It is too long for a table cell, so it goes below.
+ */
 function waitOf({ address, waitsFor }: Waiting): string {
   return `${formatAddress(address)}: do not format it: ${waitsFor}\n`
 }
@@ -73,7 +75,7 @@ function asData(answer: PeerJournal | SilentPeer): object {
   return { address, info, promisedEpoch, writerEpoch, committedTxid, segments }
 }
 
-/** One line a segment, and who has it: finalized, in progress up to a txid, or not. */
+/** Returns one row per segment, with its state on each JournalNode. */
 function segmentRows(
   answers: readonly (PeerJournal | SilentPeer)[],
   told: readonly PeerJournal[],

@@ -8,9 +8,9 @@ import { askJournal } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 
 /**
- * `baton journal recover --dry-run`: what the next writer would do with the last segment, from
- * these JournalNodes. Nothing is asked that changes them. A recovery that was accepted and not
- * finished counts for more than what is seen here; only a writer can ask for it.
+ * `baton journal recover --dry-run`: predicts how the next writer would recover the last segment.
+ * It sends only read-only requests. The prediction cannot include a recovery that was accepted but
+ * not finished, which would take precedence: only a writer can query that.
  */
 export async function recover(run: JournalRun): Promise<number> {
   const { io, options } = run

@@ -1,4 +1,6 @@
-/** What the commands of `baton journal` share: which journal, and asking its JournalNodes. */
+/**
+ * Shared code of the `baton journal` commands: selects the journal and queries its JournalNodes.
+ */
 import { openKerberosLogIn, openWebAccess, requireOffered } from '@baton/hadoop'
 import type { Configuration, LogIn } from '@baton/hadoop'
 import { askPeer, httpFetch, membersOf, peersOf } from '@baton/journal'
@@ -27,7 +29,7 @@ export interface JournalRun {
   readonly options: JournalOptions
 }
 
-/** The one that is named, or the only one there is. */
+/** Selects the journal that `-ns` or `--journal` names, or the only configured journal. */
 export async function journalOf(run: JournalRun): Promise<JournalPeers> {
   const { conf, io, options } = run
   requireOffered(conf, ['rpc'])
@@ -37,7 +39,7 @@ export async function journalOf(run: JournalRun): Promise<JournalPeers> {
   const found = all.filter(
     ({ journalId, nameServiceId }) =>
       (journal === undefined || journalId === journal) &&
-      // Without a name it is that of the only nameservice.
+      // A journal without a nameservice id belongs to the only nameservice.
       (ns === undefined || nameServiceId === undefined || nameServiceId === ns),
   )
   const [only] = found
@@ -63,7 +65,7 @@ async function resolved({ runtime }: JournalRun, peers: JournalPeers): Promise<J
   }
 }
 
-/** With Kerberos, by the ticket of whoever runs this: JournalNodes want that of a NameNode. */
+/** Logs in with the user's Kerberos ticket, if needed. JournalNodes require a NameNode's ticket. */
 export async function openAccess({ conf, runtime }: Pick<JournalRun, 'conf' | 'runtime'>): Promise<{
   readonly logIn: LogIn | undefined
   readonly fetch: SegmentFetch
@@ -95,7 +97,7 @@ export function askAll(
   return Promise.all(peers.all.map(address => askPeer(tools, address, peers)))
 }
 
-/** What each JournalNode of the journal says of itself. */
+/** Queries the state of every JournalNode of the journal. */
 export async function askJournal(run: JournalRun): Promise<{
   readonly peers: JournalPeers
   readonly answers: readonly (PeerJournal | SilentPeer)[]

@@ -12,7 +12,9 @@ const INTERVAL_MS = 500
 const LAST_TXNS = 10
 const READ_OPTIONS = { inProgressOk: true, onlyDurable: false }
 
-/** `baton journal tail`: ops as they come, read from a majority as a standby reads them. */
+/**
+ * `baton journal tail`: prints the latest ops, which it reads from a majority as a standby does.
+ */
 export async function tail(run: JournalRun): Promise<number> {
   const { io, runtime, options } = run
   const { peers, answers, told } = await askJournal(run)

@@ -8,7 +8,7 @@ import { EXIT } from '../exit-codes.ts'
 import { InputError } from '../own-command.ts'
 import type { JournalRun } from './journal-run.ts'
 
-/** `baton journal verify`: the files of a JournalNode on this machine. */
+/** `baton journal verify`: checks the files of a JournalNode on this machine. */
 export async function verify(run: JournalRun): Promise<number> {
   const { io, options, runtime } = run
   const directories = await journalDirectories(run)
@@ -24,7 +24,10 @@ export async function verify(run: JournalRun): Promise<number> {
   return verified.some(({ problems }) => problems.length > 0) ? EXIT.problem : EXIT.ok
 }
 
-/** `--dir` is one journal, its `current`, or holds several, as dfs.journalnode.edits.dir does. */
+/**
+ * Finds the journals to verify. `--dir` may be a journal, its `current` directory, or a directory
+ * of journals such as dfs.journalnode.edits.dir.
+ */
 async function journalDirectories({
   conf,
   options,
@@ -45,7 +48,7 @@ async function journalDirectories({
   throw new InputError(`${all} holds no journal (no directory with "current" in it)`)
 }
 
-/** A nameservice may have its own. */
+/** Returns all configured edits directories. A nameservice may have its own. */
 function editsDirectories(conf: Configuration): readonly string[] {
   const { common, own } = editsDirectoriesOf(conf)
   return [...new Set([common, ...own.values()])]

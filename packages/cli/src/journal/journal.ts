@@ -19,7 +19,7 @@ const USAGE =
 const EXPECTED = [EditLogError, FetchError, JournalError, QuorumError, DiskError]
 const OF_CONFIGURATION = [ConfigurationError, InputError]
 
-/** Each shows the help of all. */
+/** Wraps a subcommand of `baton journal`. All subcommands share one help text. */
 function journalCommand(task: (run: JournalRun) => Promise<number>): Run {
   const run = async ({ io, runtime, options, ...generic }: Given<JournalOptions>) => {
     try {
@@ -48,7 +48,7 @@ function txid(text: string): number {
   throw new InvalidArgumentError('It is not a txid.')
 }
 
-/** `baton journal`: looks at the edit log of a nameservice; changes nothing. */
+/** `baton journal`: inspects the edit log of a nameservice without changing it. */
 export const runJournal = oneOf('journal', {
   ls: journalCommand(ls),
   verify: journalCommand(verify),

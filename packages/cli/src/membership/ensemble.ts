@@ -1,4 +1,4 @@
-/** `baton ensemble`: who is in it, and changes of its list of servers while it serves. */
+/** `baton ensemble`: shows the membership of an ensemble, and changes it without downtime. */
 import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import { sleep } from '@baton/runtime'
@@ -115,7 +115,7 @@ export const runEnsembleCommand: Run = (io, generic, showHelp) => {
   return runOneOf(io, { ...generic, rest }, showHelp)
 }
 
-// Showing
+// Showing the membership
 
 function tell({ io, options }: Given<Options>, { list, members }: Ensemble): void {
   const present = presentOf(members)
@@ -149,7 +149,7 @@ function behindText(count: number | undefined): string {
   return count === 0 ? 'up to date' : `${count} writes behind`
 }
 
-// Changing
+// Changing the membership
 
 interface Asked {
   readonly joining: string | undefined
@@ -167,7 +167,7 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
     const after = changedList(before.list, asked, { version: 0, standaloneEnabled: false })
     if (typeof after === 'string') throw new InputError(`the list would be wrong: ${after}`)
     const joined = joining && readQuorumText(joining)?.servers.values().next().value
-    // One that only gets another line is asked where it is now.
+    // An existing member whose line changes has already been queried at its current address.
     const newOne = joined && !before.list.servers.has(joined.sid) ? joined : undefined
     if (newOne) await untilInSync(run, newOne, { ...before, reach })
     const members = [
@@ -191,8 +191,11 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
 }
 
 /**
- * A list that is too short to survive a failure is a step on the way from three servers to one, or back;
- * and an ensemble that survives none now must stay open to repair. Both only get a warning.
+ * Refuses a change that loses the quorum, or that needlessly makes the next failure fatal.
+ *
+ * Two cases get only a warning. A membership that is too small to survive a failure is a necessary
+ * step between one server and three. An ensemble that already cannot survive a failure must remain
+ * repairable.
  */
 function checkOutlook(
   { io }: Given<Options>,
@@ -240,7 +243,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   badVersion: 'Somebody else changed the list in the meantime: look at it, and try again',
 }
 
-/** It follows already, without a vote, and gets all data that way. */
+/** Waits until the new server follows the leader as a non-voter, which gives it all data. */
 async function untilInSync(
   { io, runtime }: Given<Options>,
   server: QuorumServer,
@@ -272,7 +275,7 @@ function idsOf({ servers }: QuorumVerifier): string {
   return [...servers.keys()].sort((one, other) => one - other).join(', ')
 }
 
-// The session
+// Connecting to the ensemble
 
 const FALLBACK = 'localhost:2181'
 

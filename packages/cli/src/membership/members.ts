@@ -1,4 +1,4 @@
-/** The servers of an ensemble as `/zookeeper/config` lists them, and how each of them is. */
+/** Reads the membership of an ensemble from `/zookeeper/config`, and the state of each server. */
 import { askWord, DEFAULT_PORT, readSrvr, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { formatAddress, type Address, type Runtime } from '@baton/runtime'
 import { readQuorumText } from '@baton/server'
@@ -8,11 +8,13 @@ import { InputError } from '../own-command.ts'
 export interface Member {
   readonly sid: number
   readonly votes: boolean
-  /** undefined: nobody says where. */
+  /** The client address, or undefined if it is unknown. */
   readonly clients: Address | undefined
-  /** leader, follower, observer; undefined: it serves nobody, or does not answer. */
+  /**
+   * `leader`, `follower` or `observer`. Undefined if the server is not serving or does not answer.
+   */
   readonly mode: string | undefined
-  /** The last write that it has. */
+  /** The zxid of the server's last write. */
   readonly zxid: number | undefined
   readonly problem: string | undefined
 }
@@ -22,7 +24,9 @@ export interface Ensemble {
   readonly members: readonly Member[]
 }
 
-/** How the servers are reached: with TLS where that is asked for, at the addresses that were named. */
+/**
+ * How to connect to the servers: a runtime that may use TLS, and the addresses that the user gave.
+ */
 export interface Reach {
   readonly runtime: Runtime
   readonly named: readonly Address[]
@@ -33,7 +37,7 @@ export async function askEnsemble(reach: Reach, zk: ZooKeeper): Promise<Ensemble
   const found = await membersOf(reach, String(data ?? ''))
   const leader = found.members.find(({ mode }) => mode === 'leader')?.clients
   if (leader === undefined || formatAddress(leader) === zk.server) return found
-  // While the list is changed by restarts others may have another one.
+  // During a rolling restart the servers may have different configurations. Prefer the leader's.
   const told = await askAlone(reach, leader)
   return told === undefined || told.config === found.list.text
     ? found
@@ -51,7 +55,7 @@ async function membersOf(reach: Reach, config: string): Promise<Ensemble> {
   return { list, members: await Promise.all(members) }
 }
 
-/** Where clients find the servers whose lines do not say so. */
+/** Finds the client addresses of servers whose configuration lines do not include one. */
 async function placesOf(
   reach: Reach,
   servers: readonly QuorumServer[],
@@ -75,7 +79,7 @@ async function placesOf(
   return places
 }
 
-/** The first byte of a session's id is that of the server which made it. */
+/** The first byte of a session id is the id of the server that created the session. */
 const SIDS_IN_SESSIONS = 256
 const ANSWER_MS_MAX = 3000
 
@@ -99,7 +103,7 @@ async function askAlone(
   }
 }
 
-/** `place`: where its line does not say where clients find it. */
+/** Queries one server with `srvr`. The last argument is used if its line has no client address. */
 export async function askMember(
   { runtime }: Reach,
   server: QuorumServer,
@@ -123,7 +127,7 @@ export async function askMember(
 
 export const SILENT = 'it does not answer'
 
-/** One that listens on every interface is found at the host where the others reach it. */
+/** Returns the client address. For a wildcard address, uses the host of the quorum address. */
 function clientsOf({ clientAddress, quorumAddress }: QuorumServer): Address | undefined {
   if (clientAddress === undefined) return undefined
   const isAny = /^(?:0\.0\.0\.0|[0:]+)$/.test(clientAddress.host)
@@ -132,7 +136,7 @@ function clientsOf({ clientAddress, quorumAddress }: QuorumServer): Address | un
 
 const COUNTER_RANGE = 2 ** 32
 
-/** Writes that it lacks, as far as both are of one leader; undefined: not known. */
+/** Returns how many writes the server is behind, or undefined if its zxid is from another epoch. */
 export function behindBy(member: Member, members: readonly Member[]): number | undefined {
   const newest = Math.max(...members.map(({ zxid }) => zxid ?? 0))
   if (member.zxid === undefined) return undefined
@@ -146,13 +150,13 @@ export function placeOf({ clients }: Member): string {
 }
 
 export interface Outlook {
-  /** A majority of the list is there. */
+  /** A majority of the voters is up. */
   readonly hasQuorum: boolean
-  /** And it stays one whichever server fails next. */
+  /** A majority would still be up after the failure of any one server. */
   readonly toleratesAnother: boolean
 }
 
-/** `present`: servers that have a leader and follow it, or lead. */
+/** Checks the quorum. `present` holds the ids of the servers that are leading or following. */
 export function outlookOf(list: QuorumVerifier, present: ReadonlySet<number>): Outlook {
   const without = (sid: number): ReadonlySet<number> =>
     new Set([...present].filter(other => other !== sid))
@@ -166,7 +170,7 @@ export function presentOf(members: readonly Member[]): ReadonlySet<number> {
   return new Set(members.filter(({ mode }) => mode !== undefined).map(({ sid }) => sid))
 }
 
-/** In a sentence, of a list that holds at present or would. */
+/** Describes in words whether the current or a proposed membership has a quorum. */
 export function outlookText(list: QuorumVerifier, present: ReadonlySet<number>): string {
   const { hasQuorum, toleratesAnother } = outlookOf(list, present)
   const voters = list.voters.size

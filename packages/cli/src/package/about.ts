@@ -1,14 +1,17 @@
-/** What the installed package tells of itself. */
+/** Paths and version information of the installed package. */
 import { fileURLToPath } from 'node:url'
 import type { Build } from '@baton/runtime'
 
-/** systemd units, sample files and fencing scripts; as far up from the bundle as from here. */
+/**
+ * The directory with the systemd units, sample files and fencing scripts. The relative path is the
+ * same from this source file and from the bundle.
+ */
 export const DEPLOY_DIRECTORY = fileURLToPath(new URL('../../../../deploy', import.meta.url))
 
-/** The files of the console's page, made by the bundle. */
+/** The directory with the files of the console's web page, which the bundler creates. */
 export const PAGE_DIRECTORY = fileURLToPath(new URL('../../dist/program/console', import.meta.url))
 
-/** The version stands first, where scripts look for it. */
+/** Formats the output of `--version`. The version comes first, because scripts parse it. */
 export function versionText({ version, commit, commitDate }: Build): string {
   const source = commit === undefined ? 'unknown commit' : `commit ${commit}, ${commitDate}`
   return `${version} (${source})`

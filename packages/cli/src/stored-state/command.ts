@@ -1,4 +1,4 @@
-/** What `baton server backup`, `restore`, `check`, `baton txnlog` and `baton snapshot` share. */
+/** Shared code of `baton server backup|restore|check`, `baton txnlog` and `baton snapshot`. */
 import { ZooKeeperError } from '@baton/client'
 import { DiskError, NetworkError } from '@baton/runtime'
 import { ConfigError, formatZxid, PersistenceError } from '@baton/server'
@@ -11,7 +11,7 @@ import { ArgumentError } from '../zkcli/arguments.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
 import { NoServerError } from '../zkcli/session.ts'
 
-/** Tells what goes wrong with files and servers, too. */
+/** Like `ownCommand`, but also reports errors of files and servers without a stack trace. */
 export function storedCommand<Options extends object>(command: OwnCommand<Options>): Run {
   const run = (given: Given<Options>): Promise<number> =>
     command.run(given).catch((error: unknown) => failed(given.io, command.name, error))
@@ -32,27 +32,29 @@ const EXPECTED = [
   ...[ZooKeeperError, NoServerError, ArgumentError],
 ]
 
-/** The state as data. */
+/** Summarizes a state for JSON output. */
 export function stateFacts({ tree, sessions, lastZxid, lastTimeMs, problems }: HistoryState) {
   return {
     zxid: formatZxid(lastZxid),
     time: lastTimeMs === undefined ? null : new Date(lastTimeMs).toISOString(),
-    // The root has two names.
+    // The tree holds the root under two names.
     znodes: tree.nodeCount - 1,
     dataBytes: tree.approximateDataSizeBytes,
     sessions: sessions.size,
-    // As ZooKeeper's `hash` writes it.
+    // The format matches ZooKeeper's `hash` command.
     digest: hexadecimal(tree.digest.toBigInt()).slice('0x'.length),
     problems,
   }
 }
 
-/** `1 znode`, `2 znodes` */
+/** Formats a count with a noun, as in `1 znode` or `2 znodes`. */
 export function counted(count: number, name: string): string {
   return `${count} ${name}${count === 1 ? '' : 's'}`
 }
 
-/** `zxid 0x500000123 of 2026-12-21T14:05:09.120Z, 8 znodes, 2 sessions` */
+/**
+ * Summarizes a state, as in `zxid 0x500000123 of 2026-12-21T14:05:09.120Z, 8 znodes, 2 sessions`.
+ */
 export function stateText(state: HistoryState): string {
   const { zxid, time, znodes, sessions } = stateFacts(state)
   const what = `${counted(znodes, 'znode')}, ${counted(sessions, 'session')}`
@@ -63,7 +65,7 @@ export function warnOf(io: Pick<CliIo, 'stderr'>, problems: readonly string[]): 
   for (const problem of problems) io.stderr(`WARN: ${problem}\n`)
 }
 
-/** The first of them, a line each, and how many more there are. */
+/** Prints the first `shownMax` lines, and the number of remaining ones. */
 export function printFirst(
   io: Pick<CliIo, 'stdout'>,
   lines: readonly string[],

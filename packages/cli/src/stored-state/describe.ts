@@ -1,27 +1,27 @@
-/** Txns, and what znodes are made of, as data and as text. Hashes of passwords are not shown. */
+/** Describes txns and znodes as JSON data and as text. Password hashes are masked. */
 import { errorName, OpCode, opCodeName } from '@baton/jute'
 import type { ACL } from '@baton/jute'
 import type { Txn } from '@baton/server'
 import { permsText } from '../zkcli/parse-acl.ts'
 import { isText } from '../zkcli/show-text.ts'
 
-/** `world:anyone:cdrwa`, with a comma between two. */
+/** Formats an ACL as comma-separated entries such as `world:anyone:cdrwa`. */
 export function aclText(list: readonly ACL[]): string {
   return list.map(({ perms, id }) => `${id.scheme}:${shownId(id)}:${permsText(perms)}`).join(',')
 }
 
-/** As getAcl answers who is no administrator. */
+/** Masks the password hash of a digest id, as getACL does for non-admins. */
 function shownId({ scheme, id }: ACL['id']): string {
   return scheme === 'digest' ? id.replace(/:.*/s, ':x') : id
 }
 
-/** Text as it is; other bytes in base64, which says so. */
+/** Returns UTF-8 data as text, and other data as base64 with the prefix `base64:`. */
 export function dataText(data: Uint8Array): string {
   const bytes = Buffer.from(data)
   return isText(bytes) ? bytes.toString() : `base64:${bytes.toString('base64')}`
 }
 
-/** `withData`: else only how much there is. */
+/** Describes a txn. Without `withData`, only the length of its data is included. */
 export function txnFacts(txn: Txn, withData: boolean): Readonly<Record<string, unknown>> {
   const type = opCodeName(txn.type)
   if (txn.type === OpCode.multi) {
@@ -45,7 +45,7 @@ export function dataFacts(
   return withData && data !== null ? { dataBytes, data: dataText(data) } : { dataBytes }
 }
 
-/** What says nothing, or what a person does not look for. `--json` has it all. */
+/** Default values, which the text format leaves out. `--json` includes all fields. */
 const USUAL: Readonly<Record<string, unknown>> = {
   kind: 'persistent',
   ephemeral: false,
@@ -58,7 +58,7 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   ...['parentCVersion', 'cversion', 'czxid', 'pzxid', 'ctime'],
 ])
 
-/** `create /a dataBytes=5 …` */
+/** Formats the fields on one line, as in `create /a dataBytes=5 …`. */
 export function factsText(facts: Readonly<Record<string, unknown>>): string {
   const { type, path, txns, ...rest } = facts
   const words = Object.entries(rest)

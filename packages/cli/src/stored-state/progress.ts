@@ -6,8 +6,8 @@ const MIB = 1024 * 1024
 const COUNTS = '/proc/self/io'
 
 /**
- * Runs `task`, and says every two seconds how much this process has read and written meanwhile, as the
- * kernel counts it. So short work says nothing.
+ * Runs `task`, and shows on a terminal every two seconds how many bytes the process has read and
+ * written since the task began. A short task shows nothing.
  */
 export async function withProgress<T>(
   { io, runtime }: Given<object>,
@@ -27,7 +27,7 @@ export async function withProgress<T>(
   }
 }
 
-/** Read and written since the process began; nothing where the kernel does not count. */
+/** Returns the bytes read and written by this process, or nothing if the kernel has no counters. */
 function countedBytes(): readonly number[] {
   if (!existsSync(COUNTS)) return []
   const counts = readFileSync(COUNTS, 'utf8').matchAll(/^[rw]char: (\d+)/gm)

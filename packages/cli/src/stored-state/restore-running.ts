@@ -52,7 +52,7 @@ export async function restoreZnodes(
   for (let at = 0; at < nodes.length; at += BATCH_COUNT) {
     const batch = nodes.slice(at, at + BATCH_COUNT)
     const found = await Promise.all(batch.map(([path]) => orAbsent(zk.getData(path))))
-    // One session's writes are done in their order, so parents come first.
+    // The server applies a session's writes in order, so parents are created first.
     const writes = batch.map(([path, node], index) => {
       const there = found[index]
       if (there === undefined) {
@@ -60,7 +60,7 @@ export async function restoreZnodes(
         return zk.create(path, node.data, { acl: node.acl.list, ...modeOf(node) })
       }
       const isSame = Buffer.compare(there.data ?? Buffer.of(), node.data ?? Buffer.of()) === 0
-      // A znode above `top` is only made where it is missing.
+      // An ancestor of `top` is created if it is missing, but is never changed.
       if (isSame || path.length < top.length) return undefined
       counts[replaces ? 'changed' : 'left']++
       return replaces ? zk.setData(path, node.data) : undefined
@@ -70,7 +70,7 @@ export async function restoreZnodes(
   return counts
 }
 
-/** The znodes above `top`, from the root down. */
+/** Returns the ancestors of `top`, from the root down. */
 function above(tree: DataTree, top: string): Entry[] {
   const ends = [...top.matchAll(/\//g)].map(({ index }) => index).filter(index => index > 0)
   return ends.flatMap(end => {

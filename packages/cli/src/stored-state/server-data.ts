@@ -118,7 +118,7 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
       throw new InputError(`${file} is no zoo.cfg: name that of the server to restore`)
     }
     await mustBeOwn(target.config.dataDir)
-    // ZooKeeper's own server takes no lock, but it has its ports.
+    // ZooKeeper's own server takes no directory lock, so check whether its ports are in use.
     const why = await whyNotToListen(target.config, runtime, io)
     if (why !== undefined) throw new InputError(why)
     return withProgress(run, async () => {
@@ -215,7 +215,7 @@ function skippedCounterText({ path, wanted, missing }: CounterGap): string {
   )
 }
 
-/** Root may write there, and leaves files that the server cannot read. */
+/** Refuses to run as root for another user's directory: the server could not read the new files. */
 async function mustBeOwn(dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return
   const owner = await stat(dataDir).catch(() => undefined)
@@ -226,7 +226,7 @@ async function mustBeOwn(dataDir: string): Promise<void> {
   )
 }
 
-/** Of one that cannot be read only the problem is known. */
+/** The result for one source. If the source cannot be read, only `problems` is filled in. */
 type CheckedSource = Partial<ReturnType<typeof stateFacts>> & {
   readonly source: string
   readonly snapshot?: string
@@ -253,7 +253,10 @@ async function checked(
   }
 }
 
-/** A start does not read them, but `--at` does, and so does a start whose newest snapshot is damaged. */
+/**
+ * Checks the txn logs before the newest snapshot. A normal start skips them, but `--at` needs them,
+ * and so does a start with a damaged newest snapshot.
+ */
 async function damageInOlderLogs(run: Given<object>, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime
   const source = await sourceOf(run, given)
@@ -264,7 +267,7 @@ async function damageInOlderLogs(run: Given<object>, given: string): Promise<rea
   const onBad = ({ text, isDamage }: BadPart): void =>
     isDamage ? void damage.push(text) : warnOf(run.io, [text])
   const newestZxid = logs.at(-1)?.zxid ?? 0
-  // The newest log has been read, and a server may be writing it: only its first txn matters here.
+  // The newest log was already checked and may be in use, so stop at its first txn.
   for await (const { zxid } of txnsOf(disk, paths, onBad)) if (zxid >= newestZxid) break
   return damage
 }
@@ -303,5 +306,5 @@ Exit code: 0 all is well; 1 something is wrong; 2 for wrong arguments or a wrong
     }),
 })
 
-/** `baton server` with one of these words behind it. */
+/** Runs the subcommands `backup`, `restore` and `check` of `baton server`. */
 export const runServerData = oneOf('server', { backup: BACKUP, restore: RESTORE, check: CHECK })

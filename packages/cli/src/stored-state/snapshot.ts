@@ -1,6 +1,7 @@
 /**
- * `baton snapshot`: the znodes of a snapshot, or of a server as its files have it, shown, counted and
- * compared (ZooKeeper 3.9 `SnapshotFormatter`, `SnapshotRecursiveSummaryToolkit`, `SnapshotComparer`).
+ * `baton snapshot`: shows, counts and compares the znodes in a snapshot or a data directory. It
+ * replaces ZooKeeper 3.9's `SnapshotFormatter`, `SnapshotRecursiveSummaryToolkit` and
+ * `SnapshotComparer`.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { formatZxid, PersistenceError } from '@baton/server'
@@ -123,7 +124,7 @@ Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wro
 
 function sumsOf(tree: DataTree, top: string, depth: number): readonly Sum[] {
   const sums: Sum[] = []
-  /** Those that the znode at hand counts in, from `top` down. */
+  /** The sums of the current znode's ancestors, from `top` down. */
   const above: Sum[] = []
   const levelOf = (path: string): number => path.split('/').filter(part => part !== '').length
   const topLevel = levelOf(top)
@@ -197,7 +198,7 @@ type Pair<T> = readonly [T, T]
 async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
   const [first = '', second = ''] = run.args
   const { at } = run.options
-  // To read the first one takes long: a mistake in the second is told before.
+  // Reading the first source may take long, so check both paths before that.
   for (const given of run.args) await sourceOf(run, given)
   const [one, other] = [await readState(run, first, at), await readState(run, second, at)]
   const zxid = Math.min(one.lastZxid, other.lastZxid)
@@ -239,7 +240,7 @@ function howTheyDiffer(node: Znode, twin: Znode): readonly string[] {
     return value === its ? [] : [`${name} ${value} and ${its}`]
   })
   const hasOtherData = Buffer.compare(node.data ?? Buffer.of(), twin.data ?? Buffer.of()) !== 0
-  // Hashes of passwords are not shown.
+  // The ACL texts mask password hashes, so the lists themselves must be compared too.
   const hasOtherHash = a.acl === b.acl && !isDeepStrictEqual(node.acl.list, twin.acl.list)
   return [
     ...(hasOtherData ? ['other data'] : []),
@@ -248,5 +249,5 @@ function howTheyDiffer(node: Znode, twin: Znode): readonly string[] {
   ]
 }
 
-/** `baton snapshot`. */
+/** Runs `baton snapshot`. */
 export const runSnapshot = oneOf('snapshot', { show: SHOW, summary: SUMMARY, compare: COMPARE })

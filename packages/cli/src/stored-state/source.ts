@@ -1,6 +1,6 @@
 /**
- * What the commands over stored data are given: the zoo.cfg of a server, its data directory, a
- * directory of backups, or one snapshot. Nothing in it is changed by reading.
+ * Reads stored data, without changing it, from any source that the commands accept: a server's
+ * zoo.cfg, its data directory, a directory of backups, or a single snapshot.
  */
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -20,9 +20,9 @@ type Source =
   | { readonly kind: 'snapshot'; readonly path: string }
 
 const VERSION_DIRECTORY = 'version-2'
-/** Beside the snapshots of a server of ours whose logs lie elsewhere. */
+/** A marker file that a Baton server puts next to its snapshots if its txn logs are elsewhere. */
 const LOGS_APART = 'logsApart'
-/** Beside `version-2`, where a server of ours was at work, or a restore. */
+/** The lock file that a Baton server or a restore leaves next to `version-2`. */
 const LOCK = 'baton.lock'
 const SNAPSHOT_BEGINNINGS = ['5a4b534e', '1f8b', '82534e41']
 const LOG_BEGINNING = '5a4b4c47'
@@ -61,7 +61,10 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
   return { snapshots: directory, logs: directory }
 }
 
-/** Of ZooKeeper's own server, which logs its first txn before it has anything to lose. */
+/**
+ * Returns true if the snapshots were written by ZooKeeper's own server. That server writes a txn
+ * log before it has any data, so snapshots without logs mean that the logs are elsewhere.
+ */
 async function isOfJava(disk: Disk, directory: string, names: readonly string[]): Promise<boolean> {
   if (!directory.endsWith(`/${VERSION_DIRECTORY}`)) return false
   if (!names.some(name => name.startsWith('snapshot.'))) return false
@@ -91,7 +94,7 @@ export async function readState(
   )
 }
 
-/** Of `--at`: the zxid or the moment up to which txns count. */
+/** Parses `--at`: the zxid or the time up to which txns are applied. */
 export function pointOf(text: string): HistoryPoint {
   if (/^0x[\da-f]{1,13}$/i.test(text)) return { zxid: Number(text) }
   const timeMs = momentOf(text)

@@ -1,4 +1,4 @@
-/** `baton txnlog`: txn logs of a server shown, compared, cut (ZooKeeper 3.9 `TxnLogToolkit`). */
+/** `baton txnlog`: shows, compares and cuts txn logs, like ZooKeeper 3.9's `TxnLogToolkit`. */
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { decodeTxn, formatZxid, listDataFiles, logRecords, PersistenceError } from '@baton/server'
@@ -27,7 +27,7 @@ function zxidOf(text: string): number {
   throw new InvalidArgumentError('Expected a zxid as 0x500000123.')
 }
 
-/** One log, or all of a directory in their order. */
+/** Returns the given log file, or all logs of the given directory or server in zxid order. */
 async function logsOf(run: Given<object>, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime
   const found = await disk.stat(given)
@@ -83,7 +83,7 @@ Exit code: 0; 1 where a file is damaged or cannot be read; 2 for wrong arguments
   },
 })
 
-/** The znode itself, or one below it. */
+/** Returns true if the txn affects the znode `wanted` or one of its descendants. */
 function concerns(facts: Readonly<Record<string, unknown>>, wanted: string): boolean {
   const { path, paths2Delete, txns } = facts
   const isIt = (at: unknown): boolean =>
@@ -140,7 +140,7 @@ arguments.`,
     }),
 })
 
-/** The next txn of a log, with its bytes as all servers have them. */
+/** Iterates over txns in a form that can be compared between servers. */
 class LogCursor {
   readonly #txns: AsyncGenerator<Txns>
   next: Txns | undefined
@@ -152,11 +152,11 @@ class LogCursor {
   async step(): Promise<void> {
     const { value } = await this.#txns.next()
     if (value === undefined) this.next = undefined
-    // The digest behind a txn is the matter of each server.
+    // Whether a txn carries a digest depends on the server's settings, so the digest is ignored.
     else this.next = { zxid: value.zxid, bytes: withoutDigest(value.bytes) }
   }
 
-  /** Its file, where it was not read to the end. */
+  /** Closes the file if it was not read to the end. */
   async close(): Promise<void> {
     await this.#txns.return(undefined)
   }
@@ -238,7 +238,7 @@ async function endOf(
 
 const PIECE_BYTES = 1024 * 1024
 
-/** Whole or not at all. */
+/** Copies the first `end` bytes of a file. The target appears only after the copy is complete. */
 async function copyTo(
   disk: Disk,
   { path, end, to }: { readonly path: string; readonly end: number; readonly to: string },
@@ -264,5 +264,5 @@ async function copyTo(
   await disk.syncDirectory(parentDirectory(to))
 }
 
-/** `baton txnlog`. */
+/** Runs `baton txnlog`. */
 export const runTxnLog = oneOf('txnlog', { show: SHOW, compare: COMPARE, cut: CUT })

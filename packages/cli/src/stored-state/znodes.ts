@@ -3,13 +3,13 @@ import { InvalidArgumentError } from 'commander'
 
 export type Znode = NonNullable<ReturnType<DataTree['get']>>
 
-/** Of `--path`. */
+/** Parses `--path`, and removes trailing slashes. */
 export function pathOf(text: string): string {
   if (!text.startsWith('/')) throw new InvalidArgumentError('A path begins with /.')
   return text.replace(/(?<=.)\/+$/, '')
 }
 
-/** Below and with `path`, each behind its parent, by name. */
+/** Yields the znode at `path` and all its descendants, depth first and sorted by name. */
 export function* below(
   tree: DataTree,
   path: string,
@@ -21,7 +21,9 @@ export function* below(
   for (const name of [...node.childNames()].sort()) yield* below(tree, `${prefix}/${name}`)
 }
 
-/** A server writes quotas' counts and its list of servers there without a txn. */
+/**
+ * Returns true for /zookeeper, where each server writes quota usage and membership without a txn.
+ */
 export function isOwn(path: string): boolean {
   return path === '/zookeeper' || path.startsWith('/zookeeper/')
 }

@@ -1,9 +1,9 @@
-/** Arguments and options of one zkcli command line. */
+/** A zkcli command line has invalid arguments or options. */
 export class ArgumentError extends Error {
   override readonly name = 'ArgumentError'
 }
 
-/** By name, what it does; of one with a value, the value's name first. */
+/** Maps an option's name to its help text, or to `[value name, help text]` if it takes a value. */
 export type OptionTable = Readonly<Record<string, string | readonly [value: string, help: string]>>
 
 export interface ParsedCommand {
@@ -12,7 +12,7 @@ export interface ParsedCommand {
   readonly args: readonly string[]
 }
 
-/** Cuts a line at blanks; quotes, single or double, hold an argument together. */
+/** Splits a line at spaces. Single or double quotes keep an argument together. */
 export function splitLine(line: string): readonly string[] {
   const argv: string[] = []
   for (const found of line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)) {
@@ -21,7 +21,7 @@ export function splitLine(line: string): readonly string[] {
   return argv
 }
 
-/** Options may stand anywhere; `--` ends them. Throws `ArgumentError`. */
+/** Parses a command's arguments. Options may be anywhere before `--`. Throws `ArgumentError`. */
 export function parseCommand(argv: readonly string[], table: OptionTable): ParsedCommand {
   const flags = new Set<string>()
   const values = new Map<string, string>()
@@ -29,7 +29,7 @@ export function parseCommand(argv: readonly string[], table: OptionTable): Parse
   const end = argv.indexOf('--')
   const before = [...(end < 0 ? argv : argv.slice(0, end))]
   for (let arg = before.shift(); arg !== undefined; arg = before.shift()) {
-    // A lone -, and a negative number, are arguments.
+    // A single dash and negative numbers are arguments, not options.
     if (!/^--?[A-Za-z?]/.test(arg)) {
       args.push(arg)
       continue
@@ -48,7 +48,9 @@ function missing(arg: string): never {
 
 type Option = readonly [name: string, value: string | undefined]
 
-/** `-s`, `--json`, `-v=1`, and letters together: `-sR`, `-v1`. */
+/**
+ * Parses one argument such as `-s`, `--json` or `-v=1`, or combined letters such as `-sR`, `-v1`.
+ */
 function readOptions(arg: string, table: OptionTable): readonly Option[] {
   const [, name = '', value] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? []
   const isFlag = (option: string): boolean => typeof table[option] === 'string'
@@ -63,7 +65,7 @@ function readOptions(arg: string, table: OptionTable): readonly Option[] {
   throw new ArgumentError(`Unrecognized option: ${arg}`)
 }
 
-/** A whole number of `option`, in its limits. */
+/** Parses the value of `option` as an integer of at least `min`. Throws `ArgumentError`. */
 export function parseNumber(text: string, option: string, min: number): number {
   const value = /^-?[0-9]{1,15}$/.test(text) ? Number(text) : Number.NaN
   if (Number.isInteger(value) && value >= min) return value

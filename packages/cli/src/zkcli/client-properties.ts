@@ -1,6 +1,6 @@
 /**
- * What zkCli.sh's JVM would read as its properties: the flags in CLIENT_JVMFLAGS and JVMFLAGS, and
- * over them the file behind `-client-configuration`. Keys are without the prefix `zookeeper.`.
+ * Reads the Java system properties that zkCli.sh would see: the flags in CLIENT_JVMFLAGS and
+ * JVMFLAGS, overridden by the `-client-configuration` file. The prefix `zookeeper.` is removed.
  */
 import { parseProperties, readFile, type Runtime, type TlsSource } from '@baton/runtime'
 import { KeyStoreError, readZooKeeperTls, textOfFile, TlsStores } from '@baton/security'
@@ -11,7 +11,7 @@ export type ClientProperties = ReadonlyMap<string, string>
 
 const BYTES_MAX = 16 * 1024 * 1024
 
-/** Rejects with `ArgumentError` where the file cannot be read. */
+/** Rejects with `ArgumentError` if the file cannot be read. */
 export async function readClientProperties(
   environment: Variables,
   file: string | undefined,
@@ -40,7 +40,7 @@ export async function readClientProperties(
   return found
 }
 
-/** undefined: the connection is to be a plain one. Rejects with `ArgumentError`. */
+/** Opens the key stores, or returns undefined if TLS is off. Rejects with `ArgumentError`. */
 export async function openClientTls(
   properties: ClientProperties,
   { disk, clock, logger }: Pick<Runtime, 'disk' | 'clock' | 'logger'>,

@@ -1,4 +1,4 @@
-/** How commands other than the shell reach a coordination service. */
+/** Opens sessions with the coordination service for commands other than the zkcli shell. */
 import { withTls, type BeginSaslLogin, type ZooKeeper } from '@baton/client'
 import { readFile, type Disk, type Runtime } from '@baton/runtime'
 import type { CliIo } from '../cli-io.ts'
@@ -11,7 +11,7 @@ import { ZkSession } from './session.ts'
 const SESSION_TIMEOUT_MS = 30_000
 const AUTH_BYTES_MAX = 64 * 1024
 
-/** With TLS on its links and a login where the properties of ZooKeeper's client ask for them. */
+/** Sets up TLS and a SASL login if ZooKeeper's client properties ask for them. */
 export async function clientSetup(
   io: CliIo,
   { overrides }: Pick<GenericOptions, 'overrides'>,
@@ -29,11 +29,11 @@ interface SessionRequest extends Pick<GenericOptions, 'overrides'> {
   readonly io: CliIo
   readonly server: string
   readonly authFile: string | undefined
-  /** That of zkCli.sh. */
+  /** A properties file, as for `-client-configuration` of zkCli.sh. */
   readonly clientConfiguration?: string | undefined
 }
 
-/** Runs `task` in a session, which ends with it. */
+/** Opens a session, runs `task`, and closes the session. */
 export async function withSession<T>(
   { io, server, authFile, clientConfiguration, ...generic }: SessionRequest,
   task: (zk: ZooKeeper, runtime: Runtime) => Promise<T>,
@@ -52,7 +52,9 @@ export async function withSession<T>(
   }
 }
 
-/** Lines as `digest:user:password`: on a command line everybody on this machine would see them. */
+/**
+ * Reads `digest:user:password` lines from a file. On a command line, other users could see them.
+ */
 async function identitiesIn(
   disk: Disk,
   file: string | undefined,
@@ -64,7 +66,7 @@ async function identitiesIn(
   return lines.map((line, index) => {
     const [, scheme, id] = /^(\w+):(.+)$/.exec(line) ?? []
     if (scheme !== undefined && id !== undefined) return [scheme, id] as const
-    // What it holds is a secret: no message has it.
+    // The line may contain a password, so the message does not quote it.
     throw new InputError(`${file}, line ${index + 1}: expected digest:user:password`)
   })
 }

@@ -1,61 +1,64 @@
-/** What a command of zkcli is: a row of a table. */
+/** The types that define a zkcli command. */
 import { pathProblem, type Watch, type ZooKeeper } from '@baton/client'
 import type { OptionTable, ParsedCommand } from './arguments.ts'
 
 export interface CommandRow {
   readonly help: string
   readonly options?: OptionTable
-  /** What stands behind the options: `path [data]` is one argument or two. */
+  /** The positional arguments. For example, `path [data]` accepts one or two. */
   readonly usage?: string
   run(context: CommandContext, parsed: ParsedCommand): Promise<Answer | void> | Answer | void
 }
 
 export type CommandTable = Readonly<Record<string, CommandRow>>
 
-/** Printed as text, or as data with `--json`. */
+/** The result of a command. `text` is printed by default, and `data` with `--json`. */
 export interface Answer {
   readonly text: string
   readonly data: unknown
-  /** A program reads the text, which is to be as it was stored. */
+  /** Print the text exactly as stored, without escaping, because a program reads it. */
   readonly isRaw?: boolean
 }
 
-/** What the shell gives to a command. */
+/** The services that the shell provides to a command. */
 export interface CommandContext {
-  /** Throws `CommandError` where there is no session. */
+  /** The current client. Throws `CommandError` if there is no session. */
   readonly zk: ZooKeeper
-  /** Speaks at the interrupt key. */
+  /** Aborts when the user presses Ctrl-C. */
   readonly signal: AbortSignal
-  /** Behind the servers it is connected to; '' for none. */
+  /** The chroot of the connect string, or '' if there is none. */
   readonly chroot: string
-  /** Of the terminal that shows the answer; undefined where a file or a program takes it. */
+  /** The width of the terminal, or undefined if the output goes to a file or a pipe. */
   readonly columns: number | undefined
-  /** Prints what happens, unless `printsWatches` is off. */
+  /** A watch that prints its events, unless `printsWatches` is off. */
   readonly watch: Watch
   printsWatches: boolean
-  /** The lines so far, this one included. */
+  /** The command lines so far, including the current one. */
   readonly history: readonly string[]
-  /** On standard error. */
+  /** Prints a line on standard error. */
   note(text: string): void
-  /** Ends the session, if there is one, and begins another; absent: with the same servers. */
+  /** Closes any current session and opens a new one, by default with the same servers. */
   connect(connectString?: string): Promise<void>
   close(): Promise<void>
-  /** Runs a line of the history in place of this one. */
+  /** Runs a line from the history, which replaces the `redo` line there. */
   redo(index: number): Promise<void>
   quit(): void
 }
 
-/** A command that failed. */
+/** A command has failed. The message is shown to the user. */
 export class CommandError extends Error {
   override readonly name = 'CommandError'
 }
 
-/** The first argument as a path; the tab key leaves a slash behind it. Throws `CommandError`. */
+/**
+ * Returns the first argument as a path, without the trailing slash that completion adds. Throws
+ * `CommandError` if the path is invalid.
+ */
 export function pathOf({ args: [path = ''] }: ParsedCommand): string {
   return checkedPath(path.replace(/(?<=[^/])\/$/, ''))
 }
 
-/** `end` is what the server puts behind it. Throws `CommandError`. */
+/** Validates a path. `end` stands for the suffix of a sequential znode. Throws `CommandError`. */
 export function checkedPath(path: string, end = ''): string {
   const problem = pathProblem(path + end)
   if (problem === undefined) return path

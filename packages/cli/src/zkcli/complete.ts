@@ -1,16 +1,16 @@
-/** What the tab key offers: commands, their options, znodes. */
+/** Tab completion for commands, options and znode paths. */
 import { ZooKeeperError, type ZooKeeper } from '@baton/client'
 import { COMMANDS, optionsOf } from './commands/index.ts'
 
 export type Completion = readonly [found: readonly string[], end: string]
 
 const NONE: Completion = [[], '']
-/** More would only push the line off the screen. */
+/** More completions would push the input line off the screen. */
 const SHOWN_MAX = 100
-/** No key is heard meanwhile. */
+/** The timeout is short, because the shell ignores keys while it waits. */
 const ANSWER_WITHIN_MS = 1_000
 
-/** For a line up to the cursor; `zk` is asked for znodes, where there is a session. */
+/** Completes the line up to the cursor. Paths are completed only if there is a session. */
 export async function complete(line: string, zk: ZooKeeper | undefined): Promise<Completion> {
   const [, before = '', quote = '', end = ''] = /^(.*?)(["']?)([^\s"']*)$/s.exec(line) ?? []
   const [command] = before.trim().split(/\s+/)
@@ -49,7 +49,7 @@ async function znodes(zk: ZooKeeper, end: string): Promise<Completion> {
   return [[...paths.slice(0, SHOWN_MAX), `and ${paths.length - SHOWN_MAX} more`], end]
 }
 
-/** None where it cannot be asked: a key is no place for an error. */
+/** Lists the children, or none on an error: pressing Tab should not print an error. */
 async function childrenOf(zk: ZooKeeper, path: string): Promise<readonly string[]> {
   try {
     return (await zk.getChildren(path, { timeoutMs: ANSWER_WITHIN_MS })).children

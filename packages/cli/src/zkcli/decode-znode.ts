@@ -1,12 +1,12 @@
-/** What Hadoop, HBase and Kafka write into znodes, as data. */
+/** Decodes the data that Hadoop, HBase and Kafka store in znodes. */
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { isText } from './show-text.ts'
 
-/** Fields of a protobuf message by number; one that is missing appears under its number. */
+/** The fields of a protobuf message by number. An unknown field is shown under its number. */
 interface Message {
   readonly [number: number]: readonly [name: string, kind: Kind]
 }
-/** A list has the names of an enum, by value. */
+/** The type of a field. An array holds the names of an enum, indexed by value. */
 type Kind = 'text' | 'number' | 'flag' | readonly string[] | Message
 
 const flag = (name: string): Message => ({ 1: [name, 'flag'] })
@@ -46,7 +46,9 @@ const NAME_NODE: Message = {
   5: ['zkfcPort', 'number'],
 }
 
-/** Of Hadoop's elections (Java `ActiveRMInfoProto`, `ActiveNodeInfo`); the first that fits. */
+/**
+ * Hadoop's election znodes (`ActiveRMInfoProto`, `ActiveNodeInfo`). The first matching path wins.
+ */
 const ELECTIONS: readonly (readonly [path: RegExp, Message])[] = [
   [
     /yarn-leader-election\/.*\/Active(BreadCrumb|StandbyElectorLock)$/,
@@ -54,12 +56,12 @@ const ELECTIONS: readonly (readonly [path: RegExp, Message])[] = [
   ],
   [
     /\/Active(BreadCrumb|StandbyElectorLock)$/,
-    // Baton's controllers name others that may be active, too.
+    // Baton's controllers add field 1000 for other NameNodes that may be active.
     { ...NAME_NODE, 1000: ['also', NAME_NODE] },
   ],
 ]
 
-/** HBase 1 and 2 (`ZooKeeper.proto` and its neighbours), whatever its parent znode is called. */
+/** The znodes of HBase 1 and 2 (`ZooKeeper.proto` and related files), under any parent znode. */
 const HBASE: readonly (readonly [path: RegExp, Message])[] = [
   [/\/(master|backup-masters\/[^/]+)$/, MASTER],
   [
@@ -87,26 +89,26 @@ const HBASE: readonly (readonly [path: RegExp, Message])[] = [
   [/^/, {}],
 ]
 
-/** undefined where nothing known wrote it. */
+/** Returns the decoded data, or undefined if the format is not recognized. */
 export function decodeZnode(path: string, bytes: Buffer): unknown {
   const ofHBase = withoutHBaseHead(bytes)
   const [table, body] = ofHBase === undefined ? [ELECTIONS, bytes] : [HBASE, ofHBase]
   const message = table.find(([pattern]) => pattern.test(path))?.[1]
   try {
-    // Kafka, and many others, write JSON.
+    // Kafka and many other programs store JSON.
     if (message === undefined) return JSON.parse(bytes.toString('utf8'))
     const found = readMessage(body, message)
     const names = Object.values(message).map(([name]) => name)
     return names.length === 0 || names.some(name => name in found) ? found : undefined
   } catch {
-    return undefined // whatever it is, it is not that
+    return undefined // The data is not in the expected format.
   }
 }
 
 const WRITER_MARK = 0xff
 const PROTOBUF_MARK = 'PBUF'
 
-/** HBase puts who wrote it in front (0xff, a length, a name), then `PBUF`, then the message. */
+/** Strips HBase's header: an optional writer id (0xff, a length, a name), followed by `PBUF`. */
 function withoutHBaseHead(bytes: Buffer): Buffer | undefined {
   const isSigned = bytes[0] === WRITER_MARK && bytes.length > 5
   const body = isSigned ? bytes.subarray(5 + bytes.readUInt32BE(1)) : bytes

@@ -1,6 +1,6 @@
 import { ZooKeeperError, type ErrorName } from '@baton/client'
 
-/** In the words of zkCli.sh; behind a blank follows the path. */
+/** The error texts of zkCli.sh. If a text ends with a space, the path is appended. */
 const TEXTS: Partial<Record<ErrorName, string>> = {
   noNode: 'Node does not exist: ',
   noChildrenForEphemerals: 'Ephemerals cannot have children: ',

@@ -1,6 +1,6 @@
 /**
- * Why no server granted a session, server by server: each is asked the word `srvr`, which every
- * ZooKeeper server answers unless told not to, whether it serves or not.
+ * Explains for each server why it granted no session. The diagnosis uses `srvr`, which ZooKeeper
+ * servers answer by default even when they are not serving clients.
  */
 import { askWord, readSrvr, type WordAnswer } from '@baton/client'
 import { formatAddress, unreachable, type Address, type Runtime } from '@baton/runtime'
@@ -20,11 +20,11 @@ const LOG = 'its log says why'
 
 const SHOWN_CHARS_MAX = 60
 
-/** ZooKeeper 3.9 refuses what it has just offered. */
+/** Without local sessions, a read-only ZooKeeper 3.9 server refuses new read-only sessions. */
 const READS_FOR_LOCAL_SESSIONS =
   'serves reads alone, and gives a session only where its zoo.cfg has localSessionsEnabled=true'
 
-/** One line for each server, without an indent. `readOnly`: one that only reads would have done. */
+/** Returns one line per server. `readOnly` means that the client accepts a read-only server. */
 export function explainServers(
   runtime: Pick<Runtime, 'network' | 'clock'>,
   servers: readonly Address[],
@@ -73,7 +73,9 @@ function explainText(text: string, readOnly: boolean): string {
   return `is no ZooKeeper server: it answers "${firstLine(text)}"`
 }
 
-/** What an unknown server says does not steer the terminal. */
+/**
+ * Shortens the answer of an unknown server, and replaces characters that could affect the terminal.
+ */
 function firstLine(text: string): string {
   const [line = ''] = text.trim().split(/[\r\n]/)
   return line.slice(0, SHOWN_CHARS_MAX).replaceAll(/[^ -~]/g, '?')

@@ -1,7 +1,7 @@
 import type { Stat } from '@baton/client'
 import { javaDate } from '@baton/runtime'
 
-/** The eleven lines of zkCli.sh; times in UTC. */
+/** Formats a Stat in the eleven lines that zkCli.sh prints, with times in UTC. */
 export function formatStat(stat: Stat): string {
   const lines = [
     `cZxid = 0x${stat.czxid.toString(16)}`,
@@ -19,17 +19,19 @@ export function formatStat(stat: Stat): string {
   return `${lines.join('\n')}\n`
 }
 
-/** A time that no calendar has stays a number. */
+/** Formats a time. A value outside the range of `Date` is printed as a number. */
 function dateText(timeMs: number): string {
   return Number.isNaN(new Date(timeMs).getTime()) ? String(timeMs) : javaDate(timeMs)
 }
 
-/** Session ids are 64 bits unsigned in zkCli.sh's eyes. */
+/** Formats an id as an unsigned 64-bit number, as zkCli.sh does. */
 export function hexadecimal(id: bigint): string {
   return `0x${BigInt.asUintN(64, id).toString(16)}`
 }
 
-/** A Stat as JSON data; the session id, which no JSON number holds, as text. */
+/**
+ * Converts a Stat for JSON. The session id becomes a string, because it does not fit a JSON number.
+ */
 export function statRecord(stat: Stat): object {
   return { ...stat, ephemeralOwner: hexadecimal(stat.ephemeralOwner) }
 }

@@ -1,11 +1,11 @@
-/** What stands in front of a zkcli command. */
+/** Parses the options that precede a zkcli command, such as `-server`. */
 import type { SessionOptions } from './session.ts'
 import { parseNumber, ArgumentError } from './arguments.ts'
 
 const SERVER_DEFAULT = '127.0.0.1:2181'
 const SESSION_TIMEOUT_MS = 30_000
 
-/** Whether it has a value. */
+/** Maps each option to whether it takes a value. */
 const FRONT: ReadonlyMap<string, boolean> = new Map([
   ['server', true],
   ['timeout', true],
@@ -23,13 +23,13 @@ export function isFrontOption(arg: string): boolean {
 }
 
 export interface Front extends SessionOptions {
-  /** The command, and what belongs to it. */
+  /** The command and its arguments. */
   readonly argv: readonly string[]
-  /** What `-client-configuration` names. */
+  /** The value of `-client-configuration`. */
   readonly propertiesFile: string | undefined
 }
 
-/** Throws `ArgumentError`. */
+/** Splits the arguments into connection options and the command. Throws `ArgumentError`. */
 export function readFront(argv: readonly string[]): Front {
   const values = new Map<string, string>()
   let at = 0

@@ -1,7 +1,7 @@
 import { Perms, type ACL } from '@baton/jute'
 import { ArgumentError } from './arguments.ts'
 
-/** In the order of zkCli.sh. */
+/** The permission letters, in the order in which zkCli.sh prints them. */
 const LETTERS: Readonly<Record<string, number>> = {
   c: Perms.create,
   d: Perms.delete,
@@ -10,13 +10,13 @@ const LETTERS: Readonly<Record<string, number>> = {
   a: Perms.admin,
 }
 
-/** `cdrwa` */
+/** Formats permissions as letters, such as `cdrwa`. */
 export function permsText(perms: number): string {
   const given = Object.entries(LETTERS).filter(([, bit]) => (perms & bit) !== 0)
   return given.map(([letter]) => letter).join('')
 }
 
-/** `scheme:id:perms,...`; the id may hold colons. Throws `ArgumentError`. */
+/** Parses `scheme:id:perms,...`, where an id may contain colons. Throws `ArgumentError`. */
 export function parseAcl(text: string): readonly ACL[] {
   return text.split(',').map(entry => {
     const first = entry.indexOf(':')

@@ -1,4 +1,4 @@
-/** The login by SASL that zkCli.sh takes from the flags of its JVM. */
+/** Sets up the SASL login from the JVM flags that zkCli.sh would use. */
 import { jaasLogin, type BeginSaslLogin } from '@baton/client'
 import { readFile, type Runtime } from '@baton/runtime'
 import { JaasError, JaasFile } from '@baton/security'
@@ -9,7 +9,7 @@ const BYTES_MAX = 1024 * 1024
 const JAAS_FILE = 'java.security.auth.login.config'
 const KRB5_FILE = 'java.security.krb5.conf'
 
-/** undefined where none is asked for. Rejects with `ArgumentError`. */
+/** Returns undefined if no JAAS file is configured. Rejects with `ArgumentError`. */
 export async function readSaslLogin(
   properties: ClientProperties,
   disk: Runtime['disk'],
@@ -17,7 +17,7 @@ export async function readSaslLogin(
   const file = properties.get(JAAS_FILE) ?? ''
   if (file === '') return undefined
   const krb5File = properties.get(KRB5_FILE)
-  // The system's Kerberos library asks the environment, as Java asks its flag.
+  // The system's Kerberos library reads this variable, whereas Java reads the property.
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const bytes = await readFile(disk, file, BYTES_MAX)
   if (bytes === undefined) throw new ArgumentError(`${JAAS_FILE}=${file}: no such file`)

@@ -1,4 +1,4 @@
-/** The session of a shell: begun, lost, taken up again, replaced. */
+/** Manages the shell's session: opens it, reports lost connections, and replaces it. */
 import { parseConnectString, ZooKeeper } from '@baton/client'
 import type { BeginSaslLogin, SessionState } from '@baton/client'
 import type { Runtime } from '@baton/runtime'
@@ -6,30 +6,30 @@ import { CommandError } from './command.ts'
 import { explainServers } from './explain-servers.ts'
 import { ArgumentError } from './arguments.ts'
 
-/** Whoever looks at a znode with too many children wants to see them, and to delete them. */
+/** The limit is high, so that users can list and delete a znode with very many children. */
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024
-/** A server that does not answer within this is not going to: a person waits for it. */
+/** A user is waiting, and a server that has not answered by then is unlikely to answer. */
 const CONNECT_TIMEOUT_MS = 10_000
-/** Nobody wants to wait for a server that is away, only to leave. */
+/** The timeout is short, so that an unreachable server does not delay quitting. */
 const CLOSE_TIMEOUT_MS = 2_000
-/** Silence for longer than this makes a person wonder. */
+/** After this time without a connection, the shell prints that it is still trying. */
 const TELL_AFTER_MS = 2_000
 
 export interface SessionOptions {
-  /** Of the first one. */
+  /** The connect string of the first session. */
   readonly server: string
   readonly sessionTimeoutMs: number
-  /** Where no server has a quorum, one that reads alone will do. */
+  /** Also accept a read-only server that has no quorum. */
   readonly readOnly: boolean
   readonly sasl?: BeginSaslLogin | undefined
 }
 
-/** No server took us in time; the message says of each why. */
+/** No server granted a session in time. The message gives the reason for each server. */
 export class NoServerError extends Error {
   override readonly name = 'NoServerError'
 }
 
-/** What a person is told when the state changes by itself. */
+/** The messages that are printed when the session's state changes. */
 const NEWS: Partial<Record<SessionState, (server: string) => string>> = {
   disconnected: server => `The connection to ${server} is lost; looking for a server.`,
   connected: server => `Connected again, to ${server}.`,
@@ -46,7 +46,7 @@ export class ZkSession {
   #server = ''
   #isLost = false
 
-  /** `tell` gets what happens by itself, a line at a time. */
+  /** The callback receives a line of text for each change of the connection. */
   constructor(runtime: Runtime, options: SessionOptions, tell: (text: string) => void) {
     this.#runtime = runtime
     this.#options = options
@@ -54,7 +54,7 @@ export class ZkSession {
     this.#connectString = options.server
   }
 
-  /** Throws `CommandError` where there is none. */
+  /** The current client. Throws `CommandError` if there is no session. */
   get zk(): ZooKeeper {
     if (this.#zk === undefined || isOver(this.#zk.state)) {
       throw new CommandError('Not connected (try: connect)')
@@ -62,7 +62,7 @@ export class ZkSession {
     return this.#zk
   }
 
-  /** Only while a server answers. */
+  /** The client if it is connected to a server, or else undefined. */
   get live(): ZooKeeper | undefined {
     return this.#zk?.state === 'connected' ? this.#zk : undefined
   }
@@ -71,7 +71,7 @@ export class ZkSession {
     return parseConnectString(this.#connectString).chroot
   }
 
-  /** As zkCli.sh has it in its prompt. */
+  /** The server and the state, in the format of zkCli.sh's prompt. */
   get summary(): string {
     const state = this.#zk?.state ?? 'closed'
     const kind = this.#zk?.isReadOnly === true ? 'READONLY' : ''
@@ -79,8 +79,8 @@ export class ZkSession {
   }
 
   /**
-   * Ends the present session and begins one, where `connectString` is absent with the same servers.
-   * Rejects with `ArgumentError` or `NoServerError`.
+   * Closes the current session and opens a new one, by default with the same servers. Rejects with
+   * `ArgumentError` or `NoServerError`.
    */
   async open(connectString = this.#connectString, signal?: AbortSignal): Promise<void> {
     try {
@@ -113,7 +113,7 @@ export class ZkSession {
     }
   }
 
-  /** Waits for a server, where the last one is lost. Rejects with `NoServerError`. */
+  /** Waits for a server if the connection was lost. Rejects with `NoServerError`. */
   async reach(signal: AbortSignal): Promise<void> {
     await this.#connected(this.zk, 'No server answered', signal)
   }
@@ -127,7 +127,7 @@ export class ZkSession {
   #changed(state: SessionState): void {
     const server = this.#zk?.server ?? ''
     if (server !== '') this.#server = server
-    // The first connection of a session was asked for: it is no news.
+    // Only a reconnection is reported, not the first connection of a session.
     if (state !== 'connected' || this.#isLost) {
       const news = NEWS[state]
       if (news !== undefined) this.#tell(news(this.#server))
@@ -147,7 +147,9 @@ export class ZkSession {
     throw new NoServerError([head, ...lines].join('\n  '))
   }
 
-  /** The state once it is connected or over; undefined where neither comes in time. */
+  /**
+   * Waits until the session is connected or has ended. Returns its state, or undefined on timeout.
+   */
   #settled(
     zk: ZooKeeper,
     limitMs: number,

@@ -1,4 +1,4 @@
-/** Runs commands in one session, whoever gives them. */
+/** Runs zkcli commands in one session, from the command line, a script or a terminal. */
 import {
   EventType,
   ZooKeeperError,
@@ -17,7 +17,7 @@ import { splitLine, ArgumentError } from './arguments.ts'
 
 export const ZKCLI_EXIT = { ok: 0, failed: 1, usage: 2, noServer: 3, interrupted: 130 } as const
 
-/** The interrupt key, while a command ran. */
+/** The user pressed Ctrl-C while a command was running. */
 class Interrupted extends Error {
   override readonly name = 'Interrupted'
 }
@@ -28,7 +28,7 @@ export class ZkShell implements CommandContext {
   printsWatches = true
   hasQuit = false
   readonly #io: CliIo
-  /** Prints what nobody asked for just now. */
+  /** Prints asynchronous output, such as watch events, without disturbing the input line. */
   readonly #aside: (print: () => void) => void
   #interrupt = new AbortController()
   #wantsData = false
@@ -65,7 +65,7 @@ export class ZkShell implements CommandContext {
 
   readonly note = (text: string): void => this.#io.stderr(`${text}\n`)
 
-  /** As the command that leaves it wants its answer. */
+  /** The watch for the current command. It prints JSON if the command has `--json`. */
   get watch(): Watch {
     return this.#wantsData ? this.#watchAsData : this.#watchAsText
   }
@@ -107,7 +107,7 @@ export class ZkShell implements CommandContext {
 
   async redo(index: number): Promise<void> {
     const line = this.history[index]
-    // Its own line is the last one.
+    // The last history entry is this `redo` command itself.
     if (line === undefined || index === this.history.length - 1) {
       throw new CommandError('Command index out of range')
     }
@@ -117,12 +117,12 @@ export class ZkShell implements CommandContext {
     await this.#execute(argv)
   }
 
-  /** The command that runs is given up. */
+  /** Aborts the running command. */
   interrupt(): void {
     this.#interrupt.abort(new Interrupted('Interrupted'))
   }
 
-  /** Its exit code; what went wrong stands on standard error. */
+  /** Runs one command and returns its exit code. Errors are printed on standard error. */
   async run(line: readonly string[]): Promise<number> {
     this.#interrupt = new AbortController()
     const { signal } = this.#interrupt
@@ -142,10 +142,10 @@ export class ZkShell implements CommandContext {
   }
 
   async #execute(line: readonly string[]): Promise<void> {
-    const { signal } = this // the next command has another
+    const { signal } = this // The next command replaces the signal.
     const { name, row, parsed } = readCommand(line)
     this.#wantsData = parsed.flags.has('json')
-    // `removewatches -l` is for when no server answers.
+    // `removewatches -l` must work while no server answers.
     const isLocal = Object.hasOwn(LOCAL_COMMANDS, name) || parsed.flags.has('l')
     if (!isLocal) await this.session.reach(signal)
     const answer = await row.run(this, parsed)
@@ -166,7 +166,7 @@ const EXIT_CODES = [
   [RangeError, ZKCLI_EXIT.failed],
 ] as const
 
-/** undefined for an error of ours. */
+/** Returns the exit code for an expected error, or undefined for a bug. */
 function exitCodeOf(error: unknown): number | undefined {
   return EXIT_CODES.find(([kind]) => error instanceof kind)?.[1]
 }

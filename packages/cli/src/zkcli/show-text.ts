@@ -1,13 +1,13 @@
-/** Data and names as a person can read them. */
+/** Formats znode data and names for people. */
 import { visibleText } from '@baton/runtime'
 
 export function isText(bytes: Buffer): boolean {
   return Buffer.from(bytes.toString('utf8'), 'utf8').equals(bytes)
 }
 
-/** For a terminal: what could steer it, or is no text, appears as `\x1b`. */
+/** Formats data for a terminal. Control characters and binary data are escaped, as in `\x1b`. */
 export function safeText(bytes: Buffer): string {
-  // In latin1 a character is a byte.
+  // In latin1, each byte is one character.
   return isText(bytes)
     ? visibleText(bytes.toString('utf8'))
     : bytes.toString('latin1').replaceAll(/[^ -~]/g, escaped)
@@ -23,7 +23,7 @@ const HEAD = `${' '.repeat(9)}+${LINE}+
 ${' '.repeat(9)}|  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |
 +--------+${LINE}+----------------+`
 
-/** As zkCli.sh has it: offset, bytes, text. */
+/** Formats a hex dump as zkCli.sh does, with offset, bytes and text. */
 export function hexDump(bytes: Buffer): string {
   if (bytes.length === 0) return ''
   const rows: string[] = []
@@ -37,7 +37,7 @@ export function hexDump(bytes: Buffer): string {
   return [HEAD, ...rows, `+--------+${LINE}+----------------+`].join('\n')
 }
 
-/** `[a, b]`; on a terminal no name is cut in two at the end of a row. */
+/** Formats names as `[a, b]`. On a terminal, lines are broken only between names. */
 export function listText(names: readonly string[], columns: number | undefined): string {
   const text = `[${names.join(', ')}]`
   if (columns === undefined || text.length <= columns) return text

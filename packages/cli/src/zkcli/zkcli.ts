@@ -1,7 +1,7 @@
 /**
- * `baton zkcli`, the twin of zkCli.sh: one command from the command line, or a shell where none is
- * given. Where standard input is no terminal the shell reads commands line by line; a failed one
- * does not end it, and shows in the exit code.
+ * `baton zkcli` replaces zkCli.sh. It runs the command in its arguments, or starts a shell if there
+ * is none. If standard input is not a terminal, the shell reads one command per line. A failed
+ * command does not end the shell, but sets the exit code.
  */
 import type { CliIo } from '../cli-io.ts'
 import type { GenericOptions } from '../generic-options.ts'
@@ -19,7 +19,8 @@ const DEFAULT_WAS_ASKED =
 export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
     const { argv, propertiesFile, ...options } = readFront(generic.rest)
-    const command = argv.length === 0 ? undefined : readOne(argv) // before anything is connected
+    // Validate the command before connecting.
+    const command = argv.length === 0 ? undefined : readOne(argv)
     const { runtime, sasl } = await clientSetup(io, generic, propertiesFile)
     const shellOf = (tell: Tell) => new ZkShell(io, runtime, { ...options, sasl }, tell)
     return await (command === undefined ? runShell(io, shellOf) : runOne(shellOf, command, argv))
@@ -84,7 +85,7 @@ async function runShell(io: CliIo, makeShell: MakeShell): Promise<number> {
   }
 }
 
-/** The exit code of the last line that failed, if one did. */
+/** Runs commands until the input ends. Returns the exit code of the last failed command, or 0. */
 async function runLines(
   shell: ZkShell,
   ask: (prompt: () => string) => Promise<string | undefined>,

@@ -1,33 +1,33 @@
 /**
- * What JournalNodes say they hold, put side by side: which segments have edits to compare, and what
- * is missing where. Nothing is asked here.
+ * Compares the segment lists of JournalNodes: finds the ranges of edits to compare, and the
+ * segments that are missing. This module does no I/O.
  */
 import { majorityOf } from '@baton/journal'
 import type { PeerJournal, SilentPeer } from '@baton/journal'
 import { formatAddress } from '@baton/runtime'
 
-/** What is wrong, with what, where, and what an operator can do about it. */
+/** A problem with a JournalNode or one of its segments, and advice for the operator. */
 export interface Problem {
   readonly journalNode: string
-  /** Absent: with the JournalNode as a whole. */
+  /** Absent if the problem concerns the whole JournalNode. */
   readonly segment?: string
   readonly problem: string
   readonly advice: string
 }
 
-/** Edits that all holders must have alike. */
+/** A range of edits that must be identical on all JournalNodes that hold it. */
 export interface Range {
   readonly firstTxid: number
   readonly lastTxid: number
-  /** It ends with what is committed and on all holders: what follows may differ. */
+  /** For an open segment, the range ends at the last committed txid that all holders have. */
   readonly isInProgress: boolean
   readonly holders: readonly PeerJournal[]
 }
 
-/** What one JournalNode gave of a range. */
+/** The result of reading a range from one JournalNode. */
 export interface Part {
   readonly journalNode: string
-  /** Of all ops up to the end of the range: padding does not count. Absent: nothing was read. */
+  /** The hash of all ops in the range, without padding. Absent if nothing could be read. */
   readonly digest?: string
   readonly problem?: string
 }
@@ -39,16 +39,16 @@ export interface Compared extends Omit<Range, 'holders'> {
 export interface Overview {
   readonly ranges: readonly Range[]
   readonly problems: readonly Problem[]
-  /** The last txid that one of them knows to be committed. */
+  /** The highest txid that any JournalNode knows to be committed. */
   readonly committedTxid: number
 }
 
-/** Whom an overview is of. */
+/** The JournalNodes to compare. */
 export interface Quorum {
   readonly told: readonly PeerJournal[]
-  /** Of all JournalNodes, those that did not answer too. */
+  /** The number of all JournalNodes, including those that did not answer. */
   readonly size: number
-  /** What was committed so long ago that all should have it. Absent: what is committed now. */
+  /** Every JournalNode should have the edits up to this txid. Default: the committed txid. */
   readonly dueTxid?: number
 }
 
@@ -99,12 +99,12 @@ export function overviewOf({ told: answers, size, dueTxid }: Quorum): Overview {
   }
 }
 
-/** Edits that none of them has: between two segments, and up to what is committed. */
+/** Finds edits that no JournalNode has: gaps between segments, and a missing committed tail. */
 function onNone({ told, dueTxid }: Looked): readonly Problem[] {
   const logs = told.flatMap(peer => peer.logs).sort((a, b) => a.startTxId - b.startTxId)
   const problems: Problem[] = []
   const add = (firstTxid: number, lastTxid: number): void => {
-    // One that was away when old segments were purged still has some before them.
+    // A JournalNode that was down during a purge still has older segments. That gap is harmless.
     const before = told.filter(({ logs }) => logs.some(({ startTxId }) => startTxId < firstTxid))
     if (before.length < majorityOf(told.length)) return
     const segment = `${firstTxid}-${lastTxid}`
@@ -120,7 +120,7 @@ function onNone({ told, dueTxid }: Looked): readonly Problem[] {
   return problems
 }
 
-/** `size`: of all JournalNodes. */
+/** Returns a problem for each JournalNode that is blank or down. `size` counts all JournalNodes. */
 export function silentProblems(silent: readonly SilentPeer[], size: number): readonly Problem[] {
   const blankCount = silent.filter(({ isBlank }) => isBlank).length
   const ofFew = silent.length === size ? NONE_HAS_EDITS : IS_BLANK
@@ -136,10 +136,13 @@ type Found = Omit<Overview, 'committedTxid'>
 interface Looked extends Required<Quorum>, Pick<Overview, 'committedTxid'> {
   readonly told: readonly Indexed[]
 }
-/** With thousands of segments each is looked up, not searched for. */
+/** A JournalNode's segments, indexed by first txid because there may be thousands. */
 type Indexed = PeerJournal & { readonly logAt: ReadonlyMap<number, Log> }
 
-/** A JournalNode that was killed may keep what was in progress beside what was finalized later. */
+/**
+ * Builds the index. A killed JournalNode may have an in-progress and a finalized segment with the
+ * same first txid; the finalized one is used.
+ */
 function withLogsByStart(peer: PeerJournal): Indexed {
   const logAt = new Map<number, Log>()
   for (const log of peer.logs) {
@@ -177,7 +180,7 @@ function segmentAt(quorum: Looked, start: number): Found {
   return { ranges, problems }
 }
 
-/** Who has not all that is due is told of, and the others are compared without it. */
+/** Checks an open segment. JournalNodes that lack committed edits are reported and not compared. */
 function inProgressAt(
   { told, size, dueTxid, committedTxid }: Looked,
   held: readonly Held[],
@@ -185,7 +188,7 @@ function inProgressAt(
 ): Found {
   const isOnMajority = held.length >= majorityOf(size)
   const isDue = start <= dueTxid
-  // Begun on a minority only, it may never become part of the log, unless it is committed.
+  // An uncommitted segment that only a minority has started may never become part of the log.
   const missing = told.filter(
     peer =>
       peer.logAt.get(start) === undefined && (isOnMajority || (isDue && !isPurged(peer, start))),
@@ -214,7 +217,7 @@ function lacks({ address }: PeerJournal, segment: string, problem: string, advic
   return { journalNode: formatAddress(address), segment, problem, advice }
 }
 
-/** Who did not give all of a segment, and who gave other edits than the rest. */
+/** Reports the JournalNodes whose copy of a segment is incomplete or differs from the others. */
 export function differencesOf(all: readonly Compared[], quorumSize: number): readonly Problem[] {
   const partsAt = new Map<number, readonly Part[]>()
   for (const { firstTxid, parts } of all) {
@@ -223,7 +226,7 @@ export function differencesOf(all: readonly Compared[], quorumSize: number): rea
   return all.flatMap(one => differencesAt(one, partsAt.get(one.firstTxid) ?? [], quorumSize))
 }
 
-/** `rivals`: all parts that begin with the same txid, those with another end too. */
+/** Checks one range. `rivals` are all copies with the same first txid, wherever they end. */
 function differencesAt(
   { firstTxid, lastTxid, isInProgress, parts }: Compared,
   rivals: readonly Part[],

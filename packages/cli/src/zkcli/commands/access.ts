@@ -1,4 +1,4 @@
-/** Commands about who may do what. */
+/** The zkcli commands for ACLs and authentication. */
 import { ZooKeeperError, type ACL } from '@baton/client'
 import { CommandError, pathOf, type CommandContext, type CommandTable } from '../command.ts'
 import { formatStat, statRecord } from '../format-stat.ts'
@@ -58,14 +58,17 @@ export const ACCESS_COMMANDS: CommandTable = {
   },
 }
 
-/** All that can be set are; how many. Rejects with `CommandError` where one could not. */
+/**
+ * Sets the ACL on a subtree and returns the number of znodes. If some znodes fail, it changes the
+ * others and then rejects with `CommandError`.
+ */
 async function setAllAcls(
   { zk, signal, note }: CommandContext,
   path: string,
   acl: readonly ACL[],
   version: number,
 ): Promise<number> {
-  // All are found before any is changed: the new ACL may forbid to look further.
+  // List the whole subtree first, because the new ACL may forbid reading it.
   const paths = await pathsBelow(zk, path, { signal })
   let refused = 0
   for (const found of paths) {

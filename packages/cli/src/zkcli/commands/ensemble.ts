@@ -1,4 +1,4 @@
-/** Commands about the list of servers. */
+/** The zkcli commands that show and change the ensemble's membership. */
 import { readFile } from 'node:fs/promises'
 import type { Reconfiguration } from '@baton/client'
 import type { CommandTable } from '../command.ts'
@@ -69,7 +69,7 @@ async function changeOf({ values }: ParsedCommand): Promise<Reconfiguration> {
   }
 }
 
-/** What of a zoo.cfg, or of the file its `dynamicConfigFile` names, is the list. */
+/** Reads the `server`, `group` and `weight` lines of a zoo.cfg or a dynamic configuration file. */
 async function membersOf(file: string): Promise<readonly string[]> {
   const text = await readFile(file, 'utf8').catch((error: Error) => {
     throw new CommandError(`-file ${file}: ${error.message}`)
@@ -80,7 +80,9 @@ async function membersOf(file: string): Promise<readonly string[]> {
   throw new CommandError(`-file ${file}: it has no line server.N=`)
 }
 
-/** `server.1=host:2888:3888:participant;host:2181`, and `version=` in hexadecimal. */
+/**
+ * Parses lines such as `server.1=host:2888:3888:participant;host:2181`, and the `version=` line.
+ */
 function configRecord(config: string): {
   readonly version: string | undefined
   readonly servers: readonly string[]
@@ -91,7 +93,7 @@ function configRecord(config: string): {
   const clients = servers.flatMap(line => {
     const [, host = '', client] = /=(\[[^\]]*\]|[^:]*):[^;]*(?:;(.*))?$/.exec(line) ?? []
     if (client === undefined) return []
-    // Where it listens on every interface, clients find it at its host.
+    // For a wildcard client address, use the server's host name.
     return [client.replace(/^(?:(?:0\.0\.0\.0|\[?[0:]+\]?):)?(\d+)$/, `${host}:$1`)]
   })
   const version = lines.find(line => line.startsWith('version='))?.slice('version='.length)

@@ -1,4 +1,4 @@
-/** The commands of zkcli, one row each: names, options and output as in zkCli.sh of ZooKeeper 3.9. */
+/** The table of zkcli commands. Names, options and output match zkCli.sh in ZooKeeper 3.9. */
 import { nearest } from '@baton/runtime'
 import type { CommandRow, CommandTable } from '../command.ts'
 import { parseCommand, ArgumentError, type OptionTable, type ParsedCommand } from '../arguments.ts'
@@ -20,7 +20,7 @@ const HELP: CommandTable = {
   },
 }
 
-/** Those that need no server. */
+/** The commands that need no server. */
 export const LOCAL_COMMANDS: CommandTable = { ...SHELL_COMMANDS, ...HELP }
 
 export const COMMANDS: CommandTable = {
@@ -44,7 +44,7 @@ export interface Command {
   readonly parsed: ParsedCommand
 }
 
-/** Throws `ArgumentError`, with the usage where the command is known. */
+/** Parses a command line. Throws `ArgumentError`, which includes the usage of a known command. */
 export function readCommand([name = '', ...rest]: readonly string[]): Command {
   const row = rowOf(name)
   try {

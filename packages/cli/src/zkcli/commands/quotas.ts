@@ -1,6 +1,7 @@
 /**
- * Commands about quotas. They are znodes under /zookeeper/quota (ZooKeeper `Quotas`, `StatsTrack`):
- * `zookeeper_limits` has what is allowed, and the server keeps what there is in `zookeeper_stats`.
+ * The zkcli commands for quotas. A quota is stored in znodes under /zookeeper/quota (ZooKeeper's
+ * `Quotas`, `StatsTrack`): `zookeeper_limits` holds the limits, and the server keeps the current
+ * usage in `zookeeper_stats`.
  */
 import {
   isCode,
@@ -19,7 +20,9 @@ const ROOT = '/zookeeper/quota'
 const LIMITS = 'zookeeper_limits'
 const STATS = 'zookeeper_stats'
 
-/** By option; a soft one is only warned of in the server's log. */
+/**
+ * The kinds of limits, by option letter. Exceeding a soft limit only logs a warning on the server.
+ */
 const KINDS = {
   n: { key: 'count', what: 'znodes', least: 1, help: 'znodes, soft' },
   b: { key: 'bytes', what: 'bytes', least: 0, help: 'bytes of data, soft' },
@@ -135,21 +138,24 @@ async function readLimits(zk: ZooKeeper, path: string, name: string): Promise<Li
   )
 }
 
-/** Releases before 3.7 read it too: the first two in front, an `=` that ends it for them. */
+/**
+ * Formats limits so that ZooKeeper before 3.7 can read them: the soft limits come first, and an `=`
+ * makes the old parser stop before the hard limits.
+ */
 function limitsText({ count = NO_LIMIT, bytes = NO_LIMIT, ...hard }: Limits): string {
   const more = Object.entries(hard).sort(([a], [b]) => (a < b ? -1 : 1))
   const end = more.length === 0 ? '' : `=${more.map(([key, value]) => `;${key}=${value}`).join('')}`
   return `count=${count},bytes=${bytes}${end}`
 }
 
-/** Java's servers count a znode for the nearest quota alone. */
+/** Refuses nested quotas, because ZooKeeper counts a znode only for the nearest quota. */
 async function refuseNested(zk: ZooKeeper, path: string): Promise<void> {
   const other = await nestedQuota(zk, path)
   if (other === undefined) return
   throw new CommandError(`${path} has a ${other.relation} ${other.path} which has a quota`)
 }
 
-/** A quota above or below a znode. */
+/** Finds a quota on an ancestor or a descendant of the znode. */
 async function nestedQuota(
   zk: ZooKeeper,
   path: string,
@@ -176,7 +182,7 @@ async function createQuota(zk: ZooKeeper, path: string, limits: Limits): Promise
   await zk.multi([create(LIMITS, limits), create(STATS, { count: 0, bytes: 0 })])
 }
 
-/** And what is empty above it. */
+/** Deletes the znode and then its ancestors, as long as they are empty. */
 async function deleteEmpty(zk: ZooKeeper, path: string): Promise<void> {
   for (let at = path; at !== ROOT; at = at.slice(0, at.lastIndexOf('/'))) {
     try {

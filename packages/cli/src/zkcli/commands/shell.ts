@@ -1,4 +1,4 @@
-/** Commands about the shell itself. */
+/** The zkcli commands that control the shell itself. */
 import { BUILD } from '@baton/runtime'
 import { versionText } from '../../package/about.ts'
 import type { CommandTable } from '../command.ts'

@@ -1,4 +1,4 @@
-/** Commands about watches. */
+/** The zkcli commands that add and remove watches. */
 import type { WatcherTypeName, WatchMode } from '@baton/client'
 import { pathOf, type CommandTable } from '../command.ts'
 import { ArgumentError } from '../arguments.ts'

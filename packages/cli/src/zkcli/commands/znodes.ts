@@ -150,10 +150,10 @@ function readOptions({ watch, signal }: CommandContext, { flags }: ParsedCommand
   return { signal, watch: flags.has('w') ? watch : undefined }
 }
 
-/** Under way together, so that many znodes do not take as many round trips. */
+/** The number of concurrent requests. Pipelining saves one round trip per znode. */
 const BATCH_MAX = 1000
 
-/** The order of zkCli.sh: all children of a znode, then what is below each of them. */
+/** Lists a subtree in the order of zkCli.sh: all children of a znode, then each child's subtree. */
 export async function pathsBelow(
   zk: ZooKeeper,
   root: string,
@@ -169,7 +169,7 @@ export async function pathsBelow(
       const children = found[at]
       if (children === undefined) continue
       below.set(path, children)
-      // One by one: as arguments of one call some hundred thousand are too many.
+      // push(...children) would exceed the argument limit for some hundred thousand children.
       for (const child of children) unasked.push(child)
     }
   }
@@ -183,7 +183,9 @@ export async function pathsBelow(
   return paths
 }
 
-/** Whole paths; undefined where the znode is gone meanwhile, which only the root may not be. */
+/**
+ * Returns the children's full paths, or undefined if the znode is gone and `mustBeThere` is false.
+ */
 async function childrenOf(
   zk: ZooKeeper,
   path: string,
@@ -234,7 +236,7 @@ function dataText(
   return safe
 }
 
-/** Key: the flags in the order s, e, c, t. */
+/** The create modes, keyed by their flags in the order s, e, c, t. */
 const MODES: Readonly<Record<string, CreateMode>> = {
   '': CreateMode.persistent,
   s: CreateMode.persistentSequential,
