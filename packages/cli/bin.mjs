@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Stands here before anything is built, so that npm links `baton` at its install.
+// This file exists before anything is built, so that npm can link `baton` during the install.
 import { existsSync } from 'node:fs'
 
 const program = new URL('./dist/program/bin.js', import.meta.url)

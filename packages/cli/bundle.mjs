@@ -1,10 +1,11 @@
 /*
- * Puts the program, and what other programs import from `baton-ha`, into a few files that need
- * nothing but node: all that the package on npm has. `baton haadmin` starts in about half the time,
- * and a controller takes less memory, when node does not have to find and read some hundred modules.
- * Commands stay in chunks of their own, loaded when called.
+ * Bundles the program and the libraries of `baton-ha` into a few files that need only Node. These
+ * files are what the npm package contains. Without hundreds of modules to find and read, `baton
+ * haadmin` starts in about half the time and a controller uses less memory. Each command is a
+ * separate chunk that is loaded on demand.
  *
- * Built aside: the program of the last build can be called meanwhile, and after a Ctrl-C.
+ * The bundle is built in a temporary directory, so the previous build stays usable during the build
+ * and after a Ctrl-C.
  */
 import { chmod, rename, rm, writeFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
@@ -31,11 +32,11 @@ const { metafile } = await build({
   target: 'node20',
   conditions: ['source'],
   define: { BATON_COMMIT: JSON.stringify(findCommit()) },
-  // Has a part for each kind of machine, which it looks for beside itself.
+  // This package looks for its native binaries next to its own files, so it cannot be bundled.
   external: ['fs-native-extensions'],
   plugins: [koffi],
   loader: { '.node': 'copy' },
-  // Libraries in the older module format ask for node's own modules by `require`.
+  // CommonJS libraries load Node's built-in modules with `require`.
   banner: {
     js: "import { createRequire as nodeRequire } from 'node:module'; const require = nodeRequire(import.meta.url)",
   },

@@ -1,11 +1,11 @@
 /*
- * What npm runs at the end of an install in the checkout, and before it packs.
+ * npm runs this script after an install in the checkout, and before it packs.
  *
- * `npm install -g git+…` prepares a clone of its own, but takes "global" along into it (npm/cli
- * #8440): the tools to build with are left out, and where the package is to be unpacked stands a
- * link to that clone, which is soon removed. Both are put right here.
+ * It works around npm/cli#8440. `npm install -g git+…` prepares a temporary clone, but stays in
+ * global mode there. As a result, the build tools are not installed, and the install target is a
+ * link to the clone, which is about to be removed.
  */
-// Not execa: in such a clone nothing is installed yet.
+// execa cannot be used here, because such a clone has no dependencies yet.
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readlinkSync, realpathSync, unlinkSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -28,14 +28,14 @@ if (isGlobal && isPacking) {
   }
 }
 if (canBuild()) {
-  // What is installed right here from a clone is for this machine alone.
+  // A global install from a clone is only for this machine, so it needs no other platforms.
   if (!isGlobal) (await import('./bundle/koffi-parts.mjs')).fetchParts()
   await import('./bundle.mjs')
-  // For others alone, and it takes the compiler, which an install in a checkout shall not wait for.
+  // Only the packed package needs type declarations, and the compiler would slow down installs.
   if (isPacking) await import('./bundle/types.mjs')
 } else {
   process.stderr.write('Baton was not built: that takes the development dependencies\n')
-  // Without them an install is what was asked for (--omit=dev); a package would be an old build.
+  // An install with --omit=dev may succeed. Packing must fail, or it would ship a stale build.
   process.exitCode = isPacking ? 1 : 0
 }
 
@@ -43,6 +43,6 @@ function isLinkTo(path, directory) {
   try {
     return readlinkSync(path) !== '' && realpathSync(path) === realpathSync(directory)
   } catch {
-    return false // nothing there, or no link
+    return false // The path does not exist or is not a link.
   }
 }

@@ -1,6 +1,6 @@
 /*
- * Which commit is built here: asked of git in a checkout; else read from git-archive.txt, which git
- * fills in as it packs an archive (as npm gets one from GitHub); else nothing, which is said so.
+ * Finds the commit that is being built. In a checkout, git knows it. In an archive, such as npm
+ * downloads from GitHub, git has written it into git-archive.txt. Otherwise it is unknown.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -8,11 +8,11 @@ import { execaSync } from 'execa'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** Of this very folder: never of a repository that happens to lie around it. */
+/** Runs git on this checkout only, never on a repository that happens to contain it. */
 function git(...args) {
   const here = ['--no-optional-locks', `--git-dir=${root}.git`, `--work-tree=${root}`]
   const { failed, stdout } = execaSync('git', [...here, ...args], { cwd: root, reject: false })
-  return failed ? '' : stdout // no git, or no repository
+  return failed ? '' : stdout // git is not installed, or this is not a checkout.
 }
 
 export function findCommit() {

@@ -1,4 +1,6 @@
-/** What other programs import from `baton-ha`: names in `exports` of package.json, and their sources. */
+/**
+ * The library entry points of `baton-ha`: each name in `exports` of package.json, with its source.
+ */
 export const DOORS = {
   client: 'packages/client/src/node/index.ts',
   recipes: 'packages/recipes/src/index.ts',

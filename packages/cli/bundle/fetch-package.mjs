@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { execaSync } from 'execa'
 
 /**
- * The file of a package of npm's registry, put into `folder`. Throws where it cannot be had, or is
- * not what `integrity` names. By npm itself: it knows a company's mirror and proxy.
+ * Downloads an npm package into `folder` and returns its path. Throws if the download fails or does
+ * not match `integrity`. It runs npm, which knows the site's mirror and proxy settings.
  */
 export function fetchPackage({ name, version, integrity }, folder) {
   mkdirSync(folder, { recursive: true })
   const npm = process.env.npm_execpath
   const [program, ...pack] = npm === undefined ? ['npm'] : [process.execPath, npm]
-  // Without a network it fails at once, and not after a minute.
+  // Without retries, it fails immediately when there is no network, instead of after a minute.
   const options = ['--no-dry-run', '--fetch-retries=0', '--pack-destination', folder]
   execaSync(program, [...pack, 'pack', `${name}@${version}`, ...options], { cwd: folder })
   const file = join(folder, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`)

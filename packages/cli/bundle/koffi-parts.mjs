@@ -1,6 +1,6 @@
 /*
- * Where koffi's native parts are. npm installs that of this machine alone; the others are fetched as
- * package-lock.json names them, and put where npm would.
+ * Locates koffi's native binaries. npm installs only the one for this machine. The others are
+ * downloaded in the versions from package-lock.json, and put where npm would put them.
  */
 import { readFileSync, renameSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -11,11 +11,11 @@ import { fetchPackage } from './fetch-package.mjs'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** Hosts of a cluster are of these kinds, whatever builds the package. */
+/** The platforms of cluster hosts, which the package must support wherever it is built. */
 const HOSTS = ['linux-x64', 'linux-arm64']
 export const MACHINES = [...new Set([`${process.platform}-${process.arch}`, ...HOSTS])]
 
-/** undefined: it is not here. There all but Kerberos works. */
+/** Returns the directory of a platform's binary, or undefined. Only Kerberos needs the binary. */
 export function findPart(machine) {
   const ofSecurity = createRequire(new URL('../../security/package.json', import.meta.url))
   try {
@@ -25,7 +25,9 @@ export function findPart(machine) {
   }
 }
 
-/** Says what could not be fetched, and why: the package is made without it then. */
+/**
+ * Downloads the missing binaries. After a failure it warns, and the package is built without one.
+ */
 export function fetchParts() {
   for (const machine of HOSTS.filter(each => findPart(each) === undefined)) {
     try {

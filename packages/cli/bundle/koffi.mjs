@@ -1,7 +1,7 @@
 /*
- * koffi calls the system's Kerberos library. It looks for its native part among installed packages,
- * and ours is one file, made once for all hosts: so those parts go beside the program, for each kind
- * of machine, with each C library there is.
+ * An esbuild plugin for koffi, which calls the system's Kerberos library. koffi normally finds its
+ * native binary among the installed packages, but Baton ships one package for all hosts. The plugin
+ * therefore copies the binaries for every platform and C library next to the program.
  */
 import { readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -24,7 +24,7 @@ const rows = MACHINES.flatMap(machine => {
   const loads = files
     .filter(file => file.endsWith('.node'))
     .map(file => relative(root, join(folder, file)))
-    // Where this checkout lies must not show: the names of the program's files hang on it.
+    // Use relative paths, so that the bundle's file names do not depend on the checkout's location.
     .map(file => `() => require(${JSON.stringify(`./${file}`)})`)
   return loads.length === 0 ? [] : [`${JSON.stringify(machine)}: [${loads}]`]
 })

@@ -1,12 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The licence texts of the libraries that esbuild took in, which have to go where their code goes. */
+/**
+ * Collects the licence texts of the bundled libraries, which must be distributed with their code.
+ */
 export function licensesOf(metafile, root) {
   const folders = Object.values(metafile.outputs)
     .flatMap(output => Object.keys(output.inputs))
     .flatMap(input => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? [])
-    // Its native parts come without the text.
+    // The packages with koffi's native binaries contain no licence text.
     .map(folder => folder.replace(/@koromix\/koffi-.*/, 'koffi'))
   return [...new Set(folders)]
     .sort()

@@ -1,6 +1,6 @@
 /*
- * Writes one `.d.ts` for each door, free of our inner packages. What several doors have in common
- * goes into one file beside them, so that a class of one is the same class behind the others.
+ * Writes one self-contained `.d.ts` file for each library entry point. Declarations that several
+ * entry points use go into a shared file, so that a class is the same type in all of them.
  */
 import { readdirSync, realpathSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -15,7 +15,7 @@ const compiler = `${root}node_modules/typescript-native/bin/tsc`
 await execa(process.execPath, [compiler, '-b', ...projects], { stdio: 'inherit' })
 
 const declarationOf = source => root + source.replace('/src/', '/dist/').replace(/\.ts$/, '.d.ts')
-/** Our packages name each other by links: a file that is had in two ways would be there twice. */
+/** Resolves the symlinks between workspace packages, so that no file is included twice. */
 const oneName = {
   name: 'one-name',
   async resolveId(source, importer, options) {
@@ -30,14 +30,14 @@ const bundle = await rollup({
     dts({
       includeExternal: readdirSync(`${root}packages`).map(name => `@baton/${name}`),
       tsconfig: `${root}test/config/tsconfig.base.json`,
-      // Without `source`: the declarations are taken, not the sources once more.
+      // Without the `source` condition, imports resolve to the compiled declarations.
       compilerOptions: { customConditions: [] },
     }),
   ],
 })
 const banner = '/// <reference types="node" />'
 const dir = `${root}packages/cli/dist/types`
-rmSync(dir, { recursive: true, force: true }) // the shared one has another name each time
+rmSync(dir, { recursive: true, force: true }) // The shared file's name contains a hash.
 await bundle.write({
   dir,
   chunkFileNames: 'shared-[hash].d.ts',

@@ -1,8 +1,8 @@
 /*
- * `npm run packages`: a .deb, an .rpm and a .tar.gz for each processor, with checksums. The same
- * commit gives the same bytes.
+ * `npm run packages` builds a .deb, an .rpm and a .tar.gz for each processor, with checksums. The
+ * same commit always produces the same bytes.
  *
- *   npm run packages -- --out FOLDER --processor x64
+ * Usage: npm run packages -- --out FOLDER --processor x64
  */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -35,7 +35,7 @@ const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const { commitDate = '2000-01-01 00:00 UTC' } = findCommit()
 const say = text => void process.stderr.write(`${text}\n`)
 
-// Made aside and moved when all are whole: what bears a package's name is one, also after a Ctrl-C.
+// Build in a temporary directory, so that a Ctrl-C cannot leave a partial package in the output.
 const work = join(out, '.part')
 rmSync(work, { recursive: true, force: true })
 mkdirSync(join(work, 'made'), { recursive: true })
@@ -51,7 +51,7 @@ for (const processor of values.processor) {
   await makeTree(tree, { packed: join(work, packed.filename), processor, fetched: work })
   const given = {
     ...{ tree, work: folder, out: join(work, 'made'), processor },
-    // A pre-release comes before its release: both formats write 1.0.0-rc.1 as 1.0.0~rc.1.
+    // A pre-release must sort before its release, so both formats write 1.0.0-rc.1 as 1.0.0~rc.1.
     version: version.replace('-', '~'),
     env: { SOURCE_DATE_EPOCH: String(Date.parse(commitDate) / 1000) },
   }
@@ -68,14 +68,14 @@ const sums = files.map(file => `${hashOf(file)}  ${basename(file)}\n`).join('')
 const list = join(work, 'made/SHA256SUMS')
 writeFileSync(list, sums)
 const signed = await sign(list)
-// Without a key now, the signature of an earlier build would be one of other files.
+// If this build is unsigned, the signature of an earlier build must not stay behind.
 rmSync(join(out, 'SHA256SUMS.asc'), { force: true })
 for (const name of readdirSync(join(work, 'made')))
   renameSync(join(work, 'made', name), join(out, name))
 rmSync(work, { recursive: true })
 process.stdout.write(`${sums}in ${out}\n${signed}\n`)
 
-/** By the builder's own key, if there is one. */
+/** Signs the file with the builder's gpg key, if there is one. Returns a line for the report. */
 async function sign(file) {
   const gpg = (...args) => execa('gpg', args, { reject: false, stdin: 'inherit' })
   const { stdout: keys } = await gpg('--list-secret-keys', '--with-colons')

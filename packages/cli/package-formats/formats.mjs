@@ -1,6 +1,7 @@
 /*
- * Each format made of a tree, by the tool that the format's own people use. The scripts are one text
- * for both: `maintainer.sh`, and a line that says what to do when.
+ * Builds each package format from the file tree with the format's standard tool. The install
+ * scripts of .deb and .rpm share the functions in `maintainer.sh`, followed by a call for each
+ * event.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,17 +17,17 @@ const DESCRIPTION = [
   'Java twin (ZKFC, ZooKeeper, JournalNode) in a running cluster. Brings its own Node.',
 ]
 
-/** Not links: tar refuses files that another format touches meanwhile. */
+/** Copies without hard links, because tar fails on files that another format changes meanwhile. */
 const copy = (tree, to) => execa('cp', ['-a', '--reflink=auto', tree, to])
 
-/** With what lies outside the tree that the .tar.gz has, too. */
+/** Builds a package root: the tree below /usr, and the files in /etc that the .tar.gz lacks. */
 async function makeRoot(root, tree) {
   mkdirSync(join(root, 'etc/logrotate.d'), { recursive: true })
   await copy(tree, join(root, 'usr'))
   cpSync(LOGROTATE, join(root, 'etc/logrotate.d/baton-ha'))
 }
 
-/** The same bytes whoever builds it, and when. */
+/** Normalizes permissions and times, so that the build is reproducible. */
 async function makePlain(folder, env) {
   await execa('chmod', ['-R', 'u=rwX,go=rX', folder])
   await execa('find', [folder, '-exec', 'touch', '-hd', `@${env.SOURCE_DATE_EPOCH}`, '{}', '+'])
@@ -118,7 +119,7 @@ ${script('postun', '[ "$1" -gt 0 ] || ! has_systemd || systemctl daemon-reload')
     _buildhost: 'localhost',
     use_source_date_epoch_as_buildtime: '1',
     clamp_mtime_to_source_date_epoch: '1',
-    // The files are to be what they are: not stripped, compressed or looked through.
+    // Keep the files unchanged: rpmbuild must not strip, compress or scan them.
     __os_install_post: '%{nil}',
     _build_id_links: 'none',
     debug_package: '%{nil}',
@@ -129,7 +130,10 @@ ${script('postun', '[ "$1" -gt 0 ] || ! has_systemd || systemctl daemon-reload')
   return join(out, `baton-ha-${version}-1.${target}.rpm`)
 }
 
-/** As Node's own: to be unpacked into /usr/local, or anywhere. */
+/**
+ * Builds a tarball with the same layout as Node's, which can be unpacked in /usr/local or
+ * elsewhere.
+ */
 async function makeTar({ tree, work, out, processor, version, env }) {
   const name = `baton-ha-${version}-linux-${PROCESSORS[processor].deb}`
   const file = join(out, `${name}.tar.gz`)
@@ -143,7 +147,9 @@ async function makeTar({ tree, work, out, processor, version, env }) {
   return file
 }
 
-/** What each needs: a program, and the packages of Debian and of Fedora that have it. */
+/**
+ * The formats, each with the tool that it needs and the Debian and Fedora packages of that tool.
+ */
 export const FORMATS = [
   { make: makeDeb, tool: 'dpkg-deb', from: 'dpkg (Debian), dpkg (Fedora)' },
   { make: makeRpm, tool: 'rpmbuild', from: 'rpm (Debian), rpm-build (Fedora)' },

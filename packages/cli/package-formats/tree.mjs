@@ -1,7 +1,7 @@
 /*
- * What all formats bring, as it lies below /usr (or wherever the .tar.gz is unpacked): the package
- * of npm, less what is for programs and for other machines, a Node of its own, and what the system
- * looks for in places of its own.
+ * Builds the file tree that all package formats install below /usr, or wherever the .tar.gz is
+ * unpacked. It contains the npm package without type declarations and binaries for other platforms,
+ * a private copy of Node, the systemd units, shell completions and the manual page.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { writeFileSync } from 'node:fs'
@@ -14,18 +14,18 @@ const here = path => fileURLToPath(new URL(path, import.meta.url))
 export const NODE = JSON.parse(readFileSync(here('node.json'), 'utf8'))
 
 /**
- * The oldest release that reads what this one writes: installed over this one, an older one is
- * refused. To be raised by whoever changes a file format in a way that older releases cannot read.
+ * The oldest release that can read this release's data. Installing an older one over this release
+ * is refused. Raise this whenever a file format changes in a way that older releases cannot read.
  */
 const DATA_READABLE_SINCE = '0.2.0'
 
-/** By Node's name of the processor; `elf` as the file format of Linux numbers them. */
+/** The processors by their Node names. `elf` is the machine number in the ELF header. */
 export const PROCESSORS = {
   x64: { deb: 'amd64', rpm: 'x86_64', elf: 0x3e },
   arm64: { deb: 'arm64', rpm: 'aarch64', elf: 0xb7 },
 }
 
-/** `packed` is the file that `npm pack` made. */
+/** Builds the tree from `packed`, the file that `npm pack` made. */
 export async function makeTree(tree, { packed, processor, fetched }) {
   const program = join(tree, 'lib/baton-ha')
   mkdirSync(program, { recursive: true })
@@ -56,14 +56,14 @@ export async function makeTree(tree, { packed, processor, fetched }) {
   }
   write('share/bash-completion/completions/baton', await shown('completion', 'bash'))
   write('share/zsh/site-functions/_baton', await shown('completion', 'zsh'))
-  // Where Debian's zsh looks.
+  // Debian's zsh looks in this directory.
   link('share/zsh/vendor-completions/_baton', '../site-functions/_baton')
   write('share/man/man1/baton.1', await shown('completion', 'man'))
   await execa('gzip', ['-9n', join(tree, 'share/man/man1/baton.1')])
   write('share/doc/baton-ha/copyright', copyright(program))
 }
 
-/** Those for other systems, processors and runtimes are left out. */
+/** Removes the native binaries for other operating systems, processors and runtimes. */
 function keepNativeParts(program, processor) {
   const prebuilds = join(program, 'node_modules/fs-native-extensions/prebuilds')
   for (const name of readdirSync(prebuilds)) {
@@ -82,7 +82,7 @@ function keepNativeParts(program, processor) {
 
 const processorOf = file => readFileSync(file).readUInt16LE(18)
 
-/** As nodejs.org made it, bit by bit: its checksum there is that of the file in the package. */
+/** Adds the unmodified Node binary, so that it matches the checksum published on nodejs.org. */
 async function addNode(program, processor, fetched) {
   const name = `node-linux-${processor}`
   const pinned = { name, version: NODE.version, integrity: NODE.integrity[name] }

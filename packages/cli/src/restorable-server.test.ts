@@ -2,7 +2,7 @@ import type { RunningServer, ServerEnd } from '@baton/server'
 import { expect, test } from 'vitest'
 import { RestorableServer } from './restorable-server.ts'
 
-/** Starts servers that do nothing; the list has what happened. */
+/** Starts fake servers, and records their starts and stops in a list. */
 async function served(events: string[], startError?: Error) {
   let count = 0
   const server = await RestorableServer.start(async () => {

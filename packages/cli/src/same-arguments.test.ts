@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest'
 import { run } from '../test/test-io.ts'
 
-/** No node of it is ever asked: the arguments are wrong. */
+/** No node of this cluster is ever contacted, because the arguments are wrong. */
 const configuration = [
   'dfs.nameservices=mycluster',
   'dfs.ha.namenodes.mycluster=nn1,nn2',
   'dfs.ha.automatic-failover.enabled=true',
 ].flatMap(entry => ['-D', entry])
 
-/** 3 where 2 says how the cluster is. */
+/** The exit code for wrong arguments is 3 for commands that use 2 to report the cluster's state. */
 const COMMANDS = [
   ['status', 3],
   ['check', 3],

@@ -6,7 +6,9 @@ import { freePorts } from './demo/free-ports.ts'
 const STORES = fileURLToPath(new URL('../../security/test/key-stores', import.meta.url))
 const SECRET = 'planted'
 
-/** All that a controller needs. It never comes to connect, and if it did, to ports of ours. */
+/**
+ * A minimal controller configuration. It fails before connecting, and names only reserved ports.
+ */
 let site = {}
 beforeAll(async () => {
   const [zookeeper, nn1, nn2] = await freePorts(3)

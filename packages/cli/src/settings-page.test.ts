@@ -15,7 +15,7 @@ const TABLES: readonly (readonly [string, readonly Setting[]])[] = [
   ["ZooKeeper's keys that are read", SERVER_SETTINGS.filter(one => !isOwn(one))],
 ]
 
-/** The cells of each row below a heading. */
+/** Returns the cells of each table row below a heading. */
 function tableBelow(heading: string): readonly (readonly string[])[] {
   const [, section = ''] = PAGE.split(`\n## ${heading}\n`)
   const lines = (section.split(/\n##+ /)[0] ?? '')
@@ -24,7 +24,10 @@ function tableBelow(heading: string): readonly (readonly string[])[] {
   return lines.map(line => line.split(/ *\| */).slice(1, -1))
 }
 
-/** Those in a cell: `.end` is another that begins as the one before, `*` any piece, `.NS` a name behind it. */
+/**
+ * Parses the keys in a cell. `.end` shares the prefix of the previous key, `*` matches any part,
+ * and `.NS` stands for a nameservice suffix.
+ */
 function settingsIn(cell = '', settings: readonly Setting[]): readonly Setting[] {
   let start = ''
   const patterns = [...cell.matchAll(/`([^`=]+)[^`]*`/g)].map(([, name = '']) => {
@@ -51,7 +54,7 @@ test.each(TABLES.slice(0, 2))('%s: units and defaults are right', (heading, sett
   for (const cells of tableBelow(heading)) {
     const [key, unit, usual] = cells.map(cell => cell.replaceAll('`', ''))
     const one = settings.find(known => known.key === key)
-    // Where there is no default, the page may say what that means.
+    // For a key without a default, the page may describe what happens when it is unset.
     expect([key, unit, usual]).toEqual([one?.key, one?.unit, one?.default || usual])
   }
 })

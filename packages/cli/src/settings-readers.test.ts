@@ -6,7 +6,7 @@ const PACKAGES = fileURLToPath(new URL('../..', import.meta.url))
 const COMMENT_OR_TEXT = /\/\*.*?\*\/|\/\/[^\n]*|'[^'\n]*'/gs
 const ROW = /\b(\w+)(?::| =)\s+row\(/g
 
-/** A row does not say where it is read: its name does, which a search finds. */
+/** A setting's definition does not show where it is read, so the test searches for its name. */
 test('the name of each row of the configuration is used somewhere else', () => {
   const code = readdirSync(PACKAGES, { withFileTypes: true })
     .filter(entry => entry.isDirectory())

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 export interface RunningServer {
-  /** host:port */
+  /** The client address as `host:port`. */
   readonly address: string
   stop(): Promise<void>
 }
 
-/** A coordination server on a free loopback port and a directory of its own. */
+/** Starts a coordination server on a free loopback port, with a temporary data directory. */
 export async function startServer(): Promise<RunningServer> {
   const directory = await mkdtemp(join(tmpdir(), 'baton-cli-server-'))
   const lines = [`dataDir=${directory}`, 'clientPort=0', 'clientPortAddress=127.0.0.1']

@@ -9,14 +9,14 @@ export interface Ran {
 }
 
 export interface RunOptions {
-  /** Lines of standard input; after them it is closed. */
+  /** The lines of standard input, which is closed after the last one. */
   readonly stdin?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
-  /** undefined: ends by itself. */
+  /** Overrides parts of the fake process. */
   readonly io?: Partial<CliIo>
 }
 
-/** Runs the program in this process, with real sockets and files and a written-down output. */
+/** Runs the program in this process, with real sockets and files, and captures its output. */
 export async function run(argv: readonly string[], options: RunOptions = {}): Promise<Ran> {
   let stdout = ''
   let stderr = ''

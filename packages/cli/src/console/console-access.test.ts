@@ -39,7 +39,7 @@ async function passwords(text) {
   return { passwordFile }
 }
 
-/** Certificate and key apart, as certbot has them. */
+/** Uses separate files for the certificate and the key, as certbot does. */
 async function pemFiles() {
   const pem = await readFile(PEM, 'utf8')
   const [certificate, key] = [join(directory, 'cert.pem'), join(directory, 'privkey.pem')]

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest'
 import { freePorts } from './free-ports.ts'
 
 const MODULE = new URL('./free-ports.ts', import.meta.url).href
-/** Tells 60 ports and stays. */
+/** A script that prints 60 ports and keeps running. */
 const ANOTHER = `
 import { freePorts } from '${MODULE}'
 process.send(await freePorts(60))
 setInterval(() => {}, 1_000)
 `
 
-/** The ports that another process got, which then goes on. */
+/** Starts another process that keeps running, and returns the ports that it received. */
 async function another() {
   const flags = ['--conditions=source', '--import', 'tsx', '--input-type=module']
   const options = { ipc: true, reject: false }

@@ -7,7 +7,7 @@ import { Writer } from './writer.ts'
 
 const IDS = ['nn1', 'nn2', 'nn3']
 
-/** Three NameNodes that share their names; the test says which one is active. */
+/** Fakes three NameNodes with one shared namespace. The test decides which one is active. */
 function open() {
   const cluster = { active: 'nn1', names: new Set<string>() }
   const call = async ({ host }: { host: string }) => ({

@@ -19,7 +19,7 @@ afterEach(() => rm(directory, { recursive: true }))
 interface Started {
   readonly ended: Promise<Ran>
   signal(name: Signal): void
-  /** Resolves with the first line of standard output that has the text. */
+  /** Resolves with the first line of standard output that contains the text. */
   untilSaid(text: string): Promise<string>
 }
 

@@ -24,7 +24,7 @@ let local: string
 
 beforeAll(async () => {
   cluster = await ScriptedCluster.start()
-  local = 'localhost' // what 127.0.0.1 was called where the transcripts were taken
+  local = 'localhost' // The name of 127.0.0.1 on the machine that recorded the transcripts.
   for (const node of [cluster.nn1, cluster.nn2]) {
     node.onGracefulFailover = () => {
       cluster.nn1.state = 'standby'
@@ -54,7 +54,9 @@ describe('haadmin says and returns what hdfs haadmin does', () => {
   )
 })
 
-/** Loopback has a name of its own on every machine; the transcripts' one is `localhost`. */
+/**
+ * Replaces this machine's name for the loopback address with `localhost`, as in the transcripts.
+ */
 async function namedRuntime() {
   const { createNodeRuntime } = await import('@baton/runtime/node')
   const runtime = createNodeRuntime()
@@ -83,7 +85,7 @@ function fill(text: string): string {
   }, filled)
 }
 
-/** The transcripts have no log lines, and Java does not say which ids there are. */
+/** Removes what Hadoop does not print: log lines, and the list of valid ids. */
 function withoutLog(text: string): string {
   return text
     .replace(/(^|\) )WARN: [^\n]*\n/g, '$1')

@@ -10,7 +10,7 @@ import { op, startOp } from '../../test/journal/edit-op.ts'
 import { startNodes, writerTo } from '../../test/journal/journal-nodes.ts'
 
 describe.concurrent('baton journal compare', () => {
-  /** `1-4` finalized, `5-` in progress up to 7; with `!` the last edit is another. */
+  /** Segment notation: `1-4` is finalized, `5-` is open up to 7, and `!` changes the last edit. */
   type Segment = '1-4' | '5-7' | '5-7!' | '5-6' | '5-' | '5-!'
   const WHOLE = ['1-4', '5-7'] as const
   let directory: string
@@ -27,7 +27,7 @@ describe.concurrent('baton journal compare', () => {
     rmSync(directory, { recursive: true, force: true })
   })
 
-  /** Each JournalNode is written to by itself, as if the others were not there. */
+  /** Writes to each JournalNode separately, so that their contents can differ. */
   async function journalWith(parts: readonly (readonly Segment[])[]): Promise<{
     readonly id: string
     readonly writers: readonly QuorumJournal[]

@@ -28,8 +28,8 @@ beforeAll(async () => {
   await write(writer, 5, 7)
   await writer.finalizeLogSegment(5, 7)
   await write(writer, 8, 9)
-  // The writer goes on with a majority; closed now, it would leave the slowest without the rest.
-  // That one is told with the last edit that it is committed, the others know it of 8 only.
+  // The writer continues once a majority has answered, so closing it now could leave the slowest
+  // JournalNode behind. That one learns with the last edit that 9 is committed; the others know 8.
   const ends = (): readonly unknown[] =>
     nodes.map(({ journals }) => journals.get('ns1')?.state.highestWrittenTxid)
   await vi.waitFor(() => expect(ends()).toEqual([9, 9, 9]), { timeout: 60_000 })

@@ -1,4 +1,4 @@
-/** `baton txnlog` and `baton snapshot` on files that Apache ZooKeeper 3.9.5 wrote. */
+/** Tests `baton txnlog` and `baton snapshot` on files that Apache ZooKeeper 3.9.5 wrote. */
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -39,7 +39,7 @@ describe('txnlog', () => {
     const all = objects(await baton(`txnlog show --json ${directory}`))
     expect(all).toHaveLength(24)
     expect(all[20]).toMatchObject({ zxid: '0x15', type: 'error', error: 'noNode' })
-    // The hash of a password.
+    // The password hash is masked.
     expect(all[11]).toMatchObject({ acl: 'digest:bob:x:cdrwa' })
   })
 
@@ -154,7 +154,7 @@ test.each(['txnlog show', 'snapshot show', 'snapshot summary'])(
 
 test('a slow backup reports progress only through the channel for terminals', async () => {
   const real = createNodeRuntime()
-  // Every interval has passed at once.
+  // This clock fires an interval timer immediately.
   const every = (_: number, tick: () => void) => {
     tick()
     return () => {}

@@ -1,6 +1,6 @@
 /**
- * Backup and restore as an operator types them, on a real ensemble: it loses the disks of two of its
- * three servers, and comes back by the recipe of the manual, command by command.
+ * Tests backup and restore on a real ensemble. Two of the three servers lose their disks, and the
+ * test recovers them with the commands from the manual.
  */
 import { chown, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -28,7 +28,7 @@ async function baton(...argv: string[]): Promise<string> {
   return stdout
 }
 
-/** Resolves once it listens. */
+/** Starts a server, and resolves once it listens. */
 function start(sid: number): Promise<void> {
   return new Promise(resolve => {
     const onSignal = (_: unknown, handler: () => void): (() => void) => {
@@ -47,7 +47,7 @@ async function stop(...sids: number[]): Promise<void> {
   for (const sid of sids) expect((await running.get(sid)?.())?.rc).toBe(0)
 }
 
-/** Writes `myid` on a disk that is new. */
+/** Replaces the server's data directory with an empty one that contains only `myid`. */
 async function newDisk(sid: number): Promise<void> {
   await rm(dataDir(sid), { recursive: true, force: true })
   await mkdir(dataDir(sid))
@@ -92,15 +92,15 @@ describe.sequential('an ensemble', () => {
     await stop(...SIDS)
     await newDisk(2)
     await newDisk(3)
-    // 2. What is left is saved.
+    // Step 2: back up the surviving server.
     const saved = await baton('server', 'backup', zooCfg(1), join(directory, 'last'))
     const [last = ''] = saved.split('\n')
-    // 3. More than half of the servers get it.
+    // Step 3: restore the backup on more than half of the servers.
     const refused = await run(['server', 'restore', zooCfg(1), last])
     expect([refused.rc, refused.stderr]).toEqual([1, expect.stringContaining('--replace')])
     await baton('server', 'restore', zooCfg(1), last, '--replace')
     await baton('server', 'restore', zooCfg(2), last)
-    // 4. These are started, then the others.
+    // Step 4: start the restored servers, then the others.
     await Promise.all([start(1), start(2)])
     expect(await baton('zkcli', '-server', clients(), 'get', '/last')).toContain('copy')
     await start(3)
@@ -130,7 +130,7 @@ describe.sequential('an ensemble', () => {
     )
     expect(JSON.parse(replaced)).toMatchObject({ created: 0, changed: 1, left: 0 })
     expect(await zkcli('get', '/last')).toContain('copy')
-    // What lies above the path is not asked for.
+    // Ancestors of --path keep their data, even with --replace.
     await zkcli('set', '/queue', 'newer')
     const item = ['--path', '/queue/item-0000000001', '--replace']
     expect(await baton('server', 'restore', clients(), saved, ...item)).toContain('0 changed')

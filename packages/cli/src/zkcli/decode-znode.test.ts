@@ -11,7 +11,7 @@ const info = {
   zkfcPort: 8019,
 }
 
-/** As HBase writes it: who wrote, eight bytes of chance, `PBUF`, the message. */
+/** Builds data in HBase's format: the writer's id, eight random bytes, `PBUF`, and the message. */
 function ofHBase(message: BinaryWriter): Buffer {
   const writer = Buffer.from('master:16000\u0001\u0002\u0003\u0004\u0005\u0006\u0007\u0008')
   const head = Buffer.from([0xff, 0, 0, 0, writer.length])

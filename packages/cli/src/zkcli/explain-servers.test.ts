@@ -12,7 +12,7 @@ afterEach(async () => {
   for (const listener of listeners.splice(0)) await listener.close()
 })
 
-/** Something that listens, and what it does with a connection and with bytes on it. */
+/** Starts a fake server with the given behavior for new connections and incoming bytes. */
 async function something(
   onData: (link: Connection) => void,
   onLink: (link: Connection) => void = () => {},

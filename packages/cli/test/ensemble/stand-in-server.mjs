@@ -1,7 +1,7 @@
 /**
- * Stands in for `baton server` where only the program around it is tested: serves the word `srvr`
- * on the client port of the zoo.cfg it is given. What it does besides is up to files beside that:
- * `fails` ends it with their text, `stubborn` lets it ignore SIGTERM.
+ * A fake `baton server` for tests of `--ensemble`. It answers `srvr` on the client port from its
+ * zoo.cfg. Files next to zoo.cfg change its behavior: with `fails` it prints that file and exits,
+ * and with `stubborn` it ignores SIGTERM.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:net'

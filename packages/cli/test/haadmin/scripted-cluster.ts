@@ -11,16 +11,16 @@ import {
 import type { Address } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 
-/** One call as a NameNode or controller saw it: `nn1 transitionToActive user`. */
+/** A call that a NameNode or controller received, such as `nn1 transitionToActive user`. */
 export type CallLine = string
 
-/** A NameNode of which every answer is set by the test, and its controller. */
+/** A fake NameNode and its controller, whose answers the test sets. */
 export class ScriptedNode {
   readonly id: string
   readonly calls: CallLine[]
   state: ServiceState = 'standby'
   notReadyReason: string | undefined
-  /** Thrown instead of an answer, by method. */
+  /** The exception to throw instead of answering, by method name. */
   readonly failures = new Map<string, ServiceException>()
   /** Whether a transition really changes the state. */
   obeys = true
@@ -114,7 +114,7 @@ export class ScriptedCluster {
     await this.nn2.stop()
   }
 
-  /** `-D` arguments; with `automatic` controllers manage the NameNodes. */
+  /** Returns the `-D` arguments for the cluster. `automatic` enables automatic failover. */
   argv(automatic: boolean, more: Readonly<Record<string, string>> = {}): readonly string[] {
     const pairs = {
       'dfs.nameservices': 'mycluster',

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 
-/** An op of the edit log whose body means nothing. */
+/** Builds an edit log op with a valid checksum and a dummy body. */
 export function op(txid: number): Uint8Array {
   const bytes = Buffer.alloc(20)
   bytes[0] = 3
@@ -10,7 +10,7 @@ export function op(txid: number): Uint8Array {
   return bytes
 }
 
-/** The op that a segment begins with. */
+/** Builds the OP_START_LOG_SEGMENT op with which a segment begins. */
 export function startOp(txid: number): Uint8Array {
   const bytes = Buffer.alloc(17)
   bytes[0] = 24

@@ -14,7 +14,7 @@ const NAMESPACE = {
   storageInfo: { layoutVersion: -67, namespceID: 7, clusterID: 'c1', cTime: 0 },
 }
 
-/** Three, which know nothing of each other; the directory of each is `jn` with its index. */
+/** Starts three JournalNodes that do not sync with each other, in the directories jn0 to jn2. */
 export function startNodes(directory: string): Promise<JournalNode[]> {
   return Promise.all([0, 1, 2].map(index => startNode(directory, index)))
 }
