@@ -9,7 +9,7 @@ import type { Ran } from '../test/test-io.ts'
 
 const modeOf = (path: string): number => statSync(path).mode & 0o777
 
-test('"journalnode start" serves, and its directories have the mode that is set', async () => {
+test('"journalnode start" runs a JournalNode, whose directories get the configured permissions', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-journalnode-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const [rpc = 0, http = 0] = await freePorts(2)
@@ -43,7 +43,7 @@ test('"journalnode start" serves, and its directories have the mode that is set'
   expect(stderr).toContain('WARN: baton journalnode ignores the word "start"\n')
 })
 
-test('what asks for something else than a JournalNode is refused', async () => {
+test('"journalnode stop" and unknown options are refused', async () => {
   const refused = async (...argv: string[]): Promise<Ran> => run(['journalnode', ...argv])
   expect(await refused('stop')).toMatchObject({
     rc: 1,

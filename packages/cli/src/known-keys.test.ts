@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { unknownKeyWarnings } from './known-keys.ts'
 import { run } from '../test/test-io.ts'
 
-test('an unknown key is told with its file and the one that was meant', () => {
+test('the warning for an unknown key names its file and suggests a similar key', () => {
   const conf = Configuration.fromEntries([
     ['baton.zkfc.onstop', 'keep'],
     ['baton.nonsense', '1'],
@@ -16,7 +16,7 @@ test('an unknown key is told with its file and the one that was meant', () => {
   ])
 })
 
-test('each key of ours may name a nameservice, or a NameNode, that there is', () => {
+test('a baton key may have the suffix of an existing nameservice or NameNode', () => {
   const conf = Configuration.fromEntries([
     ['dfs.nameservices', 'ns'],
     ['dfs.ha.namenodes.ns', 'nn1,nn2'],
@@ -36,7 +36,7 @@ test('each key of ours may name a nameservice, or a NameNode, that there is', ()
   expect(own.get('baton.fencing.ssh.known-hosts')).toBe('strict')
 })
 
-test('a command warns once of an unknown key and goes on', async () => {
+test('a command warns once about an unknown key and continues', async () => {
   const argv = ['-D', 'baton.log.levle=info', '-D', 'dfs.nameservices=']
   const found = await run(['haadmin', ...argv, '-getAllServiceState'])
   expect(found.stderr).toBe(

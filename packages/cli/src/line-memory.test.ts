@@ -7,7 +7,7 @@ import { lineMemory } from './line-memory.ts'
 const directory = mkdtempSync(join(tmpdir(), 'baton-lines-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test('the next shell has the lines, the newest first, and nobody else has', () => {
+test('the history is kept for the next shell, newest first, in a file that only the user can read', () => {
   const file = join(directory, 'lines')
   const first = lineMemory(file)
   expect(first.lines).toEqual([])
@@ -17,7 +17,7 @@ test('the next shell has the lines, the newest first, and nobody else has', () =
   expect(statSync(file).mode & 0o777).toBe(0o600)
 })
 
-test('old lines go', () => {
+test('only the newest 1000 lines are kept', () => {
   const file = join(directory, 'long')
   writeFileSync(file, Array.from({ length: 2001 }, (_, at) => `get /${at}\n`).join(''))
   const { lines } = lineMemory(file)
@@ -25,7 +25,7 @@ test('old lines go', () => {
   expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(1001)
 })
 
-test('without a place to keep them there are none, and no error', () => {
+test('the history is empty, without an error, if its file cannot be written', () => {
   const memory = lineMemory(join(directory, 'no', 'such', 'place'))
   memory.add('ls /')
   expect(memory.lines).toEqual([])

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { lineReader } from './line-reader.ts'
 
-test('lines are cut out of whatever pieces come', async () => {
+test('lines are read correctly however the input is split into chunks', async () => {
   const bytes = new TextEncoder().encode('eins\r\nzwöi\n\ndrei')
   async function* pieces(): AsyncGenerator<Uint8Array> {
     for (const byte of bytes) yield Uint8Array.of(byte)
@@ -12,7 +12,7 @@ test('lines are cut out of whatever pieces come', async () => {
   expect(lines).toEqual(['eins', 'zwöi', '', 'drei', undefined, undefined])
 })
 
-test('a line without end is not read for ever', async () => {
+test('an endless line is cut off at the length limit', async () => {
   async function* endless(): AsyncGenerator<string> {
     for (;;) yield 'x'.repeat(100_000)
   }

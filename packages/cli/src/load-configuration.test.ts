@@ -17,7 +17,7 @@ beforeAll(async () => {
 })
 afterAll(() => rm(directory, { recursive: true }))
 
-test('a complaint of haadmin is followed by a hint where no configuration was read', async () => {
+test('haadmin adds a hint to its error if no configuration was found', async () => {
   expect(await run(['haadmin', '-getAllServiceState'])).toEqual({
     rc: 255,
     stdout: '',
@@ -29,14 +29,14 @@ test('a complaint of haadmin is followed by a hint where no configuration was re
   expect(one.stderr).toBe(text + HINT)
 })
 
-test('zkfc is followed by the hint too', async () => {
+test('zkfc adds a hint to its error if no configuration was found', async () => {
   const found = await run(['zkfc', '-D', 'baton.log.level=silent'])
   expect(found.rc).toBe(1)
   expect(found.stderr).toMatch(/^dfs\.nameservices \(not set\)/)
   expect(found.stderr.endsWith(HINT)).toBe(true)
 })
 
-test('a JournalNode warns of it at its start, and says where journals go', async () => {
+test('a JournalNode without a configuration warns at startup and names its edits directory', async () => {
   const argv = ['journalnode', '-D', 'baton.log.level=silent']
   for (const name of ['rpc', 'http']) argv.push('-D', `dfs.journalnode.${name}-address=127.0.0.1:0`)
   const onSignal: CliIo['onSignal'] = (_signals, stop) => {
@@ -51,7 +51,7 @@ test('a JournalNode warns of it at its start, and says where journals go', async
   expect(await started('dfs.journalnode.edits.dir')).toEqual({ rc: 0, stdout: '', stderr: '' })
 })
 
-test('no hint where a configuration was read, from any place', async () => {
+test('there is no hint if a configuration was found in any of the supported places', async () => {
   const argv = ['haadmin', '-getAllServiceState']
   const bare = { rc: 255, stdout: '', stderr: 'Failed to get service IDs\n' }
   expect(await run(['--conf', directory, ...argv])).toEqual(bare)
@@ -60,7 +60,7 @@ test('no hint where a configuration was read, from any place', async () => {
   expect(await run(argv, { io: { defaultConfDirectory: directory } })).toEqual(bare)
 })
 
-test('HADOOP_CONF_DIR beats the default directory', async () => {
+test('HADOOP_CONF_DIR takes precedence over the default directory', async () => {
   const env = { HADOOP_CONF_DIR: '/no/such' }
   const io = { defaultConfDirectory: directory }
   const found = await run(['haadmin', '-getAllServiceState'], { env, io })

@@ -43,8 +43,8 @@ describe('baton', () => {
   })
 })
 
-describe('in front of the command, what the hdfs script takes', () => {
-  test('--config and --loglevel mean the same', async () => {
+describe('options of the hdfs script before the command', () => {
+  test('--config and --loglevel work as in the hdfs script', async () => {
     const named = await run(['--config', '/none', 'haadmin', '-getAllServiceState'])
     expect(named).toEqual(await run(['--conf', '/none', 'haadmin', '-getAllServiceState']))
     expect(named.stderr).toContain('configuration directory /none')
@@ -61,7 +61,7 @@ describe('in front of the command, what the hdfs script takes', () => {
     ['--config /c --hosts f zkfc', /^error: --hosts is not offered/],
     ['--debug haadmin', /^error: --debug is not offered: .*--loglevel DEBUG/],
     ['--loglevel loud zkfc', /^error: --loglevel "loud": expected one of .*WARN/],
-  ])('%s is refused by its name', async (line, message) => {
+  ])('%s is refused with an error that names it', async (line, message) => {
     const { rc, stderr } = await run(line.split(' '))
     expect([rc, stderr]).toEqual([1, expect.stringMatching(message)])
   })
@@ -89,7 +89,7 @@ describe('server', () => {
   })
   afterAll(() => rm(directory, { recursive: true }))
 
-  test('wrong arguments and a wrong file end with 2, all mistakes named', async () => {
+  test('wrong arguments or an invalid zoo.cfg exit with 2, and every mistake is listed', async () => {
     expect((await run(['server'])).rc).toBe(2)
     expect((await run(['server', '--log-level', 'loud', 'zoo.cfg'])).rc).toBe(2)
     const missing = join(directory, 'nope.cfg')
@@ -102,13 +102,13 @@ describe('server', () => {
     for (const key of ['tickTime', 'clientPort', 'dataDir']) expect(found.stderr).toContain(key)
   })
 
-  test.each(['--hepl', '--version', '-v'])('%s is no option of server', async arg => {
+  test.each(['--hepl', '--version', '-v'])('%s is refused as an option of server', async arg => {
     const found = await run(['server', arg])
     expect(found.rc).toBe(2)
     expect(found.stderr).toMatch(new RegExp(`^unknown option '${arg}'\nUsage: baton server `))
   })
 
-  test('serves until the signal comes, then ends with 0', async () => {
+  test('serves until it receives a signal, then exits with 0', async () => {
     const file = join(directory, 'zoo.cfg')
     const data = join(directory, 'data')
     await writeFile(file, `dataDir=${data}\nclientPort=0\nclientPortAddress=127.0.0.1\n`)
@@ -127,7 +127,7 @@ describe('server', () => {
   })
   let ended: Promise<Ran>
 
-  test('--until-stdin-ends stops it in order once nobody holds its standard input', async () => {
+  test('--until-stdin-ends stops the server cleanly when standard input is closed', async () => {
     const file = join(directory, 'piped.cfg')
     const data = join(directory, 'piped')
     await writeFile(file, `dataDir=${data}\nclientPort=0\nclientPortAddress=127.0.0.1\n`)
@@ -136,7 +136,7 @@ describe('server', () => {
     expect(found).toEqual({ rc: 0, stdout: '', stderr: '' })
   })
 
-  test('a second server on a directory, or on the same zoo.cfg, says who has it', async () => {
+  test('a second server on the same directory or zoo.cfg fails and names the first one', async () => {
     const free = await createNodeRuntime().network.listen({ host: '127.0.0.1', port: 0 }, () => {})
     const { port } = free.address
     await free.close()
@@ -169,7 +169,7 @@ describe('server', () => {
   })
   let first: Promise<Ran>
 
-  test('a data directory that cannot be used ends with 1', async () => {
+  test('an unusable data directory makes the server exit with 1', async () => {
     const blocker = join(directory, 'file')
     await writeFile(blocker, '')
     const file = join(directory, 'blocked.cfg')
@@ -189,7 +189,7 @@ describe('server', () => {
     return { file, ...(await run(['server', '--log-level', 'silent', file])) }
   }
 
-  test('a data directory where none can be made ends the start, in words', async () => {
+  test('a data directory that cannot be created fails the start with a readable error', async () => {
     const found = await starts('proc.cfg', `dataDir=/proc/none/data\n${CLIENTS}`)
     expect(found.rc).toBe(1)
     expect(found.stderr).toBe(
@@ -198,7 +198,7 @@ describe('server', () => {
     )
   })
 
-  test('a key of zoo.cfg that nobody knows is warned of, with the one that was meant', async () => {
+  test('an unknown key in zoo.cfg causes a warning that suggests a similar key', async () => {
     const keys = ['tickTme=100', 'initLimit=5', 'xyz=1']
     const lines = `dataDir=/proc/none\n${CLIENTS}${keys.join('\n')}`
     const found = await starts('typing.cfg', lines)
@@ -211,7 +211,7 @@ describe('server', () => {
     )
   })
 
-  test('with datadir.autocreate=false a missing directory is not taken for an empty one', async () => {
+  test('with datadir.autocreate=false, a missing directory is not treated as an empty one', async () => {
     const data = join(directory, 'not-mounted')
     const lines = `dataDir=${data}\ndatadir.autocreate=false\n${CLIENTS}`
     const found = await starts('mounted.cfg', lines)
@@ -220,7 +220,7 @@ describe('server', () => {
     )
   })
 
-  test('a key behind -D beats the one of the file', async () => {
+  test('a key given with -D overrides the key in zoo.cfg', async () => {
     const file = join(directory, 'beaten.cfg')
     await writeFile(file, `dataDir=/proc/none/data\ntickTime=100\n${CLIENTS}`)
     const found = await run(['-D', 'tickTime=soon', 'server', file])
@@ -230,7 +230,7 @@ describe('server', () => {
     ])
   })
 
-  test('a dataLogDir that is a file is named by its own key', async () => {
+  test('the error for a dataLogDir that is a file names dataLogDir', async () => {
     const blocker = join(directory, 'log-file')
     await writeFile(blocker, '')
     const data = join(directory, 'data-of-log')
@@ -240,7 +240,7 @@ describe('server', () => {
     expect(found.stderr).toContain(`dataLogDir=${blocker} cannot be used: it is a file`)
   })
 
-  test('a port in use, or a host that does not resolve, is told and leaves no files', async () => {
+  test('a port in use or an unresolvable host is reported, and no files are created', async () => {
     const { network } = createNodeRuntime()
     const other = await network.listen({ host: '127.0.0.1', port: 0 }, () => {})
     const { port } = other.address
@@ -292,17 +292,17 @@ describe('zkfc', () => {
     expect((await zkfc(arg)).rc).toBe(1)
   })
 
-  test('a state directory where none can be made does not hold it up', async () => {
+  test('a state directory that cannot be created does not prevent the start', async () => {
     const keys = { 'baton.zkfc.state-dir': '/proc/none', 'dfs.ha.fencing.methods': 'shell(true)' }
     expect((await zkfc('', keys)).rc, 'no parent znode').toBe(3)
   })
 
-  test('-D behind the arguments is told where it belongs', async () => {
+  test('-D after the arguments is refused with a hint about its position', async () => {
     const { rc, stderr } = await run(['zkfc', '-formatZK', '-D', 'a=b'])
     expect([rc, stderr]).toEqual([1, '-D comes after -formatZK: write -D key=value before it\n'])
   })
 
-  test('exit codes 0 to 6', async () => {
+  test('the exit codes 0 to 6 match those of hdfs zkfc', async () => {
     expect((await zkfc('')).rc, 'no parent znode').toBe(3)
     expect((await zkfc('-formatZK -nonInteractive')).rc, 'fresh').toBe(0)
     expect((await zkfc('-formatZK -nonInteractive')).rc, 'there already').toBe(2)

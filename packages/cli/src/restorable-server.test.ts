@@ -20,7 +20,7 @@ async function served(events: string[], startError?: Error) {
   return server
 }
 
-test('one that is replaced has not ended; the next one is stopped in its place', async () => {
+test('a restore does not count as the end of the server, and stop() then stops the new server', async () => {
   const events: string[] = []
   const server = await served(events)
   const ended = server.whenEnded()
@@ -31,7 +31,7 @@ test('one that is replaced has not ended; the next one is stopped in its place',
   expect(events).toEqual([...first, 'restored', 'server 2 starts', 'server 2 stops'])
 })
 
-test('where the data could not be replaced, another goes on with what was there', async () => {
+test('the server restarts with the old data if the restore fails', async () => {
   const events: string[] = []
   const server = await served(events)
   const full = new Error('the disk is full')
@@ -39,7 +39,7 @@ test('where the data could not be replaced, another goes on with what was there'
   expect(events.at(-1)).toBe('server 2 starts')
 })
 
-test('it ends with the error of the one that could not start', async () => {
+test('the server ends with the start error if it cannot restart after a restore', async () => {
   const error = new Error('the port is taken')
   const server = await served([], error)
   const ended = server.whenEnded()

@@ -23,7 +23,7 @@ const COMMANDS = [
   ['journal ls', 2],
 ]
 
-test.each(COMMANDS)('%s takes -ns, and refuses one that is not there', async (command, code) => {
+test.each(COMMANDS)('%s accepts -ns, and refuses an unknown nameservice', async (command, code) => {
   const { rc, stderr } = await run([...configuration, ...command.split(' '), '-ns', 'other'])
   expect(stderr).toMatch(/dfs\.nameservices = "mycluster" .*does not name other \(-ns\)/)
   expect(rc).toBe(code)
@@ -32,7 +32,7 @@ test.each(COMMANDS)('%s takes -ns, and refuses one that is not there', async (co
   expect(wrong.rc).toBe(code)
 })
 
-test('an argument that lacks its option is named', async () => {
+test('an unexpected argument is named, with the options that it may belong to', async () => {
   const { rc, stderr } = await run([...configuration, 'switchover', 'nn2'])
   const options = '--ns, --to, --reason, --at'
   expect(stderr).toBe(

@@ -37,7 +37,7 @@ test.each([
       'hadoop.zk.ssl.truststore.location': `${STORES}/trust.jks`,
     },
   ],
-])('who has a wrong %s is told the key, and not the secret in it', async (key, value, more) => {
+])('the error for an invalid %s names the key but not the secret', async (key, value, more) => {
   const entries = Object.entries({ ...site, ...more, [key]: value })
   const args = entries.flatMap(([name, text]) => ['-D', `${name}=${text}`])
   const env = { HADOOP_CREDSTORE_PASSWORD: SECRET }

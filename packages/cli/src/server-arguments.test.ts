@@ -4,7 +4,7 @@ import { parseServerArguments } from './server-arguments.ts'
 
 const split = (text: string): readonly string[] => text.split(' ').filter(arg => arg !== '')
 
-test('one server: its file and how much it logs', () => {
+test('parses the zoo.cfg and the log level of a single server', () => {
   expect(parseServerArguments(split('--log-level debug zoo.cfg'))).toEqual({
     kind: 'one',
     file: 'zoo.cfg',
@@ -17,7 +17,7 @@ test('one server: its file and how much it logs', () => {
   })
 })
 
-test('an ensemble: counts, directory, ports', () => {
+test('parses the server counts, directory and port of an ensemble', () => {
   const all = '--ensemble 3 --dir d --client-port 3000 --observers 2 --json --log-level warn'
   expect(parseServerArguments(split(all))).toEqual({
     kind: 'ensemble',

@@ -38,23 +38,29 @@ function settingsIn(cell = '', settings: readonly Setting[]): readonly Setting[]
   return settings.filter(({ key }) => patterns.some(pattern => pattern.test(key)))
 }
 
-test.each(TABLES)('%s: each has a row, and a newer one says so', (heading, settings) => {
-  const missing = new Set(settings)
-  for (const cells of tableBelow(heading)) {
-    const named = settingsIn(cells[0], settings)
-    for (const one of named) missing.delete(one)
-    const [first = '0.1'] = named.map(({ since }) => since).sort()
-    const [, said = '0.1'] = /Since (\S+)$/.exec(cells.at(-1) ?? '') ?? []
-    expect(said, `the last cell of ${cells[0]} is to end with "Since ${first}"`).toBe(first)
-  }
-  expect([...missing].map(({ key }) => key)).toEqual([])
-})
+test.each(TABLES)(
+  '%s: every key has a row, and the row of a newer key names its release',
+  (heading, settings) => {
+    const missing = new Set(settings)
+    for (const cells of tableBelow(heading)) {
+      const named = settingsIn(cells[0], settings)
+      for (const one of named) missing.delete(one)
+      const [first = '0.1'] = named.map(({ since }) => since).sort()
+      const [, said = '0.1'] = /Since (\S+)$/.exec(cells.at(-1) ?? '') ?? []
+      expect(said, `the last cell of ${cells[0]} is to end with "Since ${first}"`).toBe(first)
+    }
+    expect([...missing].map(({ key }) => key)).toEqual([])
+  },
+)
 
-test.each(TABLES.slice(0, 2))('%s: units and defaults are right', (heading, settings) => {
-  for (const cells of tableBelow(heading)) {
-    const [key, unit, usual] = cells.map(cell => cell.replaceAll('`', ''))
-    const one = settings.find(known => known.key === key)
-    // For a key without a default, the page may describe what happens when it is unset.
-    expect([key, unit, usual]).toEqual([one?.key, one?.unit, one?.default || usual])
-  }
-})
+test.each(TABLES.slice(0, 2))(
+  '%s: the documented units and defaults match the code',
+  (heading, settings) => {
+    for (const cells of tableBelow(heading)) {
+      const [key, unit, usual] = cells.map(cell => cell.replaceAll('`', ''))
+      const one = settings.find(known => known.key === key)
+      // For a key without a default, the page may describe what happens when it is unset.
+      expect([key, unit, usual]).toEqual([one?.key, one?.unit, one?.default || usual])
+    }
+  },
+)

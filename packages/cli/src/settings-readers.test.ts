@@ -7,7 +7,7 @@ const COMMENT_OR_TEXT = /\/\*.*?\*\/|\/\/[^\n]*|'[^'\n]*'/gs
 const ROW = /\b(\w+)(?::| =)\s+row\(/g
 
 /** A setting's definition does not show where it is read, so the test searches for its name. */
-test('the name of each row of the configuration is used somewhere else', () => {
+test('every defined setting is read somewhere in the code', () => {
   const code = readdirSync(PACKAGES, { withFileTypes: true })
     .filter(entry => entry.isDirectory())
     .flatMap(({ name }) =>

@@ -20,7 +20,7 @@ function makeShell() {
   return { input, output, shown: () => text, shell, kept, interrupts: () => interrupts }
 }
 
-test('what is pasted while a command runs is not lost, and shown behind its prompt', async () => {
+test('lines that are pasted while a command runs are kept, and echoed after their prompt', async () => {
   const { input, shell, shown } = makeShell()
   const first = shell.ask(() => '1> ')
   input.write('ls /\nget /a\n\nquit\n')
@@ -35,7 +35,7 @@ test('what is pasted while a command runs is not lost, and shown behind its prom
   shell.close()
 })
 
-test('the end of the input is told after what was typed before it, and stays', async () => {
+test('the end of the input is reported after the earlier lines, and on every later read', async () => {
   const { input, shell } = makeShell()
   const first = shell.ask(() => '> ')
   input.end('ls /\nget /b\n')
@@ -45,7 +45,7 @@ test('the end of the input is told after what was typed before it, and stays', a
   expect(await shell.ask(() => '> ')).toBeUndefined()
 })
 
-test('lines of the last shell are there, and those of this one are kept but for secrets', async () => {
+test('the previous history is available, and new lines are saved unless they contain secrets', async () => {
   const { input, shell, kept } = makeShell()
   const first = shell.ask(() => '> ')
   input.write('\u001b[A\r')
@@ -67,7 +67,7 @@ test('a tab completes a command', async () => {
   shell.close()
 })
 
-test('the interrupt key throws a line away, or speaks to the command that runs', async () => {
+test('Ctrl-C discards the current line, or interrupts the running command', async () => {
   const { input, shell, interrupts } = makeShell()
   const line = shell.ask(() => '> ')
   input.write('delete /everything\u0003ls /\r')
@@ -78,7 +78,7 @@ test('the interrupt key throws a line away, or speaks to the command that runs',
   shell.close()
 })
 
-test('news stand above the line that is being typed', async () => {
+test('asynchronous messages are printed above the line that is being typed', async () => {
   const { input, output, shell, shown } = makeShell()
   const line = shell.ask(() => '> ')
   input.write('ls ')

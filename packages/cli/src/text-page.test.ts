@@ -9,16 +9,16 @@ test.each([
   [3, 20],
   [undefined, undefined],
   [132, 132],
-])('a terminal that says it is %j columns wide gets a page of %j', (said, columns) => {
+])('a terminal that reports %j columns gets a page width of %j', (said, columns) => {
   expect(pageOf({ env: {}, columns: () => said })).toMatchObject({ columns })
 })
 
-test.each([0, 1, 3, 7, 20])('at %i columns the lines end, and nothing is lost', columns => {
+test.each([0, 1, 3, 7, 20])('wrapping at %i columns terminates and loses no text', columns => {
   const lines = wrap(TEXT, { columns, hasColours: false }, '     ')
   expect(lines.join('').replaceAll(' ', '')).toBe(TEXT.replaceAll(' ', ''))
 })
 
-test('on its way out a text has no colours but those of the program', () => {
+test("output keeps the program's own colours and escapes other control characters", () => {
   const page = { columns: 80, hasColours: true }
   const text = `${paint('NO', 'red', page)} \x1b[2Jnn1 \u202emoved\n`
   expect(shownText(text, true)).toBe('\x1b[1;31mNO\x1b[0m \\x1b[2Jnn1 \\u202emoved\n')

@@ -21,7 +21,7 @@ test('bash completes commands, their arguments and options', async () => {
   expect(complete('baton', 'completion', 'z')).toEqual(['zsh'])
 })
 
-test('the manual page has every command, and no place of the machine that made it', async () => {
+test('the manual page covers every command and contains no path of the build machine', async () => {
   const { stdout: page } = await run(['completion', 'man'])
   for (const name of ['haadmin', 'zkcli', 'zkfc', 'journalnode', 'journal', 'server', 'demo']) {
     expect(page).toContain(`\n.SS baton ${name}\n`)

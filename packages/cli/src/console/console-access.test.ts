@@ -49,7 +49,7 @@ async function pemFiles() {
   return { certificate, key }
 }
 
-test('on an address that others reach it serves nobody, unless it is told who may look', async () => {
+test('the console refuses to start on a public address unless a login method is chosen', async () => {
   await expect(open({ address: EVERYWHERE })).rejects.toThrow(/--password-file.*--without-login/)
   const kerberos = [['hadoop.http.authentication.type', 'kerberos']]
   await expect(open({ address: EVERYWHERE }, kerberos)).rejects.toThrow(/keytab/)
@@ -64,13 +64,13 @@ test.each([
   ['', /no line name:password/],
   ['ops:secret\nsecret', /line 2 is not name:password/],
   ['ops:$apr1$x$y', /line 1 has an htpasswd hash/],
-])('a password file "%s" is refused, and none of it shown', async (text, message) => {
+])('the password file "%s" is refused, and its contents are not shown', async (text, message) => {
   const error = await open(await passwords(text)).catch(caught => caught)
   expect(error.message).toMatch(message)
   expect(error.message).not.toMatch(/secret|apr1/)
 })
 
-test('by HTTPS, who has name and password sees all, and others only that it lives', async () => {
+test('over HTTPS, a user with a password sees everything, and others see only the liveness check', async () => {
   const file = await passwords('\uFEFF# ours\r\n\r\nops:se:cret \r\n')
   const access = await open({ isSecured: true, ...(await pemFiles()), ...file })
   const history = { problems: [], failovers: [] }

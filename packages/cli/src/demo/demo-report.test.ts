@@ -11,7 +11,7 @@ import {
 
 const base = { nameserviceId: 'demo', namenodeId: 'nn1' }
 
-test('a session that expired, and a place in the election that was left, are losses', () => {
+test('an expired session and leaving the election both count as losses', () => {
   const events: readonly ControllerEvent[] = [
     { ...base, at: 5, kind: 'lockLost' },
     { ...base, at: 10, kind: 'sessionChanged', state: 'disconnected' },
@@ -23,7 +23,7 @@ test('a session that expired, and a place in the election that was left, are los
   expect(sessionLossesOf(events.slice(0, 3), 10)).toEqual([])
 })
 
-test('the table has a row for each event, and a dash where there was no such step', () => {
+test('the table has a row for each event, with a dash for a phase that did not occur', () => {
   const times = { detectionMs: 14, fencingMs: undefined, activationMs: undefined }
   const row = {
     event: 'e',
@@ -58,7 +58,7 @@ const allKept: TourFindings = {
   twoActiveCount: 0,
 }
 
-test('exit code 0 where every promise held, and the whole time is told', () => {
+test('the exit code is 0 if all guarantees held, and the summary shows the total time', () => {
   const result = judge(allKept)
   expect(result).toMatchObject({ broken: [], totalMs: 41_000, rows: [{ kept: true }] })
   expect(exitCodeOf(result)).toBe(0)
@@ -78,7 +78,7 @@ test.each<[string, Partial<TourFindings>, string]>([
     { steps: [moved, { ...moved, losses: ['nn1: lockLost'] }] },
     'killed: nn1: lockLost',
   ],
-])('exit code 1 after %s', (_, findings, text) => {
+])('the exit code is 1 after %s', (_, findings, text) => {
   const result = judge({ ...allKept, ...findings })
   expect(result.broken).toEqual([text])
   expect(exitCodeOf(result)).toBe(1)

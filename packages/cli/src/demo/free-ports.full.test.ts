@@ -19,7 +19,7 @@ async function another() {
   return { ports: await child.getOneMessage(), child }
 }
 
-test('processes that ask at once get ports of their own, also before they listen', async () => {
+test('concurrent processes receive different ports, even before they listen on them', async () => {
   const others = await Promise.all(Array.from({ length: 6 }, another))
   try {
     const all = [...(await freePorts(60)), ...others.flatMap(({ ports }) => ports)]
@@ -30,7 +30,7 @@ test('processes that ask at once get ports of their own, also before they listen
   }
 })
 
-test('a port that is given out has no listener', async () => {
+test('nothing listens on a port that freePorts returns', async () => {
   const [port = 0] = await freePorts(1)
   const refused = await new Promise(resolve => {
     connect(port, '127.0.0.1')

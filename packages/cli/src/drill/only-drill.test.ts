@@ -32,14 +32,14 @@ function begin(more) {
   return OnlyDrill.begin(tools, drill)
 }
 
-test('a drill waits for the place of one that was killed', async () => {
+test('a drill waits until the lock of a killed drill has expired', async () => {
   const begun = begin({ say: () => void other.close() })
   const drill = await begun
   expect(drill).toBeInstanceOf(OnlyDrill)
   await drill.end()
 })
 
-test('one that goes on keeps others out, which are told whose it is', async () => {
+test('a running drill blocks a second one, whose error names the first user', async () => {
   expect(await begin({ freeWithinMs: 1 })).toMatch(
     /^another drill is under way on this cluster: ann at nn1, since 20\d\d-.* UTC$/,
   )

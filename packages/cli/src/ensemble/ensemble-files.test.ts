@@ -29,7 +29,7 @@ const prepare = (asked: Partial<EnsembleAsked> = {}): Promise<readonly Member[]>
 
 const text = (path: string): Promise<string> => readFile(join(directory, path), 'utf8')
 
-test('each server gets a zoo.cfg and a myid, on the usual ports of loopback', async () => {
+test('each server gets a zoo.cfg and a myid, with the default ports on loopback', async () => {
   const members = await prepare({ observersCount: 1 })
   expect(members.map(({ id, observer, clientAddress }) => [id, observer, clientAddress])).toEqual([
     [1, false, { host: '127.0.0.1', port: 2181 }],
@@ -50,7 +50,7 @@ test('each server gets a zoo.cfg and a myid, on the usual ports of loopback', as
   expect(config.warnings).toEqual([])
 })
 
-test('what is there is used as it is, and its ports are found again', async () => {
+test('existing files are kept, and their ports are reused', async () => {
   await prepare({ clientPort: 5000 })
   const edited = `${await text('server2/zoo.cfg')}snapCount=500\n`
   await writeFile(join(directory, 'server2/zoo.cfg'), edited)
@@ -59,20 +59,20 @@ test('what is there is used as it is, and its ports are found again', async () =
   expect(await text('server2/zoo.cfg')).toBe(edited)
 })
 
-test('files that an interrupted start did not write are written', async () => {
+test('files that an interrupted start left missing are created', async () => {
   await prepare({ clientPort: 5000 })
   await rm(join(directory, 'server3'), { recursive: true })
   expect((await prepare())[2]?.clientAddress.port).toBe(5002)
   expect(await text('server3/data/myid')).toBe('3\n')
 })
 
-test('a directory with spaces and backslashes is named as zoo.cfg needs it', async () => {
+test('a directory with spaces and backslashes is escaped correctly in zoo.cfg', async () => {
   const [first] = await prepare({ directory: join(directory, 'a \\b') })
   const config = parseZooCfg(await text('a \\b/server1/zoo.cfg'), 'zoo.cfg')
   expect(config.dataDir).toBe(`${first?.directory}/data`)
 })
 
-test('one server alone is an ensemble of one, to be told from a standalone one', async () => {
+test('a single server is configured as an ensemble of one, not as a standalone server', async () => {
   await prepare({ votersCount: 1 })
   const { quorum } = parseZooCfg(await text('server1/zoo.cfg'), 'zoo.cfg')
   expect(quorum?.verifier.voters.size).toBe(1)
@@ -83,25 +83,25 @@ test.each([
   [{ votersCount: 1 }, /holds server2, server3 of a bigger ensemble, 1 servers were asked for/],
   [{ votersCount: 2, observersCount: 1 }, /3 servers and 0 observers, 2 and 1 were asked for/],
   [{ clientPort: 6000 }, /serves clients on 127\.0\.0\.1:2181, port 6000 was asked for/],
-])('an ensemble other than the one there is refused: %o', async (asked, reason) => {
+])('arguments that do not match the existing ensemble are refused: %o', async (asked, reason) => {
   await prepare()
   const failed = prepare(asked)
   await expect(failed).rejects.toThrow(reason)
   await expect(failed).rejects.toBeInstanceOf(EnsembleError)
 })
 
-test('a file that was edited into nonsense is refused with its line', async () => {
+test('an edited zoo.cfg with an invalid line is refused', async () => {
   await prepare()
   await writeFile(join(directory, 'server1/zoo.cfg'), 'tickTime=fast\n')
   await expect(prepare()).rejects.toBeInstanceOf(ConfigError)
 })
 
-test('a myid of another server is refused', async () => {
+test("a myid with another server's id is refused", async () => {
   await prepare()
   await writeFile(join(directory, 'server1/data/myid'), '2')
   await expect(prepare()).rejects.toThrow(/server1\/data\/myid says 2, expected 1/)
 })
 
-test('ports beyond the last one are refused', async () => {
+test('a client port that would push the peer ports above 65535 is refused', async () => {
   await expect(prepare({ clientPort: 64_000 })).rejects.toThrow(/no room for the peer ports/)
 })

@@ -61,7 +61,7 @@ function start(...more: readonly string[]): Started {
   }
 }
 
-test('it says where it serves and what to try, and stops all at a signal', async () => {
+test('the command prints its addresses and example commands, and stops all servers on a signal', async () => {
   const started = start()
   const text = await started.untilSaid('The ensemble serves')
   const connect = [0, 1, 2].map(more => `127.0.0.1:${port + more}`).join(',')
@@ -85,7 +85,7 @@ interface Told {
   readonly signal?: string
 }
 
-test('as data: serving, a server that ended, stopped; nothing is started again', async () => {
+test('--json reports the events serving, ended and stopped, and a dead server is not restarted', async () => {
   const started = start('--json', '--observers', '1', '--log-level', 'error')
   const serving = JSON.parse(await started.untilSaid('"serving"')) as Told
   expect(serving.servers?.map(server => server.mode)).toEqual([
@@ -107,14 +107,14 @@ test('as data: serving, a server that ended, stopped; nothing is started again',
   expect(events).toEqual(['serving', 'ended', 'stopped'])
 })
 
-test('it ends with 1 once every server has ended by itself', async () => {
+test('the command exits with 1 after all servers have exited by themselves', async () => {
   const started = start('--json')
   const serving = JSON.parse(await started.untilSaid('"serving"')) as Told
   for (const { pid } of serving.servers ?? []) process.kill(pid, 'SIGTERM')
   expect((await started.ended).rc).toBe(1)
 })
 
-test('a server that cannot start ends all of them, and its own words are shown', async () => {
+test('a server that cannot start stops the ensemble, and its error is shown', async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   first.signal('SIGHUP')
@@ -126,7 +126,7 @@ test('a server that cannot start ends all of them, and its own words are shown',
   expect(stderr).toContain('server 2 could not start: its lines above say why.\n')
 })
 
-test('a second signal ends a server that does not heed the first', async () => {
+test('a second signal kills a server that ignores the first', async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   first.signal('SIGINT')
@@ -139,7 +139,7 @@ test('a second signal ends a server that does not heed the first', async () => {
   expect((await second.ended).rc).toBe(0)
 })
 
-test('ports that another ensemble has are refused, instead of taking its answers', async () => {
+test('the command refuses ports that another ensemble uses', async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   const { rc, stderr } = await run([
@@ -169,7 +169,7 @@ test('a second ensemble on the same directory is refused', async () => {
   await first.ended
 })
 
-test('a directory of another ensemble, and one that cannot be made, are refused', async () => {
+test("the command refuses another ensemble's directory, and a directory that it cannot create", async () => {
   const first = start()
   await first.untilSaid('The ensemble serves')
   first.signal('SIGTERM')

@@ -18,8 +18,8 @@ afterEach(() => cluster.stop())
 const manual = (args: string, more = {}): Promise<Ran> =>
   run(['haadmin', ...cluster.argv(false, more), ...args.split(' ')])
 
-describe('states as data and with failures', () => {
-  test('-getAllServiceState goes on past a NameNode that is down', async () => {
+describe('state queries', () => {
+  test('-getAllServiceState continues past a NameNode that is down', async () => {
     await cluster.nn1.stop()
     const found = await manual('-getAllServiceState')
     expect(found.rc).toBe(0)
@@ -34,14 +34,14 @@ describe('states as data and with failures', () => {
   })
 
   test.each(['--json -getServiceState nn2', '--json -ns mycluster -getServiceState nn2'])(
-    '%s is taken as if --json stood behind',
+    '%s behaves as if --json came after the command',
     async args => {
       expect(await manual(args)).toEqual(await manual('-getServiceState nn2 --json'))
       expect(await manual(args)).toMatchObject({ rc: 0, stdout: expect.stringContaining('"nn2"') })
     },
   )
 
-  test('--json of the others', async () => {
+  test('the other commands print JSON with --json', async () => {
     cluster.nn2.notReadyReason = 'safe mode'
     const state = await manual('-getServiceState nn2 --json')
     expect(JSON.parse(state.stdout)).toEqual({
@@ -56,7 +56,7 @@ describe('states as data and with failures', () => {
     expect(JSON.parse(health.stdout)).toEqual({ namenodeId: 'nn2', healthy: true })
   })
 
-  test('-checkHealth of a sick NameNode', async () => {
+  test('-checkHealth fails with the reason for an unhealthy NameNode', async () => {
     cluster.nn1.failures.set('monitorHealth', new ServiceException(HEALTH_FAILED, 'no disk'))
     expect(await manual('-checkHealth nn1')).toEqual({
       rc: 255,
@@ -65,7 +65,7 @@ describe('states as data and with failures', () => {
     })
   })
 
-  test('a peer that does not speak Hadoop RPC, and one that never answers', async () => {
+  test('a query fails for a peer that does not speak Hadoop RPC or never answers', async () => {
     const garbage = createServer(socket => {
       socket.on('error', () => {}).end('HTTP/1.1 400 Bad Request\r\n\r\n')
     })
@@ -134,7 +134,7 @@ describe('wrong arguments and wrong configuration', () => {
       { 'ha.failover-controller.cli-check.rpc-timeout.ms': '20s' },
       /cli-check\.rpc-timeout\.ms = "20s" \(-D\): expected a whole number/,
     ],
-  ])('%s with %j', async (args, more, expected) => {
+  ])('%s fails with the configuration %j', async (args, more, expected) => {
     const found = await manual(args, more)
     expect(found.rc).toBe(255)
     expect(found.stderr).toMatch(expected)
@@ -147,7 +147,7 @@ describe('wrong arguments and wrong configuration', () => {
     expect((await manual('-getServiceState -- -nn1')).stderr).toMatch(/namenode '-nn1'/)
   })
 
-  test('generic options: --conf, HADOOP_CONF_DIR, a single file, -D in both places', async () => {
+  test('the configuration can come from --conf, HADOOP_CONF_DIR, a single file, or -D in either position', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'baton-cli-'))
     try {
       const pairs = cluster.argv(false).filter(arg => arg !== '-D')
@@ -187,7 +187,7 @@ describe('wrong arguments and wrong configuration', () => {
     }
   })
 
-  test('a generic option without its value', async () => {
+  test('a generic option without a value is refused', async () => {
     expect((await run(['haadmin', '-D'])).stderr).toMatch(/-D needs a value/)
     expect((await run(['haadmin', '-D', 'nonsense', '-help'])).stderr).toMatch(/expected key=value/)
   })

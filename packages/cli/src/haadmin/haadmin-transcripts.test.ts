@@ -35,7 +35,7 @@ beforeAll(async () => {
 })
 afterAll(() => cluster.stop())
 
-describe('haadmin says and returns what hdfs haadmin does', () => {
+describe('haadmin has the same output and exit code as hdfs haadmin', () => {
   test.each(runs.map(found => [found.args.join(' '), found] as const))(
     '%s',
     async (_, expected) => {

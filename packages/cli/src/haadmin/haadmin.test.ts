@@ -26,8 +26,8 @@ const at = (id: 'nn1' | 'nn2'): RegExp =>
 const failure = (className: string, text = 'told so'): ServiceException =>
   new ServiceException(className, text)
 
-describe('transitions by hand', () => {
-  test('to active: asks the other, sends it, reads the state back, says nothing', async () => {
+describe('manual transitions', () => {
+  test('-transitionToActive checks the other NameNode, sends the request, verifies the state and prints nothing', async () => {
     cluster.nn1.state = 'standby'
     expect(await manual('-transitionToActive nn2')).toEqual({ rc: 0, stdout: '', stderr: '' })
     expect(cluster.calls).toEqual([
@@ -39,12 +39,12 @@ describe('transitions by hand', () => {
     expect([...cluster.nn2.users]).toEqual(['hdfs'])
   })
 
-  test('HADOOP_USER_NAME is who we say we are', async () => {
+  test('requests are sent as the user in HADOOP_USER_NAME', async () => {
     await manual('-transitionToStandby nn1', {}, { env: { HADOOP_USER_NAME: 'operator' } })
     expect([...cluster.nn1.users]).toEqual(['operator'])
   })
 
-  test('to active is refused while another is active', async () => {
+  test('-transitionToActive is refused while another NameNode is active', async () => {
     const found = await manual('-transitionToActive nn2')
     expect(found.rc).toBe(255)
     expect(found.stderr).toBe(
@@ -54,7 +54,7 @@ describe('transitions by hand', () => {
     expect(cluster.calls).toEqual(['nn1 getServiceStatus'])
   })
 
-  test('to active is refused while another cannot be asked, unless --forceactive', async () => {
+  test('-transitionToActive is refused while another NameNode is unreachable, unless --forceactive is given', async () => {
     await cluster.nn1.stop()
     const refused = await manual('-transitionToActive nn2')
     expect(refused.rc).toBe(255)
@@ -63,33 +63,33 @@ describe('transitions by hand', () => {
     expect(cluster.calls).toEqual(['nn2 transitionToActive user', 'nn2 getServiceStatus'])
   })
 
-  test('success is not said of a NameNode that did not move', async () => {
+  test('a transition fails if the NameNode accepts it but keeps its state', async () => {
     cluster.nn1.obeys = false
     const found = await manual('-transitionToStandby nn1')
     expect(found.rc).toBe(255)
     expect(found.stderr).toMatch(/^Operation failed: .* said that it is active, expected standby/)
   })
 
-  test('what the NameNode answers is shown', async () => {
+  test("the NameNode's error message is shown", async () => {
     cluster.nn1.failures.set('transitionToStandby', failure(SERVICE_FAILED, 'not now\n\tat x.Y'))
     const found = await manual('-transitionToStandby nn1')
     expect(found).toEqual({ rc: 255, stdout: '', stderr: 'Operation failed: not now\n\tat x.Y\n' })
   })
 
-  test('to observer, and the words for its refusal', async () => {
+  test("-transitionToObserver works, and reports a refusal in Hadoop's words", async () => {
     expect(await manual('-transitionToObserver nn2')).toEqual({ rc: 0, stdout: '', stderr: '' })
     cluster.nn2.failures.set('transitionToObserver', failure(SERVICE_FAILED))
     const found = await manual('-transitionToObserver nn2')
     expect(found).toEqual({ rc: 255, stdout: '', stderr: 'transitionToObserver failed! told so\n' })
   })
 
-  test('where controllers decide, it says how to move the role', async () => {
+  test('with automatic failover, a manual transition is refused and -failover is suggested', async () => {
     const found = await automatic('-transitionToActive nn2')
     expect(found.rc).toBe(255)
     expect(found.stderr).toMatch(/flag\.\nTo move the role: baton haadmin -failover nn1 nn2\n$/)
   })
 
-  test('--forcemanual sends it as forced once confirmed', async () => {
+  test('--forcemanual sends a forced request after confirmation', async () => {
     const found = await automatic(
       '-transitionToStandby nn1 -forcemanual',
       {},
@@ -100,7 +100,7 @@ describe('transitions by hand', () => {
     expect(cluster.calls[0]).toBe('nn1 transitionToStandby userForced')
   })
 
-  test('--forcemanual on a closed standard input ends, and nothing is sent', async () => {
+  test('--forcemanual aborts without sending anything if standard input is closed', async () => {
     const found = await automatic('-transitionToStandby --forcemanual nn1')
     expect(found.rc).toBe(255)
     expect(found.stderr).toMatch(/Standard input is closed, taken as N\.\nAborted\n$/)
@@ -108,8 +108,8 @@ describe('transitions by hand', () => {
   })
 })
 
-describe('-failover by hand', () => {
-  test('steps the old one down, then activates the new one; nothing is fenced', async () => {
+describe('-failover without controllers', () => {
+  test('demotes the old NameNode and activates the new one without fencing', async () => {
     const fencer = { 'dfs.ha.fencing.methods': 'shell(/bin/false)' }
     const found = await manual('-failover nn1 nn2', fencer)
     expect(found).toEqual({ rc: 0, stdout: 'Failover from nn1 to nn2 successful\n', stderr: '' })
@@ -122,7 +122,7 @@ describe('-failover by hand', () => {
     ])
   })
 
-  test('fences where the old one does not step down', async () => {
+  test('fences the old NameNode if it does not step down', async () => {
     await cluster.nn1.stop()
     const found = await manual('-failover nn1 nn2', FENCER)
     expect(found.rc).toBe(0)
@@ -134,7 +134,7 @@ describe('-failover by hand', () => {
   test.each([
     ['nn1 transitionToStandby user', 'nn1 may be standby, and nn2 was not told to become active'],
     ['nn2 transitionToActive user', 'nn1 is standby or fenced, and nn2 may be active'],
-  ])('a signal during %s: nothing follows, and it says what is left', async (last, left) => {
+  ])('stops at a signal during %s, and describes the state that it leaves', async (last, left) => {
     let interrupt = (): void => {}
     const onSignal: CliIo['onSignal'] = (_names, run) => {
       interrupt = () => run('SIGTERM')
@@ -152,7 +152,7 @@ describe('-failover by hand', () => {
     expect(calls[0]).toBe(last)
   })
 
-  test('a signal ends the fencing method, and no step follows', async () => {
+  test('aborts the fencing method at a signal, and runs no further step', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'baton-interrupted-'))
     const [began, next] = [join(directory, 'began'), join(directory, 'next')]
     let interrupt = (): void => {}
@@ -176,7 +176,7 @@ describe('-failover by hand', () => {
     await rm(directory, { recursive: true })
   })
 
-  test('does not activate where fencing failed', async () => {
+  test('does not activate the target if fencing failed', async () => {
     await cluster.nn1.stop()
     const found = await manual('-failover nn1 nn2', {
       'dfs.ha.fencing.methods': 'shell(/bin/false)',
@@ -188,14 +188,14 @@ describe('-failover by hand', () => {
     expect(cluster.nn2.state).toBe('standby')
   })
 
-  test('--forcefence fences in spite of a graceful step', async () => {
+  test('fences with --forcefence even if the old NameNode stepped down', async () => {
     const bad = { 'dfs.ha.fencing.methods': 'shell(/bin/false)' }
     expect((await manual('-failover --forcefence nn1 nn2', bad)).rc).toBe(255)
     expect(cluster.calls).not.toContain('nn2 transitionToActive user')
     expect((await manual('-failover --forcefence nn1 nn2', FENCER)).rc).toBe(0)
   })
 
-  test('fails back, the target fenced, where it did not become active', async () => {
+  test('fences the target and fails back if the target did not become active', async () => {
     cluster.nn2.failures.set('transitionToActive', failure(SERVICE_FAILED))
     const found = await manual('-failover nn1 nn2', FENCER)
     expect(found.rc).toBe(255)
@@ -211,7 +211,7 @@ describe('-failover by hand', () => {
     ])
   })
 
-  test('says so where the failback failed too', async () => {
+  test('reports that the failback failed too', async () => {
     cluster.nn1.failures.set('transitionToActive', failure(SERVICE_FAILED))
     cluster.nn2.failures.set('transitionToActive', failure(SERVICE_FAILED))
     const found = await manual('-failover nn1 nn2', FENCER)
@@ -220,7 +220,7 @@ describe('-failover by hand', () => {
     )
   })
 
-  test('a fenced old active is not failed back to', async () => {
+  test('does not fail back to a NameNode that was fenced', async () => {
     cluster.nn2.failures.set('transitionToActive', failure(SERVICE_FAILED))
     const found = await manual('-failover --forcefence nn1 nn2', FENCER)
     expect(found.rc).toBe(255)
@@ -253,7 +253,7 @@ describe('-failover by hand', () => {
       () => cluster.nn2.failures.set('monitorHealth', failure('java.io.IOException')),
       /Failover failed: Got an IO exception\n$/,
     ],
-  ])('to %s is refused before anything is changed', async (_, ids, arrange, expected) => {
+  ])('refuses a failover to %s before changing anything', async (_, ids, arrange, expected) => {
     arrange()
     const found = await manual(`-failover ${ids}`, FENCER)
     expect(found.rc).toBe(255)
@@ -261,7 +261,7 @@ describe('-failover by hand', () => {
     expect(cluster.calls.join()).not.toMatch(/transition/)
   })
 
-  test('to one that is down is refused', async () => {
+  test('refuses a failover to a NameNode that is down', async () => {
     await cluster.nn2.stop()
     const found = await manual('-failover nn1 nn2', FENCER)
     expect(found.stderr).toMatch(
@@ -270,14 +270,14 @@ describe('-failover by hand', () => {
     expect(cluster.calls).toEqual([])
   })
 
-  test('--forceactive overrides only readiness', async () => {
+  test('skips only the readiness check with --forceactive', async () => {
     cluster.nn2.notReadyReason = 'in safe mode'
     const found = await manual('-failover --forceactive nn1 nn2', FENCER)
     expect(found.rc).toBe(0)
     expect(found.stderr).toMatch(/not ready to become active, but forcing: in safe mode/)
   })
 
-  test('without a fencing method, or with a bad one', async () => {
+  test('fails if the fencing method is missing or invalid', async () => {
     const none = await manual('-failover nn1 nn2')
     expect(none.stderr).toMatch(
       /^Illegal argument: failover requires a fencer: .*dfs\.ha\.fencing\.methods/,
@@ -290,19 +290,19 @@ describe('-failover by hand', () => {
 })
 
 describe('-failover through the controllers', () => {
-  test('what the controller answers is shown', async () => {
+  test("shows the controller's error message", async () => {
     cluster.nn2.failures.set('gracefulFailover', failure(SERVICE_FAILED, 'not healthy'))
     const found = await automatic('-failover nn1 nn2')
     expect(found).toEqual({ rc: 255, stdout: '', stderr: 'Operation failed: not healthy\n' })
   })
 
-  test('success is said only once the target answers active', async () => {
+  test('succeeds only if the target then reports that it is active', async () => {
     const found = await automatic('-failover nn1 nn2')
     expect(found.rc).toBe(255)
     expect(found.stderr).toMatch(/said that it is standby, expected active/)
   })
 
-  test('a controller that is down is told by its NameNode, its key and its program', async () => {
+  test("names the NameNode, the port's key and baton zkfc if the controller is down", async () => {
     await cluster.nn2.stopController()
     const found = await automatic('-failover nn1 nn2')
     expect(found.rc).toBe(255)

@@ -38,7 +38,7 @@ const attemptAt = ms => ({
 const baton = argv =>
   run(['-D', 'dfs.nameservices=ns', '-D', `baton.zkfc.state-dir=${directory}`, ...argv])
 
-test('history has a row for each change, and its data', async () => {
+test('history prints one row for each change, as text and as JSON', async () => {
   expect((await baton(['history'])).stdout).toBe(
     `N  TIME (UTC)           ACTIVE      NONE FOR            WHY
 1  2026-12-21 03:00:00  nn1 -> nn2  at least 1 min 0 s  the controller of nn1 gave the lock up, died or was cut off; nn1 was asked to step down, and did not: refused
@@ -50,7 +50,7 @@ test('history has a row for each change, and its data', async () => {
   expect(later.stdout).toBe('the active NameNode has not changed since 2026-12-21 04:00:00 UTC\n')
 })
 
-test('explain tells the first and the last of many tries, and steers no terminal', async () => {
+test('explain shows the first and last of many attempts, and escapes control characters', async () => {
   const { stdout } = await baton(['explain'])
   expect(stdout).toMatch(/^2026-12-21 03:00:00 UTC, 1 min 0 s in all\nnn2 took over from nn1: /)
   expect(stdout).toContain('nn1 was fenced by shell(off). Tries that failed: 3. ')
@@ -62,7 +62,7 @@ test('explain tells the first and the last of many tries, and steers no terminal
   )
 })
 
-test('more events than a call takes arguments are one list', async () => {
+test('history handles more events than a function call can take as arguments', async () => {
   const name = 'zkfc-ns-nn3.events'
   const count = 150_000
   const line = at =>
@@ -80,7 +80,7 @@ test.each([
   [['history', '--limit', '0'], 2, '--limit is "0": expected a whole number from 1'],
   [['explain', '--limit', '3'], 2, "unknown option '--limit'"],
   [['explain', '2'], 1, 'there is no change 2: `baton history` has 1'],
-])('%j ends with %i', async (argv, rc, text) => {
+])('%j exits with %i', async (argv, rc, text) => {
   const ran = await baton(argv)
   expect(ran).toMatchObject({ rc, stdout: '' })
   expect(ran.stderr).toContain(text)

@@ -53,7 +53,7 @@ describe.concurrent('baton journal compare', () => {
     return { id, writers }
   }
 
-  /** The writer does not wait for it. */
+  /** Purges old segments, and waits for the JournalNode, which the writer itself does not do. */
   async function purge(writer: QuorumJournal | undefined, id: string, at: number): Promise<void> {
     writer?.purgeLogsOlderThan(5)
     const first = (): number | undefined =>
@@ -87,7 +87,7 @@ describe.concurrent('baton journal compare', () => {
   test.each<readonly [what: string, parts: readonly (readonly Segment[])[], silent: number]>([
     ['a fork, one of three silent', [WHOLE, ['1-4', '5-6']], 1],
     ['other edits, two of five silent', [WHOLE, WHOLE, ['1-4', '5-7!']], 2],
-  ])('without a majority of all, all copies are kept: %s', async (_, parts, silent) => {
+  ])('advises keeping all copies if no majority agrees: %s', async (_, parts, silent) => {
     const { id, writers } = await journalWith(parts)
     writers.forEach(writer => writer.close())
     const all = [...parts.keys()].map(nameOf)
@@ -101,7 +101,7 @@ describe.concurrent('baton journal compare', () => {
     expect(stdout).not.toContain('stop it')
   })
 
-  test('a segment that was not sent is no damage', async () => {
+  test('does not report a segment as damaged if it could not be downloaded', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, WHOLE])
     writers.forEach(writer => writer.close())
     const current = join(directory, 'jn2', id, 'current')
@@ -115,7 +115,7 @@ describe.concurrent('baton journal compare', () => {
     expect(stdout).not.toContain('stop it')
   })
 
-  test('what a minority has not purged yet is no difference; what one lacks alone is', async () => {
+  test('ignores segments that a minority has not purged, but reports one that a single JournalNode lacks', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, WHOLE])
     await purge(writers[0], id, 0)
     const one = await compare(uriOf(id))
@@ -128,7 +128,7 @@ describe.concurrent('baton journal compare', () => {
     expect(two.stdout).toMatch(/\n1-4 .* on one only\n5-7 .* the same\n$/)
   })
 
-  test('of what is in progress counts what is committed', async () => {
+  test('compares an open segment only up to the committed txid', async () => {
     const { id, writers } = await journalWith([
       ['1-4', '5-'],
       ['1-4', '5-'],
@@ -147,7 +147,7 @@ describe.concurrent('baton journal compare', () => {
     expect(after.stdout).not.toContain('stop it')
   })
 
-  test('of what is in progress, one that lacks committed edits is told of', async () => {
+  test('reports a JournalNode whose open segment lacks committed edits', async () => {
     const { id, writers } = await journalWith([['5-'], ['5-'], []])
     await writers[2]?.startLogSegment(5, -67)
     await writers[2]?.journal(5, 1, startOp(5))
@@ -167,7 +167,7 @@ describe.concurrent('baton journal compare', () => {
     expect(after.rc, after.stdout).toBe(0)
   })
 
-  test('a segment that ends while it looks is no difference', async () => {
+  test('ignores a segment that is finalized during the comparison', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, ['1-4', '5-']])
     let ending: Promise<void> | undefined
     const progress = (text: string): void => {
@@ -180,7 +180,7 @@ describe.concurrent('baton journal compare', () => {
     expect(rc, stdout).toBe(0)
   })
 
-  test('a JournalNode that is silent or blank is a problem, and so are all', async () => {
+  test('reports a problem if one or all JournalNodes are down or blank', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE])
     writers.forEach(writer => writer.close())
     const one = await compare(`qjournal://${nameOf(0)};${nameOf(1)};127.0.0.1:1/${id}`)
@@ -195,7 +195,7 @@ describe.concurrent('baton journal compare', () => {
     expect(lost.stdout.match(/ is not formatted\n {2}start those that are silent/g)).toHaveLength(2)
   })
 
-  test('a blank JournalNode comes back from those that have edits', async () => {
+  test('advises that a blank JournalNode is restored from those that have edits', async () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE])
     writers.forEach(writer => writer.close())
     const { rc, stdout } = await compare(uriOf(id))

@@ -63,7 +63,7 @@ describe('baton journal', () => {
     expect(stdout).toMatch(/\n8 +to 9, in progress +to 9, in progress +to 9, in progress\n/)
   })
 
-  test('ls --json has the same as data', async () => {
+  test('ls --json prints the same information as JSON', async () => {
     const { stdout } = await baton('ls', '--json')
     const { journal, journalNodes } = JSON.parse(stdout) as {
       journal: string
@@ -84,7 +84,7 @@ describe('baton journal', () => {
     expect(stdout).toMatch(/ 3 +from 8\n$/)
   })
 
-  test('ls says not to format a blank JournalNode that is to be restored', async () => {
+  test('ls warns against formatting a blank JournalNode that is waiting to be restored', async () => {
     const [first = '', , third = ''] = nodes.map(({ rpcAddress }) => formatAddress(rpcAddress))
     const ls = (other: string, ...argv: string[]): Promise<Ran> => {
       const uri = `qjournal://${first};${other};${third}/lost`
@@ -105,7 +105,7 @@ describe('baton journal', () => {
     expect(ofNew.stdout).toMatch(/( is not formatted\n.*){2} is not formatted\n$/)
   })
 
-  test('verify finds nothing wrong with whole files', async () => {
+  test('verify finds no problem in intact files', async () => {
     const { rc, stdout } = await baton('verify', '--dir', join(directory, 'jn0'))
     expect(rc).toBe(0)
     expect(stdout).toContain('cluster c1, namespace 7, layout -67')
@@ -113,7 +113,7 @@ describe('baton journal', () => {
     expect(stdout).toContain('every checksum is right')
   })
 
-  test('verify takes the directory of the segments too, and passes over stray files', async () => {
+  test('verify also accepts the current directory of a journal, and ignores stray files', async () => {
     writeFileSync(join(directory, 'jn0', 'README.txt'), 'ours')
     for (const path of ['jn0', 'jn0/ns1', 'jn0/ns1/current/']) {
       const { rc, stdout, stderr } = await baton('verify', '--dir', join(directory, path))
@@ -122,7 +122,7 @@ describe('baton journal', () => {
     }
   })
 
-  test('verify looks into the directory of each nameservice, where none is given', async () => {
+  test('verify checks the directory of each nameservice if --dir is not given', async () => {
     const key = 'dfs.journalnode.edits.dir'
     const argv = ['-D', `${key}=${join(directory, 'jn0')}`]
     argv.push('-D', `${key}.ns2=${join(directory, 'jn1')}`)
@@ -131,7 +131,7 @@ describe('baton journal', () => {
     for (const name of ['jn0', 'jn1']) expect(stdout).toContain(`${join(directory, name, 'ns1')}\n`)
   })
 
-  test('tail gives the last ops, or those from a txid on', async () => {
+  test('tail prints the last ops, or the ops from a given txid', async () => {
     const { stdout } = await baton('tail', '--from', '3')
     expect(stdout.split('\n').slice(0, 2)).toEqual(['3\tOP_MKDIR\t20 B', '4\tOP_MKDIR\t20 B'])
     const all = await baton('tail', '--json')
@@ -139,7 +139,7 @@ describe('baton journal', () => {
     expect(first).toEqual({ txid: 1, op: 'OP_START_LOG_SEGMENT', bytes: 17 })
   })
 
-  test('tail --follow goes on with what is written, until a signal', async () => {
+  test('tail --follow prints new ops until it receives a signal', async () => {
     const journalNodes = nodes.map(({ rpcAddress }) => rpcAddress)
     const writer = writerTo(journalNodes, 'followed')
     await writer.format(false)
@@ -172,7 +172,7 @@ describe('baton journal', () => {
     expect([rc, stdout]).toEqual([0, expect.stringMatching(/^1\t/)])
   })
 
-  test('recover --dry-run says what the next writer would do; without it is refused', async () => {
+  test("recover predicts the next writer's recovery, and is refused without --dry-run", async () => {
     const { rc, stdout } = await baton('recover', '--dry-run')
     expect(rc).toBe(0)
     expect(stdout).toMatch(/epoch 2 or a later one\.\nIt would finalize segment 8-9, as 127/)
@@ -181,19 +181,19 @@ describe('baton journal', () => {
     expect(refused.stderr).toContain('only --dry-run is offered')
   })
 
-  test('compare reads every finalized segment from all', async () => {
+  test('compare reads every finalized segment from all JournalNodes', async () => {
     const { rc, stdout, stderr } = await baton('compare')
     expect(rc, stderr).toBe(0)
     expect(stdout).toMatch(/\n1-4 .* the same\n5-7 .* the same\n8-[89], in progress .* the same\n$/)
   })
 
-  test('each command shows the help of all', async () => {
+  test('every subcommand shows the same help', async () => {
     const help = await baton('--help')
     expect(help.stdout).toContain('baton journal --conf ./conf ls')
     expect(await baton('ls', '--help')).toEqual(help)
   })
 
-  test('wrong arguments, a journal that is not there and no configuration are told apart', async () => {
+  test('wrong arguments, an unknown journal and a missing configuration get different errors', async () => {
     const unknown = await baton('lss')
     expect(unknown.rc).toBe(2)
     expect(unknown.stderr).toContain('unknown command "lss"; commands: ls, verify, compare')
@@ -213,7 +213,7 @@ describe('damage', () => {
     return join(current, found ?? '')
   }
 
-  test('a flipped bit is found by verify and by compare, with the txid', async () => {
+  test('verify and compare both find a flipped bit and name the txid', async () => {
     const path = segment(1, /^edits_0+5-0+7$/)
     const bytes = readFileSync(path)
     bytes[40] = (bytes[40] ?? 0) ^ 1
@@ -227,7 +227,7 @@ describe('damage', () => {
     expect(compared.stdout).toContain(': segment 5-7 is whole up to txid 5 only')
   })
 
-  test('a writer whose epoch was never promised is found by verify', async () => {
+  test('verify finds a writer epoch that was never promised', async () => {
     const copy = join(directory, 'copy')
     cpSync(join(directory, 'jn0', 'ns1'), copy, { recursive: true })
     writeFileSync(join(copy, 'current', 'last-writer-epoch'), '9\n')
@@ -236,7 +236,7 @@ describe('damage', () => {
     expect(stdout).toContain('last-promised-epoch is 1, last-writer-epoch is 9: a writer was never')
   })
 
-  test('an end below what is committed is missing', async () => {
+  test('edits are reported as missing if the log ends before the committed txid', async () => {
     const copy = join(directory, 'shorter')
     cpSync(join(directory, 'jn0', 'ns1'), copy, { recursive: true })
     for (const name of readdirSync(join(copy, 'current'))) {
@@ -248,14 +248,14 @@ describe('damage', () => {
     expect(stdout).not.toContain('nothing is missing')
   })
 
-  test('a segment that is gone is a gap', async () => {
+  test('a deleted segment is reported as a gap', async () => {
     rmSync(segment(2, /^edits_0+5-0+7$/))
     const { rc, stdout } = await baton('verify', '--dir', join(directory, 'jn2'))
     expect(rc).toBe(1)
     expect(stdout).toMatch(/PROBLEM: txids 5-7 are missing between/)
   })
 
-  test('a directory that is removed under a JournalNode is told wherever one looks', async () => {
+  test('the commands report a directory that was removed under a running JournalNode', async () => {
     rmSync(join(directory, 'jn2', 'ns1'), { recursive: true })
     const argv = 'out of use: its directory is gone; restart it'
     const ls = async (): Promise<string> => (await baton('ls')).stdout
@@ -268,7 +268,7 @@ describe('damage', () => {
     expect(prom).not.toMatch(/current_lag_txns\{.*"ns1"/)
   })
 
-  test('one JournalNode down is a problem, and two are too few', async () => {
+  test('one JournalNode down is reported as a problem, and two down leave too few', async () => {
     await nodes[2]?.stop()
     const one = await baton('ls')
     expect(one.rc).toBe(1)

@@ -30,7 +30,7 @@ const objects = (lines: string) =>
     .map(line => JSON.parse(line) as Record<string, unknown>)
 
 describe('txnlog', () => {
-  test('shows what became of a znode', async () => {
+  test('shows the txns that affected a znode', async () => {
     const log = `${directory}/log.1`
     expect(await baton(`txnlog show ${log} --path /app/m1 --data`)).toBe(
       '2026-11-23T00:23:09.769Z 0x13 session 0x100001f97260000 multi { create /app/m1 dataBytes=1 ' +
@@ -43,7 +43,7 @@ describe('txnlog', () => {
     expect(all[11]).toMatchObject({ acl: 'digest:bob:x:cdrwa' })
   })
 
-  test('cuts a log, finds where two differ, and goes on behind damage', async () => {
+  test('cuts a log, finds the differences between two logs, and continues after damage', async () => {
     const cut = `${directory}/cut`
     await baton(`txnlog cut ${directory}/log.1 0x12 ${cut}`)
     const again = await run(['txnlog', 'cut', `${directory}/log.1`, '0x12', cut])
@@ -67,7 +67,7 @@ describe('txnlog', () => {
 })
 
 describe('snapshot', () => {
-  test('shows and counts znodes, of a snapshot alone or with the logs behind it', async () => {
+  test('shows and counts the znodes of a snapshot, with or without the later txn logs', async () => {
     expect(await baton(`snapshot show ${directory} --path /app/eph --data`)).toBe(
       '/app/eph dataBytes=1 data=e kind=ephemeral session=0x100001f97260000 mzxid=0xb ' +
         'mtime=2026-11-23T00:23:09.718Z\n',
@@ -80,7 +80,7 @@ describe('snapshot', () => {
     )
   })
 
-  test('compares two at the last txn that both have', async () => {
+  test('compares two sources at the last txn that both have', async () => {
     const same = await baton(`snapshot compare ${FIXTURES}snapshot.18.gz ${directory}`)
     expect(same).toMatch(/^0 differences/)
     const other = await baton(
@@ -100,12 +100,12 @@ test.each([
   ['snapshot show /none --at 2027-02-30', 2, /Expected a zxid/],
   [`snapshot summary ${FIXTURES}snapshot.21 --path /none`, 1, /is not there/],
   [`snapshot compare ${FIXTURES}snapshot.21 ${FIXTURES}snapshot.21 --path /none`, 1, /in neither/],
-])('%s: exit code %i and what to do', async (line, code, message) => {
+])('%s exits with %i and gives advice', async (line, code, message) => {
   const { rc, stdout, stderr } = await run(line.split(' '))
   expect([rc, stdout + stderr]).toEqual([code, expect.stringMatching(message)])
 })
 
-test('a server whose txn logs lie elsewhere is not taken for its last snapshot', async () => {
+test('a data directory whose txn logs are elsewhere is refused instead of showing stale data', async () => {
   const dataDir = join(directory, 'apart')
   await mkdir(`${dataDir}/version-2`, { recursive: true })
   await copyFile(`${FIXTURES}snapshot.0`, `${dataDir}/version-2/snapshot.0`)
@@ -114,7 +114,7 @@ test('a server whose txn logs lie elsewhere is not taken for its last snapshot',
   expect(await baton(`server check ${dataDir}/version-2/snapshot.0`)).toContain('zxid 0x0')
 })
 
-test('damage and gaps in logs that a start would not read are told, too', async () => {
+test('damage and gaps are also reported for txn logs that a start would not read', async () => {
   const old = join(directory, 'old')
   await mkdir(old)
   for (const name of ['snapshot.0', 'snapshot.18.gz'])
@@ -152,7 +152,7 @@ test.each(['txnlog show', 'snapshot show', 'snapshot summary'])(
   },
 )
 
-test('a slow backup reports progress only through the channel for terminals', async () => {
+test('a slow backup reports its progress with io.progress, not on standard error', async () => {
   const real = createNodeRuntime()
   // This clock fires an interval timer immediately.
   const every = (_: number, tick: () => void) => {

@@ -67,10 +67,10 @@ beforeAll(async () => {
 })
 afterAll(() => rm(directory, { recursive: true }))
 
-describe.sequential('an ensemble', () => {
+describe.sequential('backup and restore of an ensemble', () => {
   let file = ''
 
-  test('that runs is saved, and its backup is checked', async () => {
+  test('a running server can be backed up, and the backup passes the check', async () => {
     await Promise.all(SIDS.map(start))
     await baton('zkcli', '-server', clients(), 'create', '/kept', 'hello')
     await baton('zkcli', '-server', clients(), 'sync', '/kept')
@@ -87,7 +87,7 @@ describe.sequential('an ensemble', () => {
     ])
   })
 
-  test('that lost the disks of a majority goes on from the last copy', async () => {
+  test('an ensemble that lost a majority of its disks recovers from the last copy', async () => {
     await baton('zkcli', '-server', `127.0.0.1:${ports[0]}`, 'create', '/last', 'copy')
     await stop(...SIDS)
     await newDisk(2)
@@ -110,7 +110,7 @@ describe.sequential('an ensemble', () => {
     expect(await readdir(dataDir(1))).toContainEqual(expect.stringMatching(/^kept\./))
   })
 
-  test('that runs gets znodes back, and goes on with its sequential names', async () => {
+  test('deleted znodes are restored into a running ensemble, and sequential names continue', async () => {
     await Promise.all([start(1), start(2)])
     const zkcli = (...line: string[]): Promise<string> =>
       baton('zkcli', '-server', clients(), ...line)
@@ -138,7 +138,7 @@ describe.sequential('an ensemble', () => {
     await stop(1, 2)
   })
 
-  test('lends another one what it had at some txn', async () => {
+  test('the state at a given zxid can be restored into a different server', async () => {
     const alone = join(directory, 'alone.cfg')
     const lines = [`dataDir=${directory}/other`, `clientPort=${ports[0]}`]
     await writeFile(alone, [...lines, 'clientPortAddress=127.0.0.1', ''].join('\n'))
@@ -150,23 +150,26 @@ describe.sequential('an ensemble', () => {
   })
 })
 
-test.runIf(process.getuid?.() === 0)('root does not restore for another user', async () => {
-  const own = join(directory, 'own')
-  await mkdir(own)
-  await chown(own, 1234, 1234)
-  const file = join(directory, 'own.cfg')
-  await writeFile(file, `dataDir=${own}\nclientPort=1\n`)
-  const { rc, stderr } = await run(['server', 'restore', file, '/none'])
-  expect([rc, stderr]).toEqual([1, expect.stringMatching(/sudo -u '#1234' baton server restore/)])
-  expect(await readdir(own)).toEqual([])
-})
+test.runIf(process.getuid?.() === 0)(
+  'root may not restore into the data directory of another user',
+  async () => {
+    const own = join(directory, 'own')
+    await mkdir(own)
+    await chown(own, 1234, 1234)
+    const file = join(directory, 'own.cfg')
+    await writeFile(file, `dataDir=${own}\nclientPort=1\n`)
+    const { rc, stderr } = await run(['server', 'restore', file, '/none'])
+    expect([rc, stderr]).toEqual([1, expect.stringMatching(/sudo -u '#1234' baton server restore/)])
+    expect(await readdir(own)).toEqual([])
+  },
+)
 
 test.each([
   [['server', 'backup'], /missing required argument/],
   [['server', 'backup', '/none', '/b'], /\/none: there is no such file/],
   [['server', 'backup', '/none', '/b', '--at', 'noon'], /Expected a zxid as 0x/],
   [['server', 'check', '/usr'], /\/usr: there is no snapshot of ZooKeeper here/],
-])('%j is refused in plain words', async (argv, message) => {
+])('%j is refused with a readable error', async (argv, message) => {
   const { rc, stderr } = await run(argv)
   expect(rc).toBeGreaterThan(0)
   expect(stderr).toMatch(message)

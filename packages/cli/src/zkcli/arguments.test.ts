@@ -4,13 +4,13 @@ import { parseCommand, splitLine, ArgumentError } from './arguments.ts'
 
 const TABLE = { s: '', R: '', json: '', v: ['version', ''] }
 
-test('arguments are cut at blanks, quotes hold them together', () => {
+test('a line is split at spaces, except inside quotes', () => {
   expect(splitLine('  set /a "b  c" \'d "e"\' f')).toEqual(['set', '/a', 'b  c', 'd "e"', 'f'])
   expect(splitLine('create /a ""')).toEqual(['create', '/a', ''])
   expect(splitLine(' \t ')).toEqual([])
 })
 
-test('options may stand anywhere, -- ends them, numbers and a lone - are arguments', () => {
+test('options may appear anywhere before --, and numbers and a single - are arguments', () => {
   const found = parseCommand(['/a', '-s', '-v', '-1', '--json', '-', '-5', '--', '-s'], TABLE)
   expect([...found.flags]).toEqual(['s', 'json'])
   expect(found.values.get('v')).toBe('-1')
@@ -23,7 +23,7 @@ test.each([
   [['-v=7'], [], '7'],
   [['-sv', '7'], ['s'], '7'],
   [['-sv7'], ['s'], '7'],
-])('letters stand together: %j', (argv, flags, value) => {
+])('single-letter options can be combined: %j', (argv, flags, value) => {
   const found = parseCommand(argv, TABLE)
   expect([...found.flags]).toEqual(flags)
   expect(found.values.get('v')).toBe(value)
@@ -33,7 +33,7 @@ test.each([[['-sx']], [['-x']], [['-s=1']], [['-v']], [['--jso']]])('%j is refus
   expect(() => parseCommand(argv, TABLE)).toThrow(ArgumentError)
 })
 
-test('arguments without quotes and blanks come back from a line', () => {
+test('plain arguments survive being joined into a line and split again', () => {
   const arg = fc.stringMatching(/^[A-Za-z0-9/_.:-]{1,8}$/)
   fc.assert(
     fc.property(fc.array(arg, { maxLength: 6 }), argv => {

@@ -27,11 +27,11 @@ test.each<readonly [string, readonly string[]]>([
   ['ls /zookeeper/n', expect.arrayContaining(['/zookeeper/n0', 'and 200 more'])],
   ['ls /nope/', []],
   ['set /hbase va', []],
-])('%j may become %j', async (line, expected) => {
+])('%j completes to %j', async (line, expected) => {
   const [found] = await complete(line, zk)
   expect(found).toEqual(expected)
 })
 
-test('without a server there are no znodes to offer', async () => {
+test('no znodes are offered without a server', async () => {
   expect(await complete('ls /', undefined)).toEqual([[], ''])
 })

@@ -56,20 +56,20 @@ test.each([
   ],
   ['a silent one', ignore, /^took the connection and is silent/],
   ['one that closes', (link: Connection) => link.close(), /^closed the connection without a word/],
-])('%s is told as such', async (_, behave, text) => {
+])('the diagnosis recognizes %s', async (_, behave, text) => {
   const { host, port } = await something(behave)
   const [line = ''] = await explainServers(runtime, [{ host, port }])
   expect(line.slice(0, line.indexOf('  '))).toBe(`${host}:${port}`)
   expect(line.slice(line.indexOf('  ') + 2)).toMatch(text)
 })
 
-test('one that reads, and yet refuses a client that only reads', async () => {
+test('a read-only server that refuses a read-only client gets a hint about local sessions', async () => {
   const { host, port } = await something(says('Zookeeper version: x\nMode: read-only\n'))
   const [line] = await explainServers(runtime, [{ host, port }], true)
   expect(line).toContain('localSessionsEnabled=true')
 })
 
-test('each server that was tried is told of, with exit code 3 and in time', async () => {
+test('zkcli explains each server that it tried, and exits with 3 within the timeout', async () => {
   const { port } = await something(says('hello\n'))
   const servers = `127.0.0.1:1,no-such-host.invalid:2181,127.0.0.1:${port}`
   const found = await run(['zkcli', '-server', `${servers}/top`, '-timeout', '200', 'ls', '/'])

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { freePorts } from '../demo/free-ports.ts'
 import { ZkSession } from './session.ts'
 
-test('a server that goes and comes back is told of; commands wait for it, or are given up', async () => {
+test('a lost and restored connection is reported, and commands wait for it unless interrupted', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-session-'))
   const [port] = await freePorts(1)
   const config = parseZooCfg(`dataDir=${directory}\nclientPort=${port}\n`, 'zoo.cfg')

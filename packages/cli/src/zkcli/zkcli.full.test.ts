@@ -35,7 +35,7 @@ test('a znode with 100,000 children is listed and deleted', async () => {
   await server.stop()
 })
 
-test('with -r a server will do that has no quorum, and so only reads', async () => {
+test('with -r, zkcli connects to a read-only server that has no quorum', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-readonly-'))
   const [port, ...others] = await freePorts(7)
   const server = (sid: number): string => {

@@ -34,7 +34,7 @@ const STAT = new RegExp(
 )
 
 describe('one command', () => {
-  test('the life of a znode', async () => {
+  test('a znode can be created, read, changed and deleted', async () => {
     expect(await zkcli(['create', '/a', 'hello world'])).toEqual(ok('Created /a\n'))
     expect(await zkcli(['get', '/a'])).toEqual(ok('hello world\n'))
     expect(await zkcli(['set', '/a', 'ä', '-v', '0'])).toEqual(ok(''))
@@ -49,7 +49,7 @@ describe('one command', () => {
     expect(await zkcli(['stat', '/a'])).toEqual(failed('Node does not exist: /a'))
   })
 
-  test('-s prints the stat, behind the data or the list', async () => {
+  test('-s prints the stat after the data or the list', async () => {
     await zkcli(['create', '/s', 'x'])
     expect((await zkcli(['stat', '/s'])).stdout).toMatch(STAT)
     const get = await zkcli(['get', '-s', '/s'])
@@ -60,7 +60,7 @@ describe('one command', () => {
     expect((await zkcli(['set', '-s', '/s', 'y'])).stdout).toMatch(/dataVersion = 1\n/)
   })
 
-  test('modes of create: sequential, ephemeral (gone with the command), container', async () => {
+  test('create makes sequential, ephemeral and container znodes', async () => {
     await zkcli(['create', '/m'])
     expect(await zkcli(['create', '-s', '/m/n-', 'x'])).toEqual(ok('Created /m/n-0000000000\n'))
     expect((await zkcli(['create', '-e', '/m/e'])).rc).toBe(0)
@@ -75,14 +75,14 @@ describe('one command', () => {
     }
   })
 
-  test('an ACL, and what it forbids', async () => {
+  test('an ACL given to create is enforced', async () => {
     expect((await zkcli(['create', '/acl', 'x', 'world:anyone:cd'])).rc).toBe(0)
     expect(await zkcli(['get', '/acl'])).toEqual(failed('Insufficient permission : /acl'))
     expect((await zkcli(['create', '/acl2', 'x', 'world:anyone:q'])).rc).toBe(2)
     expect((await zkcli(['create', '/acl2', 'x', 'nonsense'])).stderr).toMatch(/scheme:id:perm/)
   })
 
-  test('--json of each command that prints', async () => {
+  test('every command with output supports --json', async () => {
     await zkcli(['create', '/j', 'text'])
     const json = async (...argv: string[]): Promise<unknown> =>
       JSON.parse((await zkcli([...argv, '--json'])).stdout)
@@ -109,7 +109,7 @@ describe('one command', () => {
     expect(await zkcli(argv)).toEqual(failed(text))
   })
 
-  test('a path that is none', async () => {
+  test('an invalid path is refused', async () => {
     const found = await zkcli(['get', 'relative'])
     expect(found.rc).not.toBe(0)
     expect(found.stderr).toMatch(/relative/)
@@ -127,19 +127,19 @@ describe('wrong arguments, help, no server', () => {
     [['ls', '-q', '/'], /^Unrecognized option: -q\nusage: ls/],
     [['delete', '/a', '-v'], /^Missing value for option -v/],
     [['delete', '-v', 'x', '/a'], /^-v x: expected a whole number/],
-  ])('%j ends with exit code 2', async (argv, text) => {
+  ])('%j exits with 2', async (argv, text) => {
     const found = await zkcli(argv)
     expect(found.stderr).toMatch(text)
     expect(found).toMatchObject({ rc: 2, stdout: '' })
   })
 
-  test('a wrong connect string or time-out', async () => {
+  test('an invalid connect string or timeout exits with 2', async () => {
     expect((await run(['zkcli', '-server', 'h:x', 'ls', '/'])).rc).toBe(2)
     expect((await run(['zkcli', '-server'])).rc).toBe(2)
     expect((await run(['zkcli', '-timeout', '0', 'ls', '/'])).rc).toBe(2)
   })
 
-  test('what zkCli.sh takes in front of a command is taken, the file with settings of TLS too', async () => {
+  test('the options of zkCli.sh are accepted, including a client configuration file', async () => {
     const front = ['-timeout', '5000', '-waitforconnection', '-r']
     const found = await run(['zkcli', ...front, '--server', server.address, 'sync', '/'])
     expect(found).toEqual(ok('Sync is OK\n'))
@@ -169,7 +169,7 @@ describe('wrong arguments, help, no server', () => {
 })
 
 describe('the shell', () => {
-  test('runs line after line; a failure does not end it and is its exit code', async () => {
+  test("runs each line, continues after a failure, and exits with the failure's code", async () => {
     const lines = [
       'create /sh "two words"',
       '',
@@ -187,7 +187,7 @@ describe('the shell', () => {
     })
   })
 
-  test('watches speak as the command that left them', async () => {
+  test('prints watch events in the format of the command that set the watch', async () => {
     const lines = [
       'create /w',
       'get -w /w',
@@ -203,7 +203,7 @@ describe('the shell', () => {
     expect(stdout).toMatch(/^\{"event":"NodeCreated","path":"\/w\/a","zxid":\d+\}$/m)
   })
 
-  test('ends with the input; help is there', async () => {
+  test('supports help, and exits at the end of the input', async () => {
     const found = await zkcli([], ['help', "set /sh 'x y'", 'get /sh'])
     expect(found.rc).toBe(0)
     expect(found.stdout).toMatch(/deleteall path/)

@@ -32,7 +32,7 @@ test.each<[what: string, told: readonly PeerJournal[], missing: readonly string[
     [],
   ],
   ['nothing at all, as after a format', all(-12345), []],
-])('%s: missing everywhere are %s', (_, told, missing) => {
+])('with %s, the edits missing on all JournalNodes are %s', (_, told, missing) => {
   const { problems } = overviewOf({ told, size: 3 })
   const onNone = problems.filter(({ journalNode }) => journalNode === 'all that answered')
   expect(onNone.map(({ segment }) => segment)).toEqual(missing)
