@@ -1,4 +1,4 @@
-/** The AdminServer's port (ZooKeeper 3.9 `JettyAdminServer`). */
+/** Serves the AdminServer's HTTP port, like ZooKeeper 3.9's `JettyAdminServer`. */
 import { formatAddress, messageOf } from '@baton/runtime'
 import type { Logger, Runtime } from '@baton/runtime'
 import {
@@ -19,8 +19,8 @@ interface AdminPort {
 }
 
 /**
- * Returns what ends it. The service does not depend on it: ZooKeeper ends where another program has
- * the port, 8080, which is a usual one.
+ * Starts the AdminServer and returns a function that stops it. If the port is in use, this only
+ * logs a warning, whereas ZooKeeper exits. Many other programs use the default port 8080.
  */
 export async function serveAdmin(port: AdminPort): Promise<() => Promise<void>> {
   const { server, config, runtime } = port

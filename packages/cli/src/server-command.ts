@@ -20,7 +20,7 @@ import { parseServerArguments, SERVER_USAGE, type OneServerArguments } from './s
 import { logStateOnQuit } from './state-report.ts'
 import { tryAddresses } from './try-addresses.ts'
 
-/** `baton server`: runs until SIGTERM or SIGINT, or until the server cannot go on. */
+/** `baton server`: runs until SIGTERM or SIGINT, or until the server fails. */
 export async function runServer(io: CliIo, generic: GenericOptions): Promise<number> {
   const given = parseServerArguments(generic.rest)
   if (typeof given === 'string') {
@@ -40,7 +40,7 @@ async function runOne(
   if (config === undefined) return EXIT.usage
   for (const text of config.warnings) io.stderr(`WARN: ${given.file}: ${text}\n`)
   const { krb5File } = config.auth
-  // The system's Kerberos library asks the environment, as ZooKeeper's JVM asks its flag.
+  // The system's Kerberos library reads this variable, whereas ZooKeeper's JVM reads a property.
   if (krb5File !== undefined) process.env['KRB5_CONFIG'] = krb5File
   const logger = await createLogger({ level: given.level, fields: { component: 'server' } })
   const runtime = await io.runtime(logger)
@@ -95,7 +95,7 @@ function describeServer(server: RunningServer): object {
   }
 }
 
-/** Returns what ends it. */
+/** Starts the metrics endpoint if it is configured, and returns a function that stops it. */
 async function serveMetrics(
   server: RestorableServer,
   { metricsAddress, metricsHost, defaultHosts }: ServerConfig,
@@ -124,13 +124,13 @@ async function serveMetrics(
   }
 }
 
-/** The system closes a pipe with the process at its other end, also where that was killed. */
+/** Waits until standard input ends, which also happens if the parent process is killed. */
 async function inputEnded(io: CliIo): Promise<void> {
-  // What is said there means nothing; the reader ends at a line of a megabyte.
+  // The input itself is ignored. A line of more than a megabyte also counts as the end.
   while ((await io.readLine()) !== undefined);
 }
 
-/** undefined after all that is wrong with the file was printed. */
+/** Reads zoo.cfg. If the file is invalid, prints all errors and returns undefined. */
 async function readConfig(
   io: CliIo,
   file: string,

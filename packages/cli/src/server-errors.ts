@@ -1,4 +1,4 @@
-/** Why a server could not start, in words that name the key of zoo.cfg, the file and the cause. */
+/** Explains why a server could not start, naming the file, the zoo.cfg key and the cause. */
 import {
   DiskError,
   formatAddress,
@@ -21,7 +21,7 @@ type Places = Pick<
   'dataDir' | 'dataLogDir' | 'clientAddress' | 'defaultHosts' | 'quorum' | 'tls'
 >
 
-/** What a code of the system says of a directory; the rest are told in the system's own words. */
+/** Explanations for common error codes of a directory. Other codes keep the system's message. */
 const DISK_CAUSES: Readonly<Record<string, string>> = {
   EEXIST: 'it is a file, a directory is needed; name another one',
   ENOTDIR: 'it is a file, a directory is needed; name another one',
@@ -32,7 +32,7 @@ const DISK_CAUSES: Readonly<Record<string, string>> = {
   ENOSPC: 'its file system is full',
 }
 
-/** One of the addresses a server listens at: the key that says the port, and the host. */
+/** An address on which a server listens, with the keys that set its port and its host. */
 interface Listening {
   readonly address: Address
   readonly portKey: string
@@ -54,15 +54,15 @@ const NETWORK_CAUSES: Readonly<Record<string, (at: Listening) => string>> = {
 }
 
 /**
- * A port that is taken may be so by a server on these very directories, which then says more of
- * itself: that it has them stands in the place of `error`.
+ * Improves an "address in use" error. If another server holds the lock of the same directories, it
+ * probably has the port too, so this returns the lock error, which identifies that server.
  */
 export async function tellingError(disk: Disk, places: Places, error: unknown): Promise<unknown> {
   if (!(error instanceof NetworkError) || error.code !== 'EADDRINUSE') return error
   return (await directoryUser(disk, places)) ?? error
 }
 
-/** undefined: an error of another kind, whose own message has to do. */
+/** Explains a disk or network error. Returns undefined for any other error. */
 export function startFailure(
   { file, places, own }: { file: string; places: Places; own: ProcessInfo },
   error: unknown,
@@ -111,7 +111,7 @@ function diskCause({ dataDir, dataLogDir }: Places, own: ProcessInfo, error: Dis
   return `${name}=${value} cannot be used${where}: ${cause}`
 }
 
-/** The text in a lock file may be of an earlier holder: its process is then gone. */
+/** Describes the lock's holder. The lock file may still name an earlier holder that has exited. */
 function userText({ holder }: DirectoryInUseError, own: ProcessInfo): string {
   if (holder === undefined) return 'another server uses it'
   const { id, host, clientAddress } = holder

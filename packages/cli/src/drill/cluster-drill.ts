@@ -1,7 +1,7 @@
 /**
- * A drill on a running cluster. It begins only where a failover would work by all that is known, and
- * where a person agrees. It acts on processes of this host alone, and has them go on again however it
- * ends.
+ * Runs a drill on a real cluster. The drill starts only if the status says that a failover would
+ * work and the user confirms. It signals only processes on this host, and resumes frozen processes
+ * however it ends.
  */
 import {
   confirm,
@@ -34,12 +34,12 @@ import { StateWatch } from './state-watch.ts'
 import { findVictim, Freeze, type Victim } from './victim.ts'
 import { Writer } from './writer.ts'
 
-/** Fencing may have to switch a host off first. */
+/** The time allowed for the failover. Fencing may have to power off a host first. */
 const TAKE_OVER_MS = 120_000
-/** What was cut off comes back in this time, and must not take the role again. */
+/** How long to watch the resumed NameNode, which must not become active again. */
 const SETTLE_MS = 2_000
 
-/** Ends the drill with this text before anything was done. */
+/** Aborts the drill before it has changed anything. */
 class Refusal extends Error {}
 
 interface Scene {
@@ -80,7 +80,7 @@ async function lookFirst(tools: Tools, say: (text: string) => void): Promise<Pre
   if (typeof plan === 'string') throw new Refusal(plan)
   for (const line of renderPreflight(nameservice, plan, pageOf(io))) say(line)
   const { state, isHealthy, id } = plan.to
-  // What would do for a planned move is too little here: nobody else is left if it fails.
+  // A drill is stricter than a switchover: if the standby fails, no NameNode is left.
   if (status.verdict.outcome !== 'ready' || !plan.isReady) {
     throw new Refusal('a drill needs a cluster in which a failover would work')
   }
@@ -90,7 +90,7 @@ async function lookFirst(tools: Tools, say: (text: string) => void): Promise<Pre
   return plan
 }
 
-/** None for a switchover. */
+/** Finds the processes that the drill will kill or freeze. A switchover has none. */
 async function victimsOf({ tools, kind, plan }: Scene): Promise<readonly Victim[]> {
   if (kind === 'switchover') return []
   const { io, conf, nameservice, runtime } = tools
@@ -138,7 +138,7 @@ function questionOf({ tools, kind, plan }: Scene, victims: readonly Victim[]): s
   )
 }
 
-/** Somebody may have thought for long before agreeing, and others may drill, too. */
+/** Takes the drill lock and repeats the checks, because the user may have taken long to confirm. */
 async function alone<T>({ tools, plan, say }: Scene, run: () => Promise<T>): Promise<T> {
   const { io } = tools
   const who = `${userName(io)} at ${io.process.host}`
@@ -154,7 +154,7 @@ async function alone<T>({ tools, plan, say }: Scene, run: () => Promise<T>): Pro
   }
 }
 
-/** undefined: interrupted. */
+/** Causes and measures the fault. Returns undefined if the drill was interrupted. */
 async function measure(
   scene: Scene,
   { namespace, directory, clean }: OpenedNamespace,
@@ -198,7 +198,7 @@ async function faultOf(
   const own = promoteKeys(tools.conf, tools.nameservice, from)
   const { healthTimeoutMs, sessionTimeoutMs } = own.readAll(CONTROLLER_KEYS)
   const withinMs = healthTimeoutMs + sessionTimeoutMs + TAKE_OVER_MS
-  // Anew: since the question a process may have ended, and its number be another's.
+  // Find the processes again: since the prompt, one may have exited and its pid been reused.
   const victims = await victimsOf(scene)
   let freeze: Freeze | undefined
   return {

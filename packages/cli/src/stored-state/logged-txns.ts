@@ -1,17 +1,19 @@
-/** The txns of logs one by one, and what is wrong in between. */
+/** Iterates over the txns of several logs, and reports damage and gaps. */
 import { unlessMissing } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { decodeTxn, formatZxid, logRecords, mayFollow } from '@baton/server'
 
 export interface Txns {
   readonly zxid: number
-  /** Good until the next one is asked for. */
+  /** The buffer is valid only until the next txn is read. */
   readonly bytes: Buffer
 }
 
 export interface BadPart {
   readonly text: string
-  /** Else it may be as it should: what a server has not written to its end, or got in a snapshot. */
+  /**
+   * False if there may be a harmless cause: a write in progress, or txns received in a snapshot.
+   */
   readonly isDamage: boolean
 }
 
