@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { execa } from 'execa'
 import { findCommit } from './bundle/commit.mjs'
-import { DOORS } from './bundle/doors.mjs'
+import { LIBRARIES } from './bundle/doors.mjs'
 import { koffi } from './bundle/koffi.mjs'
 import { licensesOf } from './bundle/licenses.mjs'
 
@@ -23,7 +23,7 @@ const outdir = `${program}.part`
 await rm(outdir, { recursive: true, force: true })
 const { metafile } = await build({
   absWorkingDir: here('../..'),
-  entryPoints: { bin: 'packages/cli/src/bin.ts', ...DOORS },
+  entryPoints: { bin: 'packages/cli/src/bin.ts', ...LIBRARIES },
   outdir,
   bundle: true,
   splitting: true,

@@ -1,6 +1,6 @@
 import { join, relative } from 'node:path'
 import ts from 'typescript'
-import { DOORS } from '../../packages/cli/bundle/doors.mjs'
+import { LIBRARIES } from '../../packages/cli/bundle/doors.mjs'
 import { ROOT } from '../harness/paths.ts'
 
 /*
@@ -46,7 +46,7 @@ export class DeclaredTypes {
       ts.sys.readFile,
     )
     const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT)
-    const entryPoints = ['packages/cli/src/bin.ts', ...Object.values(DOORS)]
+    const entryPoints = ['packages/cli/src/bin.ts', ...Object.values(LIBRARIES)]
     const host = ts.createCompilerHost(options)
     // Without a vague return type, the compiler infers the fields that a function really returns.
     host.readFile = file =>
@@ -62,7 +62,7 @@ export class DeclaredTypes {
   /** Lists the exported values and types of the libraries, and their public members. */
   libraryExports() {
     const checker = this.#checker
-    return Object.entries(DOORS).flatMap(([library, file]) => {
+    return Object.entries(LIBRARIES).flatMap(([library, file]) => {
       const module = checker.getSymbolAtLocation(this.#program.getSourceFile(join(ROOT, file)))
       return checker.getExportsOfModule(module).flatMap(exported => {
         const isAlias = exported.flags & ts.SymbolFlags.Alias

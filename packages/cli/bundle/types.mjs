@@ -7,10 +7,10 @@ import { fileURLToPath } from 'node:url'
 import { execa } from 'execa'
 import { rollup } from 'rollup'
 import { dts } from 'rollup-plugin-dts'
-import { DOORS } from './doors.mjs'
+import { LIBRARIES } from './doors.mjs'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
-const projects = Object.values(DOORS).map(source => root + source.replace(/\/src\/.*/, ''))
+const projects = Object.values(LIBRARIES).map(source => root + source.replace(/\/src\/.*/, ''))
 const compiler = `${root}node_modules/typescript-native/bin/tsc`
 await execa(process.execPath, [compiler, '-b', ...projects], { stdio: 'inherit' })
 
@@ -24,7 +24,9 @@ const oneName = {
   },
 }
 const bundle = await rollup({
-  input: Object.fromEntries(Object.entries(DOORS).map(([name, at]) => [name, declarationOf(at)])),
+  input: Object.fromEntries(
+    Object.entries(LIBRARIES).map(([name, at]) => [name, declarationOf(at)]),
+  ),
   plugins: [
     oneName,
     dts({

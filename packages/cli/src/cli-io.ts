@@ -108,14 +108,14 @@ export function untilSignal(
  */
 export async function unlessInterrupted<T>(
   { onSignal }: Pick<CliIo, 'onSignal'>,
-  run: (over: AbortSignal) => Promise<T>,
+  run: (interrupted: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
-  const over = new AbortController()
-  const cancel = onSignal(INTERRUPTS, () => over.abort())
+  const interrupted = new AbortController()
+  const cancel = onSignal(INTERRUPTS, () => interrupted.abort())
   try {
-    return await run(over.signal)
+    return await run(interrupted.signal)
   } catch (error) {
-    if (!over.signal.aborted) throw error
+    if (!interrupted.signal.aborted) throw error
     return undefined
   } finally {
     cancel()

@@ -24,7 +24,7 @@ export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
-interface Taking {
+interface Collected {
   confs: string[]
   overrides: (readonly [string, string])[]
   logLevel: LogLevel | undefined
@@ -32,17 +32,19 @@ interface Taking {
 }
 
 /** The handler of each option, by option name. */
-const OPTIONS: Readonly<Record<string, (taking: Taking, value: string, arg: string) => void>> = {
+const OPTIONS: Readonly<
+  Record<string, (collected: Collected, value: string, arg: string) => void>
+> = {
   D: ({ overrides }, value) => overrides.push(keyAndValue(value)),
   conf: ({ confs }, value) => confs.push(value),
   config: ({ confs }, value) => confs.push(value),
   fs: ({ overrides }, value) => overrides.push(['fs.defaultFS', value]),
-  loglevel: (taking, value) => (taking.logLevel = levelOf(value)),
+  loglevel: (collected, value) => (collected.logLevel = parseLogLevel(value)),
   // These options concern MapReduce jobs. They are accepted so that scripts keep working.
   ...Object.fromEntries(
     ['jt', 'files', 'libjars', 'archives'].map(name => [
       name,
-      ({ ignored }: Taking, _: string, arg: string) => ignored.push(arg),
+      ({ ignored }: Collected, _: string, arg: string) => ignored.push(arg),
     ]),
   ),
 }
@@ -60,7 +62,7 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
 }
 
 const OTHER_HOSTS = 'a command runs on this host alone; call it by ssh on the others'
-const OF_SCRIPTS = "it is of Hadoop's own scripts and means nothing here; leave it out"
+const SCRIPT_INTERNAL = "it is of Hadoop's own scripts and means nothing here; leave it out"
 
 /** Options of the `hdfs` script that Baton does not support, with advice on what to do instead. */
 const REFUSED: Readonly<Record<string, string>> = {
@@ -71,13 +73,13 @@ const REFUSED: Readonly<Record<string, string>> = {
   '--hosts': OTHER_HOSTS,
   '--hostnames': OTHER_HOSTS,
   '--debug': 'there is no shell script to follow; --loglevel DEBUG has the daemons say more',
-  '--buildpaths': OF_SCRIPTS,
-  '--reexec': OF_SCRIPTS,
+  '--buildpaths': SCRIPT_INTERNAL,
+  '--reexec': SCRIPT_INTERNAL,
 }
 
 /** Throws `UsageError` for an option without its value. */
 export function parseGenericOptions(argv: readonly string[]): GenericOptions {
-  const taking: Taking = { confs: [], overrides: [], logLevel: undefined, ignored: [] }
+  const collected: Collected = { confs: [], overrides: [], logLevel: undefined, ignored: [] }
   let at = 0
   for (; at < argv.length; at++) {
     const arg = argv[at] ?? ''
@@ -87,9 +89,9 @@ export function parseGenericOptions(argv: readonly string[]): GenericOptions {
     if (take === undefined) break
     const value = joined ?? argv[++at]
     if (value === undefined) throw new UsageError(`${arg} needs a value`)
-    take(taking, value, arg)
+    take(collected, value, arg)
   }
-  return { ...taking, conf: taking.confs.at(-1), rest: argv.slice(at) }
+  return { ...collected, conf: collected.confs.at(-1), rest: argv.slice(at) }
 }
 
 /** Throws `UsageError` if `arg` is an option of the `hdfs` script that Baton does not support. */
@@ -99,7 +101,7 @@ export function refuseScriptOption(arg = ''): void {
   if (why !== undefined) throw new UsageError(`${name} is not offered: ${why}`)
 }
 
-function levelOf(text: string): LogLevel {
+function parseLogLevel(text: string): LogLevel {
   const level = Object.entries(LEVELS).find(([name]) => name === text.toLowerCase())?.[1]
   if (level !== undefined) return level
   const names = Object.keys(LEVELS).map(name => name.toUpperCase())

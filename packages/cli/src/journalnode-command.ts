@@ -13,7 +13,7 @@ import type { StartHttp, TlsSource } from '@baton/runtime'
 import { createLogger, loadExec, NodeDisk, nodeHttp } from '@baton/runtime/node'
 import { untilSignal, userName, type CliIo } from './cli-io.ts'
 import type { GenericOptions } from './generic-options.ts'
-import { hintWhereNoneWasRead, loadConfiguration } from './load-configuration.ts'
+import { missingConfigurationHint, loadConfiguration } from './load-configuration.ts'
 import { LOG_LEVEL } from './known-keys.ts'
 import { EXIT } from './exit-codes.ts'
 import { logStateOnQuit } from './state-report.ts'
@@ -37,8 +37,10 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
   try {
     return await serve(io, generic)
   } catch (error) {
-    const isTold = [ConfigurationError, NetworkError, DiskError].some(kind => error instanceof kind)
-    if (!isTold) throw error
+    const isExpected = [ConfigurationError, NetworkError, DiskError].some(
+      kind => error instanceof kind,
+    )
+    if (!isExpected) throw error
     io.stderr(`The JournalNode could not start: ${(error as Error).message}\n`)
     if (error instanceof NetworkError) {
       io.stderr('Its ports: dfs.journalnode.rpc-address and dfs.journalnode.http-address\n')
@@ -50,7 +52,7 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
 async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const conf = await loadConfiguration(io, generic)
   // Every key has a default, so without a warning the edits would silently go to /tmp.
-  const hint = await hintWhereNoneWasRead(io, generic)
+  const hint = await missingConfigurationHint(io, generic)
   if (hint !== '') io.stderr(`WARN: ${hint}`)
   if (conf.sourceOf(EDITS_DIR) === 'default') {
     const where = `journals are kept in ${conf.get(EDITS_DIR)}, as Hadoop's are`

@@ -46,10 +46,10 @@ export function unknownKeyWarnings(conf: Configuration): readonly string[] {
   }
   return [...conf.keys()]
     .filter(key => key.startsWith('baton.') && !KNOWN_KEYS.includes(plain(key)))
-    .map(key => conf.describe(key, `no such key is known${whatIsMeant(key, plain(key))}`))
+    .map(key => conf.describe(key, `no such key is known${suggestKey(key, plain(key))}`))
 }
 
-function whatIsMeant(key: string, plain: string): string {
+function suggestKey(key: string, plain: string): string {
   const known = KNOWN_KEYS.find(found => key.startsWith(`${found}.`))
   if (known?.startsWith(WITHOUT_SUFFIX)) return `: ${known} has no suffix`
   if (known !== undefined) {

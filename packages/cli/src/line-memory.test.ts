@@ -2,31 +2,31 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { lineMemory } from './line-memory.ts'
+import { openShellHistory } from './line-memory.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'baton-lines-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
 test('the history is kept for the next shell, newest first, in a file that only the user can read', () => {
   const file = join(directory, 'lines')
-  const first = lineMemory(file)
+  const first = openShellHistory(file)
   expect(first.lines).toEqual([])
   first.add('ls /')
   first.add('get /a')
-  expect(lineMemory(file).lines).toEqual(['get /a', 'ls /'])
+  expect(openShellHistory(file).lines).toEqual(['get /a', 'ls /'])
   expect(statSync(file).mode & 0o777).toBe(0o600)
 })
 
 test('only the newest 1000 lines are kept', () => {
   const file = join(directory, 'long')
   writeFileSync(file, Array.from({ length: 2001 }, (_, at) => `get /${at}\n`).join(''))
-  const { lines } = lineMemory(file)
+  const { lines } = openShellHistory(file)
   expect([lines.length, lines[0], lines.at(-1)]).toEqual([1000, 'get /2000', 'get /1001'])
   expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(1001)
 })
 
 test('the history is empty, without an error, if its file cannot be written', () => {
-  const memory = lineMemory(join(directory, 'no', 'such', 'place'))
+  const memory = openShellHistory(join(directory, 'no', 'such', 'place'))
   memory.add('ls /')
   expect(memory.lines).toEqual([])
 })

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 
 /** The command history of a shell, which is kept between runs. */
-export interface LineMemory {
+export interface ShellHistory {
   /** The stored lines, newest first. */
   readonly lines: readonly string[]
   add(line: string): void
@@ -10,7 +10,7 @@ export interface LineMemory {
 const LINES_MAX = 1000
 
 /** Opens a history file. A new file is readable only by its owner. */
-export function lineMemory(file: string): LineMemory {
+export function openShellHistory(file: string): ShellHistory {
   const found = readLines(file)
   const lines = found.slice(-LINES_MAX)
   if (found.length > 2 * LINES_MAX) attempt(() => writeFileSync(file, `${lines.join('\n')}\n`))

@@ -12,7 +12,10 @@ const NOTHING_READ =
   'no configuration was read: give --conf DIR or set HADOOP_CONF_DIR' +
   ' (a directory with core-site.xml and hdfs-site.xml)\n'
 /** If one of these keys is set with -D, the user has supplied a configuration without files. */
-const ENOUGH: ReadonlySet<string> = new Set(['dfs.nameservices', 'dfs.journalnode.edits.dir'])
+const SUFFICIENT_KEYS: ReadonlySet<string> = new Set([
+  'dfs.nameservices',
+  'dfs.journalnode.edits.dir',
+])
 
 /**
  * Loads the Hadoop configuration from `--conf DIR`, else from HADOOP_CONF_DIR, else from the
@@ -54,10 +57,10 @@ export async function readConfiguration(
  * Returns a hint to append to a configuration error if no configuration was found at all. Otherwise
  * returns an empty string.
  */
-export async function hintWhereNoneWasRead(io: CliIo, options: Named): Promise<string> {
+export async function missingConfigurationHint(io: CliIo, options: Named): Promise<string> {
   const { disk } = await io.runtime()
   const { directory, files } = await placesOf(disk, io, options)
-  const given = options.overrides.some(([key]) => ENOUGH.has(key))
+  const given = options.overrides.some(([key]) => SUFFICIENT_KEYS.has(key))
   return directory === undefined && files === undefined && !given ? NOTHING_READ : ''
 }
 

@@ -1,7 +1,7 @@
 import type { Configuration } from '@baton/hadoop'
 import type { CliIo } from './cli-io.ts'
 import type { GenericOptions } from './generic-options.ts'
-import { hintWhereNoneWasRead, loadConfiguration } from './load-configuration.ts'
+import { missingConfigurationHint, loadConfiguration } from './load-configuration.ts'
 
 /**
  * Like `loadConfiguration`, but falls back to the configuration of a demo that is running on this
@@ -12,11 +12,11 @@ export async function loadNearest(
   options: Pick<GenericOptions, 'conf' | 'overrides'>,
   warn?: (text: string) => void,
 ): Promise<Configuration> {
-  const isNoneRead = (await hintWhereNoneWasRead(io, options)) !== ''
-  const door = isNoneRead ? await (await import('./demo/demo-door.ts')).findDoor() : undefined
-  if (door === undefined) return loadConfiguration(io, options, warn)
-  door.socket.destroy()
-  const conf = door.configuration
+  const isNoneRead = (await missingConfigurationHint(io, options)) !== ''
+  const demo = isNoneRead ? await (await import('./demo/demo-door.ts')).connectToDemo() : undefined
+  if (demo === undefined) return loadConfiguration(io, options, warn)
+  demo.socket.destroy()
+  const conf = demo.configuration
   io.stderr(`This is the demo that runs here: baton --conf ${conf}\n`)
   return loadConfiguration(io, { ...options, conf }, warn)
 }

@@ -200,7 +200,7 @@ During a pause, the controllers never change which NameNode is active. If the ac
 NameNode is active until you run baton resume. Requests for a failover are refused. You may restart the
 controllers and the coordination service. --json: the answer of each controller.
 Exit code: 0; 1 if a controller could not be reached; 2 for wrong arguments.`,
-    run: (...given) => act('pause', ...given),
+    run: (...given) => runControllerCommand('pause', ...given),
   },
   {
     name: 'resume',
@@ -213,7 +213,7 @@ Examples:
 
 The active NameNode stays active. If there is none, one becomes active some seconds later.
 Exit code: 0; 1 if a controller could not be reached; 2 for wrong arguments.`,
-    run: (...given) => act('resume', ...given),
+    run: (...given) => runControllerCommand('resume', ...given),
   },
   {
     name: 'retry',
@@ -227,7 +227,7 @@ Examples:
 A controller that could not fence the old NameNode, or could not make its own one active, waits longer
 after each failure. This command ends the wait, and reports the result.
 Exit code: 0 a NameNode is active, or nothing had failed; 1 none is; 2 for wrong arguments.`,
-    run: (...given) => act('retry', ...given),
+    run: (...given) => runControllerCommand('retry', ...given),
   },
   {
     name: 'zkcli',
@@ -456,7 +456,10 @@ Examples:
   },
 ]
 
-async function act(name: 'pause' | 'resume' | 'retry', ...given: Parameters<Run>): Promise<number> {
+async function runControllerCommand(
+  name: 'pause' | 'resume' | 'retry',
+  ...given: Parameters<Run>
+): Promise<number> {
   return (await import('./acts/acts.ts')).runAct(name, ...given)
 }
 
@@ -470,7 +473,7 @@ export async function main(argv: readonly string[], io: CliIo): Promise<number> 
     // Global options may come before or directly after the command name. Later ones win.
     const generic = parseGenericOptions(argv.toSpliced(argv.length - rest.length, 1))
     const showHelp = (): Promise<number> => main([row.name, '--help'], io)
-    return await row.run(io, saying(row.name, generic), showHelp)
+    return await row.run(io, applyLogLevel(row.name, generic), showHelp)
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode
     const isUsage = error instanceof UsageError
@@ -529,7 +532,7 @@ function createProgram(io: CliIo): Command {
 }
 
 /** Passes `--loglevel` on to the daemons. A daemon's own option or -D key takes precedence. */
-function saying(name: string, generic: GenericOptions): GenericOptions {
+function applyLogLevel(name: string, generic: GenericOptions): GenericOptions {
   const { rest, overrides, logLevel: level } = generic
   const isHelp = rest.length === 1 && /^--?h(elp)?$/.test(rest[0] ?? '')
   if (level === undefined || isHelp) return generic

@@ -5,13 +5,13 @@ const DAY_MS = 86_400_000
 /**
  * Parses a duration such as `90m`, `2h` or `7d` into milliseconds. Returns undefined if invalid.
  */
-export function durationOf(text: string): number | undefined {
+export function parseDuration(text: string): number | undefined {
   const [, count, unit = ''] = /^(\d{1,6})([mhd])$/.exec(text) ?? []
   return count === undefined ? undefined : Number(count) * (UNITS_MS[unit] ?? 0)
 }
 
 /** Parses a UTC date with an optional time into ms since 1970. Returns undefined if invalid. */
-export function momentOf(text: string): number | undefined {
+export function parseTime(text: string): number | undefined {
   const [, date, time = '00:00'] =
     /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)Z?)?$/.exec(text) ?? []
   const found = Date.parse(`${date}T${time}Z`)
@@ -21,9 +21,9 @@ export function momentOf(text: string): number | undefined {
 }
 
 /** Also accepts a time of day such as `14:30`, which means its next occurrence after `nowMs`. */
-export function nextMomentOf(text: string, nowMs: number): number | undefined {
-  if (!/^\d\d:\d\d$/.test(text)) return momentOf(text)
-  const found = momentOf(`${new Date(nowMs).toISOString().slice(0, 10)} ${text}`)
+export function parseUpcomingTime(text: string, nowMs: number): number | undefined {
+  if (!/^\d\d:\d\d$/.test(text)) return parseTime(text)
+  const found = parseTime(`${new Date(nowMs).toISOString().slice(0, 10)} ${text}`)
   return found === undefined || found > nowMs ? found : found + DAY_MS
 }
 

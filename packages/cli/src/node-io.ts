@@ -2,7 +2,7 @@ import { hostname, networkInterfaces, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { isatty } from 'node:tty'
 import type { CliIo, Signal } from './cli-io.ts'
-import { lineMemory, type LineMemory } from './line-memory.ts'
+import { openShellHistory, type ShellHistory } from './line-memory.ts'
 import { lineReader } from './line-reader.ts'
 import { Output } from './output.ts'
 import { terminalShell } from './terminal-shell.ts'
@@ -48,7 +48,7 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
     },
     openShell: async options =>
       process.stdin.isTTY
-        ? terminalShell(process.stdin, screen(), options, memoryOf(options.name))
+        ? terminalShell(process.stdin, promptStream(), options, openHistory(options.name))
         : { ask: () => readLine(), aside: print => print(), close() {} },
     processUser: nameOfUser(),
     defaultConfDirectory: DEFAULT_CONF_DIRECTORY,
@@ -64,14 +64,14 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
       return createNodeRuntime(logger === undefined ? {} : { logger })
     },
     onSignal: (names, run) => {
-      const heeded = names.filter(name => canHangUp || name !== 'SIGHUP')
+      const handled = names.filter(name => canHangUp || name !== 'SIGHUP')
       const handle = (name: Signal): void => {
         onStopSignal()
         run(name)
       }
-      for (const name of heeded) process.on(name, handle)
+      for (const name of handled) process.on(name, handle)
       return () => {
-        for (const name of heeded) process.off(name, handle)
+        for (const name of handled) process.off(name, handle)
       }
     },
     onQuit: report => void (reportState = report),
@@ -88,15 +88,15 @@ function summarizeProcess(): string {
   )
 }
 
-function memoryOf(name: string): LineMemory {
+function openHistory(name: string): ShellHistory {
   // In a container, a uid without a passwd entry may have no home directory.
   const home = process.env['HOME']
   if (home === undefined || home === '') return { lines: [], add() {} }
-  return lineMemory(join(home, `.baton_${name}_history`))
+  return openShellHistory(join(home, `.baton_${name}_history`))
 }
 
 /** Returns the stream for the prompt, which must not end up in redirected output. */
-function screen(): NodeJS.WriteStream {
+function promptStream(): NodeJS.WriteStream {
   return process.stdout.isTTY ? process.stdout : process.stderr
 }
 

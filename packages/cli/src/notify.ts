@@ -14,7 +14,7 @@ import type { GenericOptions } from './generic-options.ts'
 import { NOTIFY } from './known-keys.ts'
 
 const { key: KEY } = NOTIFY
-const LOOK_WITHIN_MS = 30_000
+const STATUS_TIMEOUT_MS = 30_000
 
 interface Notifying {
   readonly io: CliIo
@@ -29,8 +29,8 @@ interface Notifying {
  */
 export async function createNotifier(given: Notifying): Promise<Notifier | undefined> {
   try {
-    const whom = ((await getIndirect(given.conf, KEY, given.runtime.disk)) ?? '').trim()
-    return whom === '' ? undefined : await notifierOf(whom, given)
+    const destination = ((await getIndirect(given.conf, KEY, given.runtime.disk)) ?? '').trim()
+    return destination === '' ? undefined : await buildNotifier(destination, given)
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
     given.runtime.logger.warn({ key: KEY }, `no notifications of failovers: ${error.message}`)
@@ -38,17 +38,17 @@ export async function createNotifier(given: Notifying): Promise<Notifier | undef
   }
 }
 
-async function notifierOf(
-  whom: string,
+async function buildNotifier(
+  destination: string,
   { io, generic, conf, runtime, nameservice }: Notifying,
 ): Promise<Notifier> {
   const { byHttp, byProgram, Notifier } = await import('@baton/console/node')
   const environment = Object.fromEntries(
     Object.entries(io.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
   )
-  const send: Deliver = isAddress(whom)
-    ? byHttp(runtime, addressOf(conf, whom))
-    : byProgram(runtime.exec, whom, environment)
+  const send: Deliver = isUrl(destination)
+    ? byHttp(runtime, parseUrl(conf, destination))
+    : byProgram(runtime.exec, destination, environment)
   const nodes = Object.fromEntries(
     getNameServiceIds(conf).map(id => [id, getNameNodeIds(conf, id)] as const),
   )
@@ -58,19 +58,19 @@ async function notifierOf(
     const files = generic.confs.flatMap(path => ['--conf', path])
     const command = [...io.program, ...files, ...overrides, 'status', '--json']
     const { stdout } = await runtime.exec.run([...command, '-ns', nameservice], {
-      timeoutMs: LOOK_WITHIN_MS,
+      timeoutMs: STATUS_TIMEOUT_MS,
       env: environment,
     })
-    return statusIn(stdout)
+    return parseStatus(stdout)
   }
   return new Notifier({ runtime, nodes, look, send })
 }
 
-function isAddress(text: string): boolean {
+function isUrl(text: string): boolean {
   return /^https?:\/\//i.test(text)
 }
 
-function addressOf(conf: Configuration, text: string): URL {
+function parseUrl(conf: Configuration, text: string): URL {
   try {
     return new URL(text)
   } catch (error) {
@@ -83,10 +83,10 @@ function addressOf(conf: Configuration, text: string): URL {
 }
 
 /** Parses the output of `baton status --json`. Returns undefined if it is truncated or empty. */
-function statusIn(stdout: string): NameserviceStatus | undefined {
+function parseStatus(stdout: string): NameserviceStatus | undefined {
   try {
-    const told = JSON.parse(stdout) as { readonly nameservices?: readonly NameserviceStatus[] }
-    return told.nameservices?.[0]
+    const parsed = JSON.parse(stdout) as { readonly nameservices?: readonly NameserviceStatus[] }
+    return parsed.nameservices?.[0]
   } catch (error) {
     if (error instanceof SyntaxError) return undefined
     throw error

@@ -4,9 +4,9 @@ import type { Runtime } from '@baton/runtime'
 import type { CliIo } from './cli-io.ts'
 import { EXIT } from './exit-codes.ts'
 import { UsageError, type GenericOptions } from './generic-options.ts'
-import { hintWhereNoneWasRead } from './load-configuration.ts'
+import { missingConfigurationHint } from './load-configuration.ts'
 import { readOptions } from './read-options.ts'
-import { parserOf, type Readers } from './usage-parser.ts'
+import { createParser, type Readers } from './usage-parser.ts'
 
 /** Runs a command and resolves with its exit code. `showHelp` prints the same text as `--help`. */
 export type Run = (
@@ -51,7 +51,7 @@ export function ownCommand<Options extends object>(command: OwnCommand<Options>)
       io.stdout(`${usage}${help}\n`)
       return EXIT.ok
     }
-    const parser = parserOf(command.usage, command.readers)
+    const parser = createParser(command.usage, command.readers)
     const problem = readOptions(parser, generic.rest)
     if (problem !== undefined) {
       io.stderr(`baton ${name}: ${problem} (see --help)\n${usage}`)
@@ -69,7 +69,7 @@ export function ownCommand<Options extends object>(command: OwnCommand<Options>)
       return await command.run(given)
     } catch (error) {
       if (error instanceof ConfigurationError || error instanceof GssError) {
-        io.stderr(`${error.message}\n${await hintWhereNoneWasRead(io, generic)}`)
+        io.stderr(`${error.message}\n${await missingConfigurationHint(io, generic)}`)
         return exitWrong
       }
       const isUsage = error instanceof UsageError

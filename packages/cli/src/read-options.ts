@@ -19,7 +19,7 @@ export function readOptions(parser: Command, given: readonly string[]): string |
     return undefined
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
-    if (error.code === 'commander.excessArguments') return excessIn(parser)
+    if (error.code === 'commander.excessArguments') return describeExcessArgument(parser)
     return error.message.replace(/^error: /, '').replace('\n', ' ')
   }
 }
@@ -29,7 +29,7 @@ function withTwoDashes({ options }: Command, arg: string): string {
   return options.some(({ long }) => long === `--${name}`) ? `-${arg}` : arg
 }
 
-function excessIn({ args, registeredArguments, options }: Command): string {
+function describeExcessArgument({ args, registeredArguments, options }: Command): string {
   const names = options
     .filter(({ required, hidden }) => required && !hidden)
     .map(({ long }) => long)

@@ -51,7 +51,7 @@ interface Options {
 }
 
 /** The options that require `--ensemble`. */
-const OF_ENSEMBLE = {
+const ENSEMBLE_OPTIONS = {
   dir: '--dir',
   clientPort: '--client-port',
   observers: '--observers',
@@ -97,7 +97,7 @@ export function parseServerArguments(
 }
 
 function oneServer(files: readonly string[], options: Options): OneServerArguments | string {
-  const stray = Object.entries(OF_ENSEMBLE).find(([name]) => name in options)
+  const stray = Object.entries(ENSEMBLE_OPTIONS).find(([name]) => name in options)
   if (stray !== undefined) return `${stray[1]} needs --ensemble`
   const [file, ...more] = files
   if (file === undefined) return 'the file zoo.cfg is not named'

@@ -15,7 +15,7 @@ import { EXIT } from './exit-codes.ts'
 import type { GenericOptions } from './generic-options.ts'
 import { RestorableServer } from './restorable-server.ts'
 import { serveAdmin } from './server-admin.ts'
-import { startFailure, tellingError } from './server-errors.ts'
+import { startFailure, refinePortError } from './server-errors.ts'
 import { parseServerArguments, SERVER_USAGE, type OneServerArguments } from './server-arguments.ts'
 import { logStateOnQuit } from './state-report.ts'
 import { tryAddresses } from './try-addresses.ts'
@@ -56,9 +56,9 @@ async function runOne(
     stopMetrics = await serveMetrics(server, config, runtime)
     stopAdmin = await serveAdmin({ server, config, runtime, owner })
   } catch (caught) {
-    const error = await tellingError(runtime.disk, config, caught)
-    const places = { file: given.file, places: config, own: io.process }
-    const cause = startFailure(places, error) ?? messageOf(error)
+    const error = await refinePortError(runtime.disk, config, caught)
+    const context = { file: given.file, locations: config, own: io.process }
+    const cause = startFailure(context, error) ?? messageOf(error)
     io.stderr(`The server could not start: ${cause}\n`)
     return EXIT.problem
   }

@@ -3,7 +3,7 @@ import { DirectoryInUseError, type LockHolder } from '@baton/server'
 import { expect, test } from 'vitest'
 import { startFailure } from './server-errors.ts'
 
-const places: Parameters<typeof startFailure>[0]['places'] = {
+const places: Parameters<typeof startFailure>[0]['locations'] = {
   quorum: undefined,
   dataDir: '/data',
   dataLogDir: '/logs',
@@ -36,9 +36,9 @@ test.each([
   [new NetworkError('EACCES', { host: 'h', port: 2281 }, ''), /port 2281 of secureClientPort/],
   [new NetworkError('EMFILE', places.clientAddress, 'too many'), /clientPort: too many/],
 ])('%s names key, file and cause', (error, text) => {
-  expect(startFailure({ file: 'zoo.cfg', places, own }, error)).toMatch(text)
+  expect(startFailure({ file: 'zoo.cfg', locations: places, own }, error)).toMatch(text)
 })
 
 test('an error of another kind is left to its own message', () => {
-  expect(startFailure({ file: 'zoo.cfg', places, own }, new Error('x'))).toBeUndefined()
+  expect(startFailure({ file: 'zoo.cfg', locations: places, own }, new Error('x'))).toBeUndefined()
 })

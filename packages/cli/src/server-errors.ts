@@ -16,7 +16,7 @@ import {
 } from '@baton/server'
 import type { ProcessInfo } from './cli-io.ts'
 
-type Places = Pick<
+type ServerLocations = Pick<
   ServerConfig,
   'dataDir' | 'dataLogDir' | 'clientAddress' | 'defaultHosts' | 'quorum' | 'tls'
 >
@@ -57,28 +57,32 @@ const NETWORK_CAUSES: Readonly<Record<string, (at: Listening) => string>> = {
  * Improves an "address in use" error. If another server holds the lock of the same directories, it
  * probably has the port too, so this returns the lock error, which identifies that server.
  */
-export async function tellingError(disk: Disk, places: Places, error: unknown): Promise<unknown> {
+export async function refinePortError(
+  disk: Disk,
+  locations: ServerLocations,
+  error: unknown,
+): Promise<unknown> {
   if (!(error instanceof NetworkError) || error.code !== 'EADDRINUSE') return error
-  return (await directoryUser(disk, places)) ?? error
+  return (await directoryUser(disk, locations)) ?? error
 }
 
 /** Explains a disk or network error. Returns undefined for any other error. */
 export function startFailure(
-  { file, places, own }: { file: string; places: Places; own: ProcessInfo },
+  { file, locations, own }: { file: string; locations: ServerLocations; own: ProcessInfo },
   error: unknown,
 ): string | undefined {
-  if (error instanceof DiskError) return `${file}: ${diskCause(places, own, error)}`
+  if (error instanceof DiskError) return `${file}: ${diskCause(locations, own, error)}`
   if (!(error instanceof NetworkError)) return undefined
-  const at = listeningAt(places, error.address)
+  const at = listeningAt(locations, error.address)
   const cause = NETWORK_CAUSES[error.code]?.(at) ?? `${at.portKey}: ${error.message}`
   return `${file}: ${cause}`
 }
 
-function listeningAt(places: Places, address: Address): Listening {
-  const { clientAddress, quorum, dataDir } = places
+function listeningAt(locations: ServerLocations, address: Address): Listening {
+  const { clientAddress, quorum, dataDir } = locations
   const hints = { hostHint: '', portHint: '' }
   const clients = { portKey: 'clientPort', hostKey: 'clientPortAddress', ...hints }
-  if (sameAddress(address, secureClientAddress(places))) {
+  if (sameAddress(address, secureClientAddress(locations))) {
     return { address, portKey: 'secureClientPort', hostKey: 'secureClientPortAddress', ...hints }
   }
   if (quorum === undefined) return { address: clientAddress, ...clients }
@@ -98,13 +102,17 @@ function listeningAt(places: Places, address: Address): Listening {
   return { address: clientAddress, ...clients }
 }
 
-function diskCause({ dataDir, dataLogDir }: Places, own: ProcessInfo, error: DiskError): string {
+function diskCause(
+  { dataDir, dataLogDir }: ServerLocations,
+  own: ProcessInfo,
+  error: DiskError,
+): string {
   const ofLog = dataLogDir !== dataDir && isWithin(error.path, dataLogDir)
   const ofData = isWithin(error.path, dataDir) || isWithin(dataDir, error.path)
   const [key, value] = ofLog || !ofData ? ['dataLogDir', dataLogDir] : ['dataDir', dataDir]
   const cause =
     error instanceof DirectoryInUseError
-      ? `${userText(error, own)}; stop that one, or name another directory`
+      ? `${describeLockHolder(error, own)}; stop that one, or name another directory`
       : (DISK_CAUSES[error.code] ?? error.message)
   const where = error.path === value ? '' : ` (at ${error.path})`
   const name = dataLogDir === dataDir ? 'dataDir' : key
@@ -112,7 +120,7 @@ function diskCause({ dataDir, dataLogDir }: Places, own: ProcessInfo, error: Dis
 }
 
 /** Describes the lock's holder. The lock file may still name an earlier holder that has exited. */
-function userText({ holder }: DirectoryInUseError, own: ProcessInfo): string {
+function describeLockHolder({ holder }: DirectoryInUseError, own: ProcessInfo): string {
   if (holder === undefined) return 'another server uses it'
   const { id, host, clientAddress } = holder
   if (host !== own.host) {

@@ -1,7 +1,7 @@
 import { clearScreenDown, createInterface, cursorTo, moveCursor } from 'node:readline'
 import { visibleText } from '@baton/runtime'
 import type { Shell, ShellOptions } from './cli-io.ts'
-import type { LineMemory } from './line-memory.ts'
+import type { ShellHistory } from './line-memory.ts'
 
 /**
  * Reads lines from a terminal, with history and completion. Lines that are typed or pasted while a
@@ -11,7 +11,7 @@ export function terminalShell(
   input: NodeJS.ReadableStream,
   output: NodeJS.WritableStream,
   { complete, onInterrupt, isSecret }: Omit<ShellOptions, 'name'>,
-  memory: LineMemory,
+  memory: ShellHistory,
 ): Shell {
   const reader = createInterface({
     input,

@@ -1,12 +1,12 @@
 import type { Address, Network, Runtime } from '@baton/runtime'
 import { quorumBindAddresses, secureClientAddress, type ServerConfig } from '@baton/server'
 import type { CliIo } from './cli-io.ts'
-import { startFailure, tellingError } from './server-errors.ts'
+import { startFailure, refinePortError } from './server-errors.ts'
 
 /**
  * Returns the reason why a server with this zoo.cfg could not listen now, or undefined if it could.
  */
-export async function whyNotToListen(
+export async function findListenProblem(
   config: ServerConfig,
   { network, disk }: Runtime,
   { process: own }: CliIo,
@@ -15,8 +15,8 @@ export async function whyNotToListen(
     await tryAddresses(network, config)
     return undefined
   } catch (caught) {
-    const error = await tellingError(disk, config, caught)
-    const why = startFailure({ file: config.file, places: config, own }, error)
+    const error = await refinePortError(disk, config, caught)
+    const why = startFailure({ file: config.file, locations: config, own }, error)
     if (why === undefined) throw error
     return why
   }

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
-const LOOK_EVERY_MS = 10
+const POLL_INTERVAL_MS = 10
 const WITHIN_MS = 30_000
 
 /** Checks a condition. The results undefined and false mean "not yet". */
-export type Look<T> = () => Promise<T | undefined | false> | T | undefined | false
+export type Condition<T> = () => Promise<T | undefined | false> | T | undefined | false
 
 /**
  * A demo, a drill or the start of an ensemble has failed. Only the message is shown to the user.
@@ -17,17 +17,17 @@ export class RunFailure extends Error {}
  */
 export async function until<T>(
   what: string,
-  look: Look<T>,
-  over: AbortSignal,
+  check: Condition<T>,
+  signal: AbortSignal,
   withinMs = WITHIN_MS,
 ): Promise<T> {
   const deadline = performance.now() + withinMs
   for (;;) {
-    const found = await look()
-    over.throwIfAborted()
+    const found = await check()
+    signal.throwIfAborted()
     if (found !== undefined && found !== false) return found
     if (performance.now() > deadline)
       throw new RunFailure(`not within ${withinMs / 1_000} s: ${what}`)
-    await sleep(LOOK_EVERY_MS, undefined, { signal: over })
+    await sleep(POLL_INTERVAL_MS, undefined, { signal: signal })
   }
 }

@@ -15,7 +15,7 @@ const ARGUMENT = /(\[)?<([^>]+)>(\.\.\.)?/g
  * Builds a parser from a usage such as `<file> [<more>...] [--at <time>] [--json]`. Positional
  * arguments are taken only from the first line of the usage.
  */
-export function parserOf(usage: string, readers: Readers = {}): Command {
+export function createParser(usage: string, readers: Readers = {}): Command {
   const parser = new Command()
   for (const [, short = '', name = '', value = ''] of usage.matchAll(OPTION)) {
     const isChoice = value.includes('|')

@@ -6,7 +6,11 @@ import { loginProperties, runZkfc } from '@baton/zkfc'
 import { createProcLocalProcesses } from '@baton/zkfc/node'
 import { userName, type CliIo } from './cli-io.ts'
 import { UsageError, type GenericOptions } from './generic-options.ts'
-import { hintWhereNoneWasRead, loadConfiguration, readConfiguration } from './load-configuration.ts'
+import {
+  missingConfigurationHint,
+  loadConfiguration,
+  readConfiguration,
+} from './load-configuration.ts'
 import { LOG_LEVEL } from './known-keys.ts'
 import { createNotifier } from './notify.ts'
 import { logStateOnQuit } from './state-report.ts'
@@ -18,7 +22,7 @@ const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
     const exitCode = await runWith(io, generic)
-    if (exitCode === EXIT_FAILED) io.stderr(await hintWhereNoneWasRead(io, generic))
+    if (exitCode === EXIT_FAILED) io.stderr(await missingConfigurationHint(io, generic))
     return exitCode
   } catch (error) {
     if (!(error instanceof ConfigurationError) && !(error instanceof UsageError)) throw error
@@ -28,12 +32,14 @@ export async function runZkfcCommand(io: CliIo, generic: GenericOptions): Promis
 }
 
 async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
-  const behind = generic.rest.find(arg => arg.startsWith('-D'))
-  if (behind !== undefined) {
-    throw new UsageError(`${behind} comes after ${generic.rest[0]}: write -D key=value before it`)
+  const misplaced = generic.rest.find(arg => arg.startsWith('-D'))
+  if (misplaced !== undefined) {
+    throw new UsageError(
+      `${misplaced} comes after ${generic.rest[0]}: write -D key=value before it`,
+    )
   }
-  const conf = await configurationOf(io, generic)
-  const { own, nameservice } = await ownView(conf, io)
+  const conf = await loadUnlessHelp(io, generic)
+  const { own, nameservice } = await promoteLocalKeys(conf, io)
   const logger = await createLogger({ level: own.read(LOG_LEVEL), fields: { component: 'zkfc' } })
   const runtime = await io.runtime(logger)
   const describeState = await logStateOnQuit(io, 'zkfc')
@@ -78,7 +84,7 @@ async function runWith(io: CliIo, generic: GenericOptions): Promise<number> {
  * Returns the configuration with the keys of the local NameNode promoted. If the local NameNode
  * cannot be identified, returns it unchanged; `runZkfc` then reports the error.
  */
-async function ownView(
+async function promoteLocalKeys(
   conf: Configuration,
   io: CliIo,
 ): Promise<{ readonly own: Configuration; readonly nameservice: string | undefined }> {
@@ -94,7 +100,7 @@ async function ownView(
 }
 
 /** Loads the configuration, except for `-help`, which must work even if the files are broken. */
-async function configurationOf(io: CliIo, generic: GenericOptions): Promise<Configuration> {
+async function loadUnlessHelp(io: CliIo, generic: GenericOptions): Promise<Configuration> {
   const [arg = ''] = generic.rest
   const onlyHelp = generic.rest.length === 1 && HELP.has(arg) && !hadGenericOptions(generic)
   if (onlyHelp) return Configuration.fromEntries([])

@@ -5,7 +5,7 @@ import { PAUSE_MS_MAX, type ControlClient, type ControllerReport } from '@baton/
 import type { CliIo } from '../cli-io.ts'
 import { UsageError } from '../generic-options.ts'
 import { loadNearest } from '../load-nearest.ts'
-import { durationOf, minuteText, nextMomentOf } from '../moments.ts'
+import { parseDuration, minuteText, parseUpcomingTime } from '../moments.ts'
 import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
 import { EXIT } from '../exit-codes.ts'
 import { ownCommand, type Given, type Run } from '../own-command.ts'
@@ -43,7 +43,7 @@ async function carryOut(
   act: Act,
   { io, runtime, args: [namenodeId], options, ...generic }: Given<Options>,
 ): Promise<number> {
-  const untilMs = act === 'pause' ? endOf(options, runtime.clock.wallTime()) : 0
+  const untilMs = act === 'pause' ? computePauseEnd(options, runtime.clock.wallTime()) : 0
   if (act === 'pause' && (options.reason ?? '').trim() === '') {
     throw new UsageError(
       'give a reason, so that others know why it is paused: --reason "new disks"',
@@ -64,12 +64,12 @@ async function carryOut(
 }
 
 /** Computes the end of the pause from `--for` or `--until`. Throws `UsageError`. */
-function endOf({ for: length, until }: Options, nowMs: number): number {
+function computePauseEnd({ for: length, until }: Options, nowMs: number): number {
   if (length !== undefined && until !== undefined) {
     throw new UsageError('give either --for or --until, not both')
   }
-  const forMs = durationOf(length ?? DEFAULT_FOR)
-  const untilMs = until === undefined ? forMs && nowMs + forMs : nextMomentOf(until, nowMs)
+  const forMs = parseDuration(length ?? DEFAULT_FOR)
+  const untilMs = until === undefined ? forMs && nowMs + forMs : parseUpcomingTime(until, nowMs)
   if (untilMs === undefined) {
     throw new UsageError(
       until === undefined
@@ -94,7 +94,7 @@ const ACTS: Readonly<Record<Act, CarryOut>> = { pause, resume, retry }
 
 async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
   const { untilMs, reason = '' } = given
-  const scope = scopeOf(given)
+  const scope = pauseScope(given)
   const answered = await controllers.ask((control, address) =>
     control.pause(address, { reason, untilMs, ...scope }),
   )
@@ -124,7 +124,7 @@ function isNoneActive(answered: readonly Answered[]): boolean {
 async function resume(io: CliIo, controllers: Controllers, given: Asked): Promise<number> {
   const before = await controllers.ask(askStatus)
   const answered = await controllers.ask((control, address) =>
-    control.resume(address, scopeOf(given)),
+    control.resume(address, pauseScope(given)),
   )
   const left = answered.flatMap(one => reportOf(one)?.pauses ?? [])
   const whom = given.namenodeId ?? controllers.nameservice
@@ -143,7 +143,7 @@ function isEndedBy({ namenodeId }: Asked): (pause: ControllerReport['pauses'][nu
   return pause => namenodeId === undefined || pause.namenodeId === namenodeId
 }
 
-function scopeOf({ namenodeId }: Asked): { readonly namenodeId?: string } {
+function pauseScope({ namenodeId }: Asked): { readonly namenodeId?: string } {
   return namenodeId === undefined ? {} : { namenodeId }
 }
 
@@ -191,7 +191,7 @@ function whyNotResumed({ answer }: Answered): string {
   return 'It learns of this from the coordination service. Otherwise the pause ends at the time that was set'
 }
 
-const LOOK_EVERY_MS = 500
+const POLL_INTERVAL_MS = 500
 const FOLLOW_MS = 30_000
 
 /** Asks the controllers to retry, and waits up to 30 s to report the outcome. */
@@ -210,14 +210,14 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   })
   const endMs = clock.now() + FOLLOW_MS
   let found: readonly Answered[] = begun
-  while (found.some(isUnderWay(begun)) && clock.now() < endMs) {
-    await sleep(clock, LOOK_EVERY_MS)
+  while (found.some(isInProgress(begun)) && clock.now() < endMs) {
+    await sleep(clock, POLL_INTERVAL_MS)
     found = await controllers.ask(askStatus, begun)
   }
   const outcomes = answered.map(one => {
     const isIt = ({ namenodeId }: Controller): boolean => namenodeId === one.namenodeId
     return {
-      ...outcomeOf(found.find(isIt) ?? one, before.find(isIt)?.answer),
+      ...describeOutcome(found.find(isIt) ?? one, before.find(isIt)?.answer),
       hasBegun: begun.some(isIt),
     }
   })
@@ -225,13 +225,13 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   else
     for (const { namenodeId, text } of outcomes) io.stdout(`${plain(`${namenodeId}: ${text}`)}\n`)
   const isActive = outcomes.some(one => one.isActive)
-  const isWell = before.every(wasWell) || isActive
-  if (!isActive && !isWell && !given.json) {
+  const isOk = before.every(needsNoRetry) || isActive
+  if (!isActive && !isOk && !given.json) {
     const statuses = await lookNow(io, controllers.conf, controllers.nameservice)
     const lines = statuses.flatMap(status => ['', ...renderJudgement(status, pageOf(io))])
     io.stdout(linesText(lines))
   }
-  return isWell && !answered.some(isDenied) ? EXIT.ok : EXIT.problem
+  return isOk && !answered.some(isDenied) ? EXIT.ok : EXIT.problem
 }
 
 /**
@@ -248,7 +248,7 @@ function isTrying(one: Answered): boolean {
 }
 
 /** Returns true if the NameNode is healthy, has a role and is not paused, so no retry is needed. */
-function wasWell(one: Answered): boolean {
+function needsNoRetry(one: Answered): boolean {
   const report = reportOf(one)
   return hasRole(one) && report?.health.state === 'healthy' && report.pauses.length === 0
 }
@@ -259,7 +259,7 @@ function hasRole(one: Answered): boolean {
   return role === 'active' || role === 'standby'
 }
 
-function isUnderWay(begun: readonly Answered[]): (now: Answered) => boolean {
+function isInProgress(begun: readonly Answered[]): (now: Answered) => boolean {
   return now => {
     const first = begun.find(one => one.namenodeId === now.namenodeId)
     const [report, earlier] = [reportOf(now), first && reportOf(first)]
@@ -271,7 +271,7 @@ function isUnderWay(begun: readonly Answered[]): (now: Answered) => boolean {
 /**
  * Describes one controller's result. If it refused, its earlier status `before` gives the reason.
  */
-function outcomeOf(
+function describeOutcome(
   { namenodeId, answer }: Answered,
   before: Answered['answer'] | undefined,
 ): {

@@ -2,7 +2,7 @@
 import { dirname } from 'node:path'
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import type { CliIo } from '../cli-io.ts'
-import { hintWhereNoneWasRead } from '../load-configuration.ts'
+import { missingConfigurationHint } from '../load-configuration.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 import { InputError, ownCommand } from '../own-command.ts'
@@ -47,7 +47,7 @@ export const runCheck = ownCommand<Options>({
     const named = await readFiles(io, own, [...confs.filter(isNamed), ...others, ...args])
     const all = isEmpty(named) ? await filesOfDemo(io) : named
     const files = ns === undefined ? all : onlyOf(all, ns)
-    if (isEmpty(files)) throw new InputError((await hintWhereNoneWasRead(io, own)).trim())
+    if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
     const found = await findingsOf(io, files)
     const asked = offline ? [] : await findingsOfRunning(io, files)
     const findings = merged([...found, ...asked])

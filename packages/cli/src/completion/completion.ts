@@ -3,7 +3,7 @@
  */
 import { BUILD } from '@baton/runtime'
 import { DEPLOY_DIRECTORY } from '../package/about.ts'
-import { rowsOf, wordsOf, type CommandHelp, type ProgramHelp } from './help-text.ts'
+import { findRows, completionWords, type CommandHelp, type ProgramHelp } from './help-text.ts'
 import { manualPage } from './manual-page.ts'
 import { bashScript, zshScript } from './scripts.ts'
 
@@ -25,17 +25,17 @@ export async function completion(kind = '', ask: Ask): Promise<string | undefine
   if (write === undefined) return undefined
   const help = (await ask(['--help'])).replace(DEPLOY_DIRECTORY, '$(npm root -g)/baton-ha/deploy')
   const commands: CommandHelp[] = []
-  for (const { first, text: description } of rowsOf(help, 'Commands:')) {
+  for (const { first, text: description } of findRows(help, 'Commands:')) {
     const [name = ''] = first.split(' ')
     if (name === 'help') continue
     const own = await ask([name, '--help'])
     const more = OWN_COMMANDS[name]
     const list = more === undefined ? '' : await ask([name, more])
     const names = list.match(/^ {2}[a-z]\w*/gim)?.map(found => found.trim()) ?? []
-    const words = [...new Set([...names, ...wordsOf(own), ...wordsOf(list)])]
+    const words = [...new Set([...names, ...completionWords(own), ...completionWords(list)])]
     commands.push({ name, description, help: own, words })
   }
-  const options = rowsOf(help, 'Options:').map(({ first }) => first)
-  const words = wordsOf(options.join('\n'))
+  const options = findRows(help, 'Options:').map(({ first }) => first)
+  const words = completionWords(options.join('\n'))
   return write({ build: BUILD, help, words, commands })
 }

@@ -52,14 +52,14 @@ function readBlock(block: string): HelpBlock {
   return { kind: 'rows', title, rows }
 }
 
-export function rowsOf(help: string, title: string): readonly HelpRow[] {
+export function findRows(help: string, title: string): readonly HelpRow[] {
   return readHelp(help).flatMap(block =>
     block.kind === 'rows' && block.title === title ? block.rows : [],
   )
 }
 
 /** Extracts the words to complete: the subcommands in the usage line, and all options. */
-export function wordsOf(help: string): readonly string[] {
+export function completionWords(help: string): readonly string[] {
   const [usage = ''] = help.split('\n')
   const ways = usage.replace(/^Usage: baton \S+ /, '').split(' | ')
   const choices = ways.map(way => way.split(' ')[0] ?? '').filter(word => /^[a-z]+$/.test(word))

@@ -28,7 +28,7 @@ export const runConsole = ownCommand<Given>({
     '[--password-file <file>] [--without-login]',
   run: async ({ io, options, ...generic }) => {
     try {
-      return await serve(io, generic, optionsOf(options))
+      return await serve(io, generic, validateOptions(options))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
       const remedy = 'Another address: --http HOST:PORT, or --https'
@@ -39,7 +39,7 @@ export const runConsole = ownCommand<Given>({
 })
 
 /** Validates the command-line options. Throws `UsageError`. */
-function optionsOf(given: Given): Options {
+function validateOptions(given: Given): Options {
   const { ns: nameservice, http, https, cert: certificate, key, passwordFile } = given
   const withoutLogin = given.withoutLogin === true
   const isSecured = https !== undefined

@@ -28,7 +28,7 @@ export class HistoryReader {
   readonly #tails: readonly EventTail[]
   readonly #shared: SharedEventReader | undefined
   readonly #collect: () => Promise<Collected>
-  #gist = ''
+  #fingerprint = ''
 
   private constructor(options: HistoryReaderOptions, shared: SharedEventReader | undefined) {
     this.#options = options
@@ -57,14 +57,14 @@ export class HistoryReader {
       this.#followShared(),
       this.#followControllers(),
     ])
-    const told = this.#tails.map(({ events }) => events)
-    const lists = [kept.events, ...told, ...this.#sharedEvents()]
+    const live = this.#tails.map(({ events }) => events)
+    const lists = [kept.events, ...live, ...this.#sharedEvents()]
     // If every controller answers, unreadable event files do not matter: they hold nothing more.
-    const problems = told.every(events => events.length > 0) ? [] : [...kept.problems]
+    const problems = live.every(events => events.length > 0) ? [] : [...kept.problems]
     if (problem !== undefined) problems.push(problem)
-    const gist = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])
-    if (gist === this.#gist) return undefined
-    this.#gist = gist
+    const fingerprint = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])
+    if (fingerprint === this.#fingerprint) return undefined
+    this.#fingerprint = fingerprint
     return historyOf(mergeEvents(lists), kept.nodes, problems)
   }
 

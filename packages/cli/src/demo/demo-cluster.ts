@@ -41,7 +41,7 @@ export const PROOF_MS = 1_000
 
 /** The number of log lines to show for a process that failed to start. */
 const LAST_LINES = 5
-const LOOK_EVERY_MS = 10
+const POLL_INTERVAL_MS = 10
 const BEAN_LIMITS = { withinMs: 2_000, bytesMax: 1024 * 1024 }
 const ANSWER = { rpcTimeoutMs: 1_000, connectTimeoutMs: 1_000 }
 /** Removal is retried, because a process that has just been killed may still create a file. */
@@ -94,7 +94,7 @@ export class DemoCluster {
   readonly #ipc: IpcClient
   readonly #control: ControlClient
   /** The daemons on the host that is powered off. */
-  #dark: readonly DaemonName[] = []
+  #poweredOff: readonly DaemonName[] = []
   /** The name of the first process that exited with an error. */
   #failed: string | undefined
 
@@ -127,30 +127,30 @@ export class DemoCluster {
     return { host: '127.0.0.1', port }
   }
 
-  #place(name: DaemonName, which = 0): string {
+  #addressText(name: DaemonName, which = 0): string {
     return formatAddress(this.addressOf(name, which))
   }
 
   get connectString(): string {
-    return SERVERS.map(name => this.#place(name)).join(',')
+    return SERVERS.map(name => this.#addressText(name)).join(',')
   }
 
   start(name: DaemonName): void {
-    const { pid, whenEnded } = this.#start(name, this.#argumentsOf(name))
+    const { pid, whenEnded } = this.#start(name, this.#buildArguments(name))
     if (pid !== undefined) this.#pids.set(name, pid)
     void whenEnded.then(() => {
       if (this.#pids.get(name) === pid) this.#pids.delete(name)
     })
   }
 
-  #argumentsOf(name: DaemonName): readonly string[] {
+  #buildArguments(name: DaemonName): readonly string[] {
     const own = join(this.directory, name)
     if (name.startsWith('server')) return ['server', join(own, 'zoo.cfg')]
     const conf = ['--conf', this.configuration]
     if (name.startsWith('journalnode')) {
       const { editsDirectory, rpc, http } = JOURNALNODE_KEYS
       const edits = `${editsDirectory.key}=${own}`
-      const ports = [rpc, http].map(({ key }, at) => `${key}=${this.#place(name, at)}`)
+      const ports = [rpc, http].map(({ key }, at) => `${key}=${this.#addressText(name, at)}`)
       return [...conf, ...[edits, ...ports].flatMap(pair => ['-D', pair]), 'journalnode']
     }
     const [, id] = name.split('-')
@@ -174,7 +174,7 @@ export class DemoCluster {
 
   async kill(name: DaemonName): Promise<void> {
     this.signal(name, 'SIGKILL')
-    while (this.signal(name, 0)) await sleep(LOOK_EVERY_MS)
+    while (this.signal(name, 0)) await sleep(POLL_INTERVAL_MS)
   }
 
   async restart(name: DaemonName): Promise<void> {
@@ -184,23 +184,23 @@ export class DemoCluster {
 
   /** Simulates a power loss: freezes all daemons on the NameNode's host, including `server`. */
   powerOff(id: NameNodeId, server: ServerName): void {
-    writeFileSync(this.#darkness(id), '')
+    writeFileSync(this.#powerOffMarker(id), '')
     // The controller is frozen first, so that it cannot react to the others.
     const journalNode = JOURNALNODES[NAMENODES.indexOf(id)] ?? 'journalnode1'
-    this.#dark = [`zkfc-${id}`, id, journalNode, server]
-    for (const name of this.#dark) this.signal(name, 'SIGSTOP')
+    this.#poweredOff = [`zkfc-${id}`, id, journalNode, server]
+    for (const name of this.#poweredOff) this.signal(name, 'SIGSTOP')
   }
 
   async powerOn(id: NameNodeId): Promise<void> {
-    rmSync(this.#darkness(id))
-    await Promise.all(this.#dark.map(name => this.kill(name)))
-    for (const name of this.#dark.toReversed()) this.start(name)
+    rmSync(this.#powerOffMarker(id))
+    await Promise.all(this.#poweredOff.map(name => this.kill(name)))
+    for (const name of this.#poweredOff.toReversed()) this.start(name)
   }
 
   /**
    * Returns the path of the marker file that tells the fencing script that a host is unreachable.
    */
-  #darkness(id: NameNodeId): string {
+  #powerOffMarker(id: NameNodeId): string {
     return `${join(this.directory, FENCE)}.${id}`
   }
 
@@ -208,7 +208,7 @@ export class DemoCluster {
    * Repairs the cluster after the user's experiments: restarts killed daemons, and adopts daemons
    * that were started by hand. Returns one line for each repair.
    */
-  async mend(): Promise<readonly string[]> {
+  async repair(): Promise<readonly string[]> {
     const found: string[] = []
     for (const name of DAEMONS) {
       // The user may have stopped the daemon with SIGSTOP.
@@ -227,9 +227,9 @@ export class DemoCluster {
 
   /** Formats the journal on the JournalNodes, and creates the election znode. */
   async format(): Promise<void> {
-    const znode = [...this.#argumentsOf('zkfc-nn1'), '-formatZK', '-nonInteractive']
+    const znode = [...this.#buildArguments('zkfc-nn1'), '-formatZK', '-nonInteractive']
     await Promise.all([
-      this.#run('format-journal', [...this.#argumentsOf('nn1'), '--format']),
+      this.#run('format-journal', [...this.#buildArguments('nn1'), '--format']),
       this.#run('format-znode', znode),
     ])
   }
@@ -252,7 +252,7 @@ export class DemoCluster {
    * Returns the number of edits written since the JournalNode started, or undefined if it is down.
    */
   async txnsWrittenBy(name: JournalNodeName): Promise<number | undefined> {
-    const web = `http://${this.#place(name, 1)}`
+    const web = `http://${this.#addressText(name, 1)}`
     const url = `${web}/jmx?qry=Hadoop:service=JournalNode,name=Journal-${NAMESERVICE}`
     try {
       const { text } = await askHttp(this.#options.runtime, url, BEAN_LIMITS)
@@ -281,7 +281,7 @@ export class DemoCluster {
 
   /** Throws with the last log lines if a process has failed. Used while the cluster starts. */
   throwIfEnded(): void {
-    if (this.#failed !== undefined) throw this.#failureOf(this.#failed)
+    if (this.#failed !== undefined) throw this.#startFailure(this.#failed)
   }
 
   /** Resolves once every process has ended. */
@@ -303,7 +303,7 @@ export class DemoCluster {
   async #run(name: string, argv: readonly string[]): Promise<void> {
     const { exitCode } = await this.#start(name, argv).whenEnded
     this.#options.over.throwIfAborted()
-    if (exitCode !== 0) throw this.#failureOf(name)
+    if (exitCode !== 0) throw this.#startFailure(name)
   }
 
   #start(name: string, argv: readonly string[]): OwnProcess {
@@ -327,9 +327,9 @@ export class DemoCluster {
   }
 
   /** Builds an error that includes the last lines of the process's log as plain text. */
-  #failureOf(name: string): RunFailure {
+  #startFailure(name: string): RunFailure {
     const lines = readFileSync(this.#logOf(name), 'utf8').trimEnd().split('\n').slice(-LAST_LINES)
-    return new RunFailure([`${name} did not start:`, ...lines.map(textOf)].join('\n  '))
+    return new RunFailure([`${name} did not start:`, ...lines.map(logLineText)].join('\n  '))
   }
 
   async writeFiles(): Promise<void> {
@@ -365,12 +365,12 @@ export class DemoCluster {
     const perNameNode = NAMENODES.map(id => {
       const suffix = `${NAMESERVICE}.${id}`
       return {
-        [`dfs.namenode.rpc-address.${suffix}`]: this.#place(id),
-        [`dfs.namenode.http-address.${suffix}`]: this.#place(id, 1),
+        [`dfs.namenode.rpc-address.${suffix}`]: this.#addressText(id),
+        [`dfs.namenode.http-address.${suffix}`]: this.#addressText(id, 1),
         [`${COMMON_KEYS.zkfcPort.key}.${suffix}`]: this.addressOf(`zkfc-${id}`).port,
       }
     })
-    const journalNodes = JOURNALNODES.map(name => this.#place(name))
+    const journalNodes = JOURNALNODES.map(name => this.#addressText(name))
     const fence = `${join(this.directory, FENCE)} $target_namenodeid $target_port`
     return Object.assign(
       {
@@ -412,7 +412,7 @@ function site(values: Values): string {
   return `<?xml version="1.0"?>\n<configuration>\n${rows.join('\n')}\n</configuration>\n`
 }
 
-function textOf(line: string): string {
+function logLineText(line: string): string {
   const { msg = line, err } = (logFields(line) ?? {}) as {
     msg?: string
     err?: { message?: string }

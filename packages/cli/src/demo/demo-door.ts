@@ -14,23 +14,23 @@ import type { TourResult } from './demo-report.ts'
 
 const SOCKET = 'drill.sock'
 
-export type DoorAnswer =
+export type DrillReply =
   /** A piece of narration, the final result, or the reason for a refusal. */
   { readonly text: string } | { readonly result: TourResult } | { readonly refused: string }
 
-export type Tell = (answer: DoorAnswer) => void
+export type SendReply = (answer: DrillReply) => void
 
 /** Listens on the control socket until the process exits. Runs one drill at a time. */
-export async function openDoor(
+export async function openControlSocket(
   directory: string,
-  run: (kind: DrillKind, tell: Tell) => Promise<void>,
+  run: (kind: DrillKind, reply: SendReply) => Promise<void>,
 ): Promise<void> {
   let isBusy = false
-  const onAsked = async (kind: DrillKind, tell: Tell): Promise<void> => {
-    if (isBusy) return tell({ refused: 'another drill is under way there' })
+  const onAsked = async (kind: DrillKind, reply: SendReply): Promise<void> => {
+    if (isBusy) return reply({ refused: 'another drill is under way there' })
     isBusy = true
     try {
-      await run(kind, tell)
+      await run(kind, reply)
     } finally {
       isBusy = false
     }
@@ -38,9 +38,9 @@ export async function openDoor(
   const server = createServer(socket => {
     // The client may disconnect during the drill. The cluster is repaired anyway.
     socket.on('error', () => {})
-    const tell: Tell = answer => void socket.write(`${JSON.stringify(answer)}\n`)
+    const reply: SendReply = answer => void socket.write(`${JSON.stringify(answer)}\n`)
     createInterface({ input: socket }).once('line', line => {
-      void onAsked(line as DrillKind, tell).finally(() => socket.end())
+      void onAsked(line as DrillKind, reply).finally(() => socket.end())
     })
   })
   await new Promise<void>((resolve, reject) => {
@@ -49,14 +49,14 @@ export async function openDoor(
   server.unref()
 }
 
-export interface Door {
+export interface DemoConnection {
   readonly socket: Socket
   /** The directory of the demo's site files. */
   readonly configuration: string
 }
 
 /** Connects to a demo that is running on this machine. Returns undefined if there is none. */
-export async function findDoor(): Promise<Door | undefined> {
+export async function connectToDemo(): Promise<DemoConnection | undefined> {
   const names = await readdir(tmpdir())
   for (const name of names.filter(one => one.startsWith(DIRECTORY_PREFIX))) {
     const directory = join(tmpdir(), name)
@@ -76,14 +76,14 @@ function connect(path: string): Promise<Socket | undefined> {
 }
 
 /** Requests a drill, and resolves with its result or with the reason why it did not run. */
-export async function askDoor(
+export async function requestDrill(
   socket: Socket,
   kind: DrillKind,
   write: (text: string) => void,
 ): Promise<TourResult | string> {
   socket.write(`${kind}\n`)
   for await (const line of createInterface({ input: socket })) {
-    const answer = JSON.parse(line) as DoorAnswer
+    const answer = JSON.parse(line) as DrillReply
     if ('result' in answer) return answer.result
     if ('refused' in answer) return answer.refused
     write(answer.text)

@@ -8,7 +8,7 @@ export type ClusterDrillKind = Exclude<DrillKind, 'power-off'>
 
 const ISOLATE: TourStep = {
   name: "active NameNode's host cut off",
-  says: active =>
+  announcement: active =>
     `NameNode and controller of ${active} stand still, as a host does for the others that is cut off.`,
   moves: true,
   fault: ({ cluster }, active) => {
@@ -24,12 +24,12 @@ const ISOLATE: TourStep = {
 /** A host without power closes no connections, and no fencing method can reach it. */
 const POWER_OFF: TourStep = {
   name: "active NameNode's host without power",
-  says: active =>
+  announcement: active =>
     `The host of ${active} loses its power: NameNode, controller, a JournalNode and a coordination ` +
     'server stand still (SIGSTOP). No connection is closed, and no fence reaches them.',
   moves: true,
-  prepare: hands => hands.untilPromised(),
-  fault: (hands, active) => hands.powerOff(active),
+  prepare: actions => actions.untilLeaseHeld(),
+  fault: (actions, active) => actions.powerOff(active),
   repair: ({ cluster }, old) => cluster.powerOn(old),
 }
 

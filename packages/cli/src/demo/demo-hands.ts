@@ -5,7 +5,7 @@ import { NAMENODES, SERVERS } from './demo-cluster.ts'
 import type { DemoCluster, NameNodeId } from './demo-cluster.ts'
 
 /** The actions and waits that the steps of the tour use. */
-export class DemoHands extends Gauge<NameNodeId> {
+export class DemoActions extends Gauge<NameNodeId> {
   readonly cluster: DemoCluster
   readonly watch: StateWatch<NameNodeId>
 
@@ -48,7 +48,7 @@ export class DemoHands extends Gauge<NameNodeId> {
    * NameNode's process, so it can freeze the process if the host is cut off, and prove that it
    * died.
    */
-  async untilPromised(): Promise<void> {
+  async untilLeaseHeld(): Promise<void> {
     const active = await this.active()
     await this.until(`the controller of ${active} has given its promise`, async () => {
       const report = (await this.cluster.reports()).find(({ namenodeId }) => namenodeId === active)

@@ -4,8 +4,8 @@ import {
   exitCodeOf,
   formatTable,
   judge,
-  sessionLossesOf,
-  summaryOf,
+  findSessionLosses,
+  formatSummary,
   type TourFindings,
 } from './demo-report.ts'
 
@@ -19,8 +19,8 @@ test('an expired session and leaving the election both count as losses', () => {
     { ...base, at: 12, kind: 'sessionChanged', state: 'expired' },
     { ...base, at: 13, kind: 'electionLeft', needFence: true },
   ]
-  expect(sessionLossesOf(events, 10)).toEqual(['nn1: sessionChanged', 'nn1: electionLeft'])
-  expect(sessionLossesOf(events.slice(0, 3), 10)).toEqual([])
+  expect(findSessionLosses(events, 10)).toEqual(['nn1: sessionChanged', 'nn1: electionLeft'])
+  expect(findSessionLosses(events.slice(0, 3), 10)).toEqual([])
 })
 
 test('the table has a row for each event, with a dash for a phase that did not occur', () => {
@@ -62,7 +62,7 @@ test('the exit code is 0 if all guarantees held, and the summary shows the total
   const result = judge(allKept)
   expect(result).toMatchObject({ broken: [], totalMs: 41_000, rows: [{ kept: true }] })
   expect(exitCodeOf(result)).toBe(0)
-  expect(summaryOf(result)).toMatch(/41\.00 s\n[^]*Every promise held\.$/)
+  expect(formatSummary(result)).toMatch(/41\.00 s\n[^]*Every promise held\.$/)
 })
 
 test.each<[string, Partial<TourFindings>, string]>([
@@ -82,5 +82,5 @@ test.each<[string, Partial<TourFindings>, string]>([
   const result = judge({ ...allKept, ...findings })
   expect(result.broken).toEqual([text])
   expect(exitCodeOf(result)).toBe(1)
-  expect(summaryOf(result)).toContain(`BROKEN: ${text}`)
+  expect(formatSummary(result)).toContain(`BROKEN: ${text}`)
 })

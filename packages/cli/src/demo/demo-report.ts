@@ -68,11 +68,11 @@ export function exitCodeOf({ broken }: Pick<TourResult, 'broken'>): number {
 }
 
 /** Prints the result as JSON, or as text with `summary`. Returns the exit code. */
-export function tellResult(
+export function printResult(
   io: CliIo,
   result: TourResult,
   json: boolean,
-  summary = summaryOf,
+  summary = formatSummary,
 ): number {
   if (json) printJson(io, result)
   else io.stdout(`\n${summary(result)}\n`)
@@ -80,7 +80,7 @@ export function tellResult(
 }
 
 /** Formats the result as a table with a summary. */
-export function summaryOf(result: TourResult): string {
+export function formatSummary(result: TourResult): string {
   const { totalMs, acknowledgedCount, lostCount, twoActiveCount, broken } = result
   const verdict = broken.length === 0 ? 'Every promise held.' : `BROKEN: ${broken.join('; ')}`
   return [
@@ -94,7 +94,7 @@ export function summaryOf(result: TourResult): string {
 }
 
 /** Computes the duration of each failover phase from the controllers' events after `faultAt`. */
-export function timesOf(
+export function measurePhases(
   events: readonly ControllerEvent[],
   faultAt: number,
 ): Pick<TourRow, 'detectionMs' | 'fencingMs' | 'activationMs'> {
@@ -120,7 +120,7 @@ export function timesOf(
 const DETECTIONS: ReadonlySet<string> = new Set(['electionLeft', 'cedeRequested', 'lockAcquired'])
 
 /** Lists the events after `faultAt` that show a lost session or a lost place in the election. */
-export function sessionLossesOf(
+export function findSessionLosses(
   events: readonly ControllerEvent[],
   faultAt: number,
 ): readonly string[] {

@@ -6,21 +6,21 @@ import {
   type NameNodeId,
 } from './demo-cluster.ts'
 import type { Fault } from '../drill/gauge.ts'
-import type { DemoHands } from './demo-hands.ts'
+import type { DemoActions } from './demo-hands.ts'
 
 export interface TourStep extends Pick<Fault, 'name' | 'isPlanned' | 'keepsSessions'> {
   /** Returns the announcement that is printed before the step. */
-  readonly says: (active: NameNodeId) => string
+  readonly announcement: (active: NameNodeId) => string
   /** If set, the other NameNode must become active. Otherwise the same one must stay active. */
   readonly moves?: true
   /** Runs before the announcement and the measurement. */
-  readonly prepare?: (hands: DemoHands) => Promise<void>
+  readonly prepare?: (actions: DemoActions) => Promise<void>
   /** Causes the fault. May return a note to print with the result. */
-  readonly fault: (hands: DemoHands, active: NameNodeId) => Promise<string | void> | void
+  readonly fault: (actions: DemoActions, active: NameNodeId) => Promise<string | void> | void
   /** Repairs the cluster. This is not part of the measurement. */
-  readonly repair?: (hands: DemoHands, old: NameNodeId) => Promise<void> | void
+  readonly repair?: (actions: DemoActions, old: NameNodeId) => Promise<void> | void
   /** Skips the repair, because the next step does it. */
-  readonly isLeft?: true
+  readonly skipsRepair?: true
 }
 
 /** The number of the JournalNode that stays down during the first failovers. */
@@ -28,16 +28,16 @@ const KILLED = 2
 
 export const KILL: TourStep = {
   name: 'active NameNode killed (kill -9)',
-  says: active => `Now the process of the active NameNode ${active} is killed.`,
+  announcement: active => `Now the process of the active NameNode ${active} is killed.`,
   moves: true,
-  prepare: hands => hands.untilPromised(),
+  prepare: actions => actions.untilLeaseHeld(),
   fault: ({ cluster }, active) => cluster.kill(active),
   repair: ({ cluster }, old) => cluster.start(old),
 }
 
 export const HANG: TourStep = {
   name: 'active NameNode hangs (SIGSTOP)',
-  says: active => `Now ${active} hangs: its sockets stay open, it answers nothing.`,
+  announcement: active => `Now ${active} hangs: its sockets stay open, it answers nothing.`,
   moves: true,
   fault: ({ cluster }, active) => void cluster.signal(active, 'SIGSTOP'),
   repair: ({ cluster }, old) => cluster.restart(old),
@@ -45,7 +45,7 @@ export const HANG: TourStep = {
 
 export const SWITCHOVER: TourStep = {
   name: 'planned failover (haadmin)',
-  says: active => `An operator moves the role from ${active} to ${otherThan(active)}.`,
+  announcement: active => `An operator moves the role from ${active} to ${otherThan(active)}.`,
   moves: true,
   isPlanned: true,
   fault: ({ cluster }, active) => cluster.failover(active, otherThan(active)),
@@ -54,60 +54,61 @@ export const SWITCHOVER: TourStep = {
 export const TOUR: readonly TourStep[] = [
   {
     name: 'one JournalNode killed (kill -9)',
-    says: () => `One of ${JOURNALNODES.length} JournalNodes is killed; two hold every edit.`,
+    announcement: () =>
+      `One of ${JOURNALNODES.length} JournalNodes is killed; two hold every edit.`,
     keepsSessions: true,
     fault: ({ cluster }) => cluster.kill(`journalnode${KILLED}`),
   },
-  { ...KILL, isLeft: true },
+  { ...KILL, skipsRepair: true },
   {
     name: 'killed NameNode started again',
-    says: active => `${otherThan(active)} is started again; it must come up as standby.`,
-    fault: async (hands, active) => {
-      hands.cluster.start(otherThan(active))
-      await hands.untilState(otherThan(active), 'standby')
+    announcement: active => `${otherThan(active)} is started again; it must come up as standby.`,
+    fault: async (actions, active) => {
+      actions.cluster.start(otherThan(active))
+      await actions.untilState(otherThan(active), 'standby')
     },
   },
   HANG,
   {
     name: 'killed JournalNode started again',
-    says: () => `JournalNode ${KILLED} is started again; it must take edits again.`,
+    announcement: () => `JournalNode ${KILLED} is started again; it must take edits again.`,
     keepsSessions: true,
-    fault: async hands => {
-      hands.cluster.start(`journalnode${KILLED}`)
-      const afterMs = await hands.untilJournalNodeWrites(KILLED)
+    fault: async actions => {
+      actions.cluster.start(`journalnode${KILLED}`)
+      const afterMs = await actions.untilJournalNodeWrites(KILLED)
       return `JournalNode ${KILLED} takes edits again after ${Math.round(afterMs)} ms`
     },
   },
   {
     name: "active's controller restarted",
-    says: active => `The controller of ${active} is killed and started again at once.`,
-    fault: async (hands, active) => {
-      await hands.cluster.restart(`zkfc-${active}`)
-      await hands.quietFor(SESSION_GONE_MS)
+    announcement: active => `The controller of ${active} is killed and started again at once.`,
+    fault: async (actions, active) => {
+      await actions.cluster.restart(`zkfc-${active}`)
+      await actions.quietFor(SESSION_GONE_MS)
     },
   },
   {
     name: "active's controller killed for good",
-    says: active => `The controller of ${active} is killed and stays away.`,
+    announcement: active => `The controller of ${active} is killed and stays away.`,
     moves: true,
     fault: ({ cluster }, active) => cluster.kill(`zkfc-${active}`),
     repair: ({ cluster }, old) => cluster.start(`zkfc-${old}`),
   },
   {
     name: "coordination's leader killed (kill -9)",
-    says: active =>
+    announcement: active =>
       `The leader of ${SERVERS.length} coordination servers is killed; ${active} stays active.`,
     keepsSessions: true,
-    fault: async hands => {
-      const old = await hands.leader()
-      await hands.cluster.kill(`server${old.id}`)
-      const next = await hands.leader()
+    fault: async actions => {
+      const old = await actions.leader()
+      await actions.cluster.kill(`server${old.id}`)
+      const next = await actions.leader()
       // Wait long enough for a lost session to expire.
-      await hands.quietFor(SESSION_GONE_MS)
-      hands.cluster.start(`server${old.id}`)
+      await actions.quietFor(SESSION_GONE_MS)
+      actions.cluster.start(`server${old.id}`)
       return `server ${next.id} leads instead of ${old.id} after ${Math.round(next.afterMs)} ms`
     },
-    repair: hands => hands.untilServing(),
+    repair: actions => actions.untilServing(),
   },
   SWITCHOVER,
 ]

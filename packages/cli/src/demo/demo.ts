@@ -18,16 +18,16 @@ import {
   SESSION_TIMEOUT_MS,
 } from './demo-cluster.ts'
 import type { NameNodeId } from './demo-cluster.ts'
-import { openDoor, type Tell } from './demo-door.ts'
+import { openControlSocket, type SendReply } from './demo-door.ts'
 import { DEMO_DRILLS, type DrillKind } from './demo-drills.ts'
-import { DemoHands } from './demo-hands.ts'
-import { stamped, tellResult, type TourResult } from './demo-report.ts'
+import { DemoActions } from './demo-hands.ts'
+import { stamped, printResult, type TourResult } from './demo-report.ts'
 import { TOUR, type TourStep } from './demo-tour.ts'
 import type { Fault } from '../drill/gauge.ts'
 import { standInNamespace } from '../drill/stand-in-namespace.ts'
 import { StateWatch } from '../drill/state-watch.ts'
 import { Writer } from '../drill/writer.ts'
-import { RunFailure, until, type Look } from '../until.ts'
+import { RunFailure, until, type Condition } from '../until.ts'
 
 /*
  * `baton demo` runs three coordination servers, three JournalNodes, two reference NameNodes and two
@@ -74,8 +74,8 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   const { signal } = over
   // The handler is never removed: npm forwards Ctrl-C a second time, and that signal may come late.
   io.onSignal(INTERRUPTS, () => over.abort())
-  const story = new Story(options.json ? io.stderr : io.stdout)
-  const onEvent = (event: ControllerEvent): void => story.event(event)
+  const narrator = new Narrator(options.json ? io.stderr : io.stdout)
+  const onEvent = (event: ControllerEvent): void => narrator.event(event)
   const runtime = await io.runtime()
   const { program } = io
   const cluster = await DemoCluster.create({ program, over: signal, onEvent, runtime })
@@ -85,10 +85,10 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
   }
   process.once('exit', lastResort)
   try {
-    return await play({ io, cluster, runtime, story, options, over: signal })
+    return await play({ io, cluster, runtime, narrator, options, over: signal })
   } catch (error) {
     if (signal.aborted) {
-      story.say('Interrupted: ending every process and removing all files.')
+      narrator.say('Interrupted: ending every process and removing all files.')
       return EXIT.interrupted
     }
     if (!(error instanceof RunFailure)) throw error
@@ -106,29 +106,29 @@ interface Stage {
   readonly io: CliIo
   readonly cluster: DemoCluster
   readonly runtime: Runtime
-  readonly story: Story
+  readonly narrator: Narrator
   readonly options: DemoOptions
   readonly over: AbortSignal
 }
 
 /** Starts the cluster, runs the tour and prints the result. Rejects if interrupted. */
 async function play(stage: Stage): Promise<number> {
-  const { io, cluster, runtime, story, options, over } = stage
-  story.say(OPENING)
+  const { io, cluster, runtime, narrator, options, over } = stage
+  narrator.say(OPENING)
   await startCluster(stage)
   const watch = new StateWatch({
     clock: runtime.clock,
     client: new IpcClient(runtime, { user: 'demo' }),
     nameNodes: addressesOf(cluster),
-    onActive: id => story.active(id),
+    onActive: id => narrator.active(id),
   })
   const writer = startWriter(stage)
   try {
-    const hands = new DemoHands(cluster, { watch, writer, over })
-    await hands.untilSettled()
-    const result = await takeTour(story, hands, options.tour)
-    const exitCode = tellResult(io, result, options.json === true, options.summary)
-    if (options.keep) await stayUp(stage, hands)
+    const actions = new DemoActions(cluster, { watch, writer, over })
+    await actions.untilSettled()
+    const result = await takeTour(narrator, actions, options.tour)
+    const exitCode = printResult(io, result, options.json === true, options.summary)
+    if (options.keep) await stayUp(stage, actions)
     return exitCode
   } finally {
     writer.close()
@@ -148,12 +148,12 @@ function addressesOf(cluster: DemoCluster): ReadonlyMap<NameNodeId, Address> {
 async function startCluster({ cluster, over }: Stage): Promise<void> {
   await cluster.writeFiles()
   for (const name of [...SERVERS, ...JOURNALNODES]) cluster.start(name)
-  const started = <T>(what: string, look: Look<T>): Promise<T> => {
-    const lookOrFail: Look<T> = () => {
+  const started = <T>(what: string, check: Condition<T>): Promise<T> => {
+    const checkOrFail: Condition<T> = () => {
       cluster.throwIfEnded()
-      return look()
+      return check()
     }
-    return until(what, lookOrFail, over)
+    return until(what, checkOrFail, over)
   }
   for (const name of JOURNALNODES) {
     await started(`${name} serves`, () => cluster.txnsWrittenBy(name))
@@ -167,47 +167,51 @@ async function startCluster({ cluster, over }: Stage): Promise<void> {
   await started('both controllers are in the election', () => cluster.areInElection())
 }
 
-function takeTour(story: Story, hands: DemoHands, tour: readonly TourStep[]): Promise<TourResult> {
-  const faults = tour.map(step => () => announce(story, hands, step))
-  return hands.measure(faults, story.startedAt)
+function takeTour(
+  narrator: Narrator,
+  actions: DemoActions,
+  tour: readonly TourStep[],
+): Promise<TourResult> {
+  const faults = tour.map(step => () => announce(narrator, actions, step))
+  return actions.measure(faults, narrator.startedAt)
 }
 
-async function announce(story: Story, hands: DemoHands, step: TourStep): Promise<Fault> {
-  await step.prepare?.(hands)
-  const from = await hands.active()
-  story.act(step.says(from))
+async function announce(narrator: Narrator, actions: DemoActions, step: TourStep): Promise<Fault> {
+  await step.prepare?.(actions)
+  const from = await actions.active()
+  narrator.act(step.announcement(from))
   const notes: string[] = []
   return {
     ...step,
     from,
     next: step.moves ? otherThan(from) : from,
     begin: async () => {
-      const note = await step.fault(hands, from)
+      const note = await step.fault(actions, from)
       if (note) notes.push(note)
     },
     afterwards: async (to, writeOutageMs) => {
       const outage = `no write was acknowledged for at most ${writeOutageMs} ms`
-      story.result([...notes, `${to} is active`, outage].join('; '))
-      if (step.isLeft) return
-      await step.repair?.(hands, from)
-      await hands.untilSettled()
+      narrator.result([...notes, `${to} is active`, outage].join('; '))
+      if (step.skipsRepair) return
+      await step.repair?.(actions, from)
+      await actions.untilSettled()
     },
   }
 }
 
 /** Keeps the cluster running and serves drills. Rejects when the demo is interrupted. */
-async function stayUp(stage: Stage, hands: DemoHands): Promise<never> {
-  const { cluster, story, over } = stage
+async function stayUp(stage: Stage, actions: DemoActions): Promise<never> {
+  const { cluster, narrator, over } = stage
   let drillsCount = 0
-  await openDoor(cluster.directory, async (kind, tell) => {
+  await openControlSocket(cluster.directory, async (kind, reply) => {
     drillsCount += 1
-    await drillOnce(stage, hands.watch, { kind, tell, prefix: `drill${drillsCount}-` })
+    await drillOnce(stage, actions.watch, { kind, reply, prefix: `drill${drillsCount}-` })
     // The drill may have changed the active NameNode and the process ids in the suggestions.
-    const { active } = hands.watch
-    if (!over.aborted && active !== undefined) story.say(thingsToTry(stage, active))
+    const { active } = actions.watch
+    if (!over.aborted && active !== undefined) narrator.say(thingsToTry(stage, active))
   })
-  story.say(thingsToTry(stage, await hands.active()))
-  for (;;) await hands.quietFor(DAY_MS)
+  narrator.say(thingsToTry(stage, await actions.active()))
+  for (;;) await actions.quietFor(DAY_MS)
 }
 
 function thingsToTry({ io, cluster }: Stage, active: NameNodeId): string {
@@ -232,33 +236,33 @@ function thingsToTry({ io, cluster }: Stage, active: NameNodeId): string {
 
 interface Asked {
   readonly kind: DrillKind
-  readonly tell: Tell
+  readonly reply: SendReply
   /** The prefix of the directory names that the drill's writer creates. */
   readonly prefix: string
 }
 
 /** Runs one drill. A failure is reported to the client, and the cluster keeps running. */
 async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Asked): Promise<void> {
-  const { cluster, story, over } = stage
-  const { kind, tell, prefix } = asked
+  const { cluster, narrator, over } = stage
+  const { kind, reply, prefix } = asked
   const step = Object.hasOwn(DEMO_DRILLS, kind) ? DEMO_DRILLS[kind] : undefined
-  if (step === undefined) return tell({ refused: `this demo knows no drill "${kind}"` })
-  const cancel = story.listen(text => tell({ text }))
+  if (step === undefined) return reply({ refused: `this demo knows no drill "${kind}"` })
+  const cancel = narrator.listen(text => reply({ text }))
   const writer = startWriter(stage, prefix)
-  const hands = new DemoHands(cluster, { watch, writer, over })
+  const actions = new DemoActions(cluster, { watch, writer, over })
   try {
     // During a pause, the user may have killed daemons on purpose, so they must not be restarted.
     const [pause] = (await cluster.reports()).flatMap(({ pauses }) => pauses)
     if (pause !== undefined) {
       const remedy = `End that with baton --conf ${cluster.configuration} resume`
-      return tell({ refused: `it is paused by ${pause.owner}: ${pause.reason}. ${remedy}` })
+      return reply({ refused: `it is paused by ${pause.owner}: ${pause.reason}. ${remedy}` })
     }
-    for (const text of await cluster.mend()) tell({ text: `${text}\n` })
-    await hands.untilSettled()
-    tell({ result: await takeTour(story, hands, [step]) })
+    for (const text of await cluster.repair()) reply({ text: `${text}\n` })
+    await actions.untilSettled()
+    reply({ result: await takeTour(narrator, actions, [step]) })
   } catch (error) {
     if (!(error instanceof RunFailure) && !over.aborted) throw error
-    tell({ refused: messageOf(error) })
+    reply({ refused: messageOf(error) })
   } finally {
     writer.close()
     cancel()
@@ -266,7 +270,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
 }
 
 /** Prints the narration of the demo, with the seconds since the start on each line. */
-class Story {
+class Narrator {
   readonly #readers: Set<(text: string) => void>
   readonly startedAt = performance.now()
 

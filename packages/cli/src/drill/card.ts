@@ -2,9 +2,9 @@
 import { moveText, time, type TourResult } from '../demo/demo-report.ts'
 
 const WIDTH = 30
-const NOT_TOLD = "not known: only Baton's own controllers tell"
+const NOT_REPORTED = "not known: only Baton's own controllers tell"
 
-export function cardOf({
+export function formatDrillResult({
   rows,
   acknowledgedCount,
   lostCount,
@@ -13,9 +13,9 @@ export function cardOf({
 }: TourResult): string {
   return rows
     .flatMap(row => {
-      const isTold = row.activationMs !== undefined
+      const hasEvents = row.activationMs !== undefined
       const phase = (ms: number | undefined, otherwise: string): string =>
-        ms === undefined ? (isTold ? otherwise : NOT_TOLD) : time(ms)
+        ms === undefined ? (hasEvents ? otherwise : NOT_REPORTED) : time(ms)
       const lines: readonly (readonly [string, string])[] = [
         ['drill', row.event],
         ['active role', moveText(row)],

@@ -16,7 +16,7 @@ import type { Setting } from '@baton/runtime/settings'
 import { FENCING_METHODS_KEY, parseFencingMethods } from '@baton/zkfc'
 import { unlessInterrupted, userName } from '../cli-io.ts'
 import type { ClusterDrillKind } from '../demo/demo-drills.ts'
-import { stamped, tellResult, type TourResult } from '../demo/demo-report.ts'
+import { stamped, printResult, type TourResult } from '../demo/demo-report.ts'
 import { RunFailure } from '../until.ts'
 import { lookAhead } from '../switchover/look-ahead.ts'
 import type { Preflight } from '../core/switchover/preflight.ts'
@@ -26,10 +26,10 @@ import { eventsOf, type Tools } from '../switchover/tools.ts'
 import { EXIT } from '../exit-codes.ts'
 import { signalProcess } from '../own-processes.ts'
 import { pageOf } from '../text-page.ts'
-import { cardOf } from './card.ts'
+import { formatDrillResult } from './card.ts'
 import { Gauge, type Fault } from './gauge.ts'
 import { openNamespace, type OpenedNamespace } from './open-namespace.ts'
-import { OnlyDrill } from './only-drill.ts'
+import { DrillLock } from './only-drill.ts'
 import { StateWatch } from './state-watch.ts'
 import { findVictim, Freeze, type Victim } from './victim.ts'
 import { Writer } from './writer.ts'
@@ -57,14 +57,16 @@ export async function drillCluster(
   const { io } = tools
   const say = (text: string): void => (json ? io.stderr : io.stdout)(`${text}\n`)
   try {
-    const first = await lookFirst(tools, say)
+    const first = await checkReadiness(tools, say)
     const scene = { tools, kind, plan: first, say }
-    const victims = await victimsOf(scene)
+    const victims = await findVictims(scene)
     const namespace = await openNamespace(tools, first.from.id)
     if (typeof namespace === 'string') throw new Refusal(namespace)
-    if (!(await confirm(io, questionOf(scene, victims)))) throw new Refusal('you did not agree')
-    const result = await alone(scene, () => measure(scene, namespace))
-    return result === undefined ? EXIT.interrupted : tellResult(io, result, json, cardOf)
+    if (!(await confirm(io, buildPrompt(scene, victims)))) throw new Refusal('you did not agree')
+    const result = await withDrillLock(scene, () => measure(scene, namespace))
+    return result === undefined
+      ? EXIT.interrupted
+      : printResult(io, result, json, formatDrillResult)
   } catch (error) {
     if (!(error instanceof Refusal) && !(error instanceof RunFailure)) throw error
     const isBefore = error instanceof Refusal
@@ -74,7 +76,7 @@ export async function drillCluster(
   }
 }
 
-async function lookFirst(tools: Tools, say: (text: string) => void): Promise<Preflight> {
+async function checkReadiness(tools: Tools, say: (text: string) => void): Promise<Preflight> {
   const { io, nameservice } = tools
   const { status, plan } = await lookAhead(tools, undefined)
   if (typeof plan === 'string') throw new Refusal(plan)
@@ -91,7 +93,7 @@ async function lookFirst(tools: Tools, say: (text: string) => void): Promise<Pre
 }
 
 /** Finds the processes that the drill will kill or freeze. A switchover has none. */
-async function victimsOf({ tools, kind, plan }: Scene): Promise<readonly Victim[]> {
+async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victim[]> {
   if (kind === 'switchover') return []
   const { io, conf, nameservice, runtime } = tools
   const { id } = plan.from
@@ -113,39 +115,39 @@ async function victimsOf({ tools, kind, plan }: Scene): Promise<readonly Victim[
   )
 }
 
-function questionOf({ tools, kind, plan }: Scene, victims: readonly Victim[]): string {
+function buildPrompt({ tools, kind, plan }: Scene, victims: readonly Victim[]): string {
   const { conf, nameservice } = tools
   const { from, to } = plan
   const own = promoteKeys(conf, nameservice, from.id)
   const whom = victims.map(({ what, pid }) => `${what} (process ${pid})`).join(' and ')
   const seconds = (limit: Setting<number>): string =>
     `about ${Math.ceil(own.read(limit) / 1_000)} s and more (${limit.key})`
-  const deeds: Readonly<Record<ClusterDrillKind, readonly [string, string]>> = {
+  const actions: Readonly<Record<ClusterDrillKind, readonly [string, string]>> = {
     kill: [`kill ${whom}. It does not come back by itself`, 'some seconds'],
     hang: [`stop ${whom}`, seconds(CONTROLLER_KEYS.healthTimeoutMs)],
     isolate: [`stop ${whom}`, seconds(CONTROLLER_KEYS.sessionTimeoutMs)],
     switchover: [`move the role to ${to.id}`, 'less than a second, usually'],
   }
-  const [deed, outage] = deeds[kind]
+  const [action, outage] = actions[kind]
   const methods = parseFencingMethods(own.get(FENCING_METHODS_KEY) ?? '').map(({ text }) => text)
   const fence =
     victims.length === 0
       ? ''
       : `${from.id} may then be fenced by ${methods.join(', then ')}: if that switches its host off, this drill ends with it.\n`
   return (
-    `\nThis is the running cluster ${nameservice}. The drill will ${deed}.\n` +
+    `\nThis is the running cluster ${nameservice}. The drill will ${action}.\n` +
     `Clients cannot write for ${outage}.\n${fence}Go on?`
   )
 }
 
 /** Takes the drill lock and repeats the checks, because the user may have taken long to confirm. */
-async function alone<T>({ tools, plan, say }: Scene, run: () => Promise<T>): Promise<T> {
+async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<T>): Promise<T> {
   const { io } = tools
   const who = `${userName(io)} at ${io.process.host}`
-  const only = await OnlyDrill.begin(tools, { namenodeId: plan.from.id, who, say })
+  const only = await DrillLock.begin(tools, { namenodeId: plan.from.id, who, say })
   if (typeof only === 'string') throw new Refusal(only)
   try {
-    const again = await lookFirst(tools, () => {})
+    const again = await checkReadiness(tools, () => {})
     if (again.from.id !== plan.from.id) throw new Refusal(`${again.from.id} is active by now`)
     say('')
     return await run()
@@ -173,7 +175,7 @@ async function measure(
   try {
     const result = await unlessInterrupted(io, over => {
       const gauge = new Gauge({ watch, writer, events: () => eventsOf(tools), over })
-      return gauge.measure([() => faultOf(scene, gauge, watch)], startedAt)
+      return gauge.measure([() => prepareFault(scene, gauge, watch)], startedAt)
     })
     if (result !== undefined) return result
     io.stderr(`Interrupted: all processes that were stopped continue. See baton status\n`)
@@ -186,7 +188,7 @@ async function measure(
   }
 }
 
-async function faultOf(
+async function prepareFault(
   scene: Scene,
   gauge: Gauge<string>,
   watch: StateWatch<string>,
@@ -199,7 +201,7 @@ async function faultOf(
   const { healthTimeoutMs, sessionTimeoutMs } = own.readAll(CONTROLLER_KEYS)
   const withinMs = healthTimeoutMs + sessionTimeoutMs + TAKE_OVER_MS
   // Find the processes again: since the prompt, one may have exited and its pid been reused.
-  const victims = await victimsOf(scene)
+  const victims = await findVictims(scene)
   let freeze: Freeze | undefined
   return {
     name: kind,

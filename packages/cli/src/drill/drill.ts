@@ -1,13 +1,13 @@
 /** `baton drill`: causes a fault and measures it. Without `-ns`, it uses a demo cluster. */
 import type { Socket } from 'node:net'
 import type { CliIo } from '../cli-io.ts'
-import { tellResult } from '../demo/demo-report.ts'
-import { askDoor, findDoor } from '../demo/demo-door.ts'
+import { printResult } from '../demo/demo-report.ts'
+import { requestDrill, connectToDemo } from '../demo/demo-door.ts'
 import { runDemo } from '../demo/demo.ts'
 import { UsageError, type GenericOptions } from '../generic-options.ts'
 import { EXIT } from '../exit-codes.ts'
 import { InputError, ownCommand, type Run } from '../own-command.ts'
-import { cardOf } from './card.ts'
+import { formatDrillResult } from './card.ts'
 import { DEMO_DRILLS, DRILL_KINDS } from '../demo/demo-drills.ts'
 import type { DrillKind } from '../demo/demo-drills.ts'
 
@@ -33,9 +33,9 @@ const drill = ownCommand<Options>({
     }
     const { json = false, ns } = options
     if (ns !== undefined) return drillRunning(io, generic, { kind, json, ns })
-    const door = await findDoor()
-    if (door !== undefined) return drillThere(io, door.socket, kind, json)
-    return runDemo(io, { keep: false, json, tour: [DEMO_DRILLS[kind]], summary: cardOf })
+    const demo = await connectToDemo()
+    if (demo !== undefined) return drillKeptDemo(io, demo.socket, kind, json)
+    return runDemo(io, { keep: false, json, tour: [DEMO_DRILLS[kind]], summary: formatDrillResult })
   },
 })
 
@@ -56,16 +56,16 @@ async function drillRunning(
 }
 
 /** Runs the drill on the cluster that `baton demo --keep` has left running. */
-async function drillThere(
+async function drillKeptDemo(
   io: CliIo,
-  door: Socket,
+  demo: Socket,
   kind: DrillKind,
   json: boolean,
 ): Promise<number> {
-  const result = await askDoor(door, kind, json ? io.stderr : io.stdout)
+  const result = await requestDrill(demo, kind, json ? io.stderr : io.stdout)
   if (typeof result === 'string') {
     io.stderr(`the cluster that baton demo --keep keeps could not be used: ${result}\n`)
     return EXIT.problem
   }
-  return tellResult(io, result, json, cardOf)
+  return printResult(io, result, json, formatDrillResult)
 }

@@ -1,9 +1,9 @@
 /** Measures the effect of a fault, both on the demo cluster and on a real one. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerEvent } from '@baton/zkfc'
-import { judge, sessionLossesOf, timesOf } from '../demo/demo-report.ts'
+import { judge, findSessionLosses, measurePhases } from '../demo/demo-report.ts'
 import type { StepFindings, TourResult } from '../demo/demo-report.ts'
-import { until, type Look } from '../until.ts'
+import { until, type Condition } from '../until.ts'
 import type { StateWatch } from './state-watch.ts'
 import type { Writer } from './writer.ts'
 
@@ -83,10 +83,10 @@ export class Gauge<Id extends string> {
     const writeOutageMs = Math.round(writer.longestPauseMs)
     await this.quietFor(fault.settleMs ?? 0)
     const to = await this.active()
-    const times = timesOf(await events(), faultAt)
+    const times = measurePhases(await events(), faultAt)
     const detectionMs = moves && !fault.isPlanned ? times.detectionMs : undefined
     await fault.afterwards(to, writeOutageMs)
-    const losses = fault.keepsSessions ? sessionLossesOf(await events(), faultAt) : []
+    const losses = fault.keepsSessions ? findSessionLosses(await events(), faultAt) : []
     const falseFailoverCount = Math.max(0, watch.movesCount - movesBefore - (moves ? 1 : 0))
     const row = { event: name, from, to, ...times, detectionMs, writeOutageMs, falseFailoverCount }
     return { row, expected: moves && to !== from ? to : next, losses }
@@ -108,7 +108,7 @@ export class Gauge<Id extends string> {
     return sleep(ms, undefined, { signal: this.#instruments.over })
   }
 
-  until<T>(what: string, look: Look<T>, withinMs?: number): Promise<T> {
-    return until(what, look, this.#instruments.over, withinMs)
+  until<T>(what: string, check: Condition<T>, withinMs?: number): Promise<T> {
+    return until(what, check, this.#instruments.over, withinMs)
   }
 }

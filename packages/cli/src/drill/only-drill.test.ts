@@ -3,7 +3,7 @@ import { Configuration } from '@baton/hadoop'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { startServer } from '../../test/running-server.ts'
-import { OnlyDrill } from './only-drill.ts'
+import { DrillLock } from './only-drill.ts'
 
 const PATH = '/hadoop-ha/ns/BatonDrill'
 const runtime = createNodeRuntime()
@@ -29,13 +29,13 @@ function begin(more) {
   const conf = new Configuration().with([['ha.zookeeper.quorum', server.address]])
   const tools = { conf, runtime, nameservice: 'ns' }
   const drill = { namenodeId: 'nn1', who: 'joe at nn2', say: text => said.push(text), ...more }
-  return OnlyDrill.begin(tools, drill)
+  return DrillLock.begin(tools, drill)
 }
 
 test('a drill waits until the lock of a killed drill has expired', async () => {
   const begun = begin({ say: () => void other.close() })
   const drill = await begun
-  expect(drill).toBeInstanceOf(OnlyDrill)
+  expect(drill).toBeInstanceOf(DrillLock)
   await drill.end()
 })
 

@@ -9,7 +9,7 @@ const NAME = 'BatonDrill'
 const WITHIN_MS = 5_000
 /** A server may expire a session a few seconds after its timeout. */
 const SESSION_ENDS_WITHIN_MS = 5_000
-const LOOK_EVERY_MS = 500
+const POLL_INTERVAL_MS = 500
 
 interface Drill {
   readonly namenodeId: string
@@ -24,7 +24,7 @@ interface Drill {
  * A lock that allows one drill at a time. It is an ephemeral znode next to the election lock, so it
  * disappears however the drill ends.
  */
-export class OnlyDrill {
+export class DrillLock {
   readonly #zookeeper: ZooKeeper
 
   private constructor(zookeeper: ZooKeeper) {
@@ -37,7 +37,7 @@ export class OnlyDrill {
   static async begin(
     { conf, runtime, nameservice }: Pick<Tools, 'conf' | 'runtime' | 'nameservice'>,
     { namenodeId, who, say, freeWithinMs }: Drill,
-  ): Promise<OnlyDrill | string> {
+  ): Promise<DrillLock | string> {
     const own = promoteKeys(conf, nameservice, namenodeId)
     const read = await readZkfcConfig(own, nameservice, runtime)
     const config = isKerberosOn(conf) ? withTicketLogin(read) : read
@@ -55,11 +55,11 @@ export class OnlyDrill {
         const { clock } = runtime
         const waitMs = freeWithinMs ?? sessionTimeoutMs + SESSION_ENDS_WITHIN_MS
         const endMs = clock.now() + waitMs
-        const other = `another drill is under way on this cluster${await holderOf(zookeeper, path)}`
+        const other = `another drill is under way on this cluster${await describeHolder(zookeeper, path)}`
         const seconds = Math.ceil(waitMs / 1_000)
         say(`${other}. If it was killed, its place is free within ${seconds} s: waiting`)
         while (!isOurs && clock.now() < endMs) {
-          await sleep(clock, LOOK_EVERY_MS)
+          await sleep(clock, POLL_INTERVAL_MS)
           isOurs = await take()
         }
         if (!isOurs) {
@@ -67,7 +67,7 @@ export class OnlyDrill {
           return other
         }
       }
-      return new OnlyDrill(zookeeper)
+      return new DrillLock(zookeeper)
     } catch (error) {
       await zookeeper.close()
       if (!(error instanceof ZooKeeperError)) throw error
@@ -83,7 +83,7 @@ export class OnlyDrill {
 /**
  * Describes the lock's holder, as in `: hdfs at nn1, since 2026-12-21 03:00 UTC`, or returns ''.
  */
-async function holderOf(zookeeper: ZooKeeper, path: string): Promise<string> {
+async function describeHolder(zookeeper: ZooKeeper, path: string): Promise<string> {
   try {
     const { data, stat } = await zookeeper.getData(path, { timeoutMs: WITHIN_MS })
     const who = new TextDecoder().decode(data ?? undefined)

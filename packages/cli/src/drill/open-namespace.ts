@@ -33,7 +33,7 @@ export async function openNamespace(
     nameNodes: new Map(ids.map(id => [id, webUrl(conf, nameservice, id)])),
     user: isKerberosOn(conf) ? undefined : userName(io),
   })
-  const problem = await hdfs.problemOf(active)
+  const problem = await hdfs.probe(active)
   if (problem === undefined) {
     const parent = `/tmp/baton-drill-${runtime.clock.wallTime()}`
     const clean = async (id: string): Promise<void> => {

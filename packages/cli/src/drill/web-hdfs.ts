@@ -48,7 +48,7 @@ export class WebHdfs implements Namespace {
    * Returns the reason why WebHDFS does not work on this NameNode, or undefined if it works. This
    * also warms up the other NameNodes, whose slow first answer would later look like an outage.
    */
-  async problemOf(nameNode: string): Promise<string | undefined> {
+  async probe(nameNode: string): Promise<string | undefined> {
     const question = { path: '/', operation: 'GETFILESTATUS', withinMs: FIRST_MS } as const
     const ids = [...this.#options.nameNodes.keys()]
     const answers = await Promise.all(

@@ -49,7 +49,7 @@ export async function prepareEnsemble(
   asked: EnsembleAsked,
 ): Promise<readonly PreparedMember[]> {
   await disk.makeDirectory(asked.directory)
-  const plan = planOf(asked, await knownClientPort(disk, asked))
+  const plan = planMembers(asked, await knownClientPort(disk, asked))
   await refuseOthers(disk, asked, plan.length)
   const members: PreparedMember[] = []
   for (const planned of plan) {
@@ -61,7 +61,7 @@ export async function prepareEnsemble(
   return members
 }
 
-function planOf(asked: EnsembleAsked, clientPort: number): readonly PlannedMember[] {
+function planMembers(asked: EnsembleAsked, clientPort: number): readonly PlannedMember[] {
   const { votersCount, observersCount, directory } = asked
   if (clientPort + ELECTION_PORT_OFFSET + votersCount + observersCount > 65_536) {
     throw new EnsembleError(

@@ -10,7 +10,7 @@ import { RunFailure, until } from '../until.ts'
 import { EXIT } from '../exit-codes.ts'
 import { OwnProcesses, type OwnProcess, type ProcessEnd } from '../own-processes.ts'
 import type { EnsembleArguments } from '../server-arguments.ts'
-import { whyNotToListen } from '../try-addresses.ts'
+import { findListenProblem } from '../try-addresses.ts'
 import { EnsembleError, prepareEnsemble, type Member } from './ensemble-files.ts'
 import { describeLogLine } from './log-line.ts'
 import { serverMode } from './server-mode.ts'
@@ -28,7 +28,7 @@ export async function runEnsemble(io: CliIo, given: EnsembleArguments): Promise<
       const members = await prepareEnsemble(runtime.disk, given)
       for (const { config } of members) {
         // Check the ports first: another process on a port could be mistaken for our server.
-        const why = await whyNotToListen(config, runtime, io)
+        const why = await findListenProblem(config, runtime, io)
         if (why === undefined) continue
         io.stderr(`The ensemble could not start: ${why}\n`)
         return EXIT.problem
@@ -59,16 +59,16 @@ async function serve(
   members: readonly Member[],
 ): Promise<number> {
   const runtime = await io.runtime()
-  const over = new AbortController()
+  const stopping = new AbortController()
   const processes = new OwnProcesses(io.env)
   const cancelSignals = io.onSignal(INTERRUPTS, () => {
     // A second signal kills the servers without waiting.
-    if (over.signal.aborted) processes.signal('SIGKILL')
-    over.abort()
+    if (stopping.signal.aborted) processes.signal('SIGKILL')
+    stopping.abort()
   })
   const lastResort = (): void => processes.signal('SIGKILL')
   process.once('exit', lastResort)
-  const tell = (event: string, fields: object, text: string): void => {
+  const report = (event: string, fields: object, text: string): void => {
     io.stdout(given.json ? `${JSON.stringify({ event, ...fields })}\n` : `${text}\n`)
   }
   let isServing = false
@@ -81,8 +81,8 @@ async function serve(
     })
     void own.whenEnded.then(end => {
       failed ??= id
-      if (!isServing || over.signal.aborted) return
-      tell('ended', { id, ...end }, `server ${id} ${endText(end, processes.count, file)}`)
+      if (!isServing || stopping.signal.aborted) return
+      report('ended', { id, ...end }, `server ${id} ${endText(end, processes.count, file)}`)
     })
     return own
   }
@@ -95,27 +95,27 @@ async function serve(
         if (failed === undefined) return serverMode(runtime, member.clientAddress)
         throw new RunFailure(`server ${failed} could not start: its lines above say why.`)
       }
-      const mode = await until(`server ${id} serves`, serves, over.signal, SERVE_WITHIN_MS)
+      const mode = await until(`server ${id} serves`, serves, stopping.signal, SERVE_WITHIN_MS)
       const clientAddress = formatAddress(member.clientAddress)
       servers.push({ id, mode, clientAddress, pid: own.pid ?? -1, directory })
     }
     isServing = true
     const connectString = servers.map(({ clientAddress }) => clientAddress).join(',')
-    tell('serving', { connectString, servers }, servingText(connectString, servers))
-    const isAborted = new Promise(resolve => over.signal.addEventListener('abort', resolve))
+    report('serving', { connectString, servers }, servingText(connectString, servers))
+    const isAborted = new Promise(resolve => stopping.signal.addEventListener('abort', resolve))
     await Promise.race([isAborted, processes.whenEnded()])
   } catch (error) {
     if (error instanceof RunFailure) io.stderr(`${error.message}\n`)
-    else if (!over.signal.aborted) throw error
+    else if (!stopping.signal.aborted) throw error
   } finally {
-    isInterrupted = over.signal.aborted
-    over.abort()
+    isInterrupted = stopping.signal.aborted
+    stopping.abort()
     await processes.stop()
     process.off('exit', lastResort)
     cancelSignals()
   }
   if (!isInterrupted) return EXIT.problem
-  tell('stopped', {}, 'Every server started here is stopped; the data stays.')
+  report('stopped', {}, 'Every server started here is stopped; the data stays.')
   return EXIT.ok
 }
 

@@ -61,7 +61,7 @@ async function getAllServiceState(run: HaAdminRun): Promise<void> {
     const lines = ['Failed to get service IDs', ...misspelt.filter(text => text !== undefined)]
     throw new HaAdminError(lines.join('\n'))
   }
-  const [answers, dangers] = await Promise.all([
+  const [answers, pauses] = await Promise.all([
     Promise.all(targets.map(target => askForState(run, target))),
     findPauses(run, targets),
   ])
@@ -70,7 +70,7 @@ async function getAllServiceState(run: HaAdminRun): Promise<void> {
     printJson(run.io, records)
   } else for (const { line } of answers) run.io.stdout(line)
   // Pauses go to standard error, so that scripts can still parse Hadoop's output format.
-  for (const danger of dangers) run.io.stderr(`WARN: ${danger}\n`)
+  for (const pause of pauses) run.io.stderr(`WARN: ${pause}\n`)
 }
 
 async function findPauses(
@@ -203,7 +203,7 @@ async function failover(run: HaAdminRun): Promise<void> {
       'forcefence and forceactive flags not supported with auto-failover enabled.',
     )
   }
-  await haveMoved(run, to)
+  await requestGracefulFailover(run, to)
   await confirmState(run, to, 'active')
   report(run, to, `Failover to ${await targetText(to, run.runtime.network)} successful`)
 }
@@ -212,7 +212,7 @@ async function failover(run: HaAdminRun): Promise<void> {
  * Requests a graceful failover. A connection error names the controller, since the NameNode may be
  * up.
  */
-async function haveMoved(run: HaAdminRun, to: HaTarget): Promise<void> {
+async function requestGracefulFailover(run: HaAdminRun, to: HaTarget): Promise<void> {
   const answer = await run.calls.gracefulFailover(to)
   if (answer.kind === 'told') return
   if (answer.kind !== 'silent' || !NOT_REACHED.has(answer.error.code)) throw answer.error

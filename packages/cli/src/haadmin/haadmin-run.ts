@@ -57,7 +57,7 @@ export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<
   const text = await targetText(target, run.runtime.network, false)
   if (run.source !== 'userForced') {
     throw new Stop(
-      `Automatic failover is enabled for ${text}${GUARD_TEXT}${insteadOf(run, target)}`,
+      `Automatic failover is enabled for ${text}${GUARD_TEXT}${suggestFailover(run, target)}`,
     )
   }
   run.io.stderr(
@@ -69,7 +69,10 @@ export async function requireManual(run: HaAdminRun, target: HaTarget): Promise<
 /**
  * Suggests the `-failover` command to use instead. `target` may differ from the requested NameNode.
  */
-function insteadOf({ conf, command, args, nameserviceId }: HaAdminRun, target: HaTarget): string {
+function suggestFailover(
+  { conf, command, args, nameserviceId }: HaAdminRun,
+  target: HaTarget,
+): string {
   const [to = ''] = args
   const ids = getNameNodeIds(conf, target.nameserviceId)
   const from = ids.find(id => id !== to)

@@ -16,7 +16,7 @@ import {
 } from '@baton/hadoop'
 import { userName, type CliIo } from '../cli-io.ts'
 import { UsageError, type GenericOptions } from '../generic-options.ts'
-import { hintWhereNoneWasRead, loadConfiguration } from '../load-configuration.ts'
+import { missingConfigurationHint, loadConfiguration } from '../load-configuration.ts'
 import { HaCalls } from './ha-calls.ts'
 import { HA_COMMANDS } from './ha-commands.ts'
 import { EXIT_FAILED, HaAdminError, Stop, type HaAdminRun } from './haadmin-run.ts'
@@ -34,8 +34,9 @@ export async function runHaAdmin(io: CliIo, generic: GenericOptions): Promise<nu
       return error.exitCode
     }
     io.stderr(`${failureText(error)}\n`)
-    const ofConfiguration = error instanceof ConfigurationError || error instanceof HaAdminError
-    if (ofConfiguration) io.stderr(await hintWhereNoneWasRead(io, generic))
+    const isConfigurationError =
+      error instanceof ConfigurationError || error instanceof HaAdminError
+    if (isConfigurationError) io.stderr(await missingConfigurationHint(io, generic))
     return EXIT_FAILED
   }
 }
@@ -52,7 +53,7 @@ function failureText(error: unknown): string {
 }
 
 async function runArguments(io: CliIo, generic: GenericOptions): Promise<void> {
-  const given = stripNameservice(jsonBehind(generic.rest))
+  const given = stripNameservice(moveJsonFlag(generic.rest))
   const [command = '', ...rest] = given.argv
   if (!command.startsWith('-')) {
     throw new Stop(`Bad command '${command}': expected command starting with '-'\n${fullUsage()}`)
@@ -93,7 +94,7 @@ async function runArguments(io: CliIo, generic: GenericOptions): Promise<void> {
 }
 
 /** Moves a `--json` that precedes the command to after it, so that both positions work. */
-function jsonBehind(argv: readonly string[]): readonly string[] {
+function moveJsonFlag(argv: readonly string[]): readonly string[] {
   const at = argv[0] === '-ns' ? 2 : 0
   const json = argv[at]
   if (json !== '--json' && json !== '-json') return argv

@@ -35,7 +35,7 @@ export async function askControllers(
     const makeClient = await ipcClients(io, conf)
     const client = makeClient()
     const control = new ControlClient(client, LIMITS)
-    const events = await Promise.all(addresses.map(address => eventsOf(control, address)))
+    const events = await Promise.all(addresses.map(address => fetchEvents(control, address)))
     client.close()
     return events
   } catch (error) {
@@ -44,7 +44,7 @@ export async function askControllers(
   }
 }
 
-async function eventsOf(
+async function fetchEvents(
   control: ControlClient,
   address: Address,
 ): Promise<readonly ControllerEvent[]> {

@@ -13,7 +13,7 @@ export interface Collected {
   readonly own: readonly ControllerEvent[]
   readonly nodes: NameNodeIds
   /** The directories in which controllers on this host may store their events. */
-  readonly places: readonly string[]
+  readonly directories: readonly string[]
   /** Messages about sources that could not be read. */
   readonly problems: readonly string[]
 }
@@ -30,8 +30,8 @@ export async function collectEvents(
 ): Promise<Collected> {
   const problems: string[] = []
   const kept: (readonly ControllerEvent[])[] = []
-  const places = stateDirectories(conf)
-  for (const directory of places) {
+  const directories = stateDirectories(conf)
+  for (const directory of directories) {
     try {
       kept.push(await readEventFiles(disk, directory))
     } catch (error) {
@@ -53,7 +53,7 @@ export async function collectEvents(
     events: mergeEvents([own, shared, ...asked]).filter(isWanted),
     own: own.filter(isWanted),
     nodes: Object.fromEntries(known.map(id => [id, getNameNodeIds(conf, id)])),
-    places,
+    directories,
     problems,
   }
 }

@@ -2,7 +2,7 @@
 import type { Configuration } from '@baton/hadoop'
 import { roleChanges } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
-import { hintWhereNoneWasRead } from '../load-configuration.ts'
+import { missingConfigurationHint } from '../load-configuration.ts'
 import { loadNearest } from '../load-nearest.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 import { EXIT } from '../exit-codes.ts'
@@ -25,16 +25,16 @@ type Show = (
 export const runHistory = ownCommand<Options>({
   name: 'history',
   usage: '[--ns <id>] [--json] [--since <when>] [--limit <count>]',
-  run: given => tell(given, list),
+  run: given => runWithEvents(given, list),
 })
 
 export const runExplain = ownCommand<Options>({
   name: 'explain',
   usage: '[<number>...] [--ns <id>] [--json] [--why-not]',
-  run: given => tell(given, explain),
+  run: given => runWithEvents(given, explain),
 })
 
-async function tell(
+async function runWithEvents(
   { io, runtime, options, args, ...generic }: Given<Options>,
   show: Show,
 ): Promise<number> {
@@ -44,18 +44,18 @@ async function tell(
   if (unknown !== undefined) throw unknown
   const asked = await askControllers(io, conf, given.ns)
   const collected = await collectEvents(conf, runtime, given.ns, asked)
-  const isTold = given.isWhyNot && (await explainWhyNot(io, conf, given, collected))
-  const isEmpty = !isTold && collected.events.length === 0
+  const isExplained = given.isWhyNot && (await explainWhyNot(io, conf, given, collected))
+  const isEmpty = !isExplained && collected.events.length === 0
   for (const problem of collected.problems) io.stderr(`${isEmpty ? '' : 'WARN: '}${problem}\n`)
-  if (isTold) return EXIT.ok
+  if (isExplained) return EXIT.ok
   if (!isEmpty) return show(given, collected, io, conf)
   if (collected.problems.length === 0) {
     const whose = given.ns === undefined ? '' : ` for ${given.ns}`
     io.stderr(
-      `no controller of this host has stored any events${whose} in ${collected.places.join(' or ')}. Run ` +
+      `no controller of this host has stored any events${whose} in ${collected.directories.join(' or ')}. Run ` +
         'this where a NameNode runs, with the -D baton.zkfc.state-dir=… of its controller if it has one\n',
     )
-    io.stderr(await hintWhereNoneWasRead(io, generic))
+    io.stderr(await missingConfigurationHint(io, generic))
   }
   return EXIT.problem
 }
@@ -123,12 +123,12 @@ async function explain(given: Arguments, collected: Collected, io: CliIo): Promi
     return EXIT.problem
   }
   const { change } = found
-  const tellers = new Set(
+  const controllerIds = new Set(
     collected.events
       .filter(({ nameserviceId }) => nameserviceId === change.nameserviceId)
       .map(({ namenodeId }) => namenodeId),
   )
   if (given.json) printJson(io, { number, ...change })
-  else io.stdout(renderChange(change, tellers.size === 1))
+  else io.stdout(renderChange(change, controllerIds.size === 1))
   return EXIT.ok
 }

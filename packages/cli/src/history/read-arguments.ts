@@ -1,5 +1,5 @@
 import { UsageError } from '../generic-options.ts'
-import { durationOf, momentOf } from '../moments.ts'
+import { parseDuration, parseTime } from '../moments.ts'
 
 export interface Arguments {
   readonly ns: string | undefined
@@ -25,7 +25,7 @@ export function readArguments(
   return {
     ns,
     json,
-    since: since === undefined ? 0 : sinceOf(since, now),
+    since: since === undefined ? 0 : parseSince(since, now),
     limit: wholeNumber(limit, '--limit'),
     isWhyNot: whyNot,
     number: wholeNumber(number, 'the number of a change'),
@@ -48,9 +48,9 @@ function wholeNumber(text: string, what: string): number {
 /**
  * Parses `--since`: a duration such as `90m`, `2h` or `7d`, or a UTC date with an optional time.
  */
-function sinceOf(text: string, now: number): number {
-  const agoMs = durationOf(text)
-  const found = agoMs === undefined ? momentOf(text) : now - agoMs
+function parseSince(text: string, now: number): number {
+  const agoMs = parseDuration(text)
+  const found = agoMs === undefined ? parseTime(text) : now - agoMs
   if (found !== undefined) return found
   throw new UsageError(
     `--since is "${text}": expected 90m, 2h, 7d, 2026-12-21 or "2026-12-21 03:00"`,

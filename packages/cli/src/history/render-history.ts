@@ -62,19 +62,19 @@ function moveText({ from, to, withoutActive }: RoleChange): string {
 export function renderChange(change: RoleChange, isAlone: boolean): string {
   const { at, endedAt, events } = change
   const took = endedAt === undefined ? '' : `, ${durationText(endedAt - at)} in all`
-  const teller = events[0]?.namenodeId
-  const more = `These are only the events of the controller of ${teller}. For those of the others, run \`baton explain\` on their hosts.\n`
+  const controllerId = events[0]?.namenodeId
+  const more = `These are only the events of the controller of ${controllerId}. For those of the others, run \`baton explain\` on their hosts.\n`
   return [
     `${timeText(at)} UTC${took}`,
     `${describeChange(change)}.`,
     '',
-    table([['TIME (UTC)', 'WHO', 'WHAT'], ...stepsOf(events)]),
+    table([['TIME (UTC)', 'WHO', 'WHAT'], ...buildStepRows(events)]),
     ...(isAlone ? [more] : []),
   ].join('\n')
 }
 
 /** Returns one row per event. Of three or more attempts, only the first and the last are shown. */
-function stepsOf(events: readonly ControllerEvent[]): readonly (readonly string[])[] {
+function buildStepRows(events: readonly ControllerEvent[]): readonly (readonly string[])[] {
   const tries = events.flatMap(({ kind }, index) => (kind === 'lockAcquired' ? [index] : []))
   const [, second = 0] = tries
   const last = tries.at(-1) ?? 0

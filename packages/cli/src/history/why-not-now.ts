@@ -33,7 +33,7 @@ export async function explainWhyNot(
   const page = pageOf(io)
   const judged = nameservices.flatMap(status => [...renderJudgement(status, page), ''])
   // The status output already contains advice, so the advice from the events is left out.
-  const told = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)
-  io.stdout(linesText(judged) + renderWhyNot(told))
+  const shown = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)
+  io.stdout(linesText(judged) + renderWhyNot(shown))
   return true
 }

@@ -3,9 +3,9 @@ import { askPeer, FetchError, SegmentScanner, segmentUrl } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools } from '@baton/journal'
 import { formatAddress, sleep } from '@baton/runtime'
 import {
-  differencesOf,
+  findDifferences,
   isPurged,
-  overviewOf,
+  compareSegmentLists,
   silentProblems,
 } from '../core/journal/journal-differences.ts'
 import type {
@@ -17,7 +17,7 @@ import type {
 } from '../core/journal/journal-differences.ts'
 import { printJson, table } from '../print.ts'
 import { EXIT } from '../exit-codes.ts'
-import { askAll, journalOf, withTools } from './journal-run.ts'
+import { askAll, selectJournal, withTools } from './journal-run.ts'
 import type { JournalRun } from './journal-run.ts'
 
 const TIMEOUT_MS = 60_000
@@ -25,25 +25,25 @@ const SEGMENT_BYTES_MAX = 2 ** 40
 /**
  * The delay before a second check. JournalNodes start and finalize a segment at different times.
  */
-const SECOND_LOOK_MS = 2_000
+const RECHECK_DELAY_MS = 2_000
 
 /** `baton journal compare`: checks that all JournalNodes hold the same edits, byte for byte. */
 export async function compare(run: JournalRun): Promise<number> {
   const { io, options } = run
-  const peers = await journalOf(run)
+  const peers = await selectJournal(run)
   const { segments, problems } = await withTools(run, async tools => {
-    const { ranges, problems: missing } = await look(run, tools, peers)
+    const { ranges, problems: missing } = await listSegments(run, tools, peers)
     const compared: Compared[] = []
     for (const range of ranges) {
       if (!options.json) io.progress(`reading ${range.firstTxid}-${range.lastTxid}\n`)
       compared.push(await compareRange(tools, peers, range))
     }
-    const differences = differencesOf(compared, peers.all.length)
+    const differences = findDifferences(compared, peers.all.length)
     return { segments: compared, problems: [...missing, ...differences] }
   })
   if (options.json) printJson(io, { segments, problems })
   else {
-    io.stdout(table([['SEGMENT', 'JOURNALNODES', 'EDITS'], ...segments.map(rowOf)]))
+    io.stdout(table([['SEGMENT', 'JOURNALNODES', 'EDITS'], ...segments.map(formatRow)]))
     io.stdout(problems.map(describe).join(''))
   }
   return problems.length === 0 ? EXIT.ok : EXIT.problem
@@ -53,24 +53,28 @@ export async function compare(run: JournalRun): Promise<number> {
  * Lists the segments. If some are missing, checks again after a delay, and reports only the edits
  * that were committed at the first check and are still missing.
  */
-async function look(run: JournalRun, tools: PeerTools, peers: JournalPeers): Promise<Overview> {
-  const first = await lookOnce(tools, peers)
+async function listSegments(
+  run: JournalRun,
+  tools: PeerTools,
+  peers: JournalPeers,
+): Promise<Overview> {
+  const first = await listSegmentsOnce(tools, peers)
   if (first.problems.every(({ segment }) => segment === undefined)) return first
   run.io.progress('segments differ: looking again, one may have begun or ended just now\n')
-  await sleep(run.runtime.clock, SECOND_LOOK_MS)
-  return lookOnce(tools, peers, first.committedTxid)
+  await sleep(run.runtime.clock, RECHECK_DELAY_MS)
+  return listSegmentsOnce(tools, peers, first.committedTxid)
 }
 
-async function lookOnce(
+async function listSegmentsOnce(
   tools: PeerTools,
   peers: JournalPeers,
   dueTxid?: number,
 ): Promise<Overview> {
   const answers = await askAll(tools, peers)
   const silent = answers.filter(answer => 'why' in answer)
-  const told = answers.filter(answer => 'info' in answer)
-  const quorum = { told, size: answers.length }
-  const overview = overviewOf(dueTxid === undefined ? quorum : { ...quorum, dueTxid })
+  const answered = answers.filter(answer => 'info' in answer)
+  const quorum = { answered, size: answers.length }
+  const overview = compareSegmentLists(dueTxid === undefined ? quorum : { ...quorum, dueTxid })
   return {
     ...overview,
     problems: [...silentProblems(silent, answers.length), ...overview.problems],
@@ -83,7 +87,7 @@ async function compareRange(
   { firstTxid, lastTxid, isInProgress, holders }: Range,
 ): Promise<Compared> {
   const parts = await Promise.all(
-    holders.map(peer => partOf(tools, peers, peer, { firstTxid, lastTxid })),
+    holders.map(peer => hashCopy(tools, peers, peer, { firstTxid, lastTxid })),
   )
   const there = parts.filter(part => part !== undefined)
   return { firstTxid, lastTxid, isInProgress, parts: there }
@@ -92,7 +96,7 @@ async function compareRange(
 /**
  * Downloads and hashes one copy of a segment. Returns undefined if it was purged in the meantime.
  */
-async function partOf(
+async function hashCopy(
   tools: PeerTools,
   peers: JournalPeers,
   { address, info, web }: PeerJournal,
@@ -150,7 +154,7 @@ function hashUpTo(
   return at
 }
 
-function rowOf({ firstTxid, lastTxid, isInProgress, parts }: Compared): readonly string[] {
+function formatRow({ firstTxid, lastTxid, isInProgress, parts }: Compared): readonly string[] {
   const nodes = parts.map(({ journalNode }) => journalNode).join(', ')
   const read = parts.filter(({ digest }) => digest !== undefined)
   const whole = read.filter(({ problem }) => problem === undefined)

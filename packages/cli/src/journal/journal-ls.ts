@@ -11,17 +11,17 @@ import type { JournalRun } from './journal-run.ts'
  */
 export async function ls(run: JournalRun): Promise<number> {
   const { io, options } = run
-  const { peers, answers, told } = await askJournal(run)
+  const { peers, answers, answered } = await askJournal(run)
   if (options.json) printJson(io, { journal: peers.journalId, journalNodes: answers.map(asData) })
   else {
     // In a new journal all JournalNodes are blank, and none of them has anything to restore.
     const isNew = answers.every(answer => 'why' in answer && answer.isBlank)
     const waiting = isNew ? [] : answers.filter(isToBeRestored)
-    const rows = answers.map(answer => rowOf(answer, !isNew && isToBeRestored(answer)))
-    io.stdout(table([HEAD, ...rows]) + waiting.map(waitOf).join(''))
-    if (options.segments) io.stdout(`\n${table(segmentRows(answers, told))}`)
+    const rows = answers.map(answer => formatRow(answer, !isNew && isToBeRestored(answer)))
+    io.stdout(table([HEAD, ...rows]) + waiting.map(describeWait).join(''))
+    if (options.segments) io.stdout(`\n${table(segmentRows(answers, answered))}`)
   }
-  return told.length === peers.all.length ? EXIT.ok : EXIT.problem
+  return answered.length === peers.all.length ? EXIT.ok : EXIT.problem
 }
 
 const HEAD = [
@@ -34,7 +34,7 @@ const HEAD = [
   'BEING WRITTEN',
 ]
 
-function rowOf(answer: PeerJournal | SilentPeer, isWaiting: boolean): readonly string[] {
+function formatRow(answer: PeerJournal | SilentPeer, isWaiting: boolean): readonly string[] {
   const address = formatAddress(answer.address)
   if ('why' in answer) {
     const why = isWaiting ? 'blank, to be restored' : answer.why.replace(`${address}: `, '')
@@ -64,7 +64,7 @@ function isToBeRestored(answer: PeerJournal | SilentPeer): answer is Waiting {
 /**
  * Formats the reason why a JournalNode waits. It is too long for a table cell, so it goes below.
  */
-function waitOf({ address, waitsFor }: Waiting): string {
+function describeWait({ address, waitsFor }: Waiting): string {
   return `${formatAddress(address)}: do not format it: ${waitsFor}\n`
 }
 
@@ -78,9 +78,11 @@ function asData(answer: PeerJournal | SilentPeer): object {
 /** Returns one row per segment, with its state on each JournalNode. */
 function segmentRows(
   answers: readonly (PeerJournal | SilentPeer)[],
-  told: readonly PeerJournal[],
+  answered: readonly PeerJournal[],
 ): readonly (readonly string[])[] {
-  const starts = [...new Set(told.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId)))]
+  const starts = [
+    ...new Set(answered.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId))),
+  ]
   starts.sort((a, b) => a - b)
   const head = ['FROM TXID', ...answers.map(({ address }) => formatAddress(address))]
   const rows = starts.map(start => [

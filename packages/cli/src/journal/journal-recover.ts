@@ -18,14 +18,14 @@ export async function recover(run: JournalRun): Promise<number> {
     const why = 'a recovery is the work of the NameNode that becomes active'
     throw new InputError(`${why}: only --dry-run is offered`)
   }
-  const { peers, answers, told } = await askJournal(run)
+  const { peers, answers, answered } = await askJournal(run)
   for (const answer of answers) if ('why' in answer) io.stderr(`WARN: ${answer.why}\n`)
   const majority = majorityOf(peers.all.length)
-  if (told.length < majority) {
-    io.stderr(`${told.length} of ${peers.all.length} answered, ${majority} are needed\n`)
+  if (answered.length < majority) {
+    io.stderr(`${answered.length} of ${peers.all.length} answered, ${majority} are needed\n`)
     return EXIT.problem
   }
-  const plan = planOf(told)
+  const plan = planRecovery(answered)
   if (options.json) printJson(io, plan)
   else io.stdout(describe(plan))
   return plan.choice.kind === 'contradiction' ? EXIT.problem : EXIT.ok
@@ -38,11 +38,11 @@ interface Plan {
   readonly holders: readonly string[]
 }
 
-function planOf(told: readonly PeerJournal[]): Plan {
-  const epoch = Math.max(0, ...told.map(({ promisedEpoch }) => promisedEpoch)) + 1
-  const starts = told.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId))
+function planRecovery(answered: readonly PeerJournal[]): Plan {
+  const epoch = Math.max(0, ...answered.map(({ promisedEpoch }) => promisedEpoch)) + 1
+  const starts = answered.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId))
   const segmentTxid = starts.length === 0 ? undefined : Math.max(...starts)
-  const candidates = told.map((peer, node) => {
+  const candidates = answered.map((peer, node) => {
     const log = peer.logs.find(({ startTxId }) => startTxId === segmentTxid)
     const isHeld = log !== undefined && log.endTxId >= log.startTxId
     const segmentState = {
@@ -57,7 +57,7 @@ function planOf(told: readonly PeerJournal[]): Plan {
   const choice = chooseSegment(candidates)
   const nodes = choice.kind === 'segment' ? choice.holders : []
   const holders = nodes.flatMap(node => {
-    const peer = told[node]
+    const peer = answered[node]
     return peer === undefined ? [] : [formatAddress(peer.address)]
   })
   return { epoch, segmentTxid, choice, holders }

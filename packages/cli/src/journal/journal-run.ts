@@ -30,7 +30,7 @@ export interface JournalRun {
 }
 
 /** Selects the journal that `-ns` or `--journal` names, or the only configured journal. */
-export async function journalOf(run: JournalRun): Promise<JournalPeers> {
+export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
   const { conf, io, options } = run
   requireOffered(conf, ['rpc'])
   const all = peersOf(conf, text => io.stderr(`WARN: ${text}\n`))
@@ -101,9 +101,9 @@ export function askAll(
 export async function askJournal(run: JournalRun): Promise<{
   readonly peers: JournalPeers
   readonly answers: readonly (PeerJournal | SilentPeer)[]
-  readonly told: readonly PeerJournal[]
+  readonly answered: readonly PeerJournal[]
 }> {
-  const peers = await journalOf(run)
+  const peers = await selectJournal(run)
   const answers = await withTools(run, tools => askAll(tools, peers))
-  return { peers, answers, told: answers.filter(answer => 'info' in answer) }
+  return { peers, answers, answered: answers.filter(answer => 'info' in answer) }
 }

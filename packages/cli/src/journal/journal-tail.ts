@@ -17,8 +17,8 @@ const READ_OPTIONS = { inProgressOk: true, onlyDurable: false }
  */
 export async function tail(run: JournalRun): Promise<number> {
   const { io, runtime, options } = run
-  const { peers, answers, told } = await askJournal(run)
-  const [first] = told
+  const { peers, answers, answered } = await askJournal(run)
+  const [first] = answered
   if (first === undefined) {
     const argv = answers.map(answer => ('why' in answer ? answer.why : '')).join('\n  ')
     throw new InputError(`no JournalNode could be asked:\n  ${argv}`)
@@ -38,7 +38,7 @@ export async function tail(run: JournalRun): Promise<number> {
   const stop = new AbortController()
   const cancel = io.onSignal(['SIGINT', 'SIGTERM'], () => stop.abort())
   try {
-    let next = options.from ?? Math.max(1, newest(told) - LAST_TXNS + 1)
+    let next = options.from ?? Math.max(1, newest(answered) - LAST_TXNS + 1)
     do {
       next = await printEdits(run, journal, next, stop)
       if (options.follow) await sleep(runtime.clock, INTERVAL_MS, stop.signal)
@@ -65,7 +65,7 @@ async function printEdits(
     const from = next
     try {
       const last = await journal.readEdits(from, READ_OPTIONS, async ({ records, lastTxid }) => {
-        io.stdout(linesOf(records, options.json === true))
+        io.stdout(formatOps(records, options.json === true))
         next = lastTxid + 1
         if (!(await io.waitForReader(stop.signal))) stop.abort()
         stop.signal.throwIfAborted()
@@ -87,11 +87,11 @@ function namespaceOf({
   return { ...unknown, storageInfo: info }
 }
 
-function newest(told: readonly PeerJournal[]): number {
-  return Math.max(0, ...told.flatMap(({ logs }) => logs.map(({ endTxId }) => endTxId)))
+function newest(answered: readonly PeerJournal[]): number {
+  return Math.max(0, ...answered.flatMap(({ logs }) => logs.map(({ endTxId }) => endTxId)))
 }
 
-function linesOf(records: Uint8Array, asJson: boolean): string {
+function formatOps(records: Uint8Array, asJson: boolean): string {
   const lines: string[] = []
   for (let at = 0; at < records.length;) {
     const op = readOp(records, at)

@@ -4,7 +4,7 @@ import { EditLogError, FetchError, JournalError, QuorumError } from '@baton/jour
 import { DiskError } from '@baton/runtime'
 import { EXIT } from '../exit-codes.ts'
 import { InputError, oneOf, ownCommand, type Given, type Run } from '../own-command.ts'
-import { hintWhereNoneWasRead, loadConfiguration } from '../load-configuration.ts'
+import { missingConfigurationHint, loadConfiguration } from '../load-configuration.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 import { compare } from './journal-compare.ts'
 import { ls } from './journal-ls.ts'
@@ -17,7 +17,7 @@ const USAGE =
   '[--ns <id>] [--journal <id>] [--dir <directory>] [--from <txid>] [--json] [--segments] ' +
   '[-f|--follow] [--dry-run]'
 const EXPECTED = [EditLogError, FetchError, JournalError, QuorumError, DiskError]
-const OF_CONFIGURATION = [ConfigurationError, InputError]
+const CONFIGURATION_ERRORS = [ConfigurationError, InputError]
 
 /** Wraps a subcommand of `baton journal`. All subcommands share one help text. */
 function journalCommand(task: (run: JournalRun) => Promise<number>): Run {
@@ -31,11 +31,11 @@ function journalCommand(task: (run: JournalRun) => Promise<number>): Run {
       }
       return await task({ io, conf, options, runtime })
     } catch (error) {
-      const ofConfiguration = OF_CONFIGURATION.some(kind => error instanceof kind)
-      const isExpected = ofConfiguration || EXPECTED.some(kind => error instanceof kind)
+      const isConfigurationError = CONFIGURATION_ERRORS.some(kind => error instanceof kind)
+      const isExpected = isConfigurationError || EXPECTED.some(kind => error instanceof kind)
       if (!isExpected || !(error instanceof Error)) throw error
       io.stderr(`${error.message}\n`)
-      if (ofConfiguration) io.stderr(await hintWhereNoneWasRead(io, generic))
+      if (isConfigurationError) io.stderr(await missingConfigurationHint(io, generic))
       return EXIT.problem
     }
   }

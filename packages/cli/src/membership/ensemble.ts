@@ -15,13 +15,13 @@ import {
   askEnsemble,
   askMember,
   behindBy,
-  outlookOf,
-  outlookText,
-  placeOf,
-  presentOf,
+  assessQuorum,
+  describeQuorum,
+  clientAddressText,
+  servingIds,
   SILENT,
 } from './members.ts'
-import type { Ensemble, Member, Reach } from './members.ts'
+import type { Ensemble, Member, ServerAccess } from './members.ts'
 
 interface Options {
   readonly server?: string
@@ -30,12 +30,12 @@ interface Options {
 }
 
 const SYNC_MS_MAX = 600_000
-const LOOK_AGAIN_MS = 1000
+const POLL_INTERVAL_MS = 1000
 
 const SERVER_LINE = 'server.4=zk4:2888:3888;2181'
 
 const COMMON = '[--server <host:port>,...] [--auth-file <file>] [--json]'
-const RIGHTS = `
+const CHANGE_HELP = `
 It refuses if no majority would be up, or if servers that are down would make the next failure fatal, which
 it is not now. Any other change that leaves no server to spare, such as from three to two, gets a warning first.
 The servers need reconfigEnabled=true, and this command the right to write /zookeeper/config: that of the
@@ -58,8 +58,8 @@ Exit code: 0 a majority is there, and would be after one more failure; 1 not so,
   run: async run => {
     return withClient(run, async (zk, reach) => {
       const ensemble = await askEnsemble(reach, zk)
-      tell(run, ensemble)
-      const { toleratesAnother } = outlookOf(ensemble.list, presentOf(ensemble.members))
+      printEnsemble(run, ensemble)
+      const { toleratesAnother } = assessQuorum(ensemble.list, servingIds(ensemble.members))
       return toleratesAnother ? EXIT.ok : EXIT.problem
     })
   },
@@ -77,7 +77,7 @@ Examples:
   baton ensemble add '${SERVER_LINE}'
   baton ensemble add 'server.5=zk5:2888:3888:observer;2181'
   baton ensemble add 'server.5=zk5:2888:3888;2182'
-${RIGHTS}`,
+${CHANGE_HELP}`,
   run: run => change(run, { joining: run.args[0], leaving: undefined }),
 })
 
@@ -89,7 +89,7 @@ Takes a server out of the ensemble while it serves, if a majority is left. Stop 
 
 Examples:
   baton ensemble remove 3
-${RIGHTS}`,
+${CHANGE_HELP}`,
   run: run => change(run, { joining: undefined, leaving: run.args[0] }),
 })
 
@@ -102,7 +102,7 @@ first; this command waits until it has all data. Stop the old one afterwards.
 
 Examples:
   baton ensemble replace 1 '${SERVER_LINE}'
-${RIGHTS}`,
+${CHANGE_HELP}`,
   run: run => change(run, { joining: run.args[1], leaving: run.args[0] }),
 })
 
@@ -117,15 +117,15 @@ export const runEnsembleCommand: Run = (io, generic, showHelp) => {
 
 // Showing the membership
 
-function tell({ io, options }: Given<Options>, { list, members }: Ensemble): void {
-  const present = presentOf(members)
+function printEnsemble({ io, options }: Given<Options>, { list, members }: Ensemble): void {
+  const present = servingIds(members)
   if (options.json === true) {
     return printJson(io, {
       version: `0x${list.version.toString(16)}`,
-      ...outlookOf(list, present),
+      ...assessQuorum(list, present),
       servers: members.map(member => ({
         id: member.sid,
-        clients: placeOf(member),
+        clients: clientAddressText(member),
         votes: member.votes,
         mode: member.mode ?? null,
         writesBehind: behindBy(member, members) ?? null,
@@ -135,13 +135,13 @@ function tell({ io, options }: Given<Options>, { list, members }: Ensemble): voi
   }
   const rows = members.map(member => [
     String(member.sid),
-    placeOf(member),
+    clientAddressText(member),
     member.votes ? 'votes' : 'observes',
     member.mode ?? (member.clients === undefined ? 'unknown' : 'down'),
     member.problem ?? behindText(behindBy(member, members)),
   ])
   io.stdout(table([['SERVER', 'CLIENTS', 'VOTE', 'STATE', 'DATA'], ...rows]))
-  io.stdout(`\n${outlookText(list, present)}\n`)
+  io.stdout(`\n${describeQuorum(list, present)}\n`)
 }
 
 function behindText(count: number | undefined): string {
@@ -161,7 +161,7 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
   return withClient(run, async (zk, reach) => {
     const before = await askEnsemble(reach, zk)
     if (leaving !== undefined && !before.list.servers.has(Number(leaving))) {
-      throw new InputError(`server ${leaving} is not in the list: ${idsOf(before.list)}`)
+      throw new InputError(`server ${leaving} is not in the list: ${formatIds(before.list)}`)
     }
     const asked = { joining, leaving, members: undefined }
     const after = changedList(before.list, asked, { version: 0, standaloneEnabled: false })
@@ -174,18 +174,18 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
       ...before.members,
       ...(newOne ? [await askMember(reach, newOne, undefined)] : []),
     ]
-    checkOutlook(run, before.list, after, members)
+    checkQuorumAfterChange(run, before.list, after, members)
     await reconfigure(zk, before.list, { joining, leaving })
     const now = await askEnsemble(reach, zk)
     if (options.json !== true) {
-      io.stdout(`The list of servers is ${idsOf(now.list)} now.\n`)
+      io.stdout(`The list of servers is ${formatIds(now.list)} now.\n`)
       if (leaving !== undefined) io.stdout(`Server ${leaving} has no vote any more: stop it.\n`)
       io.stdout(
         'Write the list into zoo.cfg of all servers when you have time: ZooKeeper itself would start ' +
           'with the list that is there now.\n\n',
       )
     }
-    tell(run, now)
+    printEnsemble(run, now)
     return EXIT.ok
   })
 }
@@ -197,25 +197,26 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
  * step between one server and three. An ensemble that already cannot survive a failure must remain
  * repairable.
  */
-function checkOutlook(
+function checkQuorumAfterChange(
   { io }: Given<Options>,
   before: QuorumVerifier,
   after: QuorumVerifier,
   members: readonly Member[],
 ): void {
-  const present = presentOf(members)
-  const { hasQuorum, toleratesAnother } = outlookOf(after, present)
+  const present = servingIds(members)
+  const { hasQuorum, toleratesAnother } = assessQuorum(after, present)
   if (toleratesAnother) return
-  const outlook = `with the list ${idsOf(after)}, ${outlookText(after, present)}`
+  const quorumText = `with the list ${formatIds(after)}, ${describeQuorum(after, present)}`
   const isAvoidable =
-    outlookOf(before, present).toleratesAnother && outlookOf(after, after.voters).toleratesAnother
-  if (hasQuorum && !isAvoidable) return io.stderr(`WARN: ${outlook}\n`)
+    assessQuorum(before, present).toleratesAnother &&
+    assessQuorum(after, after.voters).toleratesAnother
+  if (hasQuorum && !isAvoidable) return io.stderr(`WARN: ${quorumText}\n`)
   const unasked = members.filter(({ clients }) => clients === undefined).map(({ sid }) => sid)
   const remedy =
     unasked.length === 0
       ? 'Start or remove the missing servers first'
       : `Server ${unasked.join(', ')} could not be asked: name the client address of each server in --server`
-  throw new InputError(`nothing was changed: ${outlook} ${remedy}`)
+  throw new InputError(`nothing was changed: ${quorumText} ${remedy}`)
 }
 
 async function reconfigure(
@@ -233,7 +234,7 @@ async function reconfigure(
     if (!(error instanceof ZooKeeperError)) throw error
     const { data } = await zk.getConfig()
     const list = readQuorumText(String(data ?? ''))
-    const holds = list === undefined ? '' : ` The list that holds is ${idsOf(list)}.`
+    const holds = list === undefined ? '' : ` The list that holds is ${formatIds(list)}.`
     throw new InputError(`${REFUSALS[error.codeName] ?? errorText(error)}.${holds}`)
   }
 }
@@ -247,11 +248,11 @@ const REFUSALS: Readonly<Record<string, string>> = {
 async function untilInSync(
   { io, runtime }: Given<Options>,
   server: QuorumServer,
-  { list, reach }: Ensemble & { readonly reach: Reach },
+  { list, reach }: Ensemble & { readonly reach: ServerAccess },
 ): Promise<void> {
   const { clock } = runtime
   const endMs = clock.now() + SYNC_MS_MAX
-  let said = ''
+  let lastState = ''
   for (;;) {
     const member = await askMember(reach, server, undefined)
     if (member.mode !== undefined && member.mode !== 'standalone') return
@@ -261,17 +262,17 @@ async function untilInSync(
     const state = member.problem ?? 'it stands alone'
     if (state === SILENT || state === 'it stands alone' || clock.now() >= endMs) {
       throw new InputError(
-        `server ${server.sid} at ${placeOf(member)}: ${state}. Start it with a zoo.cfg that has its own ` +
-          `line and those of the present servers (${idsOf(list)}), then run this again; nothing was changed`,
+        `server ${server.sid} at ${clientAddressText(member)}: ${state}. Start it with a zoo.cfg that has its own ` +
+          `line and those of the present servers (${formatIds(list)}), then run this again; nothing was changed`,
       )
     }
-    if (state !== said) io.progress(`Waiting for server ${server.sid}: ${state}\n`)
-    said = state
-    await sleep(clock, LOOK_AGAIN_MS)
+    if (state !== lastState) io.progress(`Waiting for server ${server.sid}: ${state}\n`)
+    lastState = state
+    await sleep(clock, POLL_INTERVAL_MS)
   }
 }
 
-function idsOf({ servers }: QuorumVerifier): string {
+function formatIds({ servers }: QuorumVerifier): string {
   return [...servers.keys()].sort((one, other) => one - other).join(', ')
 }
 
@@ -281,7 +282,7 @@ const FALLBACK = 'localhost:2181'
 
 async function withClient(
   given: Given<Options>,
-  task: (zk: ZooKeeper, reach: Reach) => Promise<number>,
+  task: (zk: ZooKeeper, reach: ServerAccess) => Promise<number>,
 ): Promise<number> {
   const { server = (await configuredServers(given)) || FALLBACK, authFile } = given.options
   return withSession({ ...given, server, authFile }, (zk, runtime) =>

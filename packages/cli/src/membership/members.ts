@@ -27,64 +27,64 @@ export interface Ensemble {
 /**
  * How to connect to the servers: a runtime that may use TLS, and the addresses that the user gave.
  */
-export interface Reach {
+export interface ServerAccess {
   readonly runtime: Runtime
   readonly named: readonly Address[]
 }
 
-export async function askEnsemble(reach: Reach, zk: ZooKeeper): Promise<Ensemble> {
+export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<Ensemble> {
   const { data } = await zk.getConfig()
-  const found = await membersOf(reach, String(data ?? ''))
+  const found = await queryMembers(access, String(data ?? ''))
   const leader = found.members.find(({ mode }) => mode === 'leader')?.clients
   if (leader === undefined || formatAddress(leader) === zk.server) return found
   // During a rolling restart the servers may have different configurations. Prefer the leader's.
-  const told = await askAlone(reach, leader)
-  return told === undefined || told.config === found.list.text
+  const reported = await readConfigFrom(access, leader)
+  return reported === undefined || reported.config === found.list.text
     ? found
-    : await membersOf(reach, told.config)
+    : await queryMembers(access, reported.config)
 }
 
-async function membersOf(reach: Reach, config: string): Promise<Ensemble> {
+async function queryMembers(access: ServerAccess, config: string): Promise<Ensemble> {
   const list = readQuorumText(config)
   if (list === undefined) {
     throw new InputError('the server stands alone: there is no list of servers to show or change')
   }
   const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
-  const places = await placesOf(reach, servers)
-  const members = servers.map(server => askMember(reach, server, places.get(server.sid)))
+  const addresses = await findClientAddresses(access, servers)
+  const members = servers.map(server => askMember(access, server, addresses.get(server.sid)))
   return { list, members: await Promise.all(members) }
 }
 
 /** Finds the client addresses of servers whose configuration lines do not include one. */
-async function placesOf(
-  reach: Reach,
+async function findClientAddresses(
+  access: ServerAccess,
   servers: readonly QuorumServer[],
 ): Promise<ReadonlyMap<number, Address>> {
-  const places = new Map<number, Address>()
+  const addresses = new Map<number, Address>()
   const silent = servers.filter(({ clientAddress }) => clientAddress === undefined)
-  const [{ port } = { port: DEFAULT_PORT }] = reach.named
+  const [{ port } = { port: DEFAULT_PORT }] = access.named
   for (const { sid, quorumAddress } of silent) {
     const isAlone = servers.every(
       other => other.sid === sid || other.quorumAddress.host !== quorumAddress.host,
     )
-    if (isAlone) places.set(sid, { host: quorumAddress.host, port })
+    if (isAlone) addresses.set(sid, { host: quorumAddress.host, port })
   }
-  if (places.size === silent.length) return places
-  const told = await Promise.all(reach.named.map(address => askAlone(reach, address)))
-  for (const [at, answer] of told.entries()) {
+  if (addresses.size === silent.length) return addresses
+  const reported = await Promise.all(access.named.map(address => readConfigFrom(access, address)))
+  for (const [at, answer] of reported.entries()) {
     const server = silent.find(({ sid }) => sid % SIDS_IN_SESSIONS === answer?.sid)
-    const address = reach.named[at]
-    if (server !== undefined && address !== undefined) places.set(server.sid, address)
+    const address = access.named[at]
+    if (server !== undefined && address !== undefined) addresses.set(server.sid, address)
   }
-  return places
+  return addresses
 }
 
 /** The first byte of a session id is the id of the server that created the session. */
 const SIDS_IN_SESSIONS = 256
 const ANSWER_MS_MAX = 3000
 
-async function askAlone(
-  { runtime }: Reach,
+async function readConfigFrom(
+  { runtime }: ServerAccess,
   address: Address,
 ): Promise<{ readonly sid: number; readonly config: string } | undefined> {
   const zk = new ZooKeeper({
@@ -105,12 +105,12 @@ async function askAlone(
 
 /** Queries one server with `srvr`. The last argument is used if its line has no client address. */
 export async function askMember(
-  { runtime }: Reach,
+  { runtime }: ServerAccess,
   server: QuorumServer,
-  place: Address | undefined,
+  knownAddress: Address | undefined,
 ): Promise<Member> {
   const { sid, observer } = server
-  const clients = clientsOf(server) ?? place
+  const clients = configuredClientAddress(server) ?? knownAddress
   const common = { sid, votes: !observer, clients, mode: undefined, zxid: undefined }
   if (clients === undefined) {
     return { ...common, problem: 'not known: name the client address of each server in --server' }
@@ -128,7 +128,10 @@ export async function askMember(
 export const SILENT = 'it does not answer'
 
 /** Returns the client address. For a wildcard address, uses the host of the quorum address. */
-function clientsOf({ clientAddress, quorumAddress }: QuorumServer): Address | undefined {
+function configuredClientAddress({
+  clientAddress,
+  quorumAddress,
+}: QuorumServer): Address | undefined {
   if (clientAddress === undefined) return undefined
   const isAny = /^(?:0\.0\.0\.0|[0:]+)$/.test(clientAddress.host)
   return isAny ? { host: quorumAddress.host, port: clientAddress.port } : clientAddress
@@ -145,11 +148,11 @@ export function behindBy(member: Member, members: readonly Member[]): number | u
   return isOfOneLeader ? newest - member.zxid : undefined
 }
 
-export function placeOf({ clients }: Member): string {
+export function clientAddressText({ clients }: Member): string {
   return clients === undefined ? '' : formatAddress(clients)
 }
 
-export interface Outlook {
+export interface QuorumState {
   /** A majority of the voters is up. */
   readonly hasQuorum: boolean
   /** A majority would still be up after the failure of any one server. */
@@ -157,7 +160,7 @@ export interface Outlook {
 }
 
 /** Checks the quorum. `present` holds the ids of the servers that are leading or following. */
-export function outlookOf(list: QuorumVerifier, present: ReadonlySet<number>): Outlook {
+export function assessQuorum(list: QuorumVerifier, present: ReadonlySet<number>): QuorumState {
   const without = (sid: number): ReadonlySet<number> =>
     new Set([...present].filter(other => other !== sid))
   const hasQuorum = list.containsQuorum(present)
@@ -166,13 +169,13 @@ export function outlookOf(list: QuorumVerifier, present: ReadonlySet<number>): O
   return { hasQuorum, toleratesAnother }
 }
 
-export function presentOf(members: readonly Member[]): ReadonlySet<number> {
+export function servingIds(members: readonly Member[]): ReadonlySet<number> {
   return new Set(members.filter(({ mode }) => mode !== undefined).map(({ sid }) => sid))
 }
 
 /** Describes in words whether the current or a proposed membership has a quorum. */
-export function outlookText(list: QuorumVerifier, present: ReadonlySet<number>): string {
-  const { hasQuorum, toleratesAnother } = outlookOf(list, present)
+export function describeQuorum(list: QuorumVerifier, present: ReadonlySet<number>): string {
+  const { hasQuorum, toleratesAnother } = assessQuorum(list, present)
   const voters = list.voters.size
   const here = [...list.voters].filter(sid => present.has(sid)).length
   const are = `${here} of ${voters} voting servers ${here === 1 ? 'is' : 'are'} up`

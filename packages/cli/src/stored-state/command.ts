@@ -61,7 +61,7 @@ export function stateText(state: HistoryState): string {
   return `zxid ${zxid}${time === null ? '' : ` of ${time}`}, ${what}`
 }
 
-export function warnOf(io: Pick<CliIo, 'stderr'>, problems: readonly string[]): void {
+export function printWarnings(io: Pick<CliIo, 'stderr'>, problems: readonly string[]): void {
   for (const problem of problems) io.stderr(`WARN: ${problem}\n`)
 }
 

@@ -17,7 +17,7 @@ export interface BadPart {
   readonly isDamage: boolean
 }
 
-export async function* txnsOf(
+export async function* readTxns(
   disk: Disk,
   paths: readonly string[],
   onBad: (bad: BadPart) => void,

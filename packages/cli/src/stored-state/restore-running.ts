@@ -11,7 +11,7 @@ import { orAbsent } from '@baton/client'
 import type { MultiOp, ZooKeeper } from '@baton/client'
 import { CreateMode, OpCode, OPEN_ACL_UNSAFE } from '@baton/jute'
 import type { DataTree } from '@baton/server'
-import { below, isOwn, type Znode } from './znodes.ts'
+import { walkSubtree, isSystemPath, type Znode } from './znodes.ts'
 
 export interface RestoreCounts {
   created: number
@@ -38,8 +38,8 @@ const TTL_BITS = 40
 
 /** Lists the znodes to restore for the subtree `top`, each after its parent. */
 export function selectZnodes(tree: DataTree, top: string): readonly Entry[] {
-  return [...above(tree, top), ...below(tree, top)].filter(
-    ([path, node]) => path !== '/' && !isOwn(path) && node.kind !== 'ephemeral',
+  return [...above(tree, top), ...walkSubtree(tree, top)].filter(
+    ([path, node]) => path !== '/' && !isSystemPath(path) && node.kind !== 'ephemeral',
   )
 }
 

@@ -8,15 +8,15 @@ import type { CliIo } from '../cli-io.ts'
 import { EXIT } from '../exit-codes.ts'
 import { InputError, oneOf, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
-import { whyNotToListen } from '../try-addresses.ts'
+import { findListenProblem } from '../try-addresses.ts'
 import { withSession } from '../zkcli/client-session.ts'
-import { counted, stateFacts, stateText, warnOf, storedCommand } from './command.ts'
-import { txnsOf, type BadPart } from './logged-txns.ts'
+import { counted, stateFacts, stateText, printWarnings, storedCommand } from './command.ts'
+import { readTxns, type BadPart } from './logged-txns.ts'
 import { withProgress } from './progress.ts'
 import { advanceCounter, findCounterGaps, restoreZnodes, selectZnodes } from './restore-running.ts'
 import type { CounterGap } from './restore-running.ts'
-import { pointOf, readState, sourceOf } from './source.ts'
-import { pathOf } from './znodes.ts'
+import { parseHistoryPoint, readState, identifySource } from './source.ts'
+import { parsePath } from './znodes.ts'
 
 interface BackupOptions {
   readonly at?: HistoryPoint
@@ -53,7 +53,7 @@ Run it as the user of the server, on one server of an ensemble: best on one that
 The file is ZooKeeper's own format: 3.6 and newer start with it. One that is not whole never has
 that name. Znodes may hold passwords: the file is as secret as the data directory.
 Exit code: 0; 1 where no backup was made; 2 for wrong arguments or a wrong zoo.cfg.`,
-  readers: { at: pointOf },
+  readers: { at: parseHistoryPoint },
   run: run =>
     withProgress(run, async () => {
       const { io, runtime, args, options } = run
@@ -62,7 +62,7 @@ Exit code: 0; 1 where no backup was made; 2 for wrong arguments or a wrong zoo.c
       const facts = stateFacts(state)
       const text = stateText(state)
       const { path } = await writeBackup(runtime.disk, to, state, options.compression ?? 'gz')
-      warnOf(io, state.problems)
+      printWarnings(io, state.problems)
       if (options.json) printJson(io, { file: path, ...facts })
       else io.stdout(`${path}\n${text}; written and read back\n`)
       return EXIT.ok
@@ -103,7 +103,7 @@ that it ever had. If that is far more work than the backup itself, the command a
 --counters advance does the work without asking. --counters skip restores only the znodes.
 
 Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo.cfg.`,
-  readers: { at: pointOf, path: pathOf },
+  readers: { at: parseHistoryPoint, path: parsePath },
   run: async run => {
     const { io, runtime, args, options } = run
     const [file = '', from = ''] = args
@@ -113,13 +113,13 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
     if (stray !== undefined) {
       throw new InputError(`--${stray} is for a service that runs: name its servers, as zk1:2181`)
     }
-    const target = await sourceOf(run, file)
+    const target = await identifySource(run, file)
     if (target.kind !== 'server') {
       throw new InputError(`${file} is no zoo.cfg: name that of the server to restore`)
     }
-    await mustBeOwn(target.config.dataDir)
+    await refuseRootForOtherOwner(target.config.dataDir)
     // ZooKeeper's own server takes no directory lock, so check whether its ports are in use.
-    const why = await whyNotToListen(target.config, runtime, io)
+    const why = await findListenProblem(target.config, runtime, io)
     if (why !== undefined) throw new InputError(why)
     return withProgress(run, async () => {
       const state = await readState(run, from, options.at)
@@ -132,7 +132,7 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
         const hint = 'With --replace it gives way, and is kept beside'
         throw new InputError(`${error.message}. ${hint}`)
       })
-      warnOf(io, state.problems)
+      printWarnings(io, state.problems)
       const { kept, endedSessionsCount } = done
       const zxid = formatZxid(done.zxid)
       if (options.json) {
@@ -156,7 +156,7 @@ async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
   const [server = '', from = ''] = args
   const { path = '/', replace: replaces = false, auth, clientConfiguration, at } = options
   const state = await withProgress(run, () => readState(run, from, at))
-  warnOf(io, state.problems)
+  printWarnings(io, state.problems)
   if (state.tree.get(path) === undefined) throw new InputError(`${from} has no ${path}`)
   const request = { io, overrides, server, authFile: auth, clientConfiguration }
   const nodes = selectZnodes(state.tree, path)
@@ -167,7 +167,7 @@ async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
     const restored = await restoreZnodes(zk, nodes, { path, replaces })
     // Restoring the children has advanced the counters, so they are read again.
     for (const gap of await findCounterGaps(zk, nodes)) {
-      if (options.counters === 'skip') warnOf(io, [skippedCounterText(gap)])
+      if (options.counters === 'skip') printWarnings(io, [skippedCounterText(gap)])
       else await advanceCounter(zk, gap)
     }
     return restored
@@ -216,7 +216,7 @@ function skippedCounterText({ path, wanted, missing }: CounterGap): string {
 }
 
 /** Refuses to run as root for another user's directory: the server could not read the new files. */
-async function mustBeOwn(dataDir: string): Promise<void> {
+async function refuseRootForOtherOwner(dataDir: string): Promise<void> {
   if (process.getuid?.() !== 0) return
   const owner = await stat(dataDir).catch(() => undefined)
   if (owner === undefined || owner.uid === 0) return
@@ -259,16 +259,16 @@ async function checked(
  */
 async function damageInOlderLogs(run: Given<object>, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime
-  const source = await sourceOf(run, given)
+  const source = await identifySource(run, given)
   if (source.kind === 'snapshot') return []
   const { logs } = await listDataFiles(disk, source.directories.logs)
   const paths = logs.map(({ path }) => path)
   const damage: string[] = []
   const onBad = ({ text, isDamage }: BadPart): void =>
-    isDamage ? void damage.push(text) : warnOf(run.io, [text])
+    isDamage ? void damage.push(text) : printWarnings(run.io, [text])
   const newestZxid = logs.at(-1)?.zxid ?? 0
   // The newest log was already checked and may be in use, so stop at its first txn.
-  for await (const { zxid } of txnsOf(disk, paths, onBad)) if (zxid >= newestZxid) break
+  for await (const { zxid } of readTxns(disk, paths, onBad)) if (zxid >= newestZxid) break
   return damage
 }
 
@@ -301,8 +301,8 @@ Exit code: 0 all is well; 1 something is wrong; 2 for wrong arguments or a wrong
         const names = differing.map(({ source }) => source).join(', ')
         io.stdout(`PROBLEM: the same zxid and not the same tree: ${names}\n`)
       }
-      const isWell = differing.length === 0 && found.every(({ problems }) => problems.length === 0)
-      return isWell ? EXIT.ok : EXIT.problem
+      const isOk = differing.length === 0 && found.every(({ problems }) => problems.length === 0)
+      return isOk ? EXIT.ok : EXIT.problem
     }),
 })
 

@@ -10,12 +10,12 @@ import { InvalidArgumentError } from 'commander'
 import { EXIT } from '../exit-codes.ts'
 import { InputError, oneOf, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
-import { counted, printFirst, warnOf, storedCommand } from './command.ts'
+import { counted, printFirst, printWarnings, storedCommand } from './command.ts'
 import { aclText, dataFacts, factsText } from './describe.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
 import { withProgress } from './progress.ts'
-import { pointOf, readState, sourceOf } from './source.ts'
-import { below, isOwn, pathOf, type Znode } from './znodes.ts'
+import { parseHistoryPoint, readState, identifySource } from './source.ts'
+import { walkSubtree, isSystemPath, parsePath, type Znode } from './znodes.ts'
 
 interface Common {
   readonly at?: HistoryPoint
@@ -23,7 +23,7 @@ interface Common {
   readonly json?: true
 }
 
-const READERS = { at: pointOf, path: pathOf }
+const READERS = { at: parseHistoryPoint, path: parsePath }
 
 function znodeFacts(node: Znode, withData: boolean) {
   const { kind, ephemeralOwner, ctime, mtime } = node
@@ -65,9 +65,9 @@ Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wro
     const { io, options } = run
     const { at, path: top = '/', data = false, json } = options
     const state = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
-    warnOf(io, state.problems)
+    printWarnings(io, state.problems)
     let count = 0
-    for (const [path, node] of below(state.tree, top)) {
+    for (const [path, node] of walkSubtree(state.tree, top)) {
       count++
       const facts = { path, ...znodeFacts(node, data) }
       io.stdout(`${json ? JSON.stringify(facts) : factsText(facts)}\n`)
@@ -108,9 +108,9 @@ Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wro
     const { io, options } = run
     const { at, path: top = '/', depth = 1, json } = options
     const { tree, problems } = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
-    warnOf(io, problems)
+    printWarnings(io, problems)
     if (tree.get(top) === undefined) throw new InputError(`${top} is not there`)
-    const sums = sumsOf(tree, top, depth)
+    const sums = sumSubtrees(tree, top, depth)
     if (json) printJson(io, sums)
     else {
       for (const { path, znodes, dataBytes } of sums) {
@@ -122,13 +122,13 @@ Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wro
   },
 })
 
-function sumsOf(tree: DataTree, top: string, depth: number): readonly Sum[] {
+function sumSubtrees(tree: DataTree, top: string, depth: number): readonly Sum[] {
   const sums: Sum[] = []
   /** The sums of the current znode's ancestors, from `top` down. */
   const above: Sum[] = []
   const levelOf = (path: string): number => path.split('/').filter(part => part !== '').length
   const topLevel = levelOf(top)
-  for (const [path, node] of below(tree, top)) {
+  for (const [path, node] of walkSubtree(tree, top)) {
     const level = levelOf(path) - topLevel
     if (level <= depth) {
       above.length = level
@@ -172,7 +172,7 @@ Exit code: 0 the same; 1 they differ, or files cannot be read; 2 for wrong argum
       const states = await statesAtOneTxn(run)
       const [one, other] = states
       const names = args.map((name, at) => `${name} (${formatZxid(states[at]?.lastZxid ?? 0)})`)
-      warnOf(io, [...one.problems, ...other.problems])
+      printWarnings(io, [...one.problems, ...other.problems])
       if (one.lastZxid !== other.lastZxid) {
         const what = 'they end with different txns, which the differences may come of'
         io.stderr(`WARN: ${names.join(' and ')}: ${what}\n`)
@@ -181,7 +181,7 @@ Exit code: 0 the same; 1 they differ, or files cannot be read; 2 for wrong argum
       if (states.every(({ tree }) => tree.get(top) === undefined)) {
         throw new InputError(`${top} is in neither of the two`)
       }
-      const differences = [...differencesOf([one.tree, other.tree], names, top)]
+      const differences = [...findDifferences([one.tree, other.tree], names, top)]
       if (options.json) printJson(io, differences)
       else {
         const lines = differences.map(({ path, what }) => `${path}  ${what}`)
@@ -199,11 +199,12 @@ async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
   const [first = '', second = ''] = run.args
   const { at } = run.options
   // Reading the first source may take long, so check both paths before that.
-  for (const given of run.args) await sourceOf(run, given)
+  for (const given of run.args) await identifySource(run, given)
   const [one, other] = [await readState(run, first, at), await readState(run, second, at)]
   const zxid = Math.min(one.lastZxid, other.lastZxid)
   const backTo = async (state: HistoryState, given: string): Promise<HistoryState> => {
-    if (state.lastZxid === zxid || (await sourceOf(run, given)).kind === 'snapshot') return state
+    if (state.lastZxid === zxid || (await identifySource(run, given)).kind === 'snapshot')
+      return state
     try {
       return await readState(run, given, { zxid })
     } catch (error) {
@@ -214,34 +215,36 @@ async function statesAtOneTxn(run: Given<Common>): Promise<Pair<HistoryState>> {
   return [await backTo(one, first), await backTo(other, second)]
 }
 
-function* differencesOf(
+function* findDifferences(
   [one, other]: Pair<DataTree>,
   names: readonly string[],
   top: string,
 ): Generator<Difference> {
-  for (const [path, node] of below(one, top)) {
-    if (isOwn(path)) continue
-    const twin = other.get(path)
-    if (twin === undefined) yield { path, what: `is not in ${names[1]}` }
+  for (const [path, node] of walkSubtree(one, top)) {
+    if (isSystemPath(path)) continue
+    const counterpart = other.get(path)
+    if (counterpart === undefined) yield { path, what: `is not in ${names[1]}` }
     else {
-      const what = howTheyDiffer(node, twin)
+      const what = howTheyDiffer(node, counterpart)
       if (what.length > 0) yield { path, what: what.join(', ') }
     }
   }
-  for (const [path] of below(other, top)) {
-    if (!isOwn(path) && one.get(path) === undefined) yield { path, what: `is not in ${names[0]}` }
+  for (const [path] of walkSubtree(other, top)) {
+    if (!isSystemPath(path) && one.get(path) === undefined)
+      yield { path, what: `is not in ${names[0]}` }
   }
 }
 
-function howTheyDiffer(node: Znode, twin: Znode): readonly string[] {
-  const [a, b] = [znodeFacts(node, false), znodeFacts(twin, false)]
+function howTheyDiffer(node: Znode, counterpart: Znode): readonly string[] {
+  const [a, b] = [znodeFacts(node, false), znodeFacts(counterpart, false)]
   const named = Object.entries(a).flatMap(([name, value]) => {
     const its = b[name as keyof typeof b]
     return value === its ? [] : [`${name} ${value} and ${its}`]
   })
-  const hasOtherData = Buffer.compare(node.data ?? Buffer.of(), twin.data ?? Buffer.of()) !== 0
+  const hasOtherData =
+    Buffer.compare(node.data ?? Buffer.of(), counterpart.data ?? Buffer.of()) !== 0
   // The ACL texts mask password hashes, so the lists themselves must be compared too.
-  const hasOtherHash = a.acl === b.acl && !isDeepStrictEqual(node.acl.list, twin.acl.list)
+  const hasOtherHash = a.acl === b.acl && !isDeepStrictEqual(node.acl.list, counterpart.acl.list)
   return [
     ...(hasOtherData ? ['other data'] : []),
     ...named,

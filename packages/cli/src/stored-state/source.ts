@@ -8,7 +8,7 @@ import { dataDirectories, readHistory, readSnapshotAlone, readZooCfg } from '@ba
 import type { DataDirectories, HistoryPoint, HistoryState, ServerConfig } from '@baton/server'
 import { InvalidArgumentError } from 'commander'
 import { InputError, type Given } from '../own-command.ts'
-import { momentOf } from '../moments.ts'
+import { parseTime } from '../moments.ts'
 
 type Source =
   | {
@@ -28,7 +28,7 @@ const SNAPSHOT_BEGINNINGS = ['5a4b534e', '1f8b', '82534e41']
 const LOG_BEGINNING = '5a4b4c47'
 const MAGIC_BYTES = 4
 
-export async function sourceOf(
+export async function identifySource(
   { io, runtime: { disk }, overrides }: Given<object>,
   given: string,
 ): Promise<Source> {
@@ -52,7 +52,10 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
   const directory = (await disk.stat(below))?.isDirectory === true ? below : path
   const names = await disk.list(directory)
   const hasLogs = names.some(name => name.startsWith('log.'))
-  if (!hasLogs && (names.includes(LOGS_APART) || (await isOfJava(disk, directory, names)))) {
+  if (
+    !hasLogs &&
+    (names.includes(LOGS_APART) || (await isWrittenByZooKeeper(disk, directory, names)))
+  ) {
     throw new InputError(
       `${path} has snapshots alone: what was written since is missing. Where dataLogDir is set for this ` +
         'server, name its zoo.cfg; for the newest snapshot by itself, name that file',
@@ -65,7 +68,11 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
  * Returns true if the snapshots were written by ZooKeeper's own server. That server writes a txn
  * log before it has any data, so snapshots without logs mean that the logs are elsewhere.
  */
-async function isOfJava(disk: Disk, directory: string, names: readonly string[]): Promise<boolean> {
+async function isWrittenByZooKeeper(
+  disk: Disk,
+  directory: string,
+  names: readonly string[],
+): Promise<boolean> {
   if (!directory.endsWith(`/${VERSION_DIRECTORY}`)) return false
   if (!names.some(name => name.startsWith('snapshot.'))) return false
   return (await disk.stat(`${parentDirectory(directory)}/${LOCK}`)) === undefined
@@ -86,7 +93,7 @@ export async function readState(
   until?: HistoryPoint,
 ): Promise<HistoryState> {
   const { disk } = run.runtime
-  const source = await sourceOf(run, given)
+  const source = await identifySource(run, given)
   if (source.kind !== 'snapshot') return readHistory(disk, source.directories, until)
   if (until === undefined) return readSnapshotAlone(disk, source.path)
   throw new InputError(
@@ -95,9 +102,9 @@ export async function readState(
 }
 
 /** Parses `--at`: the zxid or the time up to which txns are applied. */
-export function pointOf(text: string): HistoryPoint {
+export function parseHistoryPoint(text: string): HistoryPoint {
   if (/^0x[\da-f]{1,13}$/i.test(text)) return { zxid: Number(text) }
-  const timeMs = momentOf(text)
+  const timeMs = parseTime(text)
   if (timeMs !== undefined) return { timeMs }
   throw new InvalidArgumentError(
     'Expected a zxid as 0x500000123, or a time in UTC as "2026-12-21 14:05".',

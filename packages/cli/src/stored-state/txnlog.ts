@@ -6,13 +6,13 @@ import { InvalidArgumentError } from 'commander'
 import { EXIT } from '../exit-codes.ts'
 import { InputError, oneOf, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
-import { counted, printFirst, warnOf, storedCommand } from './command.ts'
+import { counted, printFirst, printWarnings, storedCommand } from './command.ts'
 import { factsText, txnFacts } from './describe.ts'
 import { hexadecimal } from '../zkcli/format-stat.ts'
-import { txnsOf, type BadPart, type Txns } from './logged-txns.ts'
+import { readTxns, type BadPart, type Txns } from './logged-txns.ts'
 import { withProgress } from './progress.ts'
-import { sourceOf } from './source.ts'
-import { pathOf } from './znodes.ts'
+import { identifySource } from './source.ts'
+import { parsePath } from './znodes.ts'
 
 interface ShowOptions {
   readonly from?: number
@@ -22,17 +22,17 @@ interface ShowOptions {
   readonly json?: true
 }
 
-function zxidOf(text: string): number {
+function parseZxid(text: string): number {
   if (/^0x[\da-f]{1,13}$/i.test(text)) return Number(text)
   throw new InvalidArgumentError('Expected a zxid as 0x500000123.')
 }
 
 /** Returns the given log file, or all logs of the given directory or server in zxid order. */
-async function logsOf(run: Given<object>, given: string): Promise<readonly string[]> {
+async function findLogs(run: Given<object>, given: string): Promise<readonly string[]> {
   const { disk } = run.runtime
   const found = await disk.stat(given)
   if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
-  const source = await sourceOf(run, given)
+  const source = await identifySource(run, given)
   if (source.kind === 'snapshot') {
     throw new InputError(`${given} is a snapshot: baton snapshot show ${given}`)
   }
@@ -57,7 +57,7 @@ Examples:
                                            an object a line
 
 Exit code: 0; 1 where a file is damaged or cannot be read; 2 for wrong arguments.`,
-  readers: { from: zxidOf, to: zxidOf, path: pathOf },
+  readers: { from: parseZxid, to: parseZxid, path: parsePath },
   run: async run => {
     const { io, runtime, args, options } = run
     const { from = 0, to = Number.POSITIVE_INFINITY, data = false, json = false } = options
@@ -66,8 +66,8 @@ Exit code: 0; 1 where a file is damaged or cannot be read; 2 for wrong arguments
       isDamaged ||= isDamage
       io.stderr(`WARN: ${text}\n`)
     }
-    const paths = await logsOf(run, args[0] ?? '')
-    for await (const { zxid, bytes } of txnsOf(runtime.disk, paths, onBad)) {
+    const paths = await findLogs(run, args[0] ?? '')
+    for await (const { zxid, bytes } of readTxns(runtime.disk, paths, onBad)) {
       if (zxid < from || zxid > to) continue
       const { header, txn } = decodeTxn(bytes)
       const facts = txnFacts(txn, data)
@@ -116,8 +116,8 @@ arguments.`,
       const bad: BadPart[] = []
       const [one, other] = await Promise.all(
         args.map(async given => {
-          const paths = await logsOf(run, given)
-          return new LogCursor(txnsOf(runtime.disk, paths, part => bad.push(part)))
+          const paths = await findLogs(run, given)
+          return new LogCursor(readTxns(runtime.disk, paths, part => bad.push(part)))
         }),
       )
       if (one === undefined || other === undefined) throw new InputError('two are compared')
@@ -128,7 +128,7 @@ arguments.`,
       const problems = bad.map(({ text }) => text)
       if (options.json) printJson(io, { common, differences, problems })
       else {
-        warnOf(io, problems)
+        printWarnings(io, problems)
         const lines = differences.map(({ zxid, what }) => `${zxid}: ${what}`)
         printFirst(io, lines, DIFFERENCES_SHOWN_MAX)
         io.stdout(
@@ -205,9 +205,9 @@ Example:
 To take a whole server back to a txn: baton server restore zoo.cfg zoo.cfg --replace --at <zxid>
 Exit code: 0; 1 where the log is damaged before that txn or does not have it, or the new file is there
 already; 2 for wrong arguments.`,
-  readers: { zxid: zxidOf },
+  readers: { zxid: parseZxid },
   run: async ({ io, runtime: { disk }, args: [path = '', zxid = '', to = ''], options }) => {
-    const { end, count } = await endOf(disk, path, zxidOf(zxid))
+    const { end, count } = await findEndOffset(disk, path, parseZxid(zxid))
     await copyTo(disk, { path, end, to })
     if (options.json) printJson(io, { file: to, txns: count, bytes: end })
     else io.stdout(`${to} has ${counted(count, 'txn')}, up to ${zxid}\n`)
@@ -217,7 +217,7 @@ already; 2 for wrong arguments.`,
 
 const END_BYTES = 13
 
-async function endOf(
+async function findEndOffset(
   disk: Disk,
   path: string,
   wanted: number,

@@ -4,13 +4,13 @@ import { InvalidArgumentError } from 'commander'
 export type Znode = NonNullable<ReturnType<DataTree['get']>>
 
 /** Parses `--path`, and removes trailing slashes. */
-export function pathOf(text: string): string {
+export function parsePath(text: string): string {
   if (!text.startsWith('/')) throw new InvalidArgumentError('A path begins with /.')
   return text.replace(/(?<=.)\/+$/, '')
 }
 
 /** Yields the znode at `path` and all its descendants, depth first and sorted by name. */
-export function* below(
+export function* walkSubtree(
   tree: DataTree,
   path: string,
 ): Generator<readonly [path: string, node: Znode]> {
@@ -18,12 +18,12 @@ export function* below(
   if (node === undefined) return
   yield [path, node]
   const prefix = path === '/' ? '' : path
-  for (const name of [...node.childNames()].sort()) yield* below(tree, `${prefix}/${name}`)
+  for (const name of [...node.childNames()].sort()) yield* walkSubtree(tree, `${prefix}/${name}`)
 }
 
 /**
  * Returns true for /zookeeper, where each server writes quota usage and membership without a txn.
  */
-export function isOwn(path: string): boolean {
+export function isSystemPath(path: string): boolean {
   return path === '/zookeeper' || path.startsWith('/zookeeper/')
 }

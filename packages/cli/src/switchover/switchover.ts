@@ -6,7 +6,7 @@ import { durationText } from '@baton/runtime'
 import { roleChanges } from '@baton/zkfc'
 import { INTERRUPTS, unlessInterrupted } from '../cli-io.ts'
 import { UsageError } from '../generic-options.ts'
-import { minuteText, nextMomentOf } from '../moments.ts'
+import { minuteText, parseUpcomingTime } from '../moments.ts'
 import { EXIT } from '../exit-codes.ts'
 import { ownCommand } from '../own-command.ts'
 import { linesText, printJson } from '../print.ts'
@@ -47,7 +47,7 @@ export const runSwitchover = ownCommand<Options>({
 function atOf({ at, dryRun }: Options, nowMs: number): number | undefined {
   if (at === undefined) return undefined
   if (dryRun) throw new UsageError('--dry-run checks at once: leave out --at')
-  const found = nextMomentOf(at, nowMs)
+  const found = parseUpcomingTime(at, nowMs)
   if (found === undefined) {
     throw new UsageError(`--at is "${at}": expected 03:00 or "2026-12-21 03:00", in UTC`)
   }

@@ -54,7 +54,7 @@ export class CommandError extends Error {
  * Returns the first argument as a path, without the trailing slash that completion adds. Throws
  * `CommandError` if the path is invalid.
  */
-export function pathOf({ args: [path = ''] }: ParsedCommand): string {
+export function pathArgument({ args: [path = ''] }: ParsedCommand): string {
   return checkedPath(path.replace(/(?<=[^/])\/$/, ''))
 }
 

@@ -13,7 +13,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 /** The timeout is short, so that an unreachable server does not delay quitting. */
 const CLOSE_TIMEOUT_MS = 2_000
 /** After this time without a connection, the shell prints that it is still trying. */
-const TELL_AFTER_MS = 2_000
+const NOTICE_AFTER_MS = 2_000
 
 export interface SessionOptions {
   /** The connect string of the first session. */
@@ -30,7 +30,7 @@ export class NoServerError extends Error {
 }
 
 /** The messages that are printed when the session's state changes. */
-const NEWS: Partial<Record<SessionState, (server: string) => string>> = {
+const STATE_MESSAGES: Partial<Record<SessionState, (server: string) => string>> = {
   disconnected: server => `The connection to ${server} is lost; looking for a server.`,
   connected: server => `Connected again, to ${server}.`,
   expired: () => 'The session has expired: its ephemeral znodes are gone. A new one begins.',
@@ -40,17 +40,17 @@ const NEWS: Partial<Record<SessionState, (server: string) => string>> = {
 export class ZkSession {
   readonly #runtime: Runtime
   readonly #options: SessionOptions
-  readonly #tell: (text: string) => void
+  readonly #report: (text: string) => void
   #connectString: string
   #zk: ZooKeeper | undefined
   #server = ''
   #isLost = false
 
   /** The callback receives a line of text for each change of the connection. */
-  constructor(runtime: Runtime, options: SessionOptions, tell: (text: string) => void) {
+  constructor(runtime: Runtime, options: SessionOptions, report: (text: string) => void) {
     this.#runtime = runtime
     this.#options = options
-    this.#tell = tell
+    this.#report = report
     this.#connectString = options.server
   }
 
@@ -129,8 +129,8 @@ export class ZkSession {
     if (server !== '') this.#server = server
     // Only a reconnection is reported, not the first connection of a session.
     if (state !== 'connected' || this.#isLost) {
-      const news = NEWS[state]
-      if (news !== undefined) this.#tell(news(this.#server))
+      const message = STATE_MESSAGES[state]
+      if (message !== undefined) this.#report(message(this.#server))
     }
     this.#isLost = state === 'disconnected' || state === 'expired'
   }
@@ -159,20 +159,20 @@ export class ZkSession {
     return new Promise(resolve => {
       const end = (state?: SessionState): void => {
         cancelLimit()
-        cancelTelling()
+        cancelNotice()
         cancelListening()
         resolve(state)
       }
-      const look = (): void => {
+      const check = (): void => {
         if (zk.state === 'connected' || isOver(zk.state)) end(zk.state)
       }
-      const cancelListening = zk.onState(look)
+      const cancelListening = zk.onState(check)
       const cancelLimit = clock.after(limitMs, () => end())
-      const cancelTelling = clock.after(TELL_AFTER_MS, () => {
-        this.#tell(`No server answers yet; trying until ${limitMs / 1000} s are over.`)
+      const cancelNotice = clock.after(NOTICE_AFTER_MS, () => {
+        this.#report(`No server answers yet; trying until ${limitMs / 1000} s are over.`)
       })
       signal?.addEventListener('abort', () => end())
-      look()
+      check()
     })
   }
 }

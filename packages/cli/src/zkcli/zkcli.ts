@@ -22,8 +22,10 @@ export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<numb
     // Validate the command before connecting.
     const command = argv.length === 0 ? undefined : readOne(argv)
     const { runtime, sasl } = await clientSetup(io, generic, propertiesFile)
-    const shellOf = (tell: Tell) => new ZkShell(io, runtime, { ...options, sasl }, tell)
-    return await (command === undefined ? runShell(io, shellOf) : runOne(shellOf, command, argv))
+    const makeShell = (aside: PrintAside) => new ZkShell(io, runtime, { ...options, sasl }, aside)
+    return await (command === undefined
+      ? runShell(io, makeShell)
+      : runOne(makeShell, command, argv))
   } catch (error) {
     if (!(error instanceof ArgumentError) && !(error instanceof NoServerError)) throw error
     io.stderr(`${error.message}\n`)
@@ -33,8 +35,8 @@ export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<numb
   }
 }
 
-type Tell = ConstructorParameters<typeof ZkShell>[3]
-type MakeShell = (tell: Tell) => ZkShell
+type PrintAside = ConstructorParameters<typeof ZkShell>[3]
+type MakeShell = (aside: PrintAside) => ZkShell
 
 async function runOne(
   makeShell: MakeShell,

@@ -1,6 +1,6 @@
 import type { PeerJournal } from '@baton/journal'
 import { expect, test } from 'vitest'
-import { overviewOf } from './journal-differences.ts'
+import { compareSegmentLists } from './journal-differences.ts'
 
 type Log = readonly [firstTxid: number, lastTxid: number, state?: 'open']
 
@@ -33,7 +33,7 @@ test.each<[what: string, told: readonly PeerJournal[], missing: readonly string[
   ],
   ['nothing at all, as after a format', all(-12345), []],
 ])('with %s, the edits missing on all JournalNodes are %s', (_, told, missing) => {
-  const { problems } = overviewOf({ told, size: 3 })
+  const { problems } = compareSegmentLists({ answered: told, size: 3 })
   const onNone = problems.filter(({ journalNode }) => journalNode === 'all that answered')
   expect(onNone.map(({ segment }) => segment)).toEqual(missing)
 })

@@ -45,7 +45,7 @@ export interface Overview {
 
 /** The JournalNodes to compare. */
 export interface Quorum {
-  readonly told: readonly PeerJournal[]
+  readonly answered: readonly PeerJournal[]
   /** The number of all JournalNodes, including those that did not answer. */
   readonly size: number
   /** Every JournalNode should have the edits up to this txid. Default: the committed txid. */
@@ -86,27 +86,29 @@ const NO_MAJORITY =
   'keep all copies: no majority of all JournalNodes agrees, so nobody can say which is right; ' +
   'start those that are silent, then compare again'
 
-export function overviewOf({ told: answers, size, dueTxid }: Quorum): Overview {
-  const told = answers.map(withLogsByStart)
-  const committedTxid = Math.max(...told.map(peer => peer.committedTxid))
-  const looked = { told, size, dueTxid: dueTxid ?? committedTxid, committedTxid }
-  const starts = new Set(told.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId)))
-  const all = [...starts].sort((a, b) => a - b).map(start => segmentAt(looked, start))
+export function compareSegmentLists({ answered: answers, size, dueTxid }: Quorum): Overview {
+  const answered = answers.map(withLogsByStart)
+  const committedTxid = Math.max(...answered.map(peer => peer.committedTxid))
+  const survey = { answered, size, dueTxid: dueTxid ?? committedTxid, committedTxid }
+  const starts = new Set(answered.flatMap(({ logs }) => logs.map(({ startTxId }) => startTxId)))
+  const all = [...starts].sort((a, b) => a - b).map(start => segmentAt(survey, start))
   return {
     ranges: all.flatMap(({ ranges }) => ranges),
-    problems: [...all.flatMap(({ problems }) => problems), ...onNone(looked)],
+    problems: [...all.flatMap(({ problems }) => problems), ...findMissingEverywhere(survey)],
     committedTxid,
   }
 }
 
 /** Finds edits that no JournalNode has: gaps between segments, and a missing committed tail. */
-function onNone({ told, dueTxid }: Looked): readonly Problem[] {
-  const logs = told.flatMap(peer => peer.logs).sort((a, b) => a.startTxId - b.startTxId)
+function findMissingEverywhere({ answered, dueTxid }: Survey): readonly Problem[] {
+  const logs = answered.flatMap(peer => peer.logs).sort((a, b) => a.startTxId - b.startTxId)
   const problems: Problem[] = []
   const add = (firstTxid: number, lastTxid: number): void => {
     // A JournalNode that was down during a purge still has older segments. That gap is harmless.
-    const before = told.filter(({ logs }) => logs.some(({ startTxId }) => startTxId < firstTxid))
-    if (before.length < majorityOf(told.length)) return
+    const before = answered.filter(({ logs }) =>
+      logs.some(({ startTxId }) => startTxId < firstTxid),
+    )
+    if (before.length < majorityOf(answered.length)) return
     const segment = `${firstTxid}-${lastTxid}`
     const problem = 'is on none of them: these edits are missing'
     problems.push({ journalNode: 'all that answered', segment, problem, advice: ON_NONE })
@@ -123,18 +125,18 @@ function onNone({ told, dueTxid }: Looked): readonly Problem[] {
 /** Returns a problem for each JournalNode that is blank or down. `size` counts all JournalNodes. */
 export function silentProblems(silent: readonly SilentPeer[], size: number): readonly Problem[] {
   const blankCount = silent.filter(({ isBlank }) => isBlank).length
-  const ofFew = silent.length === size ? NONE_HAS_EDITS : IS_BLANK
-  const ofBlank = blankCount === size ? ALL_ARE_BLANK : ofFew
+  const someBlankAdvice = silent.length === size ? NONE_HAS_EDITS : IS_BLANK
+  const blankAdvice = blankCount === size ? ALL_ARE_BLANK : someBlankAdvice
   return silent.map(({ address, why, isBlank }) => {
     const journalNode = formatAddress(address)
-    const advice = isBlank ? ofBlank : IS_SILENT
+    const advice = isBlank ? blankAdvice : IS_SILENT
     return { journalNode, problem: why.replace(`${journalNode}: `, ''), advice }
   })
 }
 
 type Found = Omit<Overview, 'committedTxid'>
-interface Looked extends Required<Quorum>, Pick<Overview, 'committedTxid'> {
-  readonly told: readonly Indexed[]
+interface Survey extends Required<Quorum>, Pick<Overview, 'committedTxid'> {
+  readonly answered: readonly Indexed[]
 }
 /** A JournalNode's segments, indexed by first txid because there may be thousands. */
 type Indexed = PeerJournal & { readonly logAt: ReadonlyMap<number, Log> }
@@ -153,9 +155,9 @@ function withLogsByStart(peer: PeerJournal): Indexed {
   return { ...peer, logAt }
 }
 
-function segmentAt(quorum: Looked, start: number): Found {
-  const { told, size } = quorum
-  const held = told.flatMap(peer => {
+function segmentAt(quorum: Survey, start: number): Found {
+  const { answered, size } = quorum
+  const held = answered.flatMap(peer => {
     const log = peer.logAt.get(start)
     return log === undefined ? [] : [{ peer, log }]
   })
@@ -164,7 +166,7 @@ function segmentAt(quorum: Looked, start: number): Found {
   const ends = [...new Set(finalized.map(({ log }) => log.endTxId))].sort((a, b) => a - b)
   const segment = ends.map(end => `${start}-${end}`).join(' or ')
   const isOnMajority = held.length >= majorityOf(size)
-  const missing = told.filter(
+  const missing = answered.filter(
     peer => peer.logAt.get(start) === undefined && (isOnMajority || !isPurged(peer, start)),
   )
   const problems = [
@@ -182,14 +184,14 @@ function segmentAt(quorum: Looked, start: number): Found {
 
 /** Checks an open segment. JournalNodes that lack committed edits are reported and not compared. */
 function inProgressAt(
-  { told, size, dueTxid, committedTxid }: Looked,
+  { answered, size, dueTxid, committedTxid }: Survey,
   held: readonly Held[],
   start: number,
 ): Found {
   const isOnMajority = held.length >= majorityOf(size)
   const isDue = start <= dueTxid
   // An uncommitted segment that only a minority has started may never become part of the log.
-  const missing = told.filter(
+  const missing = answered.filter(
     peer =>
       peer.logAt.get(start) === undefined && (isOnMajority || (isDue && !isPurged(peer, start))),
   )
@@ -218,7 +220,7 @@ function lacks({ address }: PeerJournal, segment: string, problem: string, advic
 }
 
 /** Reports the JournalNodes whose copy of a segment is incomplete or differs from the others. */
-export function differencesOf(all: readonly Compared[], quorumSize: number): readonly Problem[] {
+export function findDifferences(all: readonly Compared[], quorumSize: number): readonly Problem[] {
   const partsAt = new Map<number, readonly Part[]>()
   for (const { firstTxid, parts } of all) {
     partsAt.set(firstTxid, [...(partsAt.get(firstTxid) ?? []), ...parts])

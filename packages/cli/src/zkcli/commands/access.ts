@@ -1,9 +1,9 @@
 /** The zkcli commands for ACLs and authentication. */
 import { ZooKeeperError, type ACL } from '@baton/client'
-import { CommandError, pathOf, type CommandContext, type CommandTable } from '../command.ts'
+import { CommandError, pathArgument, type CommandContext, type CommandTable } from '../command.ts'
 import { formatStat, statRecord } from '../format-stat.ts'
 import { parseAcl, permsText } from '../parse-acl.ts'
-import { pathsBelow, versionOf } from './znodes.ts'
+import { pathsBelow, versionOption } from './znodes.ts'
 
 export const ACCESS_COMMANDS: CommandTable = {
   getAcl: {
@@ -11,7 +11,7 @@ export const ACCESS_COMMANDS: CommandTable = {
     options: { s: 'with its stat' },
     usage: 'path',
     async run({ zk, signal }, parsed) {
-      const path = pathOf(parsed)
+      const path = pathArgument(parsed)
       const { acl, stat } = await zk.getACL(path, { signal })
       const entries = acl.map(({ id, perms }) => ({ ...id, perms: permsText(perms) }))
       const lines = entries.map(({ scheme, id, perms }) => `'${scheme},'${id}\n: ${perms}\n`)
@@ -30,9 +30,9 @@ export const ACCESS_COMMANDS: CommandTable = {
     },
     usage: 'path acl',
     async run(context, parsed) {
-      const path = pathOf(parsed)
+      const path = pathArgument(parsed)
       const acl = parseAcl(parsed.args[1] ?? '')
-      const version = versionOf(parsed)
+      const version = versionOption(parsed)
       if (parsed.flags.has('R')) {
         const changed = await setAllAcls(context, path, acl, version)
         return { text: '', data: { path, changed } }

@@ -38,7 +38,7 @@ export const ENSEMBLE_COMMANDS: CommandTable = {
       file: ['path', 'the same from a file, such as a zoo.cfg'],
     },
     async run({ zk, signal }, parsed) {
-      const { data, stat } = await zk.reconfig(await changeOf(parsed), { signal })
+      const { data, stat } = await zk.reconfig(await parseReconfiguration(parsed), { signal })
       const config = String(data ?? '')
       return {
         text:
@@ -50,7 +50,7 @@ export const ENSEMBLE_COMMANDS: CommandTable = {
   },
 }
 
-async function changeOf({ values }: ParsedCommand): Promise<Reconfiguration> {
+async function parseReconfiguration({ values }: ParsedCommand): Promise<Reconfiguration> {
   const { v, add, remove, members, file } = Object.fromEntries(values)
   const kinds = [add ?? remove, members, file].filter(kind => kind !== undefined)
   if (kinds.length === 0)
@@ -60,7 +60,7 @@ async function changeOf({ values }: ParsedCommand): Promise<Reconfiguration> {
     throw new ArgumentError(`-v ${v}: expected a version as config shows it, in hexadecimal`)
   }
   const fromConfig = v === undefined ? {} : { fromConfig: Number.parseInt(v, 16) }
-  const whole = file === undefined ? members?.split(',') : await membersOf(file)
+  const whole = file === undefined ? members?.split(',') : await readMembers(file)
   if (whole !== undefined) return { ...fromConfig, members: whole }
   return {
     ...fromConfig,
@@ -70,7 +70,7 @@ async function changeOf({ values }: ParsedCommand): Promise<Reconfiguration> {
 }
 
 /** Reads the `server`, `group` and `weight` lines of a zoo.cfg or a dynamic configuration file. */
-async function membersOf(file: string): Promise<readonly string[]> {
+async function readMembers(file: string): Promise<readonly string[]> {
   const text = await readFile(file, 'utf8').catch((error: Error) => {
     throw new CommandError(`-file ${file}: ${error.message}`)
   })

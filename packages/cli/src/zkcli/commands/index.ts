@@ -14,7 +14,7 @@ const HELP: CommandTable = {
     help: 'show every command, or one with its options',
     usage: '[command]',
     run: (_, { args: [name] }) => {
-      const text = name === undefined ? helpText() : usageOf(name, rowOf(name))
+      const text = name === undefined ? helpText() : usageOf(name, findCommand(name))
       return { text, data: { help: text } }
     },
   },
@@ -46,13 +46,14 @@ export interface Command {
 
 /** Parses a command line. Throws `ArgumentError`, which includes the usage of a known command. */
 export function readCommand([name = '', ...rest]: readonly string[]): Command {
-  const row = rowOf(name)
+  const row = findCommand(name)
   try {
     const parsed = parseCommand(rest, optionsOf(row))
-    const places = row.usage?.split(' ') ?? []
-    const needed = places.filter(place => !place.startsWith('['))
+    const parameters = row.usage?.split(' ') ?? []
+    const needed = parameters.filter(parameter => !parameter.startsWith('['))
     const { length } = parsed.args
-    if (length < needed.length || length > places.length) throw new ArgumentError('Wrong arguments')
+    if (length < needed.length || length > parameters.length)
+      throw new ArgumentError('Wrong arguments')
     return { name, row, parsed }
   } catch (error) {
     if (!(error instanceof ArgumentError)) throw error
@@ -60,7 +61,7 @@ export function readCommand([name = '', ...rest]: readonly string[]): Command {
   }
 }
 
-function rowOf(name: string): CommandRow {
+function findCommand(name: string): CommandRow {
   const row = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined
   if (row !== undefined) return row
   const names = Object.keys(COMMANDS)

@@ -12,7 +12,7 @@ import {
   type MultiOp,
   type ZooKeeper,
 } from '@baton/client'
-import { CommandError, pathOf, type CommandContext, type CommandTable } from '../command.ts'
+import { CommandError, pathArgument, type CommandContext, type CommandTable } from '../command.ts'
 import { parseNumber, ArgumentError, type ParsedCommand } from '../arguments.ts'
 import { pathsBelow } from './znodes.ts'
 
@@ -119,7 +119,7 @@ async function setQuota(context: CommandContext, parsed: ParsedCommand): Promise
 }
 
 function quotaPath({ chroot }: CommandContext, parsed: ParsedCommand): string {
-  const path = pathOf(parsed)
+  const path = pathArgument(parsed)
   if (chroot !== '') {
     throw new CommandError(`Quotas lie outside ${chroot}: connect without it, and name whole paths`)
   }

@@ -1,6 +1,6 @@
 /** The zkcli commands that add and remove watches. */
 import type { WatcherTypeName, WatchMode } from '@baton/client'
-import { pathOf, type CommandTable } from '../command.ts'
+import { pathArgument, type CommandTable } from '../command.ts'
 import { ArgumentError } from '../arguments.ts'
 
 const MODES: Readonly<Record<string, WatchMode>> = {
@@ -26,7 +26,7 @@ export const WATCH_COMMANDS: CommandTable = {
       if (mode === undefined) {
         throw new ArgumentError(`-m ${m}: expected ${Object.keys(MODES).join(' or ')}`)
       }
-      return zk.addWatch(pathOf(parsed), mode, watch, { signal })
+      return zk.addWatch(pathArgument(parsed), mode, watch, { signal })
     },
   },
   removewatches: {
@@ -41,7 +41,7 @@ export const WATCH_COMMANDS: CommandTable = {
     },
     usage: 'path',
     async run({ zk, watch, signal }, parsed) {
-      const path = pathOf(parsed)
+      const path = pathArgument(parsed)
       const type = Object.keys(TYPES).find(name => parsed.flags.has(name)) ?? 'a'
       if (parsed.flags.has('l') && zk.state !== 'connected') return zk.unwatch(path, watch)
       await zk.removeWatches(path, TYPES[type] ?? 'any', { signal })

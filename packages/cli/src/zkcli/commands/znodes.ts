@@ -3,7 +3,7 @@ import { CreateMode, orAbsent, type ReadOptions, type ZooKeeper } from '@baton/c
 import {
   checkedPath,
   CommandError,
-  pathOf,
+  pathArgument,
   type Answer,
   type CommandContext,
   type CommandTable,
@@ -25,7 +25,7 @@ export const ZNODE_COMMANDS: CommandTable = {
     usage: 'path',
     async run(context, parsed) {
       const { zk } = context
-      const path = pathOf(parsed)
+      const path = pathArgument(parsed)
       const options = readOptions(context, parsed)
       if (parsed.flags.has('R')) {
         const paths = await pathsBelow(zk, path, options)
@@ -57,7 +57,7 @@ export const ZNODE_COMMANDS: CommandTable = {
     options: { w: WATCH },
     usage: 'path',
     async run(context, parsed) {
-      const path = pathOf(parsed)
+      const path = pathArgument(parsed)
       const stat = await context.zk.exists(path, readOptions(context, parsed))
       if (stat === undefined) throw new CommandError(`Node does not exist: ${path}`)
       return { text: formatStat(stat), data: { path, ...statRecord(stat) } }
@@ -77,12 +77,16 @@ export const ZNODE_COMMANDS: CommandTable = {
       const isNumbered = parsed.flags.has('s')
       const ttl = parsed.values.get('t')
       const bytes = data === undefined ? null : Buffer.from(data, 'utf8')
-      const path = await zk.create(isNumbered ? checkedPath(given, '0') : pathOf(parsed), bytes, {
-        signal,
-        mode: createMode(parsed.flags, ttl !== undefined),
-        ...(acl === undefined ? {} : { acl: parseAcl(acl) }),
-        ...(ttl === undefined ? {} : { ttlMs: parseNumber(ttl, '-t', 1) }),
-      })
+      const path = await zk.create(
+        isNumbered ? checkedPath(given, '0') : pathArgument(parsed),
+        bytes,
+        {
+          signal,
+          mode: createMode(parsed.flags, ttl !== undefined),
+          ...(acl === undefined ? {} : { acl: parseAcl(acl) }),
+          ...(ttl === undefined ? {} : { ttlMs: parseNumber(ttl, '-t', 1) }),
+        },
+      )
       return { text: `Created ${path}\n`, data: { path } }
     },
   },
@@ -91,9 +95,9 @@ export const ZNODE_COMMANDS: CommandTable = {
     options: { s: 'print its stat', v: VERSION, b: 'data is base64' },
     usage: 'path data',
     async run({ zk, signal }, parsed) {
-      const path = pathOf(parsed)
-      const version = versionOf(parsed)
-      const stat = await zk.setData(path, dataOf(parsed), { version, signal })
+      const path = pathArgument(parsed)
+      const version = versionOption(parsed)
+      const stat = await zk.setData(path, dataArgument(parsed), { version, signal })
       return {
         text: parsed.flags.has('s') ? formatStat(stat) : '',
         data: { path, stat: statRecord(stat) },
@@ -105,7 +109,7 @@ export const ZNODE_COMMANDS: CommandTable = {
     options: { v: VERSION },
     usage: 'path',
     run: ({ zk, signal }, parsed) =>
-      zk.delete(pathOf(parsed), { version: versionOf(parsed), signal }),
+      zk.delete(pathArgument(parsed), { version: versionOption(parsed), signal }),
   },
   deleteall: {
     help: 'delete a znode and everything below it',
@@ -113,14 +117,17 @@ export const ZNODE_COMMANDS: CommandTable = {
     usage: 'path',
     run({ zk, signal }, parsed) {
       const size = parseNumber(parsed.values.get('b') ?? `${BATCH_MAX}`, '-b', 1)
-      return zk.deleteRecursive(pathOf(parsed), { batchMax: Math.min(size, BATCH_MAX), signal })
+      return zk.deleteRecursive(pathArgument(parsed), {
+        batchMax: Math.min(size, BATCH_MAX),
+        signal,
+      })
     },
   },
   sync: {
     help: 'wait until this server has caught up',
     usage: 'path',
     async run({ zk, signal }, parsed) {
-      const path = pathOf(parsed)
+      const path = pathArgument(parsed)
       await zk.sync(path, { signal })
       return { text: 'Sync is OK\n', data: { path, synced: true } }
     },
@@ -129,7 +136,7 @@ export const ZNODE_COMMANDS: CommandTable = {
     help: 'count everything below a znode',
     usage: 'path',
     async run({ zk, signal }, parsed) {
-      const path = pathOf(parsed)
+      const path = pathArgument(parsed)
       const count = await zk.getAllChildrenNumber(path, { signal })
       return { text: `${count}\n`, data: { path, count } }
     },
@@ -138,7 +145,7 @@ export const ZNODE_COMMANDS: CommandTable = {
     help: 'list the ephemeral znodes of this session',
     usage: '[path]',
     async run({ zk, signal, columns }, parsed) {
-      const prefix = parsed.args.length === 0 ? '/' : pathOf(parsed)
+      const prefix = parsed.args.length === 0 ? '/' : pathArgument(parsed)
       const found = await zk.getEphemerals(prefix, { signal })
       const paths = [...found].sort()
       return { text: `${listText(paths, columns)}\n`, data: paths }
@@ -198,7 +205,7 @@ async function childrenOf(
 }
 
 async function get(context: CommandContext, parsed: ParsedCommand): Promise<Answer> {
-  const path = pathOf(parsed)
+  const path = pathArgument(parsed)
   const { flags } = parsed
   const found = await context.zk.getData(path, readOptions(context, parsed))
   const bytes = found.data === null ? null : Buffer.from(found.data)
@@ -255,14 +262,14 @@ function createMode(flags: ReadonlySet<string>, hasTtl: boolean): CreateMode {
   throw new ArgumentError('-t cannot be combined with -e')
 }
 
-function dataOf(parsed: ParsedCommand): Buffer {
+function dataArgument(parsed: ParsedCommand): Buffer {
   const [, text = ''] = parsed.args
   if (!parsed.flags.has('b')) return Buffer.from(text, 'utf8')
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return Buffer.from(text, 'base64')
   throw new ArgumentError('-b: the data is not base64')
 }
 
-export function versionOf(parsed: ParsedCommand): number {
+export function versionOption(parsed: ParsedCommand): number {
   const text = parsed.values.get('v')
   return text === undefined ? -1 : parseNumber(text, '-v', -1)
 }
