@@ -116,7 +116,9 @@ describe.concurrent('the demo', () => {
       const before = processesOf(temporary).length
       const env = { TMPDIR: temporary }
       const status = await run([...BATON, 'status'], { env })
-      expect(status.text).toMatch(/^This is the demo that runs here: .*\ndemo: nn\d is active/)
+      expect(status.text).toMatch(
+        /^Using the demo that runs on this machine: .*\ndemo: nn\d is active/,
+      )
       expect((await run([...BATON, 'check'], { env })).stdout).toContain('checked: this host')
       // Replaces one of the demo's controllers with one that is started by hand.
       const args = ['-D', 'dfs.ha.namenode.id=nn2', 'zkfc']

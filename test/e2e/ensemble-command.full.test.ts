@@ -43,7 +43,9 @@ test('baton ensemble adds, replaces and removes servers, after checking each cha
     run([...BATON, 'ensemble', ...words, '--server', second.connectString])
 
   const shown = await baton()
-  expect(shown.text).toMatch(/3 of 3 voting servers are up. The ensemble goes on if any one/)
+  expect(shown.text).toMatch(
+    /3 of 3 voting servers are up. The ensemble survives the failure of any one/,
+  )
   expect(shown.exitCode).toBe(0)
 
   const early = await baton('add', joining)
@@ -52,12 +54,12 @@ test('baton ensemble adds, replaces and removes servers, after checking each cha
   fourth.start()
   await ensemble.serving()
   expect((await baton('add', joining)).text).toMatch(
-    /may not write .*The list that holds is 1, 2, 3/,
+    /may not write .*The members are still 1, 2, 3/,
   )
 
   const added = await baton('replace', '1', joining, '--auth-file', authFile)
   expect(added.text).toMatch(
-    /The list of servers is 2, 3, 4 now.\nServer 1 has no vote any more: stop it/,
+    /The members are now 2, 3, 4.\nServer 1 is no longer a member: stop it/,
   )
   await first.stop()
   const port = await freePort()

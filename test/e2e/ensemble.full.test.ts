@@ -71,7 +71,7 @@ const ROWS: readonly Row[] = [
     myid: '2',
     host: '192.0.2.1',
     code: 1,
-    says: ['server.2 "192.0.2.1" is no address of this machine', 'data/myid says 2'],
+    says: ['server.2 "192.0.2.1" is not an address of this machine', 'data/myid says 2'],
   },
 ]
 

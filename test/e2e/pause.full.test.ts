@@ -23,7 +23,9 @@ const movesSince = (id, from) =>
 
 test('a pause reaches every controller, and status and haadmin report it', async () => {
   const { exitCode, stdout } = await rig.baton(['pause', '--reason', 'new disks', '--for', '2h'])
-  expect(stdout).toMatch(/^mycluster is paused until [-\d]+ [:\d]+ UTC: new disks\n {2}nn1: told\n/)
+  expect(stdout).toMatch(
+    /^mycluster is paused until [-\d]+ [:\d]+ UTC: new disks\n {2}nn1: confirmed\n/,
+  )
   expect(exitCode).toBe(0)
   const status = await rig.baton(['status'])
   expect(status.stdout).toMatch(
@@ -64,7 +66,7 @@ test('a controller that is down during resume learns of it later, and no role ch
   await rig.controller('nn2').kill()
   const { exitCode, stdout } = await rig.baton(['resume'])
   expect(exitCode).toBe(1)
-  expect(stdout).toMatch(/^ {2}nn2: NOT TOLD, /m)
+  expect(stdout).toMatch(/^ {2}nn2: NOT CONFIRMED, /m)
   const from = mark('nn2')
   rig.startController('nn2')
   await rig.untilHeard('nn2', 'lockHeldByOther', from)

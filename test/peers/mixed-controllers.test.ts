@@ -92,7 +92,7 @@ test("either haadmin can fail over between Baton's controller and Java's", async
 
 test("a pause blocks a failover by Java's haadmin, and names Java's controller as not paused", async () => {
   const paused = await cluster.baton('pause', ['--reason', 'new disks'])
-  expect(paused.stdout).toMatch(/^ {2}nn1: told\n {2}nn2: NOT TOLD, .* is Hadoop's own/m)
+  expect(paused.stdout).toMatch(/^ {2}nn1: confirmed\n {2}nn2: NOT CONFIRMED, .* is Hadoop's own/m)
   expect(paused.exitCode).toBe(1)
   await cluster.controllers.get('nn1')?.kill()
   const restarted = cluster.startController('baton', 'nn1')
@@ -161,7 +161,7 @@ function plain(text: string): string {
     .split('\n')
     .filter(
       line =>
-        !/^\d{4}-\d\d-\d\d |^\s+at |^SLF4J|^WARNING:|^Known: |^To move the role: |^log4j:/.test(
+        !/^\d{4}-\d\d-\d\d |^\s+at |^SLF4J|^WARNING:|^Known: |^To fail over, run: |^log4j:/.test(
           line,
         ),
     )

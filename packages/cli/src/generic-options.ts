@@ -61,18 +61,18 @@ const LEVELS: Readonly<Record<string, LogLevel>> = {
   off: 'silent',
 }
 
-const OTHER_HOSTS = 'a command runs on this host alone; call it by ssh on the others'
-const SCRIPT_INTERNAL = "it is of Hadoop's own scripts and means nothing here; leave it out"
+const OTHER_HOSTS = 'a command runs only on this host; use ssh to run it on the others'
+const SCRIPT_INTERNAL = "only Hadoop's own scripts use it; remove it"
 
 /** Options of the `hdfs` script that Baton does not support, with advice on what to do instead. */
 const REFUSED: Readonly<Record<string, string>> = {
   '--daemon':
-    'baton runs in the foreground. Have systemd start and stop it (systemctl start, stop, status; the' +
-    ' units are in the folder that baton --help names), or end it with SIGTERM',
+    'baton runs in the foreground. Use systemd to start and stop it (systemctl start, stop, status; the' +
+    ' units are in the folder that baton --help names), or stop it with SIGTERM',
   '--workers': OTHER_HOSTS,
   '--hosts': OTHER_HOSTS,
   '--hostnames': OTHER_HOSTS,
-  '--debug': 'there is no shell script to follow; --loglevel DEBUG has the daemons say more',
+  '--debug': 'there is no shell script to debug; use --loglevel DEBUG for more detailed logs',
   '--buildpaths': SCRIPT_INTERNAL,
   '--reexec': SCRIPT_INTERNAL,
 }
@@ -98,7 +98,7 @@ export function parseGenericOptions(argv: readonly string[]): GenericOptions {
 export function refuseScriptOption(arg = ''): void {
   const [name = ''] = arg.split('=')
   const why = Object.hasOwn(REFUSED, name) ? REFUSED[name] : undefined
-  if (why !== undefined) throw new UsageError(`${name} is not offered: ${why}`)
+  if (why !== undefined) throw new UsageError(`${name} is not supported: ${why}`)
 }
 
 function parseLogLevel(text: string): LogLevel {

@@ -29,7 +29,7 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
   }
   const [word] = generic.rest
   if (word === 'stop') {
-    io.stderr('baton journalnode runs until a signal ends it: systemctl stop, or kill, stops it\n')
+    io.stderr('baton journalnode has no stop command: use systemctl stop, or send SIGTERM\n')
     return EXIT.problem
   }
   // Container start scripts often run "journalnode start", which Hadoop accepts too.
@@ -43,7 +43,7 @@ export async function runJournalNode(io: CliIo, generic: GenericOptions): Promis
     if (!isExpected) throw error
     io.stderr(`The JournalNode could not start: ${(error as Error).message}\n`)
     if (error instanceof NetworkError) {
-      io.stderr('Its ports: dfs.journalnode.rpc-address and dfs.journalnode.http-address\n')
+      io.stderr('Check dfs.journalnode.rpc-address and dfs.journalnode.http-address\n')
     }
     return EXIT.problem
   }
@@ -55,8 +55,8 @@ async function serve(io: CliIo, generic: GenericOptions): Promise<number> {
   const hint = await missingConfigurationHint(io, generic)
   if (hint !== '') io.stderr(`WARN: ${hint}`)
   if (conf.sourceOf(EDITS_DIR) === 'default') {
-    const where = `journals are kept in ${conf.get(EDITS_DIR)}, as Hadoop's are`
-    io.stderr(`WARN: ${EDITS_DIR} is not set: ${where}. What is in /tmp may go with a restart\n`)
+    const where = `journals are kept in ${conf.get(EDITS_DIR)} (the Hadoop default)`
+    io.stderr(`WARN: ${EDITS_DIR} is not set: ${where}. Files in /tmp may be deleted at a reboot\n`)
   }
   requireOffered(conf, ['rpc', 'rpcServer', 'webServer'])
   const logger = await createLogger({

@@ -11,7 +11,7 @@ test('the warning for an unknown key names its file and suggests a similar key',
     ['dfs.nonsense', '1'],
   ])
   expect(unknownKeyWarnings(conf)).toEqual([
-    'baton.zkfc.onstop = "keep" (-D): no such key is known; is baton.zkfc.on-stop meant?',
+    'baton.zkfc.onstop = "keep" (-D): no such key is known; did you mean baton.zkfc.on-stop?',
     'baton.nonsense = "1" (-D): no such key is known',
   ])
 })
@@ -27,9 +27,9 @@ test('a baton key may have the suffix of an existing nameservice or NameNode', (
     ['baton.journalnode.http.trust-user-name.ns', 'true'],
   ])
   expect(unknownKeyWarnings(conf).map(text => text.replace(/ =.*known/, ''))).toEqual([
-    'baton.zkfc.http-address.ns.nn3: "ns.nn3" is no nameservice or NameNode of dfs.nameservices',
-    'baton.zkfc.http-adress.ns.nn1; is baton.zkfc.http-address.ns.nn1 meant?',
-    'baton.journalnode.http.trust-user-name.ns: baton.journalnode.http.trust-user-name has no suffix',
+    'baton.zkfc.http-address.ns.nn3: "ns.nn3" is not a configured nameservice or NameNode',
+    'baton.zkfc.http-adress.ns.nn1; did you mean baton.zkfc.http-address.ns.nn1?',
+    'baton.journalnode.http.trust-user-name.ns: baton.journalnode.http.trust-user-name does not take a suffix',
   ])
   const own = promoteKeys(conf, 'ns', 'nn1')
   expect(own.get('baton.zkfc.http-address')).toBe('9500')
@@ -40,7 +40,7 @@ test('a command warns once about an unknown key and continues', async () => {
   const argv = ['-D', 'baton.log.levle=info', '-D', 'dfs.nameservices=']
   const found = await run(['haadmin', ...argv, '-getAllServiceState'])
   expect(found.stderr).toBe(
-    'WARN: baton.log.levle = "info" (-D): no such key is known; is baton.log.level meant?\n' +
+    'WARN: baton.log.levle = "info" (-D): no such key is known; did you mean baton.log.level?\n' +
       'Failed to get service IDs\n',
   )
 })

@@ -51,10 +51,10 @@ export function unknownKeyWarnings(conf: Configuration): readonly string[] {
 
 function suggestKey(key: string, plain: string): string {
   const known = KNOWN_KEYS.find(found => key.startsWith(`${found}.`))
-  if (known?.startsWith(WITHOUT_SUFFIX)) return `: ${known} has no suffix`
+  if (known?.startsWith(WITHOUT_SUFFIX)) return `: ${known} does not take a suffix`
   if (known !== undefined) {
-    return `: "${key.slice(known.length + 1)}" is no nameservice or NameNode of dfs.nameservices`
+    return `: "${key.slice(known.length + 1)}" is not a configured nameservice or NameNode`
   }
   const near = nearest(plain, KNOWN_KEYS)
-  return near === undefined ? '' : `; is ${near}${key.slice(plain.length)} meant?`
+  return near === undefined ? '' : `; did you mean ${near}${key.slice(plain.length)}?`
 }

@@ -17,6 +17,6 @@ export async function loadNearest(
   if (demo === undefined) return loadConfiguration(io, options, warn)
   demo.socket.destroy()
   const conf = demo.configuration
-  io.stderr(`This is the demo that runs here: baton --conf ${conf}\n`)
+  io.stderr(`Using the demo that runs on this machine: baton --conf ${conf}\n`)
   return loadConfiguration(io, { ...options, conf }, warn)
 }

@@ -56,10 +56,10 @@ describe('options of the hdfs script before the command', () => {
   })
 
   test.each([
-    ['--daemon stop zkfc', /^error: --daemon is not offered: .*systemd/],
-    ['--workers --daemon start journalnode', /^error: --workers is not offered: .*ssh/],
-    ['--config /c --hosts f zkfc', /^error: --hosts is not offered/],
-    ['--debug haadmin', /^error: --debug is not offered: .*--loglevel DEBUG/],
+    ['--daemon stop zkfc', /^error: --daemon is not supported: .*systemd/],
+    ['--workers --daemon start journalnode', /^error: --workers is not supported: .*ssh/],
+    ['--config /c --hosts f zkfc', /^error: --hosts is not supported/],
+    ['--debug haadmin', /^error: --debug is not supported: .*--loglevel DEBUG/],
     ['--loglevel loud zkfc', /^error: --loglevel "loud": expected one of .*WARN/],
   ])('%s is refused with an error that names it', async (line, message) => {
     const { rc, stderr } = await run(line.split(' '))
@@ -79,7 +79,7 @@ test('--version prints the version of the package, commit and date', async () =>
 
 test('demo --help names every exit code', async () => {
   const { stdout } = await run(['demo', '--help'])
-  expect(stdout).toContain('0 everything worked as promised; 1 it did not; 130 interrupted')
+  expect(stdout).toContain('0 all guarantees held; 1 one was violated; 130 interrupted')
 })
 
 describe('server', () => {
@@ -161,7 +161,7 @@ describe('server', () => {
       expect(found.stderr).toBe(
         `The server could not start: ${found.file}: dataDir=${data} cannot be used ` +
           `(at ${data}/baton.lock): another server uses it: pid ${process.pid}, still running, ` +
-          `for clients at 127.0.0.1:${port}; stop that one, or name another directory\n`,
+          `for clients at 127.0.0.1:${port}; stop that process, or choose another directory\n`,
       )
     }
     stop('SIGTERM')
@@ -178,7 +178,7 @@ describe('server', () => {
     expect(found.rc).toBe(1)
     expect(found.stderr).toBe(
       `The server could not start: ${file}: dataDir=${blocker} cannot be used: ` +
-        'it is a file, a directory is needed; name another one\n',
+        'it is a file, not a directory; choose another path\n',
     )
   })
 
@@ -194,7 +194,7 @@ describe('server', () => {
     expect(found.rc).toBe(1)
     expect(found.stderr).toBe(
       `The server could not start: ${found.file}: dataDir=/proc/none/data cannot be used` +
-        ' (at /proc/none): it cannot be created there; name another one\n',
+        ' (at /proc/none): it cannot be created there; choose another path\n',
     )
   })
 
@@ -207,7 +207,7 @@ describe('server', () => {
         ` did you mean tickTime?\n` +
         `WARN: ${found.file}: xyz: unknown key, which is ignored\n` +
         `The server could not start: ${found.file}: dataDir=/proc/none cannot be used:` +
-        ' it cannot be created there; name another one\n',
+        ' it cannot be created there; choose another path\n',
     )
   })
 

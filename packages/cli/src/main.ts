@@ -148,8 +148,8 @@ possible and why, unnecessary failovers, and acknowledged writes that were lost.
 
 -ns: run it on the host of the active NameNode, as the NameNode's user. It begins only if a failover
 would work, and only one drill can run at a time. It writes with WebHDFS below /tmp. Processes that it
-stopped continue in any case.
-Exit code: 0 everything worked as promised; 1 it did not; 2 for wrong arguments; 130 interrupted.`,
+freezes are always resumed.
+Exit code: 0 all guarantees held; 1 one was violated; 2 for wrong arguments; 130 interrupted.`,
     run: async (...given) => (await import('./drill/drill.ts')).runDrill(...given),
   },
   {
@@ -291,7 +291,7 @@ SIGTERM and SIGINT stop it. Exit code: 0 after a stop; 1 if it could not start.`
     description: 'inspect the edit log on the JournalNodes, without changing it',
     help: `
 Examples:
-  baton journal ls                         what each JournalNode has stored and promised
+  baton journal ls                         the epochs and txids of each JournalNode
   baton journal ls --segments              also which JournalNode has which segment
   baton journal compare                    do all have the same edits? Reads every segment
   baton journal tail -f                    new operations as they arrive; --from <txid> begins earlier
@@ -344,10 +344,10 @@ wrong arguments.`,
   {
     name: 'ensemble',
     usage: '[show | add <server line> | remove <id> | replace <id> <server line>] [options]',
-    description: 'show the servers of a coordination service, and change them while they serve',
+    description: 'show the servers of a coordination service, and change them without downtime',
     help: `
 Examples:
-  baton ensemble                           who is in it, who has a vote, how far each is behind
+  baton ensemble                           the members, their votes, and how far each is behind
   baton ensemble add 'server.4=zk4:2888:3888;2181'
   baton ensemble remove 3
   baton ensemble replace 1 'server.4=zk4:2888:3888;2181'
@@ -408,7 +408,7 @@ It writes its edits to the JournalNodes in dfs.namenode.shared.edits.dir
 (qjournal://host:port;host:port;host:port/journal). --format creates the journal there, and refuses if a
 JournalNode has data. With --force, it first deletes all edits.
 
-Exit code: 0 after SIGTERM, SIGINT or a format; 1 if it ended itself, could not start or may not format;
+Exit code: 0 after SIGTERM, SIGINT or a format; 1 if it failed, could not start or refused to format;
 2 for wrong arguments.`,
     run: async (io, generic) => {
       const { runReferenceNameNode } = await import('@baton/reference-namenode/node')
@@ -428,7 +428,7 @@ Examples:
   baton demo --keep                        keeps the cluster running, and prints commands to try
   baton demo --json > result.json          the result as JSON; the steps on standard error
 
-Exit code: 0 everything worked as promised; 1 it did not; 130 interrupted, also with --keep.`,
+Exit code: 0 all guarantees held; 1 one was violated; 130 interrupted, also with --keep.`,
     run: async (...given) => (await import('./demo/demo.ts')).runDemoCommand(...given),
   },
   {

@@ -22,6 +22,6 @@ export function oneNameservice(conf: Configuration, named: string | undefined): 
   if (found !== undefined) return found
   if (known.length === 0) throw new ConfigurationError(['dfs.nameservices names no nameservice'])
   throw new ConfigurationError([
-    `dfs.nameservices names several, ${known.join(', ')}: say which one with -ns`,
+    `there are several nameservices (${known.join(', ')}): choose one with -ns`,
   ])
 }

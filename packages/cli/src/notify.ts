@@ -33,7 +33,7 @@ export async function createNotifier(given: Notifying): Promise<Notifier | undef
     return destination === '' ? undefined : await buildNotifier(destination, given)
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
-    given.runtime.logger.warn({ key: KEY }, `no notifications of failovers: ${error.message}`)
+    given.runtime.logger.warn({ key: KEY }, `failover notifications are disabled: ${error.message}`)
     return undefined
   }
 }
@@ -76,9 +76,7 @@ function parseUrl(conf: Configuration, text: string): URL {
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
     // The message leaves out the URL, because webhook URLs often contain a secret.
-    throw new ConfigurationError([
-      `${KEY} (${conf.sourceOf(KEY)}): it begins as a URL, and is none`,
-    ])
+    throw new ConfigurationError([`${KEY} (${conf.sourceOf(KEY)}): the value is not a valid URL`])
   }
 }
 

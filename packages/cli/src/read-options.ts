@@ -33,6 +33,9 @@ function describeExcessArgument({ args, registeredArguments, options }: Command)
   const names = options
     .filter(({ required, hidden }) => required && !hidden)
     .map(({ long }) => long)
-  const lacks = names.length === 0 ? '' : `, or lacks its option (${names.join(', ')})`
-  return `"${args[registeredArguments.length]}" is too much${lacks}`
+  const lacks =
+    names.length === 0
+      ? ''
+      : `; if it is the value of an option, add the option (${names.join(', ')})`
+  return `unexpected argument "${args[registeredArguments.length]}"${lacks}`
 }

@@ -36,7 +36,7 @@ test('an unexpected argument is named, with the options that it may belong to', 
   const { rc, stderr } = await run([...configuration, 'switchover', 'nn2'])
   const options = '--ns, --to, --reason, --at'
   expect(stderr).toBe(
-    `baton switchover: "nn2" is too much, or lacks its option (${options}) (see --help)\n`,
+    `baton switchover: unexpected argument "nn2"; if it is the value of an option, add the option (${options}) (see --help)\n`,
   )
   expect(rc).toBe(2)
 })

@@ -40,12 +40,12 @@ export async function serveAdmin(port: AdminPort): Promise<() => Promise<void>> 
     const start = nodeHttp(logger, undefined, timeouts)
     const web = await start(address, (path, asked) => admin.answer(path, asked), METHODS)
     const fields = { address: formatAddress(web.address) }
-    logger.info(fields, `commands are answered at ${config.adminUrl}`)
+    logger.info(fields, `the AdminServer serves commands at ${config.adminUrl}`)
     return web.close
   } catch (error) {
     const fields = { address: formatAddress(address), error: (error as Error).message }
-    const remedy = 'admin.serverPort names another port, admin.enableServer=false goes without'
-    logger.warn(fields, `the AdminServer has no port, all else goes on: ${remedy}`)
+    const remedy = 'set admin.serverPort to a free port, or set admin.enableServer=false'
+    logger.warn(fields, `the AdminServer cannot listen, so the server runs without it: ${remedy}`)
     return () => Promise.resolve()
   }
 }
@@ -61,7 +61,7 @@ async function restoreFrom(
     throw new Error(`the upload was not restored: ${messageOf(error)}`, { cause: error })
   })
   for (const problem of state.problems)
-    logger.warn({ problem }, 'what is restored may not be whole')
+    logger.warn({ problem }, 'the restored data may be incomplete')
   const change = (): ReturnType<typeof restore> =>
     restore(disk, state, { config, owner, replaces: true })
   return (await server.replace(change)).zxid

@@ -37,8 +37,8 @@ test('parses the server counts, directory and port of an ensemble', () => {
 })
 
 test.each([
-  ['', 'the file zoo.cfg is not named'],
-  ['a b', 'one zoo.cfg is expected, found 2'],
+  ['', 'the path of zoo.cfg is missing'],
+  ['a b', 'expected one zoo.cfg, but found 2'],
   [
     '--log-level loud a',
     "option '--log-level <level>' argument 'loud' is invalid. Allowed choices are debug, info, warn, error, silent.",
@@ -48,7 +48,7 @@ test.each([
   ['--json a', '--json needs --ensemble'],
   [
     '--ensemble 3 --dir d --until-stdin-ends',
-    '--until-stdin-ends is for one server: name a zoo.cfg',
+    '--until-stdin-ends works only for a single server with a zoo.cfg',
   ],
   ['--ensemble', "option '--ensemble <count>' argument missing"],
   [
@@ -59,7 +59,7 @@ test.each([
     '--ensemble three --dir d',
     "option '--ensemble <count>' argument 'three' is invalid. Expected a whole number from 1 to 9.",
   ],
-  ['--ensemble 3', '--ensemble needs --dir: where data goes'],
+  ['--ensemble 3', '--ensemble needs --dir, the directory for the data'],
   ['--ensemble 3 --dir', "option '--dir <dir>' argument missing"],
   ['--ensemble 3 --dir d zoo.cfg', "--ensemble writes its own zoo.cfg files: remove 'zoo.cfg'"],
   [

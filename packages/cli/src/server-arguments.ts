@@ -100,8 +100,8 @@ function oneServer(files: readonly string[], options: Options): OneServerArgumen
   const stray = Object.entries(ENSEMBLE_OPTIONS).find(([name]) => name in options)
   if (stray !== undefined) return `${stray[1]} needs --ensemble`
   const [file, ...more] = files
-  if (file === undefined) return 'the file zoo.cfg is not named'
-  if (more.length > 0) return `one zoo.cfg is expected, found ${files.length}`
+  if (file === undefined) return 'the path of zoo.cfg is missing'
+  if (more.length > 0) return `expected one zoo.cfg, but found ${files.length}`
   const { logLevel, untilStdinEnds = false } = options
   return { kind: 'one', file, level: logLevel, untilStdinEnds }
 }
@@ -115,9 +115,9 @@ function ensemble(
   if (files[0] !== undefined) {
     return `--ensemble writes its own zoo.cfg files: remove '${files[0]}'`
   }
-  if (dir === undefined) return '--ensemble needs --dir: where data goes'
+  if (dir === undefined) return '--ensemble needs --dir, the directory for the data'
   if (options.untilStdinEnds === true) {
-    return '--until-stdin-ends is for one server: name a zoo.cfg'
+    return '--until-stdin-ends works only for a single server with a zoo.cfg'
   }
   return {
     kind: 'ensemble',

@@ -66,7 +66,7 @@ async function runOne(
   const stop = async (fields: object, why: string): Promise<void> => {
     logger.info(fields, why)
     await server.stop().catch((error: unknown) => {
-      logger.error({ error: messageOf(error) }, 'stopping did not go as it should')
+      logger.error({ error: messageOf(error) }, 'the server did not stop cleanly')
     })
   }
   const cancel = io.onSignal(['SIGTERM', 'SIGINT'], signal => void stop({ signal }, 'stopping'))

@@ -23,12 +23,12 @@ type ServerLocations = Pick<
 
 /** Explanations for common error codes of a directory. Other codes keep the system's message. */
 const DISK_CAUSES: Readonly<Record<string, string>> = {
-  EEXIST: 'it is a file, a directory is needed; name another one',
-  ENOTDIR: 'it is a file, a directory is needed; name another one',
+  EEXIST: 'it is a file, not a directory; choose another path',
+  ENOTDIR: 'it is a file, not a directory; choose another path',
   EACCES: 'this user may not read and write it; change its owner or its permissions',
   EPERM: 'this user may not read and write it; change its owner or its permissions',
-  ENOENT: 'it cannot be created there; name another one',
-  EROFS: 'its file system is read-only; name another one',
+  ENOENT: 'it cannot be created there; choose another path',
+  EROFS: 'its file system is read-only; choose another path',
   ENOSPC: 'its file system is full',
 }
 
@@ -44,13 +44,13 @@ interface Listening {
 const NETWORK_CAUSES: Readonly<Record<string, (at: Listening) => string>> = {
   EADDRINUSE: ({ address, portKey, portHint }) =>
     `port ${address.port} of ${portKey} is in use by another process` +
-    ` (address ${formatAddress(address)}); stop that one, or name another port${portHint}`,
+    ` (address ${formatAddress(address)}); stop that process, or choose another port${portHint}`,
   EACCES: ({ address, portKey }) =>
-    `this user may not listen on port ${address.port} of ${portKey}; name another port`,
+    `this user may not listen on port ${address.port} of ${portKey}; choose another port`,
   ENOTFOUND: ({ address, hostKey }) =>
     `the host name "${address.host}" of ${hostKey} does not resolve`,
   EADDRNOTAVAIL: ({ address, hostKey, hostHint }) =>
-    `${hostKey} "${address.host}" is no address of this machine${hostHint}`,
+    `${hostKey} "${address.host}" is not an address of this machine${hostHint}`,
 }
 
 /**
@@ -93,7 +93,7 @@ function listeningAt(locations: ServerLocations, address: Address): Listening {
     ' set quorumListenOnAllIPs=true'
   const portHint =
     `. ${dataDir}/myid says ${quorum.myId}: if another server of this ensemble has the port,` +
-    ' two have one id; write the N of its own server.N line into the wrong myid'
+    ' two servers have the same id; each myid must hold the N of the matching server.N line'
   const peers = { hostKey, hostHint, portHint }
   if (sameAddress(address, own.quorum)) return { address, portKey: `${hostKey} (quorum)`, ...peers }
   if (sameAddress(address, own.election)) {
@@ -112,7 +112,7 @@ function diskCause(
   const [key, value] = ofLog || !ofData ? ['dataLogDir', dataLogDir] : ['dataDir', dataDir]
   const cause =
     error instanceof DirectoryInUseError
-      ? `${describeLockHolder(error, own)}; stop that one, or name another directory`
+      ? `${describeLockHolder(error, own)}; stop that process, or choose another directory`
       : (DISK_CAUSES[error.code] ?? error.message)
   const where = error.path === value ? '' : ` (at ${error.path})`
   const name = dataLogDir === dataDir ? 'dataDir' : key
@@ -128,7 +128,7 @@ function describeLockHolder({ holder }: DirectoryInUseError, own: ProcessInfo): 
   }
   return own.isRunning(id)
     ? `another server uses it: pid ${id}, still running, for clients at ${clientAddress}`
-    : `another process has its lock, and it is not pid ${id}, which the file names: that is gone`
+    : `an unknown process holds its lock (the lock file names pid ${id}, which has exited)`
 }
 
 function isWithin(path: string, directory: string): boolean {

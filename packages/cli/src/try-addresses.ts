@@ -31,7 +31,7 @@ export async function tryAddresses(network: Network, config: ServerConfig): Prom
     const listener = await network.listen(address, link => {
       link.onData = () => {}
       link.onClose = () => {}
-      link.destroy('the server only starts now')
+      link.destroy('the server is still starting')
     })
     await listener.close()
   }

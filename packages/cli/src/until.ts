@@ -27,7 +27,7 @@ export async function until<T>(
     signal.throwIfAborted()
     if (found !== undefined && found !== false) return found
     if (performance.now() > deadline)
-      throw new RunFailure(`not within ${withinMs / 1_000} s: ${what}`)
+      throw new RunFailure(`timed out after ${withinMs / 1_000} s while waiting until ${what}`)
     await sleep(POLL_INTERVAL_MS, undefined, { signal: signal })
   }
 }

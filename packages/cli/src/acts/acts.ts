@@ -55,7 +55,7 @@ async function carryOut(
   try {
     const ids = controllers.all.map(one => one.namenodeId)
     if (namenodeId !== undefined && !ids.includes(namenodeId)) {
-      throw new UsageError(`there is no ${namenodeId}, only ${ids.join(', ')}`)
+      throw new UsageError(`unknown NameNode ${namenodeId}; the NameNodes are ${ids.join(', ')}`)
     }
     return await ACTS[act](io, controllers, { ...options, namenodeId, untilMs })
   } finally {
@@ -77,7 +77,7 @@ function computePauseEnd({ for: length, until }: Options, nowMs: number): number
         : `--until is "${until}": expected 14:30 or "2026-12-21 14:30", in UTC`,
     )
   }
-  if (untilMs <= nowMs) throw new UsageError('the end of the pause has passed')
+  if (untilMs <= nowMs) throw new UsageError('the end of the pause is in the past')
   if (untilMs > nowMs + PAUSE_MS_MAX) throw new UsageError('a pause can last 7 days at most')
   return untilMs
 }
@@ -102,7 +102,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
   const knows = answered.some(({ answer }) => answer.kind === 'told')
   const head = knows
     ? `${whom} is paused until ${minuteText(untilMs)} UTC: ${reason}`
-    : `${whom} is NOT paused: no controller could be told`
+    : `${whom} is NOT paused: no controller accepted the request`
   const foot = knows
     ? [
         'Until then there is no failover, even if the active NameNode dies. `baton resume` ends the pause',
@@ -130,10 +130,10 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
   const whom = given.namenodeId ?? controllers.nameservice
   const wasPaused = before.some(one => reportOf(one)?.pauses.some(isEndedBy(given)))
   const head = !answered.some(({ answer }) => answer.kind === 'told')
-    ? `no controller of ${controllers.nameservice} could be told`
+    ? `no controller of ${controllers.nameservice} accepted the request`
     : wasPaused
       ? `${whom} is not paused any more: failovers are possible again`
-      : `${whom} was not paused${given.namenodeId === undefined ? '' : ' by itself'}: nothing has changed`
+      : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}: nothing has changed`
   const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
   const foot = others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]
   return show(io, given, { head, answered, foot, problemOf: whyNotResumed })
@@ -168,9 +168,9 @@ function show(io: CliIo, { json }: Asked, { head, answered, foot, problemOf }: S
     const lines = answered.map(one => {
       const { namenodeId, answer } = one
       if (answer.kind !== 'told')
-        return `  ${namenodeId}: NOT TOLD, ${answer.why}. ${problemOf(one)}`
+        return `  ${namenodeId}: NOT CONFIRMED, ${answer.why}. ${problemOf(one)}`
       const problems = answer.value.problems.map(text => `; ${text}`).join('')
-      return `  ${namenodeId}: told${problems}`
+      return `  ${namenodeId}: confirmed${problems}`
     })
     io.stdout(linesText([head, ...lines, ...foot].map(plain)))
   }
@@ -187,7 +187,7 @@ function whyNotPaused({ answer }: Answered): string {
 
 function whyNotResumed({ answer }: Answered): string {
   if (answer.kind === 'foreign') return 'It does not support pauses'
-  if (answer.kind === 'refused') return 'It stays as it is'
+  if (answer.kind === 'refused') return 'Its pauses are unchanged'
   return 'It learns of this from the coordination service. Otherwise the pause ends at the time that was set'
 }
 

@@ -46,7 +46,7 @@ export async function openAccess(options: AccessOptions, world: World): Promise<
     !options.isSecured &&
     !isLoopback(options.address.host)
   ) {
-    logger.warn({}, 'passwords cross the network for all to read: serve --https, or behind a proxy')
+    logger.warn({}, 'passwords are sent unencrypted: use --https, or a proxy with TLS')
   }
   return { logger, ...(logIn && { logIn }), ...(tls && { tls }) }
 }
@@ -77,8 +77,8 @@ async function openLogIn(
     return openWebLogIn({ conf, runtime, hostName: webHost, part: 'namenode' })
   }
   throw new InputError(
-    `everybody who reaches ${address.host} could read it. Say who may: --password-file FILE, with ` +
-      'lines name:password; or --without-login, where everybody may',
+    `everybody who reaches ${address.host} could read the console. Restrict access with ` +
+      '--password-file FILE (lines of name:password), or allow everybody with --without-login',
   )
 }
 
@@ -87,7 +87,10 @@ async function readPasswords(path: string, { disk, logger }: Runtime): Promise<P
     const bytes = await readFile(disk, path, PASSWORDS_BYTES_MAX)
     if (bytes === undefined) throw new InputError(`--password-file ${path}: there is no such file`)
     if (((await stat(path)).mode & 0o077) !== 0) {
-      logger.warn({}, `others of this host may read the passwords in ${path}: chmod 600 ${path}`)
+      logger.warn(
+        {},
+        `other users of this host can read the passwords in ${path}: chmod 600 ${path}`,
+      )
     }
     const found = PasswordLogIn.read(textOfFile(bytes))
     if (typeof found !== 'string') return found

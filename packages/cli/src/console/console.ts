@@ -31,7 +31,7 @@ export const runConsole = ownCommand<Given>({
       return await serve(io, generic, validateOptions(options))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      const remedy = 'Another address: --http HOST:PORT, or --https'
+      const remedy = 'Choose another address with --http HOST:PORT or --https HOST:PORT'
       io.stderr(`baton console cannot listen: ${error.message}\n${remedy}\n`)
       return EXIT.problem
     }
@@ -45,15 +45,12 @@ function validateOptions(given: Given): Options {
   const isSecured = https !== undefined
   const isCertified = certificate !== undefined
   const problems: readonly (readonly [boolean, string])[] = [
-    [isSecured && http !== undefined, 'it serves --http or --https, not both'],
-    [
-      !isSecured && (certificate ?? key) !== undefined,
-      '--cert and --key are for --https HOST:PORT',
-    ],
+    [isSecured && http !== undefined, 'give either --http or --https, not both'],
+    [!isSecured && (certificate ?? key) !== undefined, '--cert and --key need --https HOST:PORT'],
     [!isCertified && key !== undefined, '--key needs --cert FILE'],
     [
       withoutLogin && passwordFile !== undefined,
-      'with --password-file people log in, with --without-login nobody does: give one',
+      'give either --password-file or --without-login, not both',
     ],
   ]
   for (const [isSo, why] of problems) if (isSo) throw new UsageError(why)

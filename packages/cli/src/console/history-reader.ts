@@ -85,7 +85,7 @@ export class HistoryReader {
       return undefined
     } catch (error) {
       if (!(error instanceof Error)) throw error
-      return `what controllers told cannot be read from Redis: ${error.message}`
+      return `the controllers' events cannot be read from Redis: ${error.message}`
     }
   }
 

@@ -216,10 +216,12 @@ export class DemoCluster {
       const listener = await createProcLocalProcesses().listener([this.addressOf(name).port])
       if (listener === undefined) {
         this.start(name)
-        found.push(`${name} was down: it is started again`)
+        found.push(`${name} was down and has been restarted`)
       } else {
         this.#pids.set(name, listener.pid)
-        found.push(`${name} was started by hand, as process ${listener.pid}, and takes part`)
+        found.push(
+          `${name} was started by hand as process ${listener.pid}; the drill uses that process`,
+        )
       }
     }
     return found

@@ -27,7 +27,7 @@ export async function openControlSocket(
 ): Promise<void> {
   let isBusy = false
   const onAsked = async (kind: DrillKind, reply: SendReply): Promise<void> => {
-    if (isBusy) return reply({ refused: 'another drill is under way there' })
+    if (isBusy) return reply({ refused: 'another drill is running on it' })
     isBusy = true
     try {
       await run(kind, reply)
@@ -88,5 +88,5 @@ export async function requestDrill(
     if ('refused' in answer) return answer.refused
     write(answer.text)
   }
-  return 'the demo ended meanwhile'
+  return 'the demo exited during the drill'
 }

@@ -9,7 +9,7 @@ export type ClusterDrillKind = Exclude<DrillKind, 'power-off'>
 const ISOLATE: TourStep = {
   name: "active NameNode's host cut off",
   announcement: active =>
-    `NameNode and controller of ${active} stand still, as a host does for the others that is cut off.`,
+    `The NameNode ${active} and its controller are frozen. To the others, their host seems cut off.`,
   moves: true,
   fault: ({ cluster }, active) => {
     cluster.signal(`zkfc-${active}`, 'SIGSTOP')
@@ -25,8 +25,8 @@ const ISOLATE: TourStep = {
 const POWER_OFF: TourStep = {
   name: "active NameNode's host without power",
   announcement: active =>
-    `The host of ${active} loses its power: NameNode, controller, a JournalNode and a coordination ` +
-    'server stand still (SIGSTOP). No connection is closed, and no fence reaches them.',
+    `The host of ${active} loses power: its NameNode, its controller, a JournalNode and a coordination ` +
+    'server are frozen (SIGSTOP). No connection is closed, and no fencing method reaches them.',
   moves: true,
   prepare: actions => actions.untilLeaseHeld(),
   fault: (actions, active) => actions.powerOff(active),

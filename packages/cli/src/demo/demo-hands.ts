@@ -37,7 +37,7 @@ export class DemoActions extends Gauge<NameNodeId> {
   /** Waits until the JournalNode has written an edit since it started. Returns the wait in ms. */
   async untilJournalNodeWrites(id: number): Promise<number> {
     const startedAt = performance.now()
-    await this.until(`JournalNode ${id} takes edits`, async () => {
+    await this.until(`JournalNode ${id} accepts edits`, async () => {
       return ((await this.cluster.txnsWrittenBy(`journalnode${id}`)) ?? 0) > 0
     })
     return performance.now() - startedAt
@@ -50,7 +50,7 @@ export class DemoActions extends Gauge<NameNodeId> {
    */
   async untilLeaseHeld(): Promise<void> {
     const active = await this.active()
-    await this.until(`the controller of ${active} has given its promise`, async () => {
+    await this.until(`the controller of ${active} holds its lease`, async () => {
       const report = (await this.cluster.reports()).find(({ namenodeId }) => namenodeId === active)
       return report?.lease?.problem === ''
     })

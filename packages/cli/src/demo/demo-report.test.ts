@@ -62,16 +62,16 @@ test('the exit code is 0 if all guarantees held, and the summary shows the total
   const result = judge(allKept)
   expect(result).toMatchObject({ broken: [], totalMs: 41_000, rows: [{ kept: true }] })
   expect(exitCodeOf(result)).toBe(0)
-  expect(formatSummary(result)).toMatch(/41\.00 s\n[^]*Every promise held\.$/)
+  expect(formatSummary(result)).toMatch(/41\.00 s\n[^]*All guarantees held\.$/)
 })
 
 test.each<[string, Partial<TourFindings>, string]>([
   ['a lost write', { lost: ['/w3'] }, '1 acknowledged writes are lost: /w3 …'],
-  ['two actives', { twoActiveCount: 1 }, 'two NameNodes answered active at once'],
+  ['two actives', { twoActiveCount: 1 }, 'two NameNodes were active at the same time'],
   [
     'a failover that did not come',
     { steps: [{ ...moved, expected: 'nn1' }] },
-    'killed: the role is with nn2, not nn1',
+    'killed: nn2 is active instead of nn1',
   ],
   [
     'a lost session',

@@ -51,15 +51,15 @@ export function judge(findings: TourFindings): TourResult {
   const { steps, totalMs, acknowledgedCount, lost, twoActiveCount } = findings
   const broken = steps.flatMap(brokenIn)
   if (lost.length > 0) broken.push(`${lost.length} acknowledged writes are lost: ${lost[0]} …`)
-  if (twoActiveCount > 0) broken.push('two NameNodes answered active at once')
+  if (twoActiveCount > 0) broken.push('two NameNodes were active at the same time')
   const rows = steps.map(step => ({ ...step.row, kept: brokenIn(step).length === 0 }))
   return { rows, totalMs, acknowledgedCount, lostCount: lost.length, twoActiveCount, broken }
 }
 
 function brokenIn({ row, expected, losses }: StepFindings): string[] {
-  const moved = row.to === expected ? [] : [`the role is with ${row.to}, not ${expected}`]
+  const moved = row.to === expected ? [] : [`${row.to} is active instead of ${expected}`]
   const { falseFailoverCount: count } = row
-  const extra = count === 0 ? [] : [`the role moved ${count} times without need`]
+  const extra = count === 0 ? [] : [`unnecessary failovers: ${count}`]
   return [...moved, ...extra, ...losses].map(text => `${row.event}: ${text}`)
 }
 
@@ -82,13 +82,13 @@ export function printResult(
 /** Formats the result as a table with a summary. */
 export function formatSummary(result: TourResult): string {
   const { totalMs, acknowledgedCount, lostCount, twoActiveCount, broken } = result
-  const verdict = broken.length === 0 ? 'Every promise held.' : `BROKEN: ${broken.join('; ')}`
+  const verdict = broken.length === 0 ? 'All guarantees held.' : `BROKEN: ${broken.join('; ')}`
   return [
     formatTable(result.rows),
     '',
-    `all of it, with start and repairs: ${time(totalMs)}`,
+    `total time, with startup and repairs: ${time(totalMs)}`,
     `acknowledged writes: ${acknowledgedCount}, lost: ${lostCount}`,
-    `looks in which two NameNodes answered active: ${twoActiveCount}`,
+    `polls that found two active NameNodes: ${twoActiveCount}`,
     verdict,
   ].join('\n')
 }

@@ -37,7 +37,7 @@ export const KILL: TourStep = {
 
 export const HANG: TourStep = {
   name: 'active NameNode hangs (SIGSTOP)',
-  announcement: active => `Now ${active} hangs: its sockets stay open, it answers nothing.`,
+  announcement: active => `Now ${active} hangs: its sockets stay open, but it does not answer.`,
   moves: true,
   fault: ({ cluster }, active) => void cluster.signal(active, 'SIGSTOP'),
   repair: ({ cluster }, old) => cluster.restart(old),
@@ -45,7 +45,8 @@ export const HANG: TourStep = {
 
 export const SWITCHOVER: TourStep = {
   name: 'planned failover (haadmin)',
-  announcement: active => `An operator moves the role from ${active} to ${otherThan(active)}.`,
+  announcement: active =>
+    `An operator moves the active role from ${active} to ${otherThan(active)}.`,
   moves: true,
   isPlanned: true,
   fault: ({ cluster }, active) => cluster.failover(active, otherThan(active)),
@@ -55,7 +56,7 @@ export const TOUR: readonly TourStep[] = [
   {
     name: 'one JournalNode killed (kill -9)',
     announcement: () =>
-      `One of ${JOURNALNODES.length} JournalNodes is killed; two hold every edit.`,
+      `One of ${JOURNALNODES.length} JournalNodes is killed; the other two have every edit.`,
     keepsSessions: true,
     fault: ({ cluster }) => cluster.kill(`journalnode${KILLED}`),
   },
@@ -71,12 +72,12 @@ export const TOUR: readonly TourStep[] = [
   HANG,
   {
     name: 'killed JournalNode started again',
-    announcement: () => `JournalNode ${KILLED} is started again; it must take edits again.`,
+    announcement: () => `JournalNode ${KILLED} is started again; it must accept edits again.`,
     keepsSessions: true,
     fault: async actions => {
       actions.cluster.start(`journalnode${KILLED}`)
       const afterMs = await actions.untilJournalNodeWrites(KILLED)
-      return `JournalNode ${KILLED} takes edits again after ${Math.round(afterMs)} ms`
+      return `JournalNode ${KILLED} accepts edits again after ${Math.round(afterMs)} ms`
     },
   },
   {
@@ -89,7 +90,7 @@ export const TOUR: readonly TourStep[] = [
   },
   {
     name: "active's controller killed for good",
-    announcement: active => `The controller of ${active} is killed and stays away.`,
+    announcement: active => `The controller of ${active} is killed and is not restarted.`,
     moves: true,
     fault: ({ cluster }, active) => cluster.kill(`zkfc-${active}`),
     repair: ({ cluster }, old) => cluster.start(`zkfc-${old}`),

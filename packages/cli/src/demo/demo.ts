@@ -53,11 +53,11 @@ export interface DemoOptions {
 }
 
 const OPENING = `Starting three coordination servers, three JournalNodes, two NameNodes and two
-failover controllers. So that the tour is short, health calls may take ${HEALTH_TIMEOUT_MS} ms
-(Hadoop: 45,000), the polite step of a fence ${GRACEFUL_FENCE_MS} ms (5,000), and a session lives
-${SESSION_TIMEOUT_MS} ms (10,000). So that it is the same on a busy machine, the proof that a killed
-NameNode is gone, which saves the fence, may take ${PROOF_MS} ms (100).
-The breadcrumb is a note at the coordination service of which NameNode was active last.
+failover controllers. To keep the tour short, health checks time out after ${HEALTH_TIMEOUT_MS} ms
+(default: 45,000), graceful fencing after ${GRACEFUL_FENCE_MS} ms (5,000), and sessions after
+${SESSION_TIMEOUT_MS} ms (10,000). To get the same result on a busy machine, a controller waits up to
+${PROOF_MS} ms (100) for proof that a killed NameNode is gone, which makes fencing unnecessary.
+The breadcrumb is the znode that records which NameNode was active last.
 `
 const DAY_MS = 86_400_000
 
@@ -88,7 +88,7 @@ export async function runDemo(io: CliIo, options: DemoOptions): Promise<number> 
     return await play({ io, cluster, runtime, narrator, options, over: signal })
   } catch (error) {
     if (signal.aborted) {
-      narrator.say('Interrupted: ending every process and removing all files.')
+      narrator.say('Interrupted: stopping all processes and removing all files.')
       return EXIT.interrupted
     }
     if (!(error instanceof RunFailure)) throw error
@@ -190,7 +190,7 @@ async function announce(narrator: Narrator, actions: DemoActions, step: TourStep
       if (note) notes.push(note)
     },
     afterwards: async (to, writeOutageMs) => {
-      const outage = `no write was acknowledged for at most ${writeOutageMs} ms`
+      const outage = `writes paused for at most ${writeOutageMs} ms`
       narrator.result([...notes, `${to} is active`, outage].join('; '))
       if (step.skipsRepair) return
       await step.repair?.(actions, from)
@@ -222,11 +222,11 @@ function thingsToTry({ io, cluster }: Stage, active: NameNodeId): string {
     'The cluster stays up until Ctrl-C. In another terminal, try:',
     `  alias baton='${io.program.at(-1)}'`,
     `  baton ${conf} console   # a page for the browser, until Ctrl-C`,
-    `  baton ${conf} status --watch   # until Ctrl-C; the next ones in yet another terminal`,
+    `  baton ${conf} status --watch   # until Ctrl-C; run the next commands in a third terminal`,
     `  kill -9 ${cluster.pidOf(active)}   # the process of ${active}, which is active`,
-    `  baton ${conf} reference-namenode --id ${active}   # it is back, as standby, until Ctrl-C`,
+    `  baton ${conf} reference-namenode --id ${active}   # restarts it as standby, until Ctrl-C`,
     `  baton ${conf} explain   # what happened, and why`,
-    `  baton drill hang   # measured, on this cluster; baton drill --help has more`,
+    `  baton drill hang   # a measured failure on this cluster; see baton drill --help`,
     `  baton ${conf} haadmin -failover ${otherThan(active)} ${active}`,
     `  baton ${conf} journal ls`,
     `  baton zkcli ${server} ls /hadoop-ha/${NAMESERVICE}`,
@@ -254,7 +254,7 @@ async function drillOnce(stage: Stage, watch: StateWatch<NameNodeId>, asked: Ask
     // During a pause, the user may have killed daemons on purpose, so they must not be restarted.
     const [pause] = (await cluster.reports()).flatMap(({ pauses }) => pauses)
     if (pause !== undefined) {
-      const remedy = `End that with baton --conf ${cluster.configuration} resume`
+      const remedy = `End the pause with baton --conf ${cluster.configuration} resume`
       return reply({ refused: `it is paused by ${pause.owner}: ${pause.reason}. ${remedy}` })
     }
     for (const text of await cluster.repair()) reply({ text: `${text}\n` })

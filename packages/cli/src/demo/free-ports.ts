@@ -41,7 +41,7 @@ async function takeBlock(): Promise<number[]> {
     holder.unref()
     return Array.from({ length: BLOCK_PORTS - 1 }, (_, index) => first + 1 + index)
   }
-  throw new Error(`too few ports of 127.0.0.1 from ${FIRST_PORT} on are free`)
+  throw new Error(`there are not enough free ports on 127.0.0.1 above ${FIRST_PORT}`)
 }
 
 async function isFree(port: number): Promise<boolean> {

@@ -2,7 +2,7 @@
 import { moveText, time, type TourResult } from '../demo/demo-report.ts'
 
 const WIDTH = 30
-const NOT_REPORTED = "not known: only Baton's own controllers tell"
+const NOT_REPORTED = "unknown: only Baton's controllers report it"
 
 export function formatDrillResult({
   rows,
@@ -20,13 +20,13 @@ export function formatDrillResult({
         ['drill', row.event],
         ['active role', moveText(row)],
         ['outage', `${time(row.writeOutageMs)} without an acknowledged write`],
-        ['  until it was seen', phase(row.detectionMs, 'at once: it was asked for')],
-        ['  to make the old one safe', phase(row.fencingMs, 'at once: nothing was left to fence')],
-        ['  to make the new one active', phase(row.activationMs, '')],
+        ['  to detect the failure', phase(row.detectionMs, 'none: the failover was requested')],
+        ['  to fence the old NameNode', phase(row.fencingMs, 'none: no fencing was needed')],
+        ['  to activate the new one', phase(row.activationMs, '')],
         ['false failovers', String(row.falseFailoverCount)],
         ['lost writes', `${lostCount} of ${acknowledgedCount}`],
-        ['two active at once', twoActiveCount === 0 ? 'never' : `in ${twoActiveCount} looks`],
-        ['verdict', broken.length === 0 ? 'every promise held' : `BROKEN: ${broken.join('; ')}`],
+        ['two active at once', twoActiveCount === 0 ? 'never' : `in ${twoActiveCount} polls`],
+        ['verdict', broken.length === 0 ? 'all guarantees held' : `BROKEN: ${broken.join('; ')}`],
       ]
       return lines.map(([name, value]) => `${name.padEnd(WIDTH)}${value}`)
     })

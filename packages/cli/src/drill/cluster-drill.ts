@@ -87,7 +87,9 @@ async function checkReadiness(tools: Tools, say: (text: string) => void): Promis
     throw new Refusal('a drill needs a cluster in which a failover would work')
   }
   if (state !== 'standby' || isHealthy !== true) {
-    throw new Refusal(`${id} does not say that it is well; ask as the NameNodes' user`)
+    throw new Refusal(
+      `${id} does not report that it is a healthy standby; run this as the NameNodes' user`,
+    )
   }
   return plan
 }
@@ -110,7 +112,9 @@ async function findVictims({ tools, kind, plan }: Scene): Promise<readonly Victi
     wanted.map(async ({ port, what }) => {
       const found = await findVictim(port, what)
       if (found !== undefined) return found
-      throw new Refusal(`${what} cannot be acted on: run this as its account, or as root`)
+      throw new Refusal(
+        `${what} cannot be signalled: run this as the user of that process, or as root`,
+      )
     }),
   )
 }
@@ -121,12 +125,12 @@ function buildPrompt({ tools, kind, plan }: Scene, victims: readonly Victim[]): 
   const own = promoteKeys(conf, nameservice, from.id)
   const whom = victims.map(({ what, pid }) => `${what} (process ${pid})`).join(' and ')
   const seconds = (limit: Setting<number>): string =>
-    `about ${Math.ceil(own.read(limit) / 1_000)} s and more (${limit.key})`
+    `about ${Math.ceil(own.read(limit) / 1_000)} s or longer (${limit.key})`
   const actions: Readonly<Record<ClusterDrillKind, readonly [string, string]>> = {
-    kill: [`kill ${whom}. It does not come back by itself`, 'some seconds'],
-    hang: [`stop ${whom}`, seconds(CONTROLLER_KEYS.healthTimeoutMs)],
-    isolate: [`stop ${whom}`, seconds(CONTROLLER_KEYS.sessionTimeoutMs)],
-    switchover: [`move the role to ${to.id}`, 'less than a second, usually'],
+    kill: [`kill ${whom}. The drill does not restart it`, 'some seconds'],
+    hang: [`freeze ${whom}`, seconds(CONTROLLER_KEYS.healthTimeoutMs)],
+    isolate: [`freeze ${whom}`, seconds(CONTROLLER_KEYS.sessionTimeoutMs)],
+    switchover: [`make ${to.id} active`, 'less than a second, usually'],
   }
   const [action, outage] = actions[kind]
   const methods = parseFencingMethods(own.get(FENCING_METHODS_KEY) ?? '').map(({ text }) => text)
@@ -148,7 +152,8 @@ async function withDrillLock<T>({ tools, plan, say }: Scene, run: () => Promise<
   if (typeof only === 'string') throw new Refusal(only)
   try {
     const again = await checkReadiness(tools, () => {})
-    if (again.from.id !== plan.from.id) throw new Refusal(`${again.from.id} is active by now`)
+    if (again.from.id !== plan.from.id)
+      throw new Refusal(`${again.from.id} has become active in the meantime`)
     say('')
     return await run()
   } finally {
@@ -178,7 +183,7 @@ async function measure(
       return gauge.measure([() => prepareFault(scene, gauge, watch)], startedAt)
     })
     if (result !== undefined) return result
-    io.stderr(`Interrupted: all processes that were stopped continue. See baton status\n`)
+    io.stderr(`Interrupted: all frozen processes have been resumed. See baton status\n`)
     return undefined
   } finally {
     await writer.stop()
@@ -213,7 +218,7 @@ async function prepareFault(
       if (kind === 'kill') for (const { pid } of victims) signalProcess(pid, 'SIGKILL')
       if (kind !== 'switchover') return
       const { error } = await moveRole(tools, { from, to: next })
-      if (error !== undefined) throw new RunFailure(`the role was not moved: ${error}`)
+      if (error !== undefined) throw new RunFailure(`the switchover failed: ${error}`)
     },
     end: () => freeze?.thaw(),
     settleMs: SETTLE_MS,

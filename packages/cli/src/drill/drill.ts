@@ -28,7 +28,7 @@ const drill = ownCommand<Options>({
   run: async ({ io, args: [word], options, ...generic }) => {
     const kind = DRILL_KINDS.find(one => one === word)
     if (kind === undefined) {
-      const what = word === undefined ? 'say what is to happen' : `there is no drill "${word}"`
+      const what = word === undefined ? 'name a drill' : `unknown drill "${word}"; choose one of`
       throw new UsageError(`${what}: ${DRILL_KINDS.join(', ')}`)
     }
     const { json = false, ns } = options
@@ -46,7 +46,7 @@ async function drillRunning(
 ): Promise<number> {
   if (kind === 'power-off') {
     throw new InputError(
-      'power-off is for a cluster of its own, without -ns. On a running one take isolate, or switch ' +
+      'power-off works only on the demo cluster, without -ns. On a real cluster, use isolate, or switch ' +
         'the host off yourself and look at baton status --watch',
     )
   }
@@ -64,7 +64,7 @@ async function drillKeptDemo(
 ): Promise<number> {
   const result = await requestDrill(demo, kind, json ? io.stderr : io.stdout)
   if (typeof result === 'string') {
-    io.stderr(`the cluster that baton demo --keep keeps could not be used: ${result}\n`)
+    io.stderr(`the running demo cluster could not be used: ${result}\n`)
     return EXIT.problem
   }
   return printResult(io, result, json, formatDrillResult)

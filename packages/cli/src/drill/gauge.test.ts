@@ -72,7 +72,7 @@ test('an extra failover and lost writes are reported as violations', async () =>
   }
   const { broken } = await measure({ begin: () => moveTo('nn2'), afterwards })
   expect(broken).toEqual([
-    'it: the role moved 1 times without need',
+    'it: unnecessary failovers: 1',
     expect.stringContaining('acknowledged writes are lost'),
   ])
 })

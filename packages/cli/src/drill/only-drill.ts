@@ -57,7 +57,7 @@ export class DrillLock {
         const endMs = clock.now() + waitMs
         const other = `another drill is under way on this cluster${await describeHolder(zookeeper, path)}`
         const seconds = Math.ceil(waitMs / 1_000)
-        say(`${other}. If it was killed, its place is free within ${seconds} s: waiting`)
+        say(`${other}. Waiting up to ${seconds} s, in case it was killed and its lock expires`)
         while (!isOurs && clock.now() < endMs) {
           await sleep(clock, POLL_INTERVAL_MS)
           isOurs = await take()
@@ -71,7 +71,7 @@ export class DrillLock {
     } catch (error) {
       await zookeeper.close()
       if (!(error instanceof ZooKeeperError)) throw error
-      return `whether another drill is under way cannot be told: ${error.message}`
+      return `cannot check whether another drill is running: ${error.message}`
     }
   }
 

@@ -49,7 +49,7 @@ export async function openNamespace(
     await standIn.list(active, '/')
   } catch {
     standIn.close()
-    return `writes cannot be measured by WebHDFS of ${active} (dfs.webhdfs.enabled): ${problem}`
+    return `the drill cannot write to ${active} with WebHDFS (dfs.webhdfs.enabled): ${problem}`
   }
   return { namespace: standIn, directory: '/', clean: async () => {} }
 }

@@ -69,7 +69,9 @@ export class WebHdfs implements Namespace {
     const answer = await this.#ask(nameNode, { method: 'GET', ...question })
     const statuses = answer.body['FileStatuses'] as FileStatuses | undefined
     if (statuses === undefined) {
-      throw new RunFailure(`${nameNode} does not list ${path}, so nobody knows what was lost`)
+      throw new RunFailure(
+        `${nameNode} cannot list ${path}, so the drill cannot check for lost writes`,
+      )
     }
     return new Set(statuses.FileStatus.map(({ pathSuffix }) => pathSuffix))
   }
@@ -86,7 +88,7 @@ export class WebHdfs implements Namespace {
     const { method, path, operation, withinMs } = question
     const { access, nameNodes, user } = this.#options
     const web = nameNodes.get(nameNode)
-    if (web === undefined) return { body: {}, problem: 'it is not known' }
+    if (web === undefined) return { body: {}, problem: 'it is not in the configuration' }
     const name = user === undefined ? '' : `&user.name=${encodeURIComponent(user)}`
     const url = `${web}/webhdfs/v1${encodeURI(path)}?op=${operation}${name}`
     try {

@@ -79,10 +79,10 @@ test('a single server is configured as an ensemble of one, not as a standalone s
 })
 
 test.each([
-  [{ votersCount: 5 }, /is of an ensemble of 3 servers and 0 observers, 5 and 0 were asked for/],
-  [{ votersCount: 1 }, /holds server2, server3 of a bigger ensemble, 1 servers were asked for/],
-  [{ votersCount: 2, observersCount: 1 }, /3 servers and 0 observers, 2 and 1 were asked for/],
-  [{ clientPort: 6000 }, /serves clients on 127\.0\.0\.1:2181, port 6000 was asked for/],
+  [{ votersCount: 5 }, /belongs to an ensemble of 3 servers and 0 observers, but 5 and 0/],
+  [{ votersCount: 1 }, /holds server2, server3 of a bigger ensemble than the 1 servers requested/],
+  [{ votersCount: 2, observersCount: 1 }, /3 servers and 0 observers, but 2 and 1 were requested/],
+  [{ clientPort: 6000 }, /serves clients on 127\.0\.0\.1:2181, but port 6000 was requested/],
 ])('arguments that do not match the existing ensemble are refused: %o', async (asked, reason) => {
   await prepare()
   const failed = prepare(asked)

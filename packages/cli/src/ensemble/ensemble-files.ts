@@ -65,7 +65,7 @@ function planMembers(asked: EnsembleAsked, clientPort: number): readonly Planned
   const { votersCount, observersCount, directory } = asked
   if (clientPort + ELECTION_PORT_OFFSET + votersCount + observersCount > 65_536) {
     throw new EnsembleError(
-      `client port ${clientPort} leaves no room for the peer ports above it; name one below 60000`,
+      `client port ${clientPort} leaves no room for the peer ports above it; choose one below 60000`,
     )
   }
   return Array.from({ length: votersCount + observersCount }, (_, index) => ({
@@ -141,8 +141,8 @@ async function refuseOthers(disk: Disk, asked: EnsembleAsked, count: number): Pr
   const beyond = names.filter(name => Number(/^server(\d+)$/.exec(name)?.[1] ?? 0) > count)
   if (beyond.length === 0) return
   throw new EnsembleError(
-    `${asked.directory} holds ${beyond.join(', ')} of a bigger ensemble, ${count} servers were` +
-      ' asked for; ask for as many as there are, or name another directory',
+    `${asked.directory} holds ${beyond.join(', ')} of a bigger ensemble than the ${count} servers` +
+      ' requested; request the existing number of servers, or choose another directory',
   )
 }
 
@@ -152,9 +152,9 @@ function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked
   const observers = (quorum?.verifier.servers.size ?? 0) - voters
   if (voters !== asked.votersCount || observers !== asked.observersCount) {
     throw new EnsembleError(
-      `${planned.file} is of an ensemble of ${voters} servers and ${observers} observers,` +
-        ` ${asked.votersCount} and ${asked.observersCount} were asked for; ask for those that are` +
-        ' there, or name another directory',
+      `${planned.file} belongs to an ensemble of ${voters} servers and ${observers} observers,` +
+        ` but ${asked.votersCount} and ${asked.observersCount} were requested; request the existing` +
+        ' numbers, or choose another directory',
     )
   }
   if (quorum?.myId !== planned.id) {
@@ -166,7 +166,7 @@ function checkMember(config: ServerConfig, planned: Member, asked: EnsembleAsked
   if (planned.id !== 1 || clientPort === undefined) return
   if (config.clientAddress.port === clientPort) return
   throw new EnsembleError(
-    `${planned.file} serves clients on ${formatAddress(config.clientAddress)}, port` +
-      ` ${clientPort} was asked for; leave --client-port out, or name another directory`,
+    `${planned.file} serves clients on ${formatAddress(config.clientAddress)}, but port` +
+      ` ${clientPort} was requested; omit --client-port, or choose another directory`,
   )
 }

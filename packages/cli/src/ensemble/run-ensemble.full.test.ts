@@ -72,7 +72,7 @@ test('the command prints its addresses and example commands, and stops all serve
   started.signal('SIGTERM')
   const { rc, stdout, stderr } = await started.ended
   expect(rc).toBe(0)
-  expect(stdout).toContain('Every server started here is stopped')
+  expect(stdout).toContain('All servers that this command started have stopped')
   const argv = `server --log-level info --until-stdin-ends ${directory}/server3/zoo.cfg`
   expect(stderr).toContain(`[3] 03:04:05.678 INFO serving args=${argv}\n`)
 })
@@ -123,7 +123,7 @@ test('a server that cannot start stops the ensemble, and its error is shown', as
   const { rc, stderr } = await start().ended
   expect(rc).toBe(1)
   expect(stderr).toContain('[2] the port is taken\n')
-  expect(stderr).toContain('server 2 could not start: its lines above say why.\n')
+  expect(stderr).toContain('server 2 could not start: see its log lines above.\n')
 })
 
 test('a second signal kills a server that ignores the first', async () => {

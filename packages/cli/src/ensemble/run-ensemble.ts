@@ -93,7 +93,7 @@ async function serve(
       const { id, directory } = member
       const serves = (): Promise<string | undefined> => {
         if (failed === undefined) return serverMode(runtime, member.clientAddress)
-        throw new RunFailure(`server ${failed} could not start: its lines above say why.`)
+        throw new RunFailure(`server ${failed} could not start: see its log lines above.`)
       }
       const mode = await until(`server ${id} serves`, serves, stopping.signal, SERVE_WITHIN_MS)
       const clientAddress = formatAddress(member.clientAddress)
@@ -115,7 +115,7 @@ async function serve(
     cancelSignals()
   }
   if (!isInterrupted) return EXIT.problem
-  report('stopped', {}, 'Every server started here is stopped; the data stays.')
+  report('stopped', {}, 'All servers that this command started have stopped. Their data is kept.')
   return EXIT.ok
 }
 
@@ -138,13 +138,13 @@ function servingText(connectString: string, servers: readonly Server[]): string 
     'Try:',
     `  baton zkcli -server ${connectString} create /greeting hello`,
     `  kill -9 ${leader?.pid}   # the ${leader?.mode}: the others continue`,
-    `  baton server ${leader?.directory}/zoo.cfg   # and it is back`,
+    `  baton server ${leader?.directory}/zoo.cfg   # starts it again`,
     'Ctrl-C stops all servers that were started here. The next start with this directory uses their data.',
   ].join('\n')
 }
 
 function endText({ exitCode, signal }: ProcessEnd, others: number, file: string): string {
-  const how = signal === undefined ? `ended with code ${exitCode}` : `died of ${signal}`
-  const rest = others === 1 ? '1 other runs on' : `${others} others run on`
+  const how = signal === undefined ? `exited with code ${exitCode}` : `was killed by ${signal}`
+  const rest = others === 1 ? '1 other is still running' : `${others} others are still running`
   return `${how}; ${rest}. Start it again: baton server ${file}`
 }

@@ -42,15 +42,15 @@ export interface FailoverForce {
 const LEFT: Readonly<
   Record<'stepDown' | 'fence' | 'activate', (from: string, to: string) => string>
 > = {
-  stepDown: (from, to) => `${from} may be standby, and ${to} was not told to become active`,
+  stepDown: (from, to) => `${from} may be standby, and ${to} was not asked to become active`,
   fence: (from, to) =>
-    `${from} may be standby or half fenced, and ${to} was not told to become active`,
+    `${from} may be standby or partly fenced, and ${to} was not asked to become active`,
   activate: (from, to) => `${from} is standby or fenced, and ${to} may be active`,
 }
 
 export class FailoverController {
   readonly #options: FailoverOptions
-  #left = 'no NameNode was told anything'
+  #left = 'no NameNode was asked to change its state'
 
   constructor(options: FailoverOptions) {
     this.#options = options

@@ -78,7 +78,7 @@ function suggestFailover(
   const from = ids.find(id => id !== to)
   if (command !== '-transitionToActive' || from === undefined || !ids.includes(to)) return ''
   const ns = nameserviceId === undefined ? '' : `-ns ${nameserviceId} `
-  return `To move the role: baton haadmin ${ns}-failover ${from} ${to}\n`
+  return `To fail over, run: baton haadmin ${ns}-failover ${from} ${to}\n`
 }
 
 /** Requests the transition, then reads the state back, so that only a confirmed change succeeds. */
@@ -99,6 +99,6 @@ export async function confirmState(
   const text = await targetText(target, run.runtime.network)
   throw new HaAdminError(
     `Operation failed: ${text} accepted the change and then said that it is ${state}, ` +
-      `expected ${expected}. Something else changes its state; look at its log`,
+      `expected ${expected}. Something else is changing its state; check its log`,
   )
 }

@@ -89,6 +89,6 @@ function fill(text: string): string {
 function withoutLog(text: string): string {
   return text
     .replace(/(^|\) )WARN: [^\n]*\n/g, '$1')
-    .replace(/^(Known|To move the role): .*\n/m, '')
+    .replace(/^(Known|To fail over, run): .*\n/m, '')
     .replace(/Aborted\n$/, '')
 }

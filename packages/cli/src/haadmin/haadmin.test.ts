@@ -86,7 +86,7 @@ describe('manual transitions', () => {
   test('with automatic failover, a manual transition is refused and -failover is suggested', async () => {
     const found = await automatic('-transitionToActive nn2')
     expect(found.rc).toBe(255)
-    expect(found.stderr).toMatch(/flag\.\nTo move the role: baton haadmin -failover nn1 nn2\n$/)
+    expect(found.stderr).toMatch(/flag\.\nTo fail over, run: baton haadmin -failover nn1 nn2\n$/)
   })
 
   test('--forcemanual sends a forced request after confirmation', async () => {
@@ -132,7 +132,7 @@ describe('-failover without controllers', () => {
   })
 
   test.each([
-    ['nn1 transitionToStandby user', 'nn1 may be standby, and nn2 was not told to become active'],
+    ['nn1 transitionToStandby user', 'nn1 may be standby, and nn2 was not asked to become active'],
     ['nn2 transitionToActive user', 'nn1 is standby or fenced, and nn2 may be active'],
   ])('stops at a signal during %s, and describes the state that it leaves', async (last, left) => {
     let interrupt = (): void => {}
@@ -168,7 +168,7 @@ describe('-failover without controllers', () => {
     interrupt()
     const { rc, stderr } = await running
     expect(rc).toBe(130)
-    const left = 'nn1 may be standby or half fenced, and nn2 was not told to become active'
+    const left = 'nn1 may be standby or partly fenced, and nn2 was not asked to become active'
     expect(stderr).toContain(`\nInterrupted: ${left}. `)
     expect(cluster.calls).not.toContain('nn2 transitionToActive user')
     expect(() => process.kill(pid, 0)).toThrow('ESRCH')

@@ -37,7 +37,9 @@ export async function collectEvents(
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       const advice =
-        error.code === 'EACCES' ? ': run this as its account, `sudo -u hdfs baton …`' : ''
+        error.code === 'EACCES'
+          ? ': run this as the user of the controller: `sudo -u hdfs baton …`'
+          : ''
       problems.push(
         `the events of the controller in ${directory} cannot be read (${error.code})${advice}`,
       )

@@ -77,9 +77,9 @@ test('history handles more events than a function call can take as arguments', a
 
 test.each([
   [['history', '--since', '2x'], 2, '--since is "2x": expected 90m, 2h, 7d'],
-  [['history', '--limit', '0'], 2, '--limit is "0": expected a whole number from 1'],
+  [['history', '--limit', '0'], 2, '--limit is "0": expected a whole number of at least 1'],
   [['explain', '--limit', '3'], 2, "unknown option '--limit'"],
-  [['explain', '2'], 1, 'there is no change 2: `baton history` has 1'],
+  [['explain', '2'], 1, 'there is no change 2: `baton history` lists only 1'],
 ])('%j exits with %i', async (argv, rc, text) => {
   const ran = await baton(argv)
   expect(ran).toMatchObject({ rc, stdout: '' })

@@ -93,7 +93,7 @@ async function list(
   const rows = await Promise.all(shown.map(one => withOutage(io, conf, one, all)))
   io.stdout(renderHistory(rows, hasSeveral, clock.wallTime()))
   const more = found.length - shown.length
-  if (more > 0) io.stdout(`${more} older: --limit ${found.length}\n`)
+  if (more > 0) io.stdout(`${more} older not shown: use --limit ${found.length} to see all\n`)
   return EXIT.ok
 }
 
@@ -119,7 +119,7 @@ async function explain(given: Arguments, collected: Collected, io: CliIo): Promi
   const changes = numbered(collected)
   const found = changes[number - 1]
   if (found === undefined) {
-    io.stderr(`there is no change ${number}: \`baton history\` has ${changes.length}\n`)
+    io.stderr(`there is no change ${number}: \`baton history\` lists only ${changes.length}\n`)
     return EXIT.problem
   }
   const { change } = found

@@ -21,7 +21,8 @@ export function readArguments(
   now: number,
 ): Arguments {
   const [number = '1', ...more] = args
-  if (more.length > 0) throw new UsageError(`one change at a time: ${args.join(' ')}`)
+  if (more.length > 0)
+    throw new UsageError(`expected the number of one change, but found: ${args.join(' ')}`)
   return {
     ns,
     json,
@@ -42,7 +43,7 @@ export interface Options {
 
 function wholeNumber(text: string, what: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
-  throw new UsageError(`${what} is "${text}": expected a whole number from 1`)
+  throw new UsageError(`${what} is "${text}": expected a whole number of at least 1`)
 }
 
 /**

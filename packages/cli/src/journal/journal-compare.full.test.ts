@@ -71,8 +71,16 @@ describe.concurrent('baton journal compare', () => {
   test.each<readonly [what: string, third: readonly Segment[], problem: RegExp]>([
     ['a missing segment', ['1-4'], /segment 5-7 is missing\n {2}wait two minutes and compare/],
     ['none at all', [], /segment 1-4 is missing\n[^]*segment 5-7 is missing\n/],
-    ['a fork', ['1-4', '5-6'], /segment 5-6 ends with another txid elsewhere\n {2}stop it, move/],
-    ['other edits', ['1-4', '5-7!'], /segment 5-7 has other edits than elsewhere\n {2}stop it/],
+    [
+      'a fork',
+      ['1-4', '5-6'],
+      /segment 5-6 ends at a different txid than other copies\n {2}stop this JournalNode, move/,
+    ],
+    [
+      'different edits',
+      ['1-4', '5-7!'],
+      /segment 5-7 has different edits than other copies\n {2}stop this JournalNode/,
+    ],
     ['an end that was missed', ['1-4', '5-'], /segment 5-7 is not finalized\n {2}wait two minutes/],
   ])('finds %s, and names the JournalNode', async (_, third, problem) => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, third])
@@ -125,7 +133,7 @@ describe.concurrent('baton journal compare', () => {
     writers.forEach(writer => writer.close())
     const two = await compare(uriOf(id))
     expect(two.rc, two.stdout).toBe(0)
-    expect(two.stdout).toMatch(/\n1-4 .* on one only\n5-7 .* the same\n$/)
+    expect(two.stdout).toMatch(/\n1-4 .* only one copy\n5-7 .* the same\n$/)
   })
 
   test('compares an open segment only up to the committed txid', async () => {
@@ -142,8 +150,8 @@ describe.concurrent('baton journal compare', () => {
     writers.forEach(writer => writer.close())
     const after = await compare(uriOf(id))
     expect(after.rc).toBe(1)
-    expect(after.stdout).toContain(`PROBLEM: ${nameOf(2)}: segment 5-8 has other edits`)
-    expect(after.stdout).toContain('end this segment with hdfs dfsadmin -rollEdits')
+    expect(after.stdout).toContain(`PROBLEM: ${nameOf(2)}: segment 5-8 has different edits`)
+    expect(after.stdout).toContain('finalize this segment with hdfs dfsadmin -rollEdits')
     expect(after.stdout).not.toContain('stop it')
   })
 
@@ -158,7 +166,7 @@ describe.concurrent('baton journal compare', () => {
     expect(before.stdout).toMatch(new RegExp(`${said}.*hdfs dfsadmin -rollEdits`))
     let writing: Promise<void> | undefined
     const progress = (text: string): void => {
-      if (text.includes('looking again')) writing = writers[2]?.journal(6, 1, op(6))
+      if (text.includes('checking again')) writing = writers[2]?.journal(6, 1, op(6))
     }
     const after = await compare(uriOf(id), { io: { progress } })
     await writing
@@ -171,7 +179,7 @@ describe.concurrent('baton journal compare', () => {
     const { id, writers } = await journalWith([WHOLE, WHOLE, ['1-4', '5-']])
     let ending: Promise<void> | undefined
     const progress = (text: string): void => {
-      if (text.includes('looking again')) ending = writers[2]?.finalizeLogSegment(5, 7)
+      if (text.includes('checking again')) ending = writers[2]?.finalizeLogSegment(5, 7)
     }
     const { rc, stdout } = await compare(uriOf(id), { io: { progress } })
     await ending

@@ -60,7 +60,9 @@ async function listSegments(
 ): Promise<Overview> {
   const first = await listSegmentsOnce(tools, peers)
   if (first.problems.every(({ segment }) => segment === undefined)) return first
-  run.io.progress('segments differ: looking again, one may have begun or ended just now\n')
+  run.io.progress(
+    'the segment lists differ: checking again, because the log may just have been rolled\n',
+  )
   await sleep(run.runtime.clock, RECHECK_DELAY_MS)
   return listSegmentsOnce(tools, peers, first.committedTxid)
 }
@@ -127,7 +129,7 @@ async function hashCopy(
   const { lastTxid: found, why } = scanner.finish()
   const digest = hash.digest('hex')
   if (found === lastTxid) return { journalNode, digest }
-  const problem = `is whole up to txid ${found} only, then it ${why ?? 'ends'}`
+  const problem = `is intact only up to txid ${found}, then it ${why ?? 'ends'}`
   return { journalNode, digest, problem }
 }
 
@@ -166,7 +168,7 @@ function formatRow({ firstTxid, lastTxid, isInProgress, parts }: Compared): read
     ...(damagedCount > 0 ? [`DAMAGED on ${damagedCount}`] : []),
     ...(versionCount > 1 ? [`DIFFERENT (${versionCount} versions)`] : []),
   ]
-  const verdict = parts.length === 1 ? 'on one only' : 'the same'
+  const verdict = parts.length === 1 ? 'only one copy' : 'the same'
   const segment = isInProgress
     ? `${firstTxid}-${lastTxid}, in progress`
     : `${firstTxid}-${lastTxid}`

@@ -15,14 +15,16 @@ import type { JournalRun } from './journal-run.ts'
 export async function recover(run: JournalRun): Promise<number> {
   const { io, options } = run
   if (!options.dryRun) {
-    const why = 'a recovery is the work of the NameNode that becomes active'
-    throw new InputError(`${why}: only --dry-run is offered`)
+    const why = 'only a NameNode that becomes active can recover a segment'
+    throw new InputError(`${why}: add --dry-run to see what it would do`)
   }
   const { peers, answers, answered } = await askJournal(run)
   for (const answer of answers) if ('why' in answer) io.stderr(`WARN: ${answer.why}\n`)
   const majority = majorityOf(peers.all.length)
   if (answered.length < majority) {
-    io.stderr(`${answered.length} of ${peers.all.length} answered, ${majority} are needed\n`)
+    io.stderr(
+      `${answered.length} of ${peers.all.length} JournalNodes answered, but ${majority} are needed\n`,
+    )
     return EXIT.problem
   }
   const plan = planRecovery(answered)

@@ -48,7 +48,7 @@ export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
       journal === undefined
         ? `no journal${ns === undefined ? '' : ` of ${ns}`}`
         : `no journal ${journal}`
-    const known = ids === '' ? 'names no qjournal:// at all' : `names ${ids}`
+    const known = ids === '' ? 'contains no qjournal:// URI' : `names ${ids}`
     throw new InputError(`${wanted}: dfs.namenode.shared.edits.dir ${known}`)
   }
   if (found.length === 1) return resolved(run, only)
@@ -61,7 +61,7 @@ async function resolved({ runtime }: JournalRun, peers: JournalPeers): Promise<J
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
     const key = 'dfs.namenode.edits.qjournals.resolution-enabled'
-    throw new InputError(`${error.message}; ${key} wants each name resolved`)
+    throw new InputError(`${error.message}; with ${key}, every host name must resolve`)
   }
 }
 

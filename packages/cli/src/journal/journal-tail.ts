@@ -21,7 +21,7 @@ export async function tail(run: JournalRun): Promise<number> {
   const [first] = answered
   if (first === undefined) {
     const argv = answers.map(answer => ('why' in answer ? answer.why : '')).join('\n  ')
-    throw new InputError(`no JournalNode could be asked:\n  ${argv}`)
+    throw new InputError(`no JournalNode answered:\n  ${argv}`)
   }
   const { logIn, fetch } = await openAccess(run)
   const journal = new QuorumJournal({

@@ -88,7 +88,7 @@ function describe(found: VerifiedJournal): string {
       ` committed txid ${committedTxid ?? '-'}`,
     `  ${segments.length} segments (${open} in progress), txids ${first}-${last}, ${bytes} bytes`,
     ...problems.map(problem => `  PROBLEM: ${problem}`),
-    problems.length === 0 ? '  every checksum is right, and nothing is missing' : '',
+    problems.length === 0 ? '  all checksums are correct, and nothing is missing' : '',
   ]
   return `${lines.filter(line => line !== '').join('\n')}\n`
 }

@@ -110,7 +110,7 @@ describe('baton journal', () => {
     expect(rc).toBe(0)
     expect(stdout).toContain('cluster c1, namespace 7, layout -67')
     expect(stdout).toContain('3 segments (1 in progress), txids 1-9')
-    expect(stdout).toContain('every checksum is right')
+    expect(stdout).toContain('all checksums are correct')
   })
 
   test('verify also accepts the current directory of a journal, and ignores stray files', async () => {
@@ -178,7 +178,7 @@ describe('baton journal', () => {
     expect(stdout).toMatch(/epoch 2 or a later one\.\nIt would finalize segment 8-9, as 127/)
     const refused = await baton('recover')
     expect(refused.rc).toBe(1)
-    expect(refused.stderr).toContain('only --dry-run is offered')
+    expect(refused.stderr).toContain('add --dry-run')
   })
 
   test('compare reads every finalized segment from all JournalNodes', async () => {
@@ -224,7 +224,7 @@ describe('damage', () => {
     const compared = await baton('compare')
     expect(compared.rc).toBe(1)
     expect(compared.stdout).toMatch(/\n5-7 .*DAMAGED on 1\n/)
-    expect(compared.stdout).toContain(': segment 5-7 is whole up to txid 5 only')
+    expect(compared.stdout).toContain(': segment 5-7 is intact only up to txid 5')
   })
 
   test('verify finds a writer epoch that was never promised', async () => {
@@ -276,7 +276,7 @@ describe('damage', () => {
     await nodes[1]?.stop()
     const plan = await baton('recover', '--dry-run')
     expect(plan.rc).toBe(1)
-    expect(plan.stderr).toContain('1 of 3 answered, 2 are needed')
+    expect(plan.stderr).toContain('1 of 3 JournalNodes answered, but 2 are needed')
     nodes = nodes.slice(0, 1)
   })
 })

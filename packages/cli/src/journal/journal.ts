@@ -45,7 +45,7 @@ function journalCommand(task: (run: JournalRun) => Promise<number>): Run {
 function txid(text: string): number {
   const value = Number(text)
   if (Number.isSafeInteger(value) && value > 0) return value
-  throw new InvalidArgumentError('It is not a txid.')
+  throw new InvalidArgumentError('Expected a txid, which is a positive whole number.')
 }
 
 /** `baton journal`: inspects the edit log of a nameservice without changing it. */

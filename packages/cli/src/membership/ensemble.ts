@@ -36,24 +36,26 @@ const SERVER_LINE = 'server.4=zk4:2888:3888;2181'
 
 const COMMON = '[--server <host:port>,...] [--auth-file <file>] [--json]'
 const CHANGE_HELP = `
-It refuses if no majority would be up, or if servers that are down would make the next failure fatal, which
-it is not now. Any other change that leaves no server to spare, such as from three to two, gets a warning first.
-The servers need reconfigEnabled=true, and this command the right to write /zookeeper/config: that of the
-super user, or by the ACL of that znode. --auth-file names a file with scheme:auth, such as
-digest:super:PASSWORD. --server: default ha.zookeeper.quorum of the configuration.
-Exit code: 0 the list is changed; 1 it is not, and the reason is printed; 2 for wrong arguments.`
+The change is refused if no majority would be up afterwards. It is also refused if the ensemble survives
+a failure now, but would not afterwards because servers are down. Any other change that leaves no server
+to spare, such as from three servers to two, causes a warning.
+
+The servers need reconfigEnabled=true. The command needs write access to /zookeeper/config, as the super
+user or through the ACL of that znode. --auth-file names a file with scheme:auth lines, such as
+digest:super:PASSWORD. The default of --server is ha.zookeeper.quorum from the configuration.
+Exit code: 0 the membership was changed; 1 it was not, and the reason is printed; 2 for wrong arguments.`
 
 const SHOW = storedCommand<Options>({
   name: 'ensemble show',
   usage: COMMON,
   help: `
-Who is in the list of servers that holds at present, who has a vote, and how far each is behind.
+Shows the current members of the ensemble, which of them vote, and how far each one is behind.
 
 Examples:
   baton ensemble show
   baton ensemble show --server zk1:2181 --json | jq '.servers[]'
 
-Exit code: 0 a majority is there, and would be after one more failure; 1 not so, or no server answers;
+Exit code: 0 the ensemble would survive one more failure; 1 it would not, or no server answers;
 2 for wrong arguments.`,
   run: async run => {
     return withClient(run, async (zk, reach) => {
@@ -69,9 +71,9 @@ const ADD = storedCommand<Options>({
   name: 'ensemble add',
   usage: `<server line> ${COMMON}`,
   help: `
-Takes a server into the ensemble while it serves. Start that server first: its zoo.cfg has the lines of the
-present servers and its own. This command waits until it has all data, then gives it its vote.
-With the line of a server that is there already, that one gets other addresses, or another role.
+Adds a server to a running ensemble. Start the new server first, with a zoo.cfg that lists the current
+servers and itself. The command waits until the new server has all data, and then adds it.
+If the server is already a member, the line changes its addresses or its role.
 
 Examples:
   baton ensemble add '${SERVER_LINE}'
@@ -85,7 +87,7 @@ const REMOVE = storedCommand<Options>({
   name: 'ensemble remove',
   usage: `<id> ${COMMON}`,
   help: `
-Takes a server out of the ensemble while it serves, if a majority is left. Stop that server afterwards.
+Removes a server from a running ensemble, if a majority remains. Stop that server afterwards.
 
 Examples:
   baton ensemble remove 3
@@ -97,8 +99,8 @@ const REPLACE = storedCommand<Options>({
   name: 'ensemble replace',
   usage: `<id> <server line> ${COMMON}`,
   help: `
-Lets a new server take the place of another in one step, so that the number of votes stays. Start the new one
-first; this command waits until it has all data. Stop the old one afterwards.
+Replaces a server with a new one in a single step, so that the number of voters stays the same. Start the
+new server first; the command waits until it has all data. Stop the old server afterwards.
 
 Examples:
   baton ensemble replace 1 '${SERVER_LINE}'
@@ -145,7 +147,7 @@ function printEnsemble({ io, options }: Given<Options>, { list, members }: Ensem
 }
 
 function behindText(count: number | undefined): string {
-  if (count === undefined) return 'of an earlier leader'
+  if (count === undefined) return 'from an earlier epoch'
   return count === 0 ? 'up to date' : `${count} writes behind`
 }
 
@@ -161,11 +163,14 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
   return withClient(run, async (zk, reach) => {
     const before = await askEnsemble(reach, zk)
     if (leaving !== undefined && !before.list.servers.has(Number(leaving))) {
-      throw new InputError(`server ${leaving} is not in the list: ${formatIds(before.list)}`)
+      throw new InputError(
+        `server ${leaving} is not a member; the members are ${formatIds(before.list)}`,
+      )
     }
     const asked = { joining, leaving, members: undefined }
     const after = changedList(before.list, asked, { version: 0, standaloneEnabled: false })
-    if (typeof after === 'string') throw new InputError(`the list would be wrong: ${after}`)
+    if (typeof after === 'string')
+      throw new InputError(`the new membership would be invalid: ${after}`)
     const joined = joining && readQuorumText(joining)?.servers.values().next().value
     // An existing member whose line changes has already been queried at its current address.
     const newOne = joined && !before.list.servers.has(joined.sid) ? joined : undefined
@@ -178,11 +183,11 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
     await reconfigure(zk, before.list, { joining, leaving })
     const now = await askEnsemble(reach, zk)
     if (options.json !== true) {
-      io.stdout(`The list of servers is ${formatIds(now.list)} now.\n`)
-      if (leaving !== undefined) io.stdout(`Server ${leaving} has no vote any more: stop it.\n`)
+      io.stdout(`The members are now ${formatIds(now.list)}.\n`)
+      if (leaving !== undefined) io.stdout(`Server ${leaving} is no longer a member: stop it.\n`)
       io.stdout(
-        'Write the list into zoo.cfg of all servers when you have time: ZooKeeper itself would start ' +
-          'with the list that is there now.\n\n',
+        'Also update the server lines in zoo.cfg on all servers. Otherwise a server that is switched ' +
+          'back to ZooKeeper would start with the old membership.\n\n',
       )
     }
     printEnsemble(run, now)
@@ -206,7 +211,7 @@ function checkQuorumAfterChange(
   const present = servingIds(members)
   const { hasQuorum, toleratesAnother } = assessQuorum(after, present)
   if (toleratesAnother) return
-  const quorumText = `with the list ${formatIds(after)}, ${describeQuorum(after, present)}`
+  const quorumText = `with the servers ${formatIds(after)}, ${describeQuorum(after, present)}`
   const isAvoidable =
     assessQuorum(before, present).toleratesAnother &&
     assessQuorum(after, after.voters).toleratesAnother
@@ -215,7 +220,7 @@ function checkQuorumAfterChange(
   const remedy =
     unasked.length === 0
       ? 'Start or remove the missing servers first'
-      : `Server ${unasked.join(', ')} could not be asked: name the client address of each server in --server`
+      : `Server ${unasked.join(', ')} could not be queried: list the client address of each server in --server`
   throw new InputError(`nothing was changed: ${quorumText} ${remedy}`)
 }
 
@@ -234,14 +239,14 @@ async function reconfigure(
     if (!(error instanceof ZooKeeperError)) throw error
     const { data } = await zk.getConfig()
     const list = readQuorumText(String(data ?? ''))
-    const holds = list === undefined ? '' : ` The list that holds is ${formatIds(list)}.`
+    const holds = list === undefined ? '' : ` The members are still ${formatIds(list)}.`
     throw new InputError(`${REFUSALS[error.codeName] ?? errorText(error)}.${holds}`)
   }
 }
 
 const REFUSALS: Readonly<Record<string, string>> = {
   noAuth: 'This login may not write /zookeeper/config (see --auth-file)',
-  badVersion: 'Somebody else changed the list in the meantime: look at it, and try again',
+  badVersion: 'Somebody else changed the membership in the meantime: check it, and try again',
 }
 
 /** Waits until the new server follows the leader as a non-voter, which gives it all data. */
@@ -257,13 +262,13 @@ async function untilInSync(
     const member = await askMember(reach, server, undefined)
     if (member.mode !== undefined && member.mode !== 'standalone') return
     if (member.clients === undefined) {
-      throw new InputError(`server.${server.sid} has no port for clients: write ;2181 at its end`)
+      throw new InputError(`server.${server.sid} has no client port: append ;2181 to the line`)
     }
-    const state = member.problem ?? 'it stands alone'
-    if (state === SILENT || state === 'it stands alone' || clock.now() >= endMs) {
+    const state = member.problem ?? 'it runs in standalone mode'
+    if (state === SILENT || state === 'it runs in standalone mode' || clock.now() >= endMs) {
       throw new InputError(
         `server ${server.sid} at ${clientAddressText(member)}: ${state}. Start it with a zoo.cfg that has its own ` +
-          `line and those of the present servers (${formatIds(list)}), then run this again; nothing was changed`,
+          `line and those of the current servers (${formatIds(list)}), then run this again; nothing was changed`,
       )
     }
     if (state !== lastState) io.progress(`Waiting for server ${server.sid}: ${state}\n`)

@@ -47,7 +47,7 @@ export async function askEnsemble(access: ServerAccess, zk: ZooKeeper): Promise<
 async function queryMembers(access: ServerAccess, config: string): Promise<Ensemble> {
   const list = readQuorumText(config)
   if (list === undefined) {
-    throw new InputError('the server stands alone: there is no list of servers to show or change')
+    throw new InputError('the server is standalone, so it has no membership to show or change')
   }
   const servers = [...list.servers.values()].sort((one, other) => one.sid - other.sid)
   const addresses = await findClientAddresses(access, servers)
@@ -113,7 +113,10 @@ export async function askMember(
   const clients = configuredClientAddress(server) ?? knownAddress
   const common = { sid, votes: !observer, clients, mode: undefined, zxid: undefined }
   if (clients === undefined) {
-    return { ...common, problem: 'not known: name the client address of each server in --server' }
+    return {
+      ...common,
+      problem: 'unknown address: list the client address of each server in --server',
+    }
   }
   const answer = await askWord(runtime, clients, 'srvr')
   if (answer.kind !== 'text') return { ...common, problem: SILENT }
@@ -179,7 +182,7 @@ export function describeQuorum(list: QuorumVerifier, present: ReadonlySet<number
   const voters = list.voters.size
   const here = [...list.voters].filter(sid => present.has(sid)).length
   const are = `${here} of ${voters} voting servers ${here === 1 ? 'is' : 'are'} up`
-  if (!hasQuorum) return `${are}: that is no majority, so nothing can be written.`
+  if (!hasQuorum) return `${are}: that is not a majority, so nothing can be written.`
   if (!toleratesAnother) return `${are}. If another one fails, nothing can be written.`
-  return `${are}. The ensemble goes on if any one of them fails.`
+  return `${are}. The ensemble survives the failure of any one of them.`
 }

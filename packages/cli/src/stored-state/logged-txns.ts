@@ -37,7 +37,7 @@ export async function* readTxns(
         continue
       }
       const what = record.isLast
-        ? 'the end is no whole record; where the server was killed or still writes, that is nothing'
+        ? 'the last record is incomplete, which is normal if the server was killed or is still writing'
         : `no record can be read up to offset ${record.end}: the file is damaged`
       onBad({ text: `${path}, offset ${offset}: ${what}`, isDamage: !record.isLast })
     }

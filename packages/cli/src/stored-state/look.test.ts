@@ -47,7 +47,7 @@ describe('txnlog', () => {
     const cut = `${directory}/cut`
     await baton(`txnlog cut ${directory}/log.1 0x12 ${cut}`)
     const again = await run(['txnlog', 'cut', `${directory}/log.1`, '0x12', cut])
-    expect([again.rc, again.stderr]).toEqual([1, expect.stringContaining('is there already')])
+    expect([again.rc, again.stderr]).toEqual([1, expect.stringContaining('already exists')])
     const other = join(directory, 'log.2')
     const bytes = await readFile(cut)
     await writeFile(other, bytes)
@@ -96,9 +96,9 @@ test.each([
   ['txnlog nope', 2, /unknown command "nope"; commands: show, compare, cut/],
   ['snapshot show', 2, /missing required argument/],
   ['txnlog show /none', 1, /there is no such file/],
-  ['txnlog show /none --path app', 2, /A path begins with \//],
+  ['txnlog show /none --path app', 2, /The path must begin with \//],
   ['snapshot show /none --at 2027-02-30', 2, /Expected a zxid/],
-  [`snapshot summary ${FIXTURES}snapshot.21 --path /none`, 1, /is not there/],
+  [`snapshot summary ${FIXTURES}snapshot.21 --path /none`, 1, /does not exist/],
   [`snapshot compare ${FIXTURES}snapshot.21 ${FIXTURES}snapshot.21 --path /none`, 1, /in neither/],
 ])('%s exits with %i and gives advice', async (line, code, message) => {
   const { rc, stdout, stderr } = await run(line.split(' '))
@@ -110,7 +110,7 @@ test('a data directory whose txn logs are elsewhere is refused instead of showin
   await mkdir(`${dataDir}/version-2`, { recursive: true })
   await copyFile(`${FIXTURES}snapshot.0`, `${dataDir}/version-2/snapshot.0`)
   const { rc, stderr } = await run(['server', 'backup', dataDir, join(directory, 'backup')])
-  expect([rc, stderr]).toEqual([1, expect.stringContaining('Where dataLogDir is set')])
+  expect([rc, stderr]).toEqual([1, expect.stringContaining('If dataLogDir is set')])
   expect(await baton(`server check ${dataDir}/version-2/snapshot.0`)).toContain('zxid 0x0')
 })
 

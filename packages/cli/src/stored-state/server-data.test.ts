@@ -83,7 +83,7 @@ describe.sequential('backup and restore of an ensemble', () => {
     const { rc, stderr } = await run(['server', 'restore', zooCfg(1), file, '--replace'])
     expect([rc, stderr]).toEqual([
       1,
-      expect.stringMatching(/another server uses it: pid .*; stop that one/),
+      expect.stringMatching(/another server uses it: pid .*; stop that process/),
     ])
   })
 
@@ -122,7 +122,7 @@ describe.sequential('backup and restore of an ensemble', () => {
     await zkcli('deleteall', '/queue')
     await zkcli('set', '/last', 'changed')
     const text = await baton('server', 'restore', clients(), saved)
-    expect(text).toMatch(/^\/: 3 znodes created, 0 changed\n1 have other data/)
+    expect(text).toMatch(/^\/: 3 znodes created, 0 changed\n1 left with different data/)
     expect(await zkcli('get', '/queue/item-0000000002')).toContain('2')
     expect(await zkcli('create', '-s', '/queue/item-', '')).toContain('item-0000000003')
     const replaced = await baton(
@@ -167,7 +167,7 @@ test.runIf(process.getuid?.() === 0)(
 test.each([
   [['server', 'backup'], /missing required argument/],
   [['server', 'backup', '/none', '/b'], /\/none: there is no such file/],
-  [['server', 'backup', '/none', '/b', '--at', 'noon'], /Expected a zxid as 0x/],
+  [['server', 'backup', '/none', '/b', '--at', 'noon'], /Expected a zxid such as 0x/],
   [['server', 'check', '/usr'], /\/usr: there is no snapshot of ZooKeeper here/],
 ])('%j is refused with a readable error', async (argv, message) => {
   const { rc, stderr } = await run(argv)

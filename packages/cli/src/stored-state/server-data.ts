@@ -38,21 +38,21 @@ const BACKUP = storedCommand<BackupOptions>({
   name: 'server backup',
   usage: '<zoo.cfg> <directory> [--at <zxid or time>] [--compression gz|snappy|none] [--json]',
   help: `
-Writes what a coordination server holds into one file, snapshot.<zxid>.gz, and reads that back. The
-server may run, and may be ZooKeeper's own: its files are read, and nothing in them is changed.
+Writes all data of a coordination server into one file, snapshot.<zxid>.gz, and verifies that file. The
+server may be running, and it may be ZooKeeper's own. Its files are only read.
 
 Examples:
   baton server backup /etc/zookeeper/zoo.cfg /backup/zk
   baton server backup zoo.cfg /backup/zk --at "2026-12-21 14:05"
-                                           as it was then (UTC), where its txn logs reach back so far
+                                           the state at that time (UTC), if the txn logs still cover it
   baton server backup zoo.cfg /backup/zk --at 0x500000123
   baton server backup /var/lib/zookeeper /backup/zk
-                                           a data directory, of a server whose zoo.cfg is lost
+                                           from a data directory, if zoo.cfg is lost
 
-Run it as the user of the server, on one server of an ensemble: best on one that is not behind.
-The file is ZooKeeper's own format: 3.6 and newer start with it. One that is not whole never has
-that name. Znodes may hold passwords: the file is as secret as the data directory.
-Exit code: 0; 1 where no backup was made; 2 for wrong arguments or a wrong zoo.cfg.`,
+Run it as the user of the server, on one server of the ensemble, preferably one that is up to date.
+The file is a ZooKeeper snapshot, which ZooKeeper 3.6 and newer can load. It gets its final name only
+when it is complete. Znodes may hold passwords, so protect the file like the data directory.
+Exit code: 0; 1 if no backup was made; 2 for wrong arguments or a wrong zoo.cfg.`,
   readers: { at: parseHistoryPoint },
   run: run =>
     withProgress(run, async () => {
@@ -82,9 +82,9 @@ ZooKeeper, or the data directory or zoo.cfg of a server.
 
 Examples:
   baton server restore /etc/zookeeper/zoo.cfg /backup/zk/snapshot.500000123.gz
-  baton server restore zoo.cfg /backup/zk  the newest one there
+  baton server restore zoo.cfg /backup/zk  the newest backup in that directory
   baton server restore zoo.cfg zoo.cfg --replace --at "2026-12-21 14:05"
-                                           back to what this server had then (UTC)
+                                           roll this server back to that time (UTC)
   baton server restore zk1:2181,zk2:2181 /backup/zk --path /kafka/config
                                            bring missing znodes back into a running service
 
@@ -102,7 +102,7 @@ A parent of sequential znodes gets its sequence counter back, which takes two wr
 that it ever had. If that is far more work than the backup itself, the command asks first.
 --counters advance does the work without asking. --counters skip restores only the znodes.
 
-Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo.cfg.`,
+Exit code: 0; 1 if nothing was restored; 2 for wrong arguments or a wrong zoo.cfg.`,
   readers: { at: parseHistoryPoint, path: parsePath },
   run: async run => {
     const { io, runtime, args, options } = run
@@ -111,11 +111,13 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
     if (!isThere && CONNECT_STRING.test(file)) return restoreIntoRunning(run)
     const stray = ['path', 'auth', 'clientConfiguration', 'counters'].find(name => name in options)
     if (stray !== undefined) {
-      throw new InputError(`--${stray} is for a service that runs: name its servers, as zk1:2181`)
+      throw new InputError(
+        `--${stray} works only with a running service: give its servers, such as zk1:2181`,
+      )
     }
     const target = await identifySource(run, file)
     if (target.kind !== 'server') {
-      throw new InputError(`${file} is no zoo.cfg: name that of the server to restore`)
+      throw new InputError(`${file} is not a zoo.cfg: give the zoo.cfg of the server to restore`)
     }
     await refuseRootForOtherOwner(target.config.dataDir)
     // ZooKeeper's own server takes no directory lock, so check whether its ports are in use.
@@ -129,7 +131,7 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
       const how = { config, owner: io.process, replaces: options.replace === true }
       const done = await restore(runtime.disk, state, how).catch((error: unknown) => {
         if (!(error instanceof DataThereError)) throw error
-        const hint = 'With --replace it gives way, and is kept beside'
+        const hint = 'Add --replace to replace it; the old data is kept in another directory'
         throw new InputError(`${error.message}. ${hint}`)
       })
       printWarnings(io, state.problems)
@@ -140,9 +142,9 @@ Exit code: 0; 1 where nothing was restored; 2 for wrong arguments or a wrong zoo
         return EXIT.ok
       }
       io.stdout(`${config.dataDir} has ${text}.\nIt continues from zxid ${zxid}.\n`)
-      for (const directory of kept) io.stdout(`What was there is kept in ${directory}\n`)
+      for (const directory of kept) io.stdout(`The previous data is kept in ${directory}\n`)
       if (config.quorum !== undefined) {
-        io.stdout('Start this server first, then the others: they take over what it has.\n')
+        io.stdout('Start this server first, then the others: they will copy its data.\n')
       }
       return EXIT.ok
     })
@@ -176,7 +178,8 @@ async function restoreIntoRunning(run: Given<RestoreOptions>): Promise<number> {
   if (options.json) printJson(io, { from: stateFacts(state), path, ...counts })
   else {
     io.stdout(`${path}: ${counted(created, 'znode')} created, ${changed} changed\n`)
-    if (left > 0) io.stdout(`${left} have other data than the backup; --replace changes them\n`)
+    if (left > 0)
+      io.stdout(`${left} left with different data than in the backup; --replace overwrites them\n`)
   }
   return EXIT.ok
 }
@@ -221,7 +224,7 @@ async function refuseRootForOtherOwner(dataDir: string): Promise<void> {
   const owner = await stat(dataDir).catch(() => undefined)
   if (owner === undefined || owner.uid === 0) return
   throw new InputError(
-    `${dataDir} belongs to another user, whose server could not read what root writes there. ` +
+    `${dataDir} belongs to another user, whose server could not read files that root writes there. ` +
       `Run this as that user: sudo -u '#${owner.uid}' baton server restore …`,
   )
 }
@@ -276,18 +279,18 @@ const CHECK = storedCommand<{ readonly json?: true }>({
   name: 'server check',
   usage: '<zoo.cfg, data directory or backup>... [--json]',
   help: `
-Reads a backup, or what a server has on disk, to its end: checksums, gaps between the txn logs, and the
-digest of the tree. A gap before the newest snapshot is only a warning, since a server that got a
-snapshot from its leader has one. The server may run. Nothing is changed.
+Reads a backup or a server's data completely, and checks the checksums, the continuity of the txn logs,
+and the digest of the tree. A gap before the newest snapshot is only a warning, because it is normal after
+a server has received a snapshot from its leader. The server may be running. Nothing is changed.
 
 Examples:
   baton server check /backup/zk/snapshot.500000123.gz
   baton server check /etc/zookeeper/zoo.cfg
   baton server check --json /backup/zk | jq '.[].digest'
-                                           the newest one there
+                                           the newest backup in that directory
 
-Two with the same zxid have the same digest, or they differ: baton snapshot compare says where.
-Exit code: 0 all is well; 1 something is wrong; 2 for wrong arguments or a wrong zoo.cfg.`,
+Sources with the same zxid must have the same digest. If not, baton snapshot compare shows the differences.
+Exit code: 0 no problem was found; 1 there is a problem; 2 for wrong arguments or a wrong zoo.cfg.`,
   run: run =>
     withProgress(run, async () => {
       const { io, args, options } = run
@@ -299,7 +302,7 @@ Exit code: 0 all is well; 1 something is wrong; 2 for wrong arguments or a wrong
       if (options.json) printJson(io, found)
       else if (differing.length > 0) {
         const names = differing.map(({ source }) => source).join(', ')
-        io.stdout(`PROBLEM: the same zxid and not the same tree: ${names}\n`)
+        io.stdout(`PROBLEM: these sources have the same zxid but different znodes: ${names}\n`)
       }
       const isOk = differing.length === 0 && found.every(({ problems }) => problems.length === 0)
       return isOk ? EXIT.ok : EXIT.problem

@@ -49,17 +49,17 @@ const SHOW = storedCommand<Common & { readonly data?: true }>({
   usage:
     '<snapshot, data directory or zoo.cfg> [--path <znode>] [--at <zxid or time>] [--data] [--json]',
   help: `
-Each znode on a line, by name.
+Prints one line per znode, sorted by path.
 
 Examples:
   baton snapshot show /backup/zk/snapshot.500000123.gz
   baton snapshot show /etc/zookeeper/zoo.cfg --path /kafka/controller --data
   baton snapshot show zoo.cfg --at "2026-12-21 14:05"
-                                           as it was then (UTC), where the txn logs reach back so far
+                                           the state at that time (UTC), if the txn logs still cover it
   baton snapshot show --json zoo.cfg | jq 'select(.kind == "ephemeral")'
-                                           an object a line
+                                           one JSON object per line
 
-Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wrong arguments.`,
+Exit code: 0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.`,
   readers: READERS,
   run: async run => {
     const { io, options } = run
@@ -74,7 +74,7 @@ Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wro
       if (!(await io.waitForReader())) break
     }
     if (count > 0) return EXIT.ok
-    io.stderr(`${top} is not there, at ${formatZxid(state.lastZxid)}\n`)
+    io.stderr(`${top} does not exist at zxid ${formatZxid(state.lastZxid)}\n`)
     return EXIT.problem
   },
 })
@@ -90,13 +90,13 @@ const SUMMARY = storedCommand<Common & { readonly depth?: number }>({
   usage:
     '<snapshot, data directory or zoo.cfg> [--path <znode>] [--depth <levels>] [--at <zxid or time>] [--json]',
   help: `
-How many znodes are at and below each one, and how many bytes of data they have; the most first.
+Prints the number of znodes and the bytes of data in each subtree, largest first.
 
 Examples:
   baton snapshot summary /etc/zookeeper/zoo.cfg
   baton snapshot summary zoo.cfg --path /kafka --depth 2
 
-Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wrong arguments.`,
+Exit code: 0; 1 if the files cannot be read or the znode does not exist; 2 for wrong arguments.`,
   readers: {
     ...READERS,
     depth: text => {
@@ -109,7 +109,7 @@ Exit code: 0; 1 where the files cannot be read, or have no such znode; 2 for wro
     const { at, path: top = '/', depth = 1, json } = options
     const { tree, problems } = await withProgress(run, () => readState(run, run.args[0] ?? '', at))
     printWarnings(io, problems)
-    if (tree.get(top) === undefined) throw new InputError(`${top} is not there`)
+    if (tree.get(top) === undefined) throw new InputError(`${top} does not exist`)
     const sums = sumSubtrees(tree, top, depth)
     if (json) printJson(io, sums)
     else {
@@ -156,15 +156,15 @@ const COMPARE = storedCommand<Common>({
   usage:
     '<snapshot, data directory or zoo.cfg> <another one> [--path <znode>] [--at <zxid or time>] [--json]',
   help: `
-In which znodes two servers differ, or a server and a backup. Where one is ahead, it is compared as it
-was at the last txn of the other, if its files reach back so far. /zookeeper is left out: each server
-writes that for itself.
+Lists the znodes that differ between two servers, or between a server and a backup. If one of them is
+ahead, it is compared as of the other's last txn, provided that its files go back that far. /zookeeper is
+ignored, because each server maintains its own copy.
 
 Examples:
   baton snapshot compare /var/lib/zookeeper /tmp/zk2/zookeeper
   baton snapshot compare zoo.cfg /backup/zk/snapshot.500000123.gz --path /kafka
 
-Exit code: 0 the same; 1 they differ, or files cannot be read; 2 for wrong arguments.`,
+Exit code: 0 the znodes are the same; 1 they differ, or files cannot be read; 2 for wrong arguments.`,
   readers: READERS,
   run: run =>
     withProgress(run, async () => {
@@ -174,12 +174,12 @@ Exit code: 0 the same; 1 they differ, or files cannot be read; 2 for wrong argum
       const names = args.map((name, at) => `${name} (${formatZxid(states[at]?.lastZxid ?? 0)})`)
       printWarnings(io, [...one.problems, ...other.problems])
       if (one.lastZxid !== other.lastZxid) {
-        const what = 'they end with different txns, which the differences may come of'
+        const what = 'they end with different txns, which may explain the differences'
         io.stderr(`WARN: ${names.join(' and ')}: ${what}\n`)
       }
       const { path: top = '/' } = options
       if (states.every(({ tree }) => tree.get(top) === undefined)) {
-        throw new InputError(`${top} is in neither of the two`)
+        throw new InputError(`${top} exists in neither source`)
       }
       const differences = [...findDifferences([one.tree, other.tree], names, top)]
       if (options.json) printJson(io, differences)
@@ -246,9 +246,9 @@ function howTheyDiffer(node: Znode, counterpart: Znode): readonly string[] {
   // The ACL texts mask password hashes, so the lists themselves must be compared too.
   const hasOtherHash = a.acl === b.acl && !isDeepStrictEqual(node.acl.list, counterpart.acl.list)
   return [
-    ...(hasOtherData ? ['other data'] : []),
+    ...(hasOtherData ? ['different data'] : []),
     ...named,
-    ...(hasOtherHash ? ['another password in the ACL'] : []),
+    ...(hasOtherHash ? ['a different password in the ACL'] : []),
   ]
 }
 

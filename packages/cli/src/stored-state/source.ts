@@ -38,7 +38,7 @@ export async function identifySource(
   if (found.isDirectory) return { kind: 'directory', directories: await directoriesIn(disk, path) }
   const magic = await firstBytes(disk, path)
   if (magic === LOG_BEGINNING) {
-    throw new InputError(`${path} is a txn log alone; name the directory that it lies in`)
+    throw new InputError(`${path} is a single txn log; give the directory that contains it`)
   }
   if (SNAPSHOT_BEGINNINGS.some(beginning => magic.startsWith(beginning))) {
     return { kind: 'snapshot', path }
@@ -57,8 +57,8 @@ async function directoriesIn(disk: Disk, path: string): Promise<DataDirectories>
     (names.includes(LOGS_APART) || (await isWrittenByZooKeeper(disk, directory, names)))
   ) {
     throw new InputError(
-      `${path} has snapshots alone: what was written since is missing. Where dataLogDir is set for this ` +
-        'server, name its zoo.cfg; for the newest snapshot by itself, name that file',
+      `${path} has only snapshots, so later writes would be missing. If dataLogDir is set for this ` +
+        'server, give its zoo.cfg. To read only the newest snapshot, give that file',
     )
   }
   return { snapshots: directory, logs: directory }
@@ -97,7 +97,7 @@ export async function readState(
   if (source.kind !== 'snapshot') return readHistory(disk, source.directories, until)
   if (until === undefined) return readSnapshotAlone(disk, source.path)
   throw new InputError(
-    `${source.path} is the state at one txn; --at needs a directory with the txn logs, too`,
+    `${source.path} is a single snapshot; --at needs a directory that also has the txn logs`,
   )
 }
 
@@ -107,6 +107,6 @@ export function parseHistoryPoint(text: string): HistoryPoint {
   const timeMs = parseTime(text)
   if (timeMs !== undefined) return { timeMs }
   throw new InvalidArgumentError(
-    'Expected a zxid as 0x500000123, or a time in UTC as "2026-12-21 14:05".',
+    'Expected a zxid such as 0x500000123, or a UTC time such as "2026-12-21 14:05".',
   )
 }

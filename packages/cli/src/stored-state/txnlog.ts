@@ -24,7 +24,7 @@ interface ShowOptions {
 
 function parseZxid(text: string): number {
   if (/^0x[\da-f]{1,13}$/i.test(text)) return Number(text)
-  throw new InvalidArgumentError('Expected a zxid as 0x500000123.')
+  throw new InvalidArgumentError('Expected a zxid such as 0x500000123.')
 }
 
 /** Returns the given log file, or all logs of the given directory or server in zxid order. */
@@ -34,7 +34,7 @@ async function findLogs(run: Given<object>, given: string): Promise<readonly str
   if (found?.isDirectory === false && /(^|\/)[^/]*log\.[^/]*$/.test(given)) return [given]
   const source = await identifySource(run, given)
   if (source.kind === 'snapshot') {
-    throw new InputError(`${given} is a snapshot: baton snapshot show ${given}`)
+    throw new InputError(`${given} is a snapshot: use baton snapshot show ${given}`)
   }
   const { logs } = await listDataFiles(disk, source.directories.logs)
   if (logs.length > 0) return logs.map(({ path }) => path)
@@ -46,17 +46,18 @@ const SHOW = storedCommand<ShowOptions>({
   usage:
     '<log, data directory or zoo.cfg> [--from <zxid>] [--to <zxid>] [--path <znode>] [--data] [--json]',
   help: `
-Each txn on a line: when, zxid, session, what it did. Beyond damage it goes on. The server may run.
+Prints one line per txn, with its time, zxid, session and operation. Damaged parts are reported and
+skipped. The server may be running.
 
 Examples:
   baton txnlog show /var/lib/zookeeper/version-2/log.500000001
   baton txnlog show /etc/zookeeper/zoo.cfg --path /kafka/controller
-                                           who changed it, and when; with what is below it
+                                           who changed this znode or its descendants, and when
   baton txnlog show zoo.cfg --from 0x500000100 --to 0x500000123 --data
   baton txnlog show --json zoo.cfg | jq 'select(.type == "delete")'
-                                           an object a line
+                                           one JSON object per line
 
-Exit code: 0; 1 where a file is damaged or cannot be read; 2 for wrong arguments.`,
+Exit code: 0; 1 if a file is damaged or cannot be read; 2 for wrong arguments.`,
   readers: { from: parseZxid, to: parseZxid, path: parsePath },
   run: async run => {
     const { io, runtime, args, options } = run
@@ -103,12 +104,12 @@ const COMPARE = storedCommand<{ readonly json?: true }>({
   name: 'txnlog compare',
   usage: '<log, data directory or zoo.cfg> <another one> [--json]',
   help: `
-Whether two servers of an ensemble logged the same txns, from where both have some to where one ends.
+Checks whether two servers of an ensemble logged the same txns, in the range that both logs cover.
 
 Example:
   baton txnlog compare /var/lib/zookeeper /tmp/zk2/zookeeper
 
-Exit code: 0 the same; 1 they differ, have nothing in common, or a file is damaged; 2 for wrong
+Exit code: 0 the logs agree; 1 they differ, have no txn in common, or a file is damaged; 2 for wrong
 arguments.`,
   run: run =>
     withProgress(run, async () => {
@@ -120,7 +121,8 @@ arguments.`,
           return new LogCursor(readTxns(runtime.disk, paths, part => bad.push(part)))
         }),
       )
-      if (one === undefined || other === undefined) throw new InputError('two are compared')
+      if (one === undefined || other === undefined)
+        throw new InputError('two logs are needed for a comparison')
       const { common, differences } = await compareLogs([one, other], args).finally(() =>
         Promise.all([one.close(), other.close()]),
       )
@@ -197,14 +199,14 @@ const CUT = storedCommand<{ readonly json?: true }>({
   name: 'txnlog cut',
   usage: '<log> <zxid> <new file> [--json]',
   help: `
-Copies a log up to and with a txn into a new file. The log itself stays as it is.
+Copies a log into a new file, up to and including the given txn. The log itself is not changed.
 
 Example:
   baton txnlog cut log.500000001 0x500000123 /tmp/log.500000001
 
-To take a whole server back to a txn: baton server restore zoo.cfg zoo.cfg --replace --at <zxid>
-Exit code: 0; 1 where the log is damaged before that txn or does not have it, or the new file is there
-already; 2 for wrong arguments.`,
+To roll a whole server back to a txn: baton server restore zoo.cfg zoo.cfg --replace --at <zxid>
+Exit code: 0; 1 if the log lacks that txn or is damaged before it, or if the new file already
+exists; 2 for wrong arguments.`,
   readers: { zxid: parseZxid },
   run: async ({ io, runtime: { disk }, args: [path = '', zxid = '', to = ''], options }) => {
     const { end, count } = await findEndOffset(disk, path, parseZxid(zxid))
@@ -233,7 +235,7 @@ async function findEndOffset(
     count++
     if (zxid === wanted) return { end: offset + record.bytes.length + END_BYTES, count }
   }
-  throw new PersistenceError(path, `it does not have ${formatZxid(wanted)}`)
+  throw new PersistenceError(path, `the log does not contain ${formatZxid(wanted)}`)
 }
 
 const PIECE_BYTES = 1024 * 1024
@@ -243,7 +245,7 @@ async function copyTo(
   disk: Disk,
   { path, end, to }: { readonly path: string; readonly end: number; readonly to: string },
 ): Promise<void> {
-  if ((await disk.stat(to)) !== undefined) throw new InputError(`${to} is there already`)
+  if ((await disk.stat(to)) !== undefined) throw new InputError(`${to} already exists`)
   const aside = `${to}.tmp`
   const source = await disk.open(path, 'read')
   try {

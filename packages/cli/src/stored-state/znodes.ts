@@ -5,7 +5,7 @@ export type Znode = NonNullable<ReturnType<DataTree['get']>>
 
 /** Parses `--path`, and removes trailing slashes. */
 export function parsePath(text: string): string {
-  if (!text.startsWith('/')) throw new InvalidArgumentError('A path begins with /.')
+  if (!text.startsWith('/')) throw new InvalidArgumentError('The path must begin with /.')
   return text.replace(/(?<=.)\/+$/, '')
 }
 

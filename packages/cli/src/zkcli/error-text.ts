@@ -12,10 +12,11 @@ const TEXTS: Partial<Record<ErrorName, string>> = {
   badArguments: 'Arguments are not valid : ',
   badVersion: 'version No is not valid : ',
   quotaExceeded: 'Quota has exceeded : ',
-  reconfigDisabled: 'The list cannot be changed: the servers need reconfigEnabled=true in zoo.cfg',
-  reconfigInProgress: 'Another change of the list is under way: try again when it is done',
+  reconfigDisabled:
+    'The membership cannot be changed: the servers need reconfigEnabled=true in zoo.cfg',
+  reconfigInProgress: 'Another reconfiguration is in progress: try again when it is done',
   newConfigNoQuorum:
-    'Too few servers of the new list are connected and up to date: start them first, then try again',
+    'Too few servers of the new configuration are connected and up to date: start them first, then try again',
 }
 
 export function errorText(error: Error, path = ''): string {

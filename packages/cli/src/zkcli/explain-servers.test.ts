@@ -40,10 +40,10 @@ test.each([
   [
     'a member without a leader',
     says('This ZooKeeper instance is not currently serving requests\n'),
-    /^runs, but has no leader to serve with: a majority of its ensemble must run/,
+    /^runs, but has no leader: a majority of its ensemble must run/,
   ],
-  ['one that reads', says('Zookeeper version: x\nMode: read-only\n'), /^serves reads alone/],
-  ['one that serves', says('Zookeeper version: x\nMode: leader\n'), /^serves, and yet granted no/],
+  ['one that reads', says('Zookeeper version: x\nMode: read-only\n'), /^is read-only/],
+  ['one that serves', says('Zookeeper version: x\nMode: leader\n'), /^is serving, but granted no/],
   [
     'one that does not tell',
     says('srvr is not executed because it is not in the whitelist.\n'),
@@ -52,10 +52,14 @@ test.each([
   [
     'a web server',
     says('HTTP/1.1 400 Bad\u001b[31m Request\r\n\r\n'),
-    /^is no ZooKeeper server: it answers "HTTP\/1\.1 400 Bad\?\[31m Request"$/,
+    /^is not a ZooKeeper server: it answers "HTTP\/1\.1 400 Bad\?\[31m Request"$/,
   ],
-  ['a silent one', ignore, /^took the connection and is silent/],
-  ['one that closes', (link: Connection) => link.close(), /^closed the connection without a word/],
+  ['a silent one', ignore, /^accepts connections but does not answer/],
+  [
+    'one that closes',
+    (link: Connection) => link.close(),
+    /^closed the connection without answering/,
+  ],
 ])('the diagnosis recognizes %s', async (_, behave, text) => {
   const { host, port } = await something(behave)
   const [line = ''] = await explainServers(runtime, [{ host, port }])
@@ -81,6 +85,6 @@ test('zkcli explains each server that it tried, and exits with 3 within the time
       '  127.0.0.1:1  refuses connections: nothing listens there; is it started,' +
       ' is this its clientPort?\n' +
       '  no-such-host.invalid:2181  the host name does not resolve\n' +
-      `  127.0.0.1:${port}  is no ZooKeeper server: it answers "hello"\n`,
+      `  127.0.0.1:${port}  is not a ZooKeeper server: it answers "hello"\n`,
   })
 })

@@ -22,7 +22,7 @@ const SHOWN_CHARS_MAX = 60
 
 /** Without local sessions, a read-only ZooKeeper 3.9 server refuses new read-only sessions. */
 const READS_FOR_LOCAL_SESSIONS =
-  'serves reads alone, and gives a session only where its zoo.cfg has localSessionsEnabled=true'
+  'is read-only, and grants sessions only if its zoo.cfg has localSessionsEnabled=true'
 
 /** Returns one line per server. `readOnly` means that the client accepts a read-only server. */
 export function explainServers(
@@ -41,14 +41,14 @@ export function explainServers(
 function explain(answer: WordAnswer, readOnly: boolean): string {
   switch (answer.kind) {
     case 'unreached':
-      if (answer.fault !== undefined) return `no TLS with it: ${answer.fault}`
+      if (answer.fault !== undefined) return `the TLS handshake failed: ${answer.fault}`
       return UNREACHED[answer.code] ?? `cannot be reached (${answer.code})`
     case 'silent':
-      return 'took the connection and is silent: it hangs, speaks TLS alone, or is no ZooKeeper server'
+      return 'accepts connections but does not answer: it hangs, requires TLS, or is not a ZooKeeper server'
     case 'closed':
       return (
-        `closed the connection without a word: ${LOG} (maxClientCnxns? with TLS, our certificate?),` +
-        ' if it is a server'
+        `closed the connection without answering: if it is a ZooKeeper server, ${LOG}` +
+        ' (check maxClientCnxns and, with TLS, the client certificate)'
       )
     case 'text':
       return explainText(answer.text, readOnly)
@@ -60,17 +60,17 @@ function explain(answer: WordAnswer, readOnly: boolean): string {
 function explainText(text: string, readOnly: boolean): string {
   const { mode, isNotServing, isForbidden } = readSrvr(text)
   if (isNotServing) {
-    return `runs, but has no leader to serve with: ${NO_MAJORITY}; its log names who is missing`
+    return `runs, but has no leader: ${NO_MAJORITY}; its log names the missing servers`
   }
   if (mode === 'read-only') {
     if (readOnly) return READS_FOR_LOCAL_SESSIONS
-    return `serves reads alone, to clients that ask for that (-r): ${NO_MAJORITY}`
+    return `is read-only, and accepts only clients that allow that (-r): ${NO_MAJORITY}`
   }
   if (mode !== undefined) {
-    return `serves, and yet granted no session in time: ${LOG} (maxClientCnxns? load?)`
+    return `is serving, but granted no session in time: ${LOG} (maxClientCnxns? load?)`
   }
   if (isForbidden) return `granted no session in time: ${LOG}`
-  return `is no ZooKeeper server: it answers "${firstLine(text)}"`
+  return `is not a ZooKeeper server: it answers "${firstLine(text)}"`
 }
 
 /**

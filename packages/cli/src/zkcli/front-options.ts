@@ -16,7 +16,7 @@ const FRONT: ReadonlyMap<string, boolean> = new Map([
 
 export const FRONT_USAGE =
   '-server host:port[,host:port...][/chroot], -timeout ms, -r, -client-configuration file and' +
-  ' -waitforconnection, nothing else'
+  ' -waitforconnection'
 
 export function isFrontOption(arg: string): boolean {
   return arg.startsWith('-') && FRONT.has(arg.replace(/^--?/, ''))
@@ -37,7 +37,9 @@ export function readFront(argv: readonly string[]): Front {
     const arg = argv[at] ?? ''
     const hasValue = FRONT.get(arg.replace(/^--?/, ''))
     if (hasValue === undefined)
-      throw new ArgumentError(`${arg}: in front of a command stand ${FRONT_USAGE}`)
+      throw new ArgumentError(
+        `${arg}: unknown option; the options before a command are ${FRONT_USAGE}`,
+      )
     if (hasValue) at++
     const value = hasValue ? argv[at] : ''
     if (value === undefined) throw new ArgumentError(`${arg} needs a value`)

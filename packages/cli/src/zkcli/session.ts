@@ -34,7 +34,7 @@ const STATE_MESSAGES: Partial<Record<SessionState, (server: string) => string>> 
   disconnected: server => `The connection to ${server} is lost; looking for a server.`,
   connected: server => `Connected again, to ${server}.`,
   expired: () => 'The session has expired: its ephemeral znodes are gone. A new one begins.',
-  authFailed: () => 'No login, which ended the session (try: connect).',
+  authFailed: () => 'Authentication failed, which ended the session (try: connect).',
 }
 
 export class ZkSession {
@@ -169,7 +169,7 @@ export class ZkSession {
       const cancelListening = zk.onState(check)
       const cancelLimit = clock.after(limitMs, () => end())
       const cancelNotice = clock.after(NOTICE_AFTER_MS, () => {
-        this.#report(`No server answers yet; trying until ${limitMs / 1000} s are over.`)
+        this.#report(`No server answers yet; trying for up to ${limitMs / 1000} s.`)
       })
       signal?.addEventListener('abort', () => end())
       check()

@@ -119,8 +119,14 @@ describe('one command', () => {
 describe('wrong arguments, help, no server', () => {
   test.each<readonly [readonly string[], RegExp]>([
     [['nope'], /^Command not found: nope \(try: help\)\n$/],
-    [['-servr', 'h:1', 'ls', '/'], /^-servr: in front of a command stand -server host:port/],
-    [['ls', '/', '-server', 'h:1'], /^Unrec.* -server\nusage: ls .*\nin front of it: -server host/],
+    [
+      ['-servr', 'h:1', 'ls', '/'],
+      /^-servr: unknown option; the options before a command are -server host:port/,
+    ],
+    [
+      ['ls', '/', '-server', 'h:1'],
+      /^Unrec.* -server\nusage: ls .*\nthese options must come before the command: -server host/,
+    ],
     [['constructor'], /^Command not found: constructor/],
     [['ls'], /^Wrong arguments\nusage: ls \[-s\] \[-w\] \[-R\] path\n$/],
     [['ls', '/', '/'], /^Wrong arguments/],

@@ -14,7 +14,7 @@ import { ZKCLI_EXIT, ZkShell } from './shell.ts'
 import { splitLine, ArgumentError } from './arguments.ts'
 
 const DEFAULT_WAS_ASKED =
-  'No server was named, so this host was asked. Yours stand in ha.zookeeper.quorum of core-site.xml: -server HOST:PORT,…'
+  'No -server was given, so this host was tried. Pass the servers from ha.zookeeper.quorum in core-site.xml: -server HOST:PORT,…'
 
 export async function runZkCli(io: CliIo, generic: GenericOptions): Promise<number> {
   try {
@@ -48,7 +48,7 @@ async function runOne(
     if (!Object.hasOwn(LOCAL_COMMANDS, name)) await shell.session.open()
     const exitCode = await shell.run(line)
     if (exitCode === ZKCLI_EXIT.ok && (parsed.flags.has('w') || name === 'addWatch')) {
-      shell.note('The watch ended with this command: in the shell it would stay.')
+      shell.note('The watch ended with this command. Use the interactive shell to keep a watch.')
     }
     return exitCode
   } finally {
@@ -61,7 +61,9 @@ function readOne(line: readonly string[]): Command {
     return readCommand(line)
   } catch (error) {
     if (!(error instanceof ArgumentError) || !line.some(isFrontOption)) throw error
-    throw new ArgumentError(`${error.message}\nin front of it: ${FRONT_USAGE}`)
+    throw new ArgumentError(
+      `${error.message}\nthese options must come before the command: ${FRONT_USAGE}`,
+    )
   }
 }
 

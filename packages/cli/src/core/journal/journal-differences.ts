@@ -58,33 +58,34 @@ interface Held {
   readonly log: Log
 }
 
-const IS_SILENT = 'start it or see its log, then compare again'
+const IS_SILENT = 'start this JournalNode or check its log, then compare again'
 const IS_BLANK =
-  'one of Baton comes back from the others where its dfs.namenode.shared.edits.dir names them, ' +
-  'see its log; one of Hadoop 3.4 does not: start baton journalnode in its place'
+  'a Baton JournalNode restores itself from the others in its dfs.namenode.shared.edits.dir ' +
+  '(see its log). A Hadoop 3.4 JournalNode does not: replace it with baton journalnode'
 const ALL_ARE_BLANK =
   'all are blank, as in a new journal: hdfs namenode -format formats them for a new cluster, ' +
   'hdfs namenode -initializeSharedEdits for one that has data; ' +
-  'if they held edits before, see first that their disks are mounted'
+  'if they held edits before, first check that their disks are mounted'
 const NONE_HAS_EDITS =
-  'start those that are silent first: none of the others has an edit, so only they may have them'
+  'first start the JournalNodes that are down: all others are blank, so only they can have the edits'
 const LACKS_FINALIZED =
-  'wait two minutes and compare again: it fetches what it missed every ' +
-  'dfs.journalnode.sync.interval (120 s); if it stays so, see its log'
+  'wait two minutes and compare again: the JournalNode fetches missed segments every ' +
+  'dfs.journalnode.sync.interval (120 s); if the problem remains, check its log'
 const LACKS_BEGUN =
-  'it takes part again from the next segment on, which hdfs dfsadmin -rollEdits begins'
-const NOT_READ = 'this says nothing of its edits: compare again; if it stays so, see its log'
+  'the JournalNode rejoins with the next segment; hdfs dfsadmin -rollEdits starts one'
+const NOT_READ = 'its edits may be intact: compare again; if the problem remains, check its log'
 const IS_OUTVOTED =
-  'stop it, move the file of this segment out of its directory and start it: ' +
-  'it fetches the segment from the others'
-const IS_OUTVOTED_IN_PROGRESS = 'end this segment with hdfs dfsadmin -rollEdits, then compare again'
+  'stop this JournalNode, move the file of this segment out of its directory, and start it again: ' +
+  'it then fetches the segment from the others'
+const IS_OUTVOTED_IN_PROGRESS =
+  'finalize this segment with hdfs dfsadmin -rollEdits, then compare again'
 const ON_NONE =
-  'start those that are silent, they may have them. If there are none: a NameNode that runs has ' +
-  'applied them, so stop none; hdfs dfsadmin -safemode enter, then -saveNamespace, keeps them in ' +
-  'its image, from which the other one is made anew with hdfs namenode -bootstrapStandby'
+  'start any JournalNode that is down, since it may have the edits. Otherwise do not stop any ' +
+  'NameNode, because a running one has applied them. Save them in its image with hdfs dfsadmin ' +
+  '-safemode enter and -saveNamespace, then rebuild the other with hdfs namenode -bootstrapStandby'
 const NO_MAJORITY =
-  'keep all copies: no majority of all JournalNodes agrees, so nobody can say which is right; ' +
-  'start those that are silent, then compare again'
+  'keep all copies: no majority of all JournalNodes agrees, so the correct copy is unknown; ' +
+  'start the JournalNodes that are down, then compare again'
 
 export function compareSegmentLists({ answered: answers, size, dueTxid }: Quorum): Overview {
   const answered = answers.map(withLogsByStart)
@@ -241,7 +242,9 @@ function differencesAt(
   const outvoted = isInProgress ? IS_OUTVOTED_IN_PROGRESS : IS_OUTVOTED
   const advice = right === undefined ? NO_MAJORITY : outvoted
   const isFork = rivals.length > parts.length
-  const differs = isFork ? 'ends with another txid elsewhere' : 'has other edits than elsewhere'
+  const differs = isFork
+    ? 'ends at a different txid than other copies'
+    : 'has different edits than other copies'
   const segment = `${firstTxid}-${lastTxid}`
   return parts.flatMap(({ journalNode, digest, problem }) => {
     if (digest === undefined) {

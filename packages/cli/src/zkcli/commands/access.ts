@@ -7,8 +7,8 @@ import { pathsBelow, versionOption } from './znodes.ts'
 
 export const ACCESS_COMMANDS: CommandTable = {
   getAcl: {
-    help: 'show who may do what with a znode',
-    options: { s: 'with its stat' },
+    help: 'show the ACL of a znode',
+    options: { s: 'also print the stat' },
     usage: 'path',
     async run({ zk, signal }, parsed) {
       const path = pathArgument(parsed)
@@ -22,11 +22,11 @@ export const ACCESS_COMMANDS: CommandTable = {
     },
   },
   setAcl: {
-    help: 'change that: scheme:id:perms,... (perms of cdrwa)',
+    help: 'set the ACL of a znode: scheme:id:perms,... (perms from cdrwa)',
     options: {
       s: 'print its stat',
       v: ['version', 'only if this is its aclVersion'],
-      R: 'and of everything below it',
+      R: 'also set it on all descendants',
     },
     usage: 'path acl',
     async run(context, parsed) {
@@ -43,13 +43,13 @@ export const ACCESS_COMMANDS: CommandTable = {
     },
   },
   addauth: {
-    help: 'show credentials: addauth digest user:password',
+    help: 'authenticate the session: addauth digest user:password',
     usage: 'scheme [auth]',
     run: ({ zk, signal }, { args: [scheme = '', auth = ''] }) =>
       zk.addAuth(scheme, Buffer.from(auth), { signal }),
   },
   whoami: {
-    help: 'show who the server takes this session for',
+    help: 'show the identities of this session',
     async run({ zk, signal }) {
       const found = await zk.whoAmI({ signal })
       const lines = found.map(({ authScheme, user }) => `${authScheme}: ${user}\n`)
@@ -81,5 +81,5 @@ async function setAllAcls(
     }
   }
   if (refused === 0) return paths.length
-  throw new CommandError(`${refused} of ${paths.length} znodes keep their ACL`)
+  throw new CommandError(`The ACL of ${refused} of ${paths.length} znodes could not be changed`)
 }

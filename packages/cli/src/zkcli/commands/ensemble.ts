@@ -10,11 +10,11 @@ const SERVERS = 'server.N=host:port:port;port,...'
 
 export const ENSEMBLE_COMMANDS: CommandTable = {
   config: {
-    help: "show the ensemble's list of servers",
+    help: "show the ensemble's membership",
     options: {
-      c: 'as its version and a connect string',
-      s: 'with its stat',
-      w: 'tell of the next change',
+      c: 'print only the version and a connect string',
+      s: 'also print the stat',
+      w: 'watch for the next change',
     },
     async run({ zk, watch, signal }, parsed) {
       const wanted = parsed.flags.has('w') ? watch : undefined
@@ -28,14 +28,14 @@ export const ENSEMBLE_COMMANDS: CommandTable = {
     },
   },
   reconfig: {
-    help: 'change it; the servers need reconfigEnabled=true',
+    help: 'change the membership; the servers need reconfigEnabled=true',
     options: {
       s: 'print its stat',
       v: ['version', 'only if this is the version in config'],
-      add: [SERVERS, 'servers to join or to change'],
-      remove: ['N,...', 'servers to leave'],
-      members: [SERVERS, 'the whole new list'],
-      file: ['path', 'the same from a file, such as a zoo.cfg'],
+      add: [SERVERS, 'servers to add or change'],
+      remove: ['N,...', 'servers to remove'],
+      members: [SERVERS, 'the complete new membership'],
+      file: ['path', 'read the new membership from a file, such as zoo.cfg'],
     },
     async run({ zk, signal }, parsed) {
       const { data, stat } = await zk.reconfig(await parseReconfiguration(parsed), { signal })
@@ -55,7 +55,8 @@ async function parseReconfiguration({ values }: ParsedCommand): Promise<Reconfig
   const kinds = [add ?? remove, members, file].filter(kind => kind !== undefined)
   if (kinds.length === 0)
     throw new ArgumentError('One of -add, -remove, -members and -file is needed')
-  if (kinds.length > 1) throw new ArgumentError('Either -add and -remove, or -members, or -file')
+  if (kinds.length > 1)
+    throw new ArgumentError('Use only one of: -add and -remove, -members, or -file')
   if (v !== undefined && !/^[0-9a-fA-F]{1,16}$/.test(v)) {
     throw new ArgumentError(`-v ${v}: expected a version as config shows it, in hexadecimal`)
   }
@@ -77,7 +78,7 @@ async function readMembers(file: string): Promise<readonly string[]> {
   const lines = text.split(/\r?\n/).map(line => line.trim())
   const members = lines.filter(line => /^(server|group|weight)\.\d+\s*=/.test(line))
   if (members.length > 0) return members
-  throw new CommandError(`-file ${file}: it has no line server.N=`)
+  throw new CommandError(`-file ${file}: the file has no server.N= line`)
 }
 
 /**

@@ -32,7 +32,7 @@ export const COMMANDS: CommandTable = {
   ...LOCAL_COMMANDS,
 }
 
-const EVERYWHERE: OptionTable = { json: 'the answer as data' }
+const EVERYWHERE: OptionTable = { json: 'print the result as JSON' }
 
 export function optionsOf(row: CommandRow): OptionTable {
   return { ...row.options, ...EVERYWHERE }
@@ -88,7 +88,7 @@ function helpText(): string {
     `${name} ${usage}`.trim(),
     help,
   ])
-  return `${columns(rows)}Options may stand anywhere: help <command> shows them.\n`
+  return `${columns(rows)}Options may appear anywhere in a command. help <command> lists them.\n`
 }
 
 const FIRST_WIDTH_MAX = 34

@@ -24,10 +24,15 @@ const STATS = 'zookeeper_stats'
  * The kinds of limits, by option letter. Exceeding a soft limit only logs a warning on the server.
  */
 const KINDS = {
-  n: { key: 'count', what: 'znodes', least: 1, help: 'znodes, soft' },
-  b: { key: 'bytes', what: 'bytes', least: 0, help: 'bytes of data, soft' },
-  N: { key: 'countHardLimit', what: 'znodes', least: 1, help: 'znodes, refused above' },
-  B: { key: 'byteHardLimit', what: 'bytes', least: 0, help: 'bytes of data, refused above' },
+  n: { key: 'count', what: 'znodes', least: 1, help: 'soft limit on the number of znodes' },
+  b: { key: 'bytes', what: 'bytes', least: 0, help: 'soft limit on the bytes of data' },
+  N: {
+    key: 'countHardLimit',
+    what: 'znodes',
+    least: 1,
+    help: 'hard limit on the number of znodes',
+  },
+  B: { key: 'byteHardLimit', what: 'bytes', least: 0, help: 'hard limit on the bytes of data' },
 } as const
 type Letter = keyof typeof KINDS
 const LETTERS = Object.keys(KINDS) as readonly Letter[]
@@ -37,7 +42,7 @@ const NO_LIMIT = -1
 
 export const QUOTA_COMMANDS: CommandTable = {
   setquota: {
-    help: 'limit what a znode and all below it may hold',
+    help: 'set a quota on a znode and its descendants',
     options: Object.fromEntries(
       LETTERS.map(letter => [letter, [KINDS[letter].what, KINDS[letter].help]]),
     ),
@@ -45,7 +50,7 @@ export const QUOTA_COMMANDS: CommandTable = {
     run: setQuota,
   },
   listquota: {
-    help: 'show the quota of a znode, and what there is',
+    help: 'show the quota of a znode and the current usage',
     usage: 'path',
     async run(context, parsed) {
       const path = quotaPath(context, parsed)
@@ -65,7 +70,7 @@ export const QUOTA_COMMANDS: CommandTable = {
     },
   },
   delquota: {
-    help: 'take the quota of a znode away, or a part of it',
+    help: 'remove the quota of a znode, or some of its limits',
     options: Object.fromEntries(LETTERS.map(letter => [letter, KINDS[letter].help])),
     usage: 'path',
     async run(context, parsed) {
@@ -109,19 +114,21 @@ async function setQuota(context: CommandContext, parsed: ParsedCommand): Promise
   else await zk.setData(`${ROOT}${path}/${LIMITS}`, Buffer.from(limitsText(limits)))
   const { count = 0, bytes = 0 } = (await readLimits(zk, path, STATS)) ?? {}
   if (count === 0) {
-    note('This server does not count what there is: the quota has no effect on it.')
+    note('This server does not track usage, so the quota has no effect on it.')
   }
   for (const { key, what } of Object.values(KINDS)) {
     const [limit = NO_LIMIT, present] = [limits[key], what === 'bytes' ? bytes : count]
     if (limit === NO_LIMIT || limit >= present) continue
-    note(`There are more ${what} already: ${present}, and ${key} is ${limit}.`)
+    note(`The quota is already exceeded: there are ${present} ${what}, and ${key} is ${limit}.`)
   }
 }
 
 function quotaPath({ chroot }: CommandContext, parsed: ParsedCommand): string {
   const path = pathArgument(parsed)
   if (chroot !== '') {
-    throw new CommandError(`Quotas lie outside ${chroot}: connect without it, and name whole paths`)
+    throw new CommandError(
+      `Quotas are stored outside the chroot ${chroot}: connect without it, and use full paths`,
+    )
   }
   if (path !== '/' && !`${path}/`.startsWith('/zookeeper/')) return path
   throw new CommandError(`${path} cannot have a quota`)

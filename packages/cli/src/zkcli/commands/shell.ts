@@ -8,12 +8,12 @@ const SHOWN_MAX = 11
 
 export const SHELL_COMMANDS: CommandTable = {
   connect: {
-    help: 'begin a new session, there or with the same servers',
+    help: 'open a new session, by default with the same servers',
     usage: '[servers]',
     run: (context, { args: [connectString] }) => context.connect(connectString),
   },
   close: {
-    help: 'end the session; its ephemeral znodes go',
+    help: 'close the session, which deletes its ephemeral znodes',
     run: context => context.close(),
   },
   history: {
@@ -29,7 +29,7 @@ export const SHELL_COMMANDS: CommandTable = {
     run: (context, { args: [number = ''] }) => context.redo(parseNumber(number, 'redo', 0)),
   },
   printwatches: {
-    help: 'print what watches tell, or do not',
+    help: 'turn the printing of watch events on or off',
     usage: '[on|off]',
     run(context, { args: [wanted] }) {
       if (wanted !== undefined) {
@@ -49,7 +49,7 @@ export const SHELL_COMMANDS: CommandTable = {
     run: context => context.quit(),
   },
   exit: {
-    help: 'the same',
+    help: 'the same as quit',
     run: context => context.quit(),
   },
 }

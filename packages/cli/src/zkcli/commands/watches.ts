@@ -17,8 +17,10 @@ const TYPES: Readonly<Record<string, WatcherTypeName>> = {
 
 export const WATCH_COMMANDS: CommandTable = {
   addWatch: {
-    help: 'tell of every change of a znode and below it',
-    options: { m: ['mode', 'PERSISTENT for it and its children, or PERSISTENT_RECURSIVE'] },
+    help: 'watch a znode and its descendants for all changes',
+    options: {
+      m: ['mode', 'PERSISTENT for the znode and its list of children, or PERSISTENT_RECURSIVE'],
+    },
     usage: 'path',
     run({ zk, watch, signal }, parsed) {
       const { m = 'PERSISTENT_RECURSIVE' } = Object.fromEntries(parsed.values)
@@ -30,14 +32,14 @@ export const WATCH_COMMANDS: CommandTable = {
     },
   },
   removewatches: {
-    help: 'take watches of a znode away; without options all',
+    help: 'remove the watches of a znode, by default all of them',
     options: {
-      c: 'those of ls',
-      d: 'those of get and stat',
-      p: 'PERSISTENT ones',
-      r: 'PERSISTENT_RECURSIVE ones',
-      a: 'all',
-      l: 'also while no server answers',
+      c: 'child watches, as set by ls',
+      d: 'data watches, as set by get and stat',
+      p: 'PERSISTENT watches',
+      r: 'PERSISTENT_RECURSIVE watches',
+      a: 'all watches',
+      l: 'remove them locally if no server answers',
     },
     usage: 'path',
     async run({ zk, watch, signal }, parsed) {

@@ -14,14 +14,14 @@ import { parseAcl } from '../parse-acl.ts'
 import { hexDump, isText, listText, safeText } from '../show-text.ts'
 import { parseNumber, ArgumentError, type ParsedCommand } from '../arguments.ts'
 
-const STAT = 'with its stat'
-const WATCH = 'tell of the next change'
+const STAT = 'also print the stat'
+const WATCH = 'watch for the next change'
 const VERSION = ['version', 'only if this is its version'] as const
 
 export const ZNODE_COMMANDS: CommandTable = {
   ls: {
     help: 'list the children of a znode',
-    options: { s: STAT, w: WATCH, R: 'everything below it' },
+    options: { s: STAT, w: WATCH, R: 'list all descendants' },
     usage: 'path',
     async run(context, parsed) {
       const { zk } = context
@@ -47,7 +47,7 @@ export const ZNODE_COMMANDS: CommandTable = {
       w: WATCH,
       b: 'as base64',
       x: 'as a hex dump',
-      d: 'decoded, where Hadoop, HBase or Kafka wrote it',
+      d: 'decode data that Hadoop, HBase or Kafka wrote',
     },
     usage: 'path',
     run: get,
@@ -64,12 +64,12 @@ export const ZNODE_COMMANDS: CommandTable = {
     },
   },
   create: {
-    help: 'make a znode',
+    help: 'create a znode',
     options: {
-      s: 'with a number behind its name',
-      e: 'gone with this session',
-      c: 'gone once its last child is',
-      t: ['ttl', 'gone if it has no child and did not change for so many ms'],
+      s: 'sequential: append a number to the name',
+      e: 'ephemeral: deleted when this session ends',
+      c: 'container: deleted after its last child',
+      t: ['ttl', 'deleted if it has no children and is unchanged for this many ms'],
     },
     usage: 'path [data] [acl]',
     async run({ zk, signal }, parsed) {
@@ -113,7 +113,7 @@ export const ZNODE_COMMANDS: CommandTable = {
   },
   deleteall: {
     help: 'delete a znode and everything below it',
-    options: { b: ['size', 'so many at a time, 1000 at most'] },
+    options: { b: ['size', 'the number of concurrent deletes, at most 1000'] },
     usage: 'path',
     run({ zk, signal }, parsed) {
       const size = parseNumber(parsed.values.get('b') ?? `${BATCH_MAX}`, '-b', 1)
@@ -235,11 +235,11 @@ function dataText(
   if (flags.has('b')) return bytes.toString('base64')
   if (flags.has('x')) return hexDump(bytes)
   if (decoded !== undefined) return JSON.stringify(decoded, undefined, 2)
-  if (flags.has('d')) note('Nothing known here wrote this: it is shown as it is.')
+  if (flags.has('d')) note('The format of this data is not recognized, so it is shown unchanged.')
   const text = bytes.toString('utf8')
   const safe = columns === undefined ? text : safeText(bytes)
   if (safe !== text)
-    note(`These ${bytes.length} bytes are no text: -x dumps them, -d decodes them.`)
+    note(`These ${bytes.length} bytes are not text: -x dumps them, -d decodes them.`)
   return safe
 }
 
