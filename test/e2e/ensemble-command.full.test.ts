@@ -67,7 +67,7 @@ test('baton ensemble adds, replaces and removes servers, after checking each cha
   expect(moved.exitCode, moved.text).toBe(0)
   await until('server 4 serves there', () => fourLetterWord({ ...fourth.client, port }, 'srvr'))
   const removed = await baton('remove', '3', '--auth-file', authFile)
-  expect(removed.stderr).toMatch(/WARN: with the list 2, 4, 2 of 2 .* If another one fails/)
+  expect(removed.stderr).toMatch(/WARN: with the servers 2, 4, 2 of 2 .* If another one fails/)
   expect(removed.stdout).toMatch(/2 of 2 voting servers are up. If another one fails, nothing/)
   expect((await baton('remove', '7', '--auth-file', authFile)).exitCode).toBe(1)
 })

@@ -106,7 +106,7 @@ describe.concurrent('baton journal compare', () => {
       const line = new RegExp(`PROBLEM: ${nameOf(at)}: segment 5-.*\\n  keep all copies`)
       expect(stdout).toMatch(line)
     }
-    expect(stdout).not.toContain('stop it')
+    expect(stdout).not.toContain('stop this JournalNode')
   })
 
   test('does not report a segment as damaged if it could not be downloaded', async () => {
@@ -119,8 +119,8 @@ describe.concurrent('baton journal compare', () => {
     const { rc, stdout } = await compare(uriOf(id))
     expect(rc).toBe(1)
     expect(stdout).toMatch(/\n5-7 .* NOT READ from 1\n/)
-    expect(stdout).toMatch(/segment 5-7 was not read: .*\n {2}this says nothing of its edits/)
-    expect(stdout).not.toContain('stop it')
+    expect(stdout).toMatch(/segment 5-7 was not read: .*\n {2}its edits may be intact/)
+    expect(stdout).not.toContain('stop this JournalNode')
   })
 
   test('ignores segments that a minority has not purged, but reports one that a single JournalNode lacks', async () => {
@@ -152,7 +152,7 @@ describe.concurrent('baton journal compare', () => {
     expect(after.rc).toBe(1)
     expect(after.stdout).toContain(`PROBLEM: ${nameOf(2)}: segment 5-8 has different edits`)
     expect(after.stdout).toContain('finalize this segment with hdfs dfsadmin -rollEdits')
-    expect(after.stdout).not.toContain('stop it')
+    expect(after.stdout).not.toContain('stop this JournalNode')
   })
 
   test('reports a JournalNode whose open segment lacks committed edits', async () => {
@@ -193,7 +193,9 @@ describe.concurrent('baton journal compare', () => {
     writers.forEach(writer => writer.close())
     const one = await compare(`qjournal://${nameOf(0)};${nameOf(1)};127.0.0.1:1/${id}`)
     expect(one.rc).toBe(1)
-    expect(one.stdout).toMatch(/\n5-7 .* the same\n[^]*PROBLEM: 127\.0\.0\.1:1 .*\n {2}start it/)
+    expect(one.stdout).toMatch(
+      /\n5-7 .* the same\n[^]*PROBLEM: 127\.0\.0\.1:1 .*\n {2}start this JournalNode/,
+    )
     const isNew =
       / is not formatted\n {2}all are blank, as in a new journal: hdfs namenode -format/g
     const blank = await compare(uriOf('nobody'))
@@ -208,6 +210,6 @@ describe.concurrent('baton journal compare', () => {
     writers.forEach(writer => writer.close())
     const { rc, stdout } = await compare(uriOf(id))
     expect(rc).toBe(1)
-    expect(stdout).toMatch(/ is not formatted\n {2}one of Baton comes back/)
+    expect(stdout).toMatch(/ is not formatted\n {2}a Baton JournalNode restores itself/)
   })
 })
