@@ -132,7 +132,7 @@ export class Rig {
     await until('the JournalNode listens', () => canConnect('127.0.0.1', rpc), { watch: [child] })
   }
 
-  /** Starts a controller. `prefix` is a wrapper command, such as `env`. */
+  /** Starts a NameNode. `prefix` is a wrapper command, such as `env`. */
   startNameNode(id: NameNodeId, prefix: readonly string[] = []): Child {
     const args = ['--conf', this.conf, '--id', id]
     const child = this.#child(id, [...prefix, ...BATON, 'reference-namenode', ...args])
@@ -154,7 +154,7 @@ export class Rig {
     return [...command, '-D', `dfs.ha.namenode.id=${id}`, ...extra]
   }
 
-  /** `prefix`: a command that runs the one given to it. */
+  /** Starts a controller. `prefix` is a wrapper command, such as `env`. */
   startController(
     id: NameNodeId,
     extra: readonly string[] = [],

@@ -76,7 +76,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
       const endsMs = Date.now() + PERIOD_S * 1_000
       const before = count('nn1', 'are valid until')
       await staysActive('nn1', endsMs)
-      // Each time half of their life is over.
+      // Tickets are renewed after half of their lifetime.
       const renewals = count('nn1', 'are valid until') - before
       expect(renewals).toBeGreaterThanOrEqual(Math.floor(PERIOD_S / LIFE_S))
       await cluster.failOver('baton', 'nn2')

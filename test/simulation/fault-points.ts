@@ -4,10 +4,11 @@ import { DiskError, NetworkError } from '@baton/runtime'
  * Counts the operations of a process (sending an RPC or a ZooKeeper request, running a program,
  * using a disk), and makes chosen ones fail in one of three ways:
  *
- * | how   | link                         | program              | disk                      |
- * | error | reset in place of sending    | exit code 1, not run | EIO, not done             |
- * | never | sent, then silence both ways | hangs                | nothing until the healing |
- * | lost  | sent; reset with the answer  | run; ends with 1     | done, then EIO            |
+ * - `error`: the operation is not done. A connection is reset, a program exits with 1, and a disk
+ *   reports EIO.
+ * - `never`: no answer arrives. A connection goes silent in both directions after sending, a program
+ *   hangs, and a disk blocks until `heal` is called.
+ * - `lost`: the operation is done, but is reported as failed in the same way as for `error`.
  *
  * A connect is refused, times out, or is reset after it succeeds. `heal` resets silent links.
  */
