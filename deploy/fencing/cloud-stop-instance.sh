@@ -21,7 +21,7 @@ case $ip in
   '' | *'<unresolved>'*) fail "no IP address in \"$address\": the name could not be resolved" ;;
 esac
 case " $(hostname -I 2>/dev/null) " in
-  *" $ip "*) fail "$ip is the host I run on: I do not stop it" ;;
+  *" $ip "*) fail "$ip is the local host, which this script never stops" ;;
 esac
 
 ask() {

@@ -25,21 +25,21 @@ fail() {
   exit 1
 }
 
-[ -n "$host" ] || fail 'neither target_host nor source_host is set: start me as a fencing method'
+[ -n "$host" ] || fail 'neither target_host nor source_host is set: run this script as a fencing method'
 
 # target_address is host/ip:port; the ip may be missing where the name could not be resolved.
 ip=${address#*/}
 ip=${ip%:*}
 for own in $(hostname) $(hostname -f 2>/dev/null) $(hostname -I 2>/dev/null); do
   if [ "$own" = "$host" ] || [ "$own" = "$ip" ]; then
-    fail "$host is the host I run on: I do not switch it off"
+    fail "$host is the local host, which this script never switches off"
   fi
 done
 
 [ -r "$list" ] || fail "cannot read $list"
 [ "$(tr -d '\0' <"$list" | wc -c)" -eq "$(wc -c <"$list")" ] ||
   fail "$list is in UTF-16: save it as UTF-8"
-# As Windows saves it: a mark in front, \r at the ends of lines, and nothing behind the last one.
+# Accepts a file from Windows: a byte order mark, \r\n line endings, and no final newline.
 rows() {
   LC_ALL=C sed -e '1s/^\xEF\xBB\xBF//' -e 's/\r$//' "$list"
   echo
@@ -49,7 +49,7 @@ while read -r name bmc_address bmc_user bmc_secret rest; do
   [ "$name" = "$host" ] || continue
   bmc=$bmc_address user=$bmc_user secret=$bmc_secret
 done < <(rows)
-[ -n "$secret" ] || fail "$host does not stand in $list with BMC, user and password file"
+[ -n "$secret" ] || fail "$list has no line for $host with a BMC, a user and a password file"
 [ -z "$(find "$secret" -perm /077 2>/dev/null)" ] ||
   echo "others of this host may read the password in $secret: chmod 600 $secret" >&2
 

@@ -222,7 +222,7 @@ describe('the fencing examples', () => {
         target_host: hostname(),
       })
       expect(exitCode).toBe(1)
-      expect(all).toContain('the host I run on')
+      expect(all).toContain('the local host')
       expect(await readdir(directory)).not.toContain('power.calls')
     })
   })

@@ -49,7 +49,7 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
   })
   const fence = new LeaseFence({
     clock: runtime.clock,
-    readPromise: id => znode.read(id),
+    readLease: id => znode.read(id),
     namespace: () => namespaceOf(targets.local, ipc),
     quorumName: quorum.name,
     raise: (namespace, signal) =>

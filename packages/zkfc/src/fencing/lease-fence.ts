@@ -5,33 +5,32 @@ import { LEASE_MARGIN_MS } from '../core/lease-keeper.ts'
 import type { FenceRequest, MethodVerdict } from './fence-method.ts'
 
 /*
- * Fences a NameNode whose host answers nobody, by the promise of its own controller
- * (`core/lease-keeper.ts`): that NameNode is frozen L after the youngest evidence that it had not been
- * replaced was asked for.
+ * Fences a NameNode whose host does not answer, by waiting for its controller's lease to expire
+ * (`core/lease-keeper.ts`). That controller freezes its NameNode within the lease time L after it
+ * last asked for, and got, evidence that the NameNode had not been replaced.
  *
- * | before                    | must hold                                                             |
- * | this begins               | the lock is ours, and the old active did not step down when asked      |
- * | the epoch is raised       | a promise stands that is bound to the present breadcrumb, over the     |
- * |                           | same JournalNodes; our own NameNode is ready to take over              |
- * | it counts as fenced       | L and a second have passed since a majority promised the new epoch:    |
- * |                           | whatever the old controller asked since then showed it                 |
- * | our NameNode is activated | the lock is read again, as after any fence                             |
+ * This runs while the local controller holds the lock, after the request to step down has failed:
+ * 1. Check that the lease belongs to the current breadcrumb and names the same JournalNodes, and
+ *    that the local NameNode is ready to take over.
+ * 2. Raise the epoch at a majority of the JournalNodes. From then on, the old controller cannot
+ *    get new evidence.
+ * 3. Wait for L plus a margin. The old NameNode now counts as fenced.
  *
- * If this ends half-way, the old NameNode can write no more, and whoever comes next starts over.
- *
- * The package's README says why that suffices, and what is left.
+ * As after any fence, the core reads the lock again before it activates the local NameNode. If the
+ * fence is aborted after step 2, the old NameNode can no longer write, and the next attempt starts
+ * from step 1. The package's README has the safety argument and the remaining limits.
  */
 export interface LeaseFenceOptions {
   readonly clock: Pick<Clock, 'now' | 'after'>
-  /** A text: why none stands. */
-  readonly readPromise: (
+  /** Reads a NameNode's lease. Resolves with the reason if it has no valid lease. */
+  readonly readLease: (
     namenodeId: string,
   ) => Promise<{ readonly leaseMs: number; readonly quorum: string } | string>
-  /** Whose journal it is, asked of our own NameNode; a text: why that could not take over. */
+  /** Gets the namespace from the local NameNode, or the reason why it cannot take over. */
   readonly namespace: () => Promise<NamespaceInfo | string>
-  /** Of our own JournalNodes. */
+  /** Identifies the JournalNodes in this host's configuration. */
   readonly quorumName: string
-  /** Rejects with an `Error` that says why there is no majority. */
+  /** Raises the epoch and resolves with it. Rejects with the reason if no majority agrees. */
   readonly raise: (namespace: NamespaceInfo, signal: AbortSignal) => Promise<number>
 }
 
@@ -42,24 +41,24 @@ export class LeaseFence {
     this.#options = options
   }
 
-  /** Never rejects. */
+  /** Never rejects: a failure is reported in the result. */
   async tryFence({ target, signal }: FenceRequest): Promise<MethodVerdict> {
-    const { readPromise, quorumName } = this.#options
-    const promise = await readPromise(target.namenodeId)
-    if (typeof promise === 'string') return failed(promise)
-    if (promise.quorum !== quorumName) {
-      return failed(`it has other JournalNodes (${promise.quorum}) than this host (${quorumName})`)
+    const { readLease, quorumName } = this.#options
+    const lease = await readLease(target.namenodeId)
+    if (typeof lease === 'string') return failed(lease)
+    if (lease.quorum !== quorumName) {
+      return failed(
+        `its lease names other JournalNodes (${lease.quorum}) than this host uses (${quorumName})`,
+      )
     }
     const namespace = await this.#options.namespace()
     if (typeof namespace === 'string') return failed(namespace)
     if (signal.aborted) return failed('called off')
     const epoch = await this.#raise(namespace, signal)
     if (typeof epoch === 'string') return failed(epoch)
-    await sleep(this.#options.clock, promise.leaseMs + LEASE_MARGIN_MS, signal)
+    await sleep(this.#options.clock, lease.leaseMs + LEASE_MARGIN_MS, signal)
     if (signal.aborted) return failed('called off')
-    const cause =
-      `epoch ${epoch} keeps it from writing, and its controller has frozen it by now, as it had ` +
-      'promised, if it still runs'
+    const cause = `epoch ${epoch} keeps it from writing, and its lease has expired, so it is frozen or down`
     return { ok: true, cause, output: '', timedOut: false }
   }
 
