@@ -1,10 +1,10 @@
-# Functions of the scripts that dpkg and rpm run. They are put in front of each script, since dpkg
-# and rpm run some of them while the files of the package are not there.
+# Shell functions for the scripts that dpkg and rpm run. They are copied into each script, because
+# some scripts run while the package's files are not installed.
 program=/usr/lib/baton-ha
 
 say() { echo "baton-ha: $*"; }
 
-# A release that cannot read what the installed one has written would fail at its start, or worse.
+# Refuses to install a release that cannot read the data that the installed release has written.
 refuse_downgrade() { # the version that is about to be unpacked
   installed=$program/data-readable-since
   [ -e "$installed" ] || return 0
@@ -17,7 +17,8 @@ refuse_downgrade() { # the version that is about to be unpacked
 
 has_systemd() { [ -d /run/systemd/system ]; }
 
-# The services that run this package's program, or by its units: not those that are npm's alone.
+# Lists the active services that use this package's program or units, but not those of an npm
+# install.
 services() {
   systemctl list-units --plain --no-legend --state=active 'baton-*.service' |
     while read -r unit _; do
@@ -30,9 +31,9 @@ services() {
     done
 }
 
-# A controller that is restarted keeps the role of its NameNode, one that is stopped hands it over.
-# systemd before 244 knows no RestartKillSignal and would do the latter; there the controller is
-# told the signal, and comes back since its unit has Restart=always.
+# A restarted controller keeps its NameNode active, whereas a stopped one hands the role over.
+# systemd before 244 has no RestartKillSignal, so a restart would hand the role over. On those
+# versions we send SIGTERM directly, and Restart=always brings the controller back.
 restart() {
   case "$(systemctl show --property=Restart --property=RestartKillSignal "$1")" in
     Restart=always) systemctl kill --kill-who=main --signal=SIGTERM "$1" ;;

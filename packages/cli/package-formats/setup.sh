@@ -1,7 +1,7 @@
 #!/bin/sh
-# What Baton needs on a host beside its files: accounts, directories and a first configuration. The
-# .deb and the .rpm run it at each install and upgrade; whoever unpacked the .tar.gz runs it as root.
-# It leaves alone what is there already, and starts nothing.
+# Creates the accounts, directories and initial configuration that Baton needs on a host. The .deb
+# and the .rpm run this script on every install and upgrade. After unpacking the .tar.gz, run it as
+# root. It keeps anything that already exists, and starts no service.
 set -e
 
 setup=$(readlink -f "$0")
@@ -56,7 +56,7 @@ if [ ! -e /etc/baton/zoo.cfg ]; then
 fi
 copy_missing /etc/baton/fencing "$deploy"/fencing/*.sh
 
-# What people installed before comes first in the search paths, and would be taken for this.
+# Files from an earlier manual install come first in the search paths, and would hide the package's.
 for unit in "$deploy"/systemd/*.service; do
   name=${unit##*/}
   if [ -e "/etc/systemd/system/$name" ]; then
@@ -71,7 +71,7 @@ if [ -e "$other" ] && [ "$(readlink -f "$other")" != "$program/bin/baton" ]; the
     "To use the package's, remove it ('npm uninstall -g baton-ha' if npm installed it)" \
     "and restart the units"
 fi
-# npm's own folder of programs may be the one that /usr/bin/baton is in.
+# npm may install its commands into /usr/bin, the same directory as this package.
 npm_copy=${program%/*}/node_modules/baton-ha
 if [ -d "$npm_copy" ]; then
   echo "baton-ha: $npm_copy is not used any more: delete it." \

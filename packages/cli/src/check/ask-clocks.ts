@@ -1,4 +1,6 @@
-/** Asks the web ports of all hosts that one site's files name for their time. */
+/**
+ * Reads the clocks of the NameNode and JournalNode hosts from the Date header of their web ports.
+ */
 import {
   ConfigurationError,
   httpPolicy,
@@ -28,13 +30,13 @@ export async function askClocks(runtime: Runtime, conf: Configuration): Promise<
     }
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
-    // All else can be asked without these key stores.
+    // Broken key stores prevent only the clock check, and not the other checks.
     const untoldClocks = webs.map(web => ({ host: hostOf(web), why: error.message }))
     return { clocks: [], untoldClocks }
   }
 }
 
-/** One for each host. */
+/** Returns one web URL for each host of a NameNode or JournalNode. */
 function websOf(conf: Configuration): readonly string[] {
   const scheme = httpPolicy(conf).http ? 'http' : 'https'
   const nameNodes = nameNodesOf(conf).map(node => webUrl(conf, node.nameserviceId, node.namenodeId))
@@ -50,7 +52,7 @@ function hostOf(web: string): string {
   return web.replaceAll(/^.*\/\/|:\d+$/g, '')
 }
 
-/** By the head of any answer of a web server, which has the time in whole seconds. */
+/** Reads a host's clock from the Date header, which has a resolution of one second. */
 async function askClock(access: HttpAccess, web: string): Promise<Clocks> {
   const host = hostOf(web)
   const before = Date.now()
@@ -59,12 +61,12 @@ async function askClock(access: HttpAccess, web: string): Promise<Clocks> {
     const { header } = await askHttp(access, web, question)
     const told = Date.parse(header('date') ?? '')
     if (Number.isNaN(told)) return { clocks: [], untoldClocks: [] }
-    // It was some time between the two, and the second that was told had begun.
+    // Use the smallest offset that fits the duration of the request and the rounding to seconds.
     const aheadMs = Math.max(0, told - Date.now()) + Math.min(0, told + 1_000 - before)
     return { clocks: [{ host, aheadMs }], untoldClocks: [] }
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
-    // Nobody there, or no web server: then its clock is not known.
+    // Only a TLS failure is reported. If the port is just down, the clock stays unknown.
     const { fault: why } = error
     return { clocks: [], untoldClocks: why === undefined ? [] : [{ host, why }] }
   }

@@ -1,4 +1,4 @@
-/** Asks the daemons that the files of one host name for what those files should agree with. */
+/** Queries the daemons that a host's configuration names, so that the two can be compared. */
 import { askWord, parseConnectString, withTls, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { decodeActiveNodeInfo, isKerberosOn, requireOffered } from '@baton/hadoop'
 import { formatAddress, parentDirectory, type Address, type Runtime } from '@baton/runtime'
@@ -14,8 +14,8 @@ const ANSWER_WITHIN_MS = 2_000
 const ELECTION = ['ActiveStandbyElectorLock', 'ActiveBreadCrumb']
 
 /**
- * All at once. Rejects with `ConfigurationError` where the files do not say whom to ask, with
- * `GssError` where Kerberos is on and nobody has logged in.
+ * Queries all daemons in parallel. Rejects with `ConfigurationError` if their addresses are not
+ * configured, and with `GssError` if Kerberos is enabled and the user has no ticket.
  */
 export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   const { conf } = site
@@ -42,7 +42,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   }
 }
 
-/** The word `conf`, where the server's whitelist has it. */
+/** Reads a server's settings with `conf`. Returns nothing if the word is not in its whitelist. */
 async function askServer(runtime: Runtime, address: Address): Promise<readonly RunningServer[]> {
   const answer = await askWord(runtime, address, 'conf')
   if (answer.kind !== 'text') return []
@@ -79,7 +79,9 @@ async function askZnodes(
   }
 }
 
-/** What is missing, protected, or not to be had now says nothing of the files. */
+/**
+ * Ignores a ZooKeeper error: a missing, protected or unreachable znode is no fault of the files.
+ */
 function notTold(error: unknown): undefined {
   if (!(error instanceof ZooKeeperError)) throw error
 }

@@ -14,7 +14,7 @@ import { run } from '../../test/test-io.ts'
 
 const DEPLOY = join(import.meta.dirname, '../../../../deploy')
 
-/** The shipped samples, on two hosts of NameNodes and three of the coordination service. */
+/** Copies the shipped samples to two NameNode hosts and three coordination servers. */
 let root = ''
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'baton-check-'))
@@ -98,7 +98,8 @@ test('a zoo.cfg whose list was changed while the servers served is to be brought
 })
 
 const MISTAKES: readonly (readonly [string, string | RegExp, string, number, string, RegExp])[] = [
-  // file, what stands there, what somebody wrote, exit code, key, why
+  // Each row has the file, the original text, the mistaken text, the exit code, the key and the
+  // reason.
   [
     'nn2/hdfs-site.xml',
     'jn3.example.com:8485',

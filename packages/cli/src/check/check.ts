@@ -1,4 +1,4 @@
-/** `baton check`: the configuration of all nodes, against each other and against what runs. */
+/** `baton check`: compares the configuration of all hosts with each other and with the daemons. */
 import { dirname } from 'node:path'
 import { ConfigurationError, GssError } from '@baton/hadoop'
 import type { CliIo } from '../cli-io.ts'
@@ -40,7 +40,7 @@ export const runCheck = ownCommand<Options>({
   run: async ({ io, overrides, args, options, ...generic }) => {
     const { conf = [], json = false, ns, offline = false } = options
     const confs = [...generic.confs, ...conf]
-    // Of those without a name the first is this host's, as for every command.
+    // The first --conf without a NAME= prefix is this host's configuration, as in other commands.
     const isNamed = (arg: string): boolean => /^[\w.-]+=/.test(arg)
     const [ownConf, ...others] = confs.filter(arg => !isNamed(arg))
     const own = { conf: ownConf, overrides }
@@ -61,7 +61,9 @@ function isEmpty({ sites, servers, problems }: Files): boolean {
   return sites.length + servers.length + problems.length === 0
 }
 
-/** Empty where no demo runs on this machine. */
+/**
+ * Reads the files of a demo that is running on this machine. The result is empty if there is none.
+ */
 async function filesOfDemo(io: CliIo): Promise<Files> {
   const none = { conf: undefined, overrides: [] }
   const demo = await loadNearest(io, none)
@@ -69,7 +71,7 @@ async function filesOfDemo(io: CliIo): Promise<Files> {
   return readFiles(io, demo.has(key) ? { ...none, conf: dirname(demo.sourceOf(key)) } : none, [])
 }
 
-/** As if the files named no other nameservice. Throws `InputError` where none names this one. */
+/** Restricts the check to one nameservice. Throws `InputError` if no host has that nameservice. */
 function onlyOf(files: Files, nameservice: string): Files {
   const problems = files.sites.map(({ conf }) => problemOfNameservice(conf, nameservice))
   const [first] = problems
@@ -94,7 +96,9 @@ async function findingsOf(io: CliIo, files: Files): Promise<readonly Finding[]> 
   ]
 }
 
-/** Asked is with the files of this host, else with the first that name NameNodes. */
+/**
+ * Checks the running daemons, using this host's files or else the first ones that have NameNodes.
+ */
 async function findingsOfRunning(io: CliIo, files: Files): Promise<readonly Finding[]> {
   const { sites, servers } = files
   const withNodes = sites.filter(({ conf }) => nameNodesOf(conf).length > 0)

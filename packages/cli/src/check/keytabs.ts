@@ -1,4 +1,4 @@
-/** Whether the keytabs of this host have the keys of the daemons that run here. */
+/** Checks that the keytabs on this host contain the keys of the daemons that run here. */
 import { access, constants } from 'node:fs/promises'
 import { isKerberosOn, nameNodeIdentity, ownPrincipal } from '@baton/hadoop'
 import { peersOf } from '@baton/journal'
@@ -14,7 +14,7 @@ const OF_JOURNALNODE = {
   principal: 'dfs.journalnode.kerberos.principal',
 }
 
-/** Seen before the daemons are started with Kerberos for the first time. */
+/** Finds wrong keytabs. This works before the daemons are first started with Kerberos. */
 export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonly Finding[]> {
   if (!isKerberosOn(conf)) return []
   const { network } = await io.runtime()
@@ -29,7 +29,8 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
   for (const { view, identity } of [...nameNodes, ...journalNodes]) {
     const { host, keys } = identity
     const path = view.getTrimmed(keys.keytab)
-    const ips = await network.resolve(host).catch(() => [] as readonly string[]) // no such name
+    // The host name does not resolve.
+    const ips = await network.resolve(host).catch(() => [] as readonly string[])
     if (path === undefined || !ips.some(ip => own.has(ip)) || !(await isToJudge(path, keys.keytab)))
       continue
     const whose = await ownPrincipal(view, identity, network)
@@ -43,7 +44,7 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
   return found
 }
 
-/** Whether it can be read, and a NameNode's that is missing, is judged with the other rights. */
+/** Skips unreadable keytabs and a missing NameNode keytab, which `rights.ts` reports. */
 function isToJudge(path: string, key: string): Promise<boolean> {
   return access(path, constants.R_OK).then(
     () => true,

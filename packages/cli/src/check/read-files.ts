@@ -1,4 +1,4 @@
-/** Finds and reads the files of all hosts that are named on the command line, and of this one. */
+/** Finds and reads the configuration files of this host and of the hosts on the command line. */
 import { ConfigurationError } from '@baton/hadoop'
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
 import { ChangedListFile, ConfigError, PersistenceError, readZooCfg } from '@baton/server'
@@ -13,7 +13,7 @@ import { foundIn, type Found } from '../core/check/findings.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const ZOO_CFG = 'zoo.cfg'
-/** `conf/nn1/etc/hadoop/conf`, as a copy that keeps the paths has it. */
+/** Deep enough for a copy that keeps the full paths, such as `conf/nn1/etc/hadoop/conf`. */
 const DEPTH_MAX = 5
 const HOSTS_MAX = 1000
 const MYID_BYTES_MAX = 1024
@@ -32,7 +32,7 @@ interface Draft {
   readonly problems: (Found & { readonly severity: 'error' | 'warning' })[]
 }
 
-/** `own`: how this host's configuration is named, as for every command. */
+/** Reads all files. `own` selects this host's configuration, and `named` lists further paths. */
 export async function readFiles(
   io: CliIo,
   own: Pick<GenericOptions, 'conf' | 'overrides'>,
@@ -65,7 +65,7 @@ export async function readFiles(
   return draft
 }
 
-/** The packages put a sample there, on hosts without a coordination server, too. */
+/** Returns false for the unchanged sample zoo.cfg, which the packages install on every host. */
 async function isEdited(disk: Disk, path: string): Promise<boolean> {
   const bytes = await readFile(disk, path, ZOO_CFG_BYTES_MAX)
   return (
@@ -73,7 +73,7 @@ async function isEdited(disk: Disk, path: string): Promise<boolean> {
   )
 }
 
-/** Where nothing else was named, there is nothing to check. */
+/** Throws unless the directory contains a site file, because there would be nothing to check. */
 async function requireSite(disk: Disk, directory: string): Promise<void> {
   const found = await Promise.all(SITE_FILES.map(name => disk.stat(join(directory, name))))
   if (found.some(file => file !== undefined)) return
@@ -119,7 +119,7 @@ async function readServers(draft: Draft, places: readonly Place[]): Promise<void
   for (const server of found) {
     const { config } = server
     const isOnly = directories.filter(one => one === config.dataDir).length === 1
-    // Copies of several hosts name the same directory: of this one it is not known whose it is.
+    // If several copies of zoo.cfg name the same dataDir, we cannot tell whose the local one is.
     const places = [parentDirectory(config.file), ...(isOnly ? [config.dataDir] : [])]
     const changedList = isOnly ? await readChangedList(draft.disk, config) : undefined
     draft.servers.push({ ...server, changedList, myId: await readMyId(draft, places) })
@@ -135,7 +135,7 @@ async function readChangedList(
     const file = await ChangedListFile.open(disk, dataDir, quorum.verifier)
     return file.isInForce ? file.list : undefined
   } catch (error) {
-    // The data of a server is for its own account; the server says what is damaged.
+    // Only the server's user may read its data, and the server reports any damage itself.
     if (error instanceof DiskError || error instanceof PersistenceError) return undefined
     throw error
   }
@@ -162,14 +162,14 @@ async function readMyId(
         problems.push({ severity: 'error', ...found })
         return undefined
       }
-      // The data of a server is for its own account.
+      // Only the server's user may read its data directory.
       if (!(error instanceof DiskError)) throw error
     }
   }
   return undefined
 }
 
-/** `NAME=PATH` or `PATH`: what it holds, or each directory below it that holds something. */
+/** Expands an argument `NAME=PATH` or `PATH` into the configurations at or below that path. */
 async function placesBelow(disk: Disk, arg: string): Promise<readonly Place[]> {
   const [, given, path = arg] = /^([\w.-]+)=(.+)$/.exec(arg) ?? []
   const found = await disk.stat(path)
@@ -204,7 +204,9 @@ async function search(disk: Disk, path: string, depth: number): Promise<readonly
   return found
 }
 
-/** Where several have one name, as `conf`, each is called by its path. */
+/**
+ * Removes duplicates. Entries that share a name, such as `conf`, are named by their paths instead.
+ */
 function distinct(places: readonly Place[]): readonly Place[] {
   const each = [...new Map(places.map(place => [place.path, place])).values()]
   return each.map(place => {

@@ -1,4 +1,4 @@
-/** Findings for a person: the gravest first, each with its files and what to do. */
+/** Formats findings as text, most severe first, each with its files and advice. */
 import { linesText } from '../print.ts'
 import { findingLines, wrap, type Colour, type Page } from '../text-page.ts'
 import type { Files } from '../core/check/facts.ts'
@@ -27,7 +27,7 @@ export function render(
   return linesText(lines)
 }
 
-/** A name that the path has in it is not said twice. */
+/** Shows the name only if the path does not already contain it. */
 function shownPlace(name: string, path: string): string {
   return name === path || path.split('/').includes(name) ? path : `${name} (${path})`
 }

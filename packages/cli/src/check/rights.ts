@@ -1,4 +1,4 @@
-/** Who may read what on this host protects the cluster: keys, passwords, the controllers' state. */
+/** Checks the permissions of the keys, passwords and controller state on this host. */
 import { access, constants, stat } from 'node:fs/promises'
 import { isKerberosOn, isSecretKey, type Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
@@ -15,15 +15,19 @@ const STATE = 'baton.zkfc.state-dir'
 const STORE_PASSWORD = 'hadoop.security.credstore.java-keystore-provider.password-file'
 
 const SCRIPTS = 'fencing script'
-/** What a shell method begins with. */
+/** Matches the absolute path of the script at the start of a shell fencing method. */
 const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
 
-/** Nothing, what every client has, and Redis without a login. */
+/**
+ * Matches values that need no protection: empty, a trust store password, or Redis without a login.
+ */
 const NO_PASSWORD = /=$|truststore\.password=|=rediss?:\/\/[^@]*$/i
 
 type Named = Pick<Guarded, 'key' | 'path' | 'what' | 'source'>
 
-/** Only of this host: the paths in the files of others are theirs. */
+/**
+ * Collects the sensitive files of this host. Paths in other hosts' files cannot be checked here.
+ */
 export async function guardedBy({ sites, servers }: Files): Promise<readonly Guarded[]> {
   const here = sites.find(({ isHere }) => isHere)
   const all = [
@@ -56,7 +60,7 @@ function ofSite({ conf }: Site): readonly Named[] {
   const named = (key: string, path: string, what: string): Named => {
     return { key, path, what, source: conf.sourceOf(key) }
   }
-  // Without that method nobody reads them.
+  // The ssh keys are used only if sshfence is configured.
   const isBySsh = /^\s*[\w.]*ssh/im.test(own.get(FENCING_METHODS_KEY) ?? '')
   const keys = isBySsh ? own.getTrimmedStrings(KEY_FILES) : []
   const storePassword = own.getTrimmed(STORE_PASSWORD) ?? ''
@@ -82,13 +86,13 @@ function ofSite({ conf }: Site): readonly Named[] {
   ]
 }
 
-/** Where Java's class path begins. */
+/** Resolves a relative name against the configuration directory, where Java's class path starts. */
 function besides(conf: Configuration, name: string): string {
   if (name === '' || name.startsWith('/')) return name
   return `${parentDirectory(conf.sourceOf(STORE_PASSWORD))}/${name}`
 }
 
-/** Of zoo.cfg: the passwords of its own certificates. */
+/** Lists the files that hold the key store passwords of a coordination server. */
 function ofServer({ file, tls }: ServerConfig): readonly Named[] {
   return [tls.clients?.keyStore, tls.peers?.keyStore].flatMap(store => {
     if (store?.name === undefined) return []
@@ -107,7 +111,7 @@ async function modeOf(path: string): Promise<number | undefined> {
     return (await stat(path)).mode & 0o777
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    // What this account may not even see is closed to others.
+    // A file that this user cannot even stat is treated as closed to others.
     if (code === 'EACCES') return 0
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
     throw error
@@ -161,12 +165,14 @@ export const RIGHTS_RULES: readonly Rule<readonly Guarded[]>[] = [
   },
 ]
 
-/** Daemons of several accounts share a site file, by their group. */
+/**
+ * Returns the forbidden mode bits. A group may read a site file, since several daemons share it.
+ */
 function closedTo({ key, path, source }: Pick<Guarded, 'key' | 'path' | 'source'>): number {
   return path === source && !key.startsWith(AUTH) ? 0o007 : 0o077
 }
 
-/** How a password is named that does not stand beside the key. */
+/** Returns the setting that moves this password into a separate file. */
 function elsewhere(key: string): string {
   if (key.startsWith(AUTH)) return `${key}=@/path/file`
   if (/^ssl\..*Store\.password$/.test(key)) return `${key}Path=/path/file`

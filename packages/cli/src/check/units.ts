@@ -1,26 +1,28 @@
 /**
- * Whether systemd starts the NameNode of this host again. One that was replaced ends itself, or is ended
- * by its controller, and is needed as the next standby.
+ * Checks that systemd restarts the NameNode on this host. A NameNode that was replaced exits or is
+ * killed by its controller, and it must come back as the next standby.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Rule } from '../core/check/findings.ts'
 
-/** The first one counts that has the unit, as for systemd. */
+/** The unit directories in systemd's order of precedence. */
 const DIRECTORIES = ['/etc/systemd/system', '/usr/lib/systemd/system', '/lib/systemd/system']
 const NAMENODE = /(^|[^a-z])namenode[^/]*\.service$/i
-/** After a kill as well as after an end of its own with an error. */
+/** The values of `Restart=` that cover both a kill and an exit with an error. */
 const ENOUGH: ReadonlySet<string> = new Set(['always', 'on-failure'])
 
 export interface Unit {
   readonly name: string
-  /** The files that make it, drop-ins last. */
+  /** The unit file, followed by its drop-in files. */
   readonly files: readonly string[]
-  /** As systemd reads it: the last line counts, and none is `no`. */
+  /**
+   * The effective value of `Restart=`. As in systemd, the last line wins and the default is `no`.
+   */
   readonly restart: string
 }
 
-/** Of NameNodes; nothing where systemd starts none, or its files are not for us. */
+/** Finds the systemd units of NameNodes. Files that this user cannot read are skipped. */
 export async function nameNodeUnits(
   directories: readonly string[] = DIRECTORIES,
 ): Promise<readonly Unit[]> {
@@ -67,7 +69,7 @@ async function read(path: string): Promise<string> {
   return (await readFile(path, 'utf8').catch(notReadable)) ?? ''
 }
 
-/** It is not there, or a link leads nowhere. */
+/** Ignores errors for files that are missing, unreadable or broken links. */
 function notReadable(error: unknown): undefined {
   const { code = '' } = error as NodeJS.ErrnoException
   if (!['ENOENT', 'EACCES', 'ENOTDIR', 'EISDIR', 'ELOOP'].includes(code)) throw error

@@ -8,8 +8,8 @@ const CLEAR_LINE = '\x1b[2K'
 const CLEAR_BELOW = '\x1b[J'
 
 /**
- * Lines that are drawn in place on a screen of their own, which leaves what stood on the terminal as
- * it was. Each picture is one write, line over line: over a slow link nothing flickers.
+ * Redraws lines in place on the terminal's alternate screen, which preserves the earlier contents.
+ * Each frame is a single write that overwrites the last one, so a slow connection does not flicker.
  */
 export class LiveScreen {
   readonly #io: CliIo
@@ -22,7 +22,7 @@ export class LiveScreen {
     this.#cancel = io.onResize(() => this.#draw())
   }
 
-  /** `lines` is asked anew where the terminal gets another size. */
+  /** Draws the lines. The callback is called again whenever the terminal is resized. */
   show(lines: () => readonly string[]): void {
     this.#lines = lines
     this.#draw()
@@ -30,7 +30,7 @@ export class LiveScreen {
 
   close(): void {
     this.#cancel()
-    // Where it had another size meanwhile some terminals leave a part of it behind.
+    // Clear the screen first, because some terminals leave a part of it visible after a resize.
     this.#io.stdout(HOME + CLEAR_BELOW + LEAVE, 'raw')
   }
 

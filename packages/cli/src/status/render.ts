@@ -1,4 +1,6 @@
-/** A status as a person takes it in at one look: the verdict, why and what to do, then who is what. */
+/**
+ * Formats a status as text: the verdict, the findings with advice, and the state of each daemon.
+ */
 import type {
   Finding,
   NameNodeStatus,
@@ -9,7 +11,7 @@ import type {
 import { ageText } from '@baton/runtime'
 import { findingLines, paint, tableLines, wrap, type Colour, type Page } from '../text-page.ts'
 
-/** Red is for an outage and for danger alone. */
+/** Red is reserved for outages and for risks to the data. */
 const SEVERITY_COLOURS: Readonly<Record<Severity, Colour>> = {
   critical: 'red',
   error: 'yellow',
@@ -23,7 +25,7 @@ function colourOf({ outcome, severity }: Verdict): Colour {
   return outcome === 'ready' ? 'green' : 'yellow'
 }
 
-/** Lines without their ends; none is wider than the page. Of several, all verdicts come first. */
+/** Returns lines that fit the page. With several nameservices, all verdicts are printed first. */
 export function render(statuses: readonly NameserviceStatus[], page: Page): readonly string[] {
   const [only, another] = statuses
   if (only !== undefined && another === undefined) return renderOne(only, page)
@@ -36,7 +38,7 @@ function renderVerdict({ nameservice, verdict }: NameserviceStatus, page: Page):
   return wrap(`${nameservice}: ${verdict.text}`, page, '').map(line => paint(line, colour, page))
 }
 
-/** Without what each part says. */
+/** Formats only the verdict and the findings, without the table of daemons. */
 export function renderJudgement(status: NameserviceStatus, page: Page): readonly string[] {
   const findings = status.findings.flatMap(finding => renderFinding(finding, page))
   return [...renderVerdict(status, page), ...(findings.length === 0 ? [] : ['', ...findings])]
@@ -65,7 +67,7 @@ interface Column {
   readonly cell: (node: NameNodeStatus, status: NameserviceStatus) => string
 }
 
-/** In a narrow terminal the last ones of `DROPPED_FIRST` stay longest. */
+/** The columns of the table. A narrow terminal drops columns in the order of `DROPPED_FIRST`. */
 const COLUMNS: readonly Column[] = [
   { title: 'NAMENODE', cell: ({ id }) => id },
   { title: 'STATE', cell: stateText },
@@ -133,7 +135,7 @@ function choose(value: boolean | null, yes: string, no: string): string {
   return value ? yes : no
 }
 
-/** One line each: who is missing stands among the findings. */
+/** Summarizes each service in one line. The findings name the daemons that are down. */
 function renderServices(status: NameserviceStatus): readonly string[] {
   const { coordinationServers: servers, journalNodes, hostLoss, nameNodes } = status
   const lines: string[] = []

@@ -3,7 +3,10 @@ import { beforeAll, expect, test } from 'vitest'
 import { run } from '../../test/test-io.ts'
 import { freePorts } from '../demo/free-ports.ts'
 
-/** A nameservice of which nothing runs. Nothing of it is left to a default: all ports are ours. */
+/**
+ * A nameservice with no running daemons. Every port is set, so the test contacts only reserved
+ * ones.
+ */
 let configuration: readonly string[] = []
 beforeAll(async () => {
   const ports = await freePorts(7)

@@ -1,4 +1,6 @@
-/** `baton status`: who is active, whether a failover would work now, and what to do if not. */
+/**
+ * `baton status`: shows the active NameNode, whether a failover would work, and what to do if not.
+ */
 import type { NameserviceStatus, NameserviceWatch, Outcome } from '@baton/console/status'
 import { requireOffered } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
@@ -19,7 +21,7 @@ const EXIT: Readonly<Record<Outcome, number>> = {
   cannotTell: 3,
 }
 const CANNOT_TELL = EXIT.cannotTell
-/** Of several nameservices the first of these that one has. */
+/** With several nameservices, the exit code is the first of these that any of them has. */
 const WORST_FIRST = [2, 3, 1, 0]
 const LOOK_EVERY_MS = 1_000
 
@@ -61,7 +63,7 @@ function textOf(io: CliIo, statuses: readonly NameserviceStatus[]): string {
   return linesText(render(statuses, pageOf(io)))
 }
 
-/** Until a signal comes. On a terminal the last look stays to be read. */
+/** Refreshes the status until a signal arrives. On a terminal, the last status remains visible. */
 async function watch(
   io: CliIo,
   watches: readonly NameserviceWatch[],
@@ -100,7 +102,9 @@ async function watch(
   return exitCodeOf(last)
 }
 
-/** Into a file or pipe only what has changed is written, and a txid always does. */
+/**
+ * Returns the parts whose change is worth printing to a pipe. Txids, which always change, are not.
+ */
 function gistOf(statuses: readonly NameserviceStatus[]): string {
   return JSON.stringify(statuses.map(({ verdict, findings }) => [verdict, findings]))
 }

@@ -12,7 +12,7 @@ import { userName, type CliIo } from '../cli-io.ts'
 import { startInDemo } from '../demo/demo-directory.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 
-/** Runs `task` with one for each nameservice of this cluster, or for the one that is named. */
+/** Runs `task` with a watch for the named nameservice, or for each nameservice of this cluster. */
 export async function withWatches<T>(
   io: CliIo,
   conf: Configuration,
@@ -43,7 +43,10 @@ export function lookAt(
   return Promise.all(watches.map(watch => watch.look()))
 }
 
-/** Nothing where the files do not say whom to ask, or nobody has logged in. */
+/**
+ * Queries the status once. Returns nothing if the configuration is incomplete or a ticket is
+ * missing.
+ */
 export async function lookNow(
   io: CliIo,
   conf: Configuration,
@@ -62,7 +65,7 @@ function nameservicesOf(conf: Configuration, named: string | undefined): readonl
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown
   if (named !== undefined) return [named]
-  // The others are of clusters that this one only talks to.
+  // Any other nameservice belongs to a remote cluster.
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   const all = own.length === 0 ? known : known.filter(id => own.includes(id))
   if (all.length === 0) throw new ConfigurationError(['dfs.nameservices names no nameservice'])

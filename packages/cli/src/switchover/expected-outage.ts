@@ -1,18 +1,18 @@
-/** How long writes will wait, by what was measured when the role was moved by hand before. */
+/** Estimates the outage of a switchover from the measurements of earlier ones. */
 import { durationText } from '@baton/runtime'
 import { roleChanges, type ControllerEvent, type NameNodeIds } from '@baton/zkfc'
 
 const LAST_MAX = 10
 
 export interface ExpectedOutage {
-  /** The median. */
+  /** The median of the measured outages. */
   readonly ms: number
   readonly leastMs: number
   readonly mostMs: number
   readonly count: number
 }
 
-/** undefined: it was never done, or nobody told how long it took. */
+/** Summarizes the last ten switchovers. Returns undefined if none has been measured. */
 export function expectedOutage(
   events: readonly ControllerEvent[],
   nodes: NameNodeIds,

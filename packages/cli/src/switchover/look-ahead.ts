@@ -9,18 +9,18 @@ import {
 } from '../core/switchover/preflight.ts'
 import { eventsOf, isActive, refusalOf, type Tools } from './tools.ts'
 
-/** An answer may be late on a busy host, and a part may be on its way back. */
+/** The checks are repeated, because a busy host may answer late and a daemon may be restarting. */
 const LOOKS_MAX = 3
 const PAUSE_MS = 1_000
 
 export interface Outlook {
   readonly status: NameserviceStatus
-  /** A text: why there is nothing to check. */
+  /** The results of the checks, or a message if no switchover is possible at all. */
   readonly plan: Preflight | string
   readonly events: readonly ControllerEvent[]
 }
 
-/** Looks again, up to three times, where something is missing. */
+/** Runs the preflight checks, up to three times if they fail. */
 export async function lookAhead(tools: Tools, to: string | undefined): Promise<Outlook> {
   for (let looks = 1; ; looks++) {
     const [status, events] = await Promise.all([tools.watch.look(), eventsOf(tools)])
@@ -33,7 +33,7 @@ export async function lookAhead(tools: Tools, to: string | undefined): Promise<O
     const refusal = typeof found === 'string' ? undefined : await refusalOf(tools, found.to.id)
     const plan = typeof found === 'string' || !refusal ? found : refused(found, refusal)
     const isReady = typeof plan !== 'string' && plan.isReady
-    // Time mends none of these.
+    // Waiting does not change any of these conditions.
     const isFinal =
       pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
     if (isReady || isFinal || looks === LOOKS_MAX) return { status, plan, events }

@@ -1,4 +1,4 @@
-/** Has the controllers move the active role, and waits until they have finished. */
+/** Asks the controllers for a failover, and waits until they have finished. */
 import type { NameserviceStatus } from '@baton/console/status'
 import { CONTROLLER_KEYS, HAADMIN_KEYS, zkfcAddress } from '@baton/hadoop'
 import { durationText, sleep } from '@baton/runtime'
@@ -6,7 +6,9 @@ import { ControlClient } from '@baton/zkfc'
 import { CONTROL_LIMITS, isActive, type Tools } from './tools.ts'
 
 const POLL_MS = 500
-/** Between a step-down and the next activation, a controller may stay out of the election for 10 s. */
+/**
+ * After a step-down, a controller may stay out of the election for 10 s, so this limit is longer.
+ */
 const GAP_MS_MAX = 15_000
 
 export interface Move {
@@ -15,12 +17,12 @@ export interface Move {
 }
 
 export interface MoveResult {
-  /** Why the role was not moved; undefined: `to` is active, and `from` is not. */
+  /** The reason for the failure. Undefined if `to` is now active and `from` is not. */
   readonly error: string | undefined
   readonly status: NameserviceStatus
 }
 
-/** `signal` ends the wait. The controllers continue by themselves. */
+/** Requests the failover and waits for it. `signal` ends only the wait, not the failover. */
 export async function moveRole(
   tools: Tools,
   move: Move,
@@ -32,7 +34,7 @@ export async function moveRole(
   return { error: isMoved ? undefined : (error ?? 'the controller said that it is done'), status }
 }
 
-/** Resolves with the error of the request, if it had one. */
+/** Sends the request. Resolves with an error message, or undefined on success. */
 async function requestMove(tools: Tools, { from, to }: Move): Promise<string | undefined> {
   const { io, conf, nameservice, client } = tools
   const control = new ControlClient(client, CONTROL_LIMITS)
@@ -48,12 +50,12 @@ async function requestMove(tools: Tools, { from, to }: Move): Promise<string | u
   const newController = zkfcAddress(conf, nameservice, to)
   const answer = await new ControlClient(client, { rpcTimeoutMs }).gracefulFailover(newController)
   if (answer.kind === 'told') return undefined
-  // Without an answer the request to cede may still come. The announcement then expires by itself.
+  // After a timeout the request to cede may still arrive, so the announcement is left to expire.
   if (answer.kind === 'refused') await control.announceSwitchover(oldController, false)
   return answer.why
 }
 
-/** The request times out during a long step-down or activation, while the move goes on. */
+/** Waits for the controllers. The request may have timed out while a slow transition continues. */
 async function untilSettled(
   { io, runtime: { clock }, watch }: Tools,
   signal: AbortSignal | undefined,
@@ -75,7 +77,9 @@ async function untilSettled(
   }
 }
 
-/** What a controller is waiting for; undefined: none is. */
+/**
+ * Describes the transition or fencing that is in progress, or returns undefined if there is none.
+ */
 function workIn({ nameNodes }: NameserviceStatus): string | undefined {
   for (const { id, controller } of nameNodes) {
     const { transition, fencing } = controller?.report ?? {}

@@ -4,7 +4,7 @@ import type { Check, Preflight } from '../core/switchover/preflight.ts'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
 
-/** Each check with its value, then what to do where one failed. */
+/** Formats each check with its value, followed by advice for the failed checks. */
 export function renderPreflight(
   nameservice: string,
   { from, to, checks, findings }: Preflight,

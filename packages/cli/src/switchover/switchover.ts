@@ -1,4 +1,4 @@
-/** `baton switchover`: moves the active role on purpose, checked before and read back after. */
+/** `baton switchover`: a planned failover, which is checked beforehand and verified afterwards. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NameserviceStatus } from '@baton/console/status'
 import { getNameNodeIds, isAutomaticFailoverEnabled } from '@baton/hadoop'
@@ -43,7 +43,7 @@ export const runSwitchover = ownCommand<Options>({
   },
 })
 
-/** undefined: now. Throws `UsageError`. */
+/** Parses `--at`. Returns undefined for an immediate switchover. Throws `UsageError`. */
 function atOf({ at, dryRun }: Options, nowMs: number): number | undefined {
   if (at === undefined) return undefined
   if (dryRun) throw new UsageError('--dry-run checks at once: leave out --at')
@@ -59,7 +59,7 @@ interface Plan extends Preflight {
   readonly expected: ExpectedOutage | undefined
 }
 
-/** What came of it. */
+/** The result of a switchover. */
 interface Outcome {
   readonly isDone: boolean
   readonly error?: string
@@ -98,7 +98,9 @@ class Switchover {
     return this.#moveNow()
   }
 
-  /** The command that does it by hand is given only where it would work. */
+  /**
+   * Explains that there are no controllers, and suggests `haadmin -failover` if that would work.
+   */
   async #leaveToHands(): Promise<number> {
     const { io, nameservice, watch } = this.#tools
     const status = await watch.look()
@@ -114,7 +116,9 @@ class Switchover {
     return EXIT.problem
   }
 
-  /** In short steps: the host may be suspended meanwhile, or its clock be set. */
+  /**
+   * Waits in short steps, because the host may be suspended or its clock adjusted in the meantime.
+   */
   async #waitUntil(atMs: number, signal: AbortSignal): Promise<true> {
     for (;;) {
       const leftMs = atMs - this.#tools.runtime.clock.wallTime()
@@ -161,7 +165,7 @@ class Switchover {
     io.stdout(linesText(lines))
   }
 
-  /** undefined: interrupted. */
+  /** Performs the switchover. Returns undefined if it was interrupted. */
   async #act({ from, to }: Plan): Promise<Outcome | undefined> {
     const { io, runtime, conf, nameservice, client } = this.#tools
     const interrupt = new AbortController()
@@ -179,7 +183,7 @@ class Switchover {
     }
     if (error !== undefined) return { isDone: false, error, status }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
-    // Clocks of hosts differ a little; the newest change is the one.
+    // Take the newest change instead of comparing times exactly, because host clocks differ.
     const change = roleChanges(await eventsOf(this.#tools), nodes).findLast(
       ({ nameserviceId }) => nameserviceId === nameservice,
     )

@@ -1,4 +1,4 @@
-/** What it takes to look at a nameservice, to ask its controllers, and to have them move the role. */
+/** The connections that a switchover or a drill uses to query and command the controllers. */
 import type { NameserviceStatus, NameserviceWatch } from '@baton/console/status'
 import { requireOffered, zkfcAddress, type Configuration, type IpcClient } from '@baton/hadoop'
 import { assert, type Runtime } from '@baton/runtime'
@@ -20,11 +20,14 @@ export interface Tools {
   readonly nameservice: string
   readonly watch: NameserviceWatch
   readonly client: IpcClient
-  /** One more, which whoever asks for it closes. */
+  /** Opens another client, which the caller must close. */
   readonly openClient: () => IpcClient
 }
 
-/** Closes them when `task` has ended. Rejects with `ConfigurationError` or `GssError`. */
+/**
+ * Runs `task` with open connections, then closes them. Rejects with `ConfigurationError` or
+ * `GssError`.
+ */
 export async function withTools<T>(
   io: CliIo,
   generic: GenericOptions,
@@ -47,7 +50,7 @@ export async function withTools<T>(
   })
 }
 
-/** Of all who can be asked, and of this host's files; oldest first. */
+/** Returns the events from all reachable controllers and from this host's files, oldest first. */
 export async function eventsOf({
   conf,
   runtime,
@@ -62,9 +65,10 @@ export async function eventsOf({
 const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'
 
 /**
- * Why that controller obeys nobody who asks as we do; undefined: it would, or does not tell. It is
- * asked to end the pause of a NameNode that there is not: who may not act is denied before that
- * is looked at, and for who may nothing changes.
+ * Returns the reason why the controller denies this user, or undefined if it does not or is down.
+ *
+ * The probe is a request to resume a NameNode that does not exist. The controller checks access
+ * before it checks the name, so an unauthorized user is denied and nothing changes for the others.
  */
 export async function refusalOf(
   { conf, nameservice, client }: Tools,

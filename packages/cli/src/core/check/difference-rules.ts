@@ -1,4 +1,4 @@
-/** Keys that have to say the same on all hosts: one row a key. */
+/** The keys that must have the same value on all hosts. */
 import { effectiveKey, isSecretKey } from '@baton/hadoop'
 import type { Files, Site } from './facts.ts'
 import type { Finding, Severity } from './findings.ts'
@@ -7,12 +7,12 @@ import { filesOf, nameNodesOf, type NameNode } from './name-nodes.ts'
 interface Row {
   readonly key: string
   readonly severity: Severity
-  /** What comes of it where they differ. */
+  /** The consequence if the values differ. */
   readonly so: string
-  /** Makes alike what means the same. */
+  /** Normalizes a value, so that equivalent spellings compare equal. */
   readonly plain?: (value: string) => string
   readonly remedy?: string
-  /** What comes of it where they share an entry. */
+  /** The milder consequence if the server lists differ but have a server in common. */
   readonly soIfShared?: string
 }
 
@@ -21,7 +21,7 @@ const port = (value: number) => (text: string) => {
   const plain = lower(text).replace(/^[a-z]+:\/\//, '')
   return /:\d+$/.test(plain) ? plain : `${plain}:${value}`
 }
-/** The order of servers means nothing. */
+/** Normalizes a list of servers, whose order does not matter. */
 const list = (defaultPort: number) => (text: string) => {
   const [, scheme = '', servers = '', rest = ''] = /^(\w+:\/\/)?([^/]*)(.*)$/.exec(text) ?? []
   const all = servers
@@ -138,7 +138,9 @@ const ROWS: readonly Row[] = [
   },
 ]
 
-/** Of a key that is said to all NameNodes at once, one finding is enough. */
+/**
+ * Compares the keys for each NameNode. Identical findings for several NameNodes are merged later.
+ */
 export function differences({ sites }: Files): readonly Finding[] {
   const known = sites.map(site => ({ site, nodes: nameNodesOf(site.conf) }))
   const withNodes = known.filter(({ nodes }) => nodes.length > 0)
@@ -220,7 +222,7 @@ function differenceIn(row: Row, views: readonly View[]): readonly Finding[] {
   ]
 }
 
-/** `"a" on nn1, nn3; "b" on nn2`. */
+/** Lists the values by host, as in `"a" on nn1, nn3; "b" on nn2`. */
 export function whoSaysWhat(
   said: readonly { readonly name: string; readonly value: string }[],
 ): string {

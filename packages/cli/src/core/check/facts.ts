@@ -1,78 +1,78 @@
-/** What is compared: the files of several hosts, and what the daemons say. */
+/** The inputs of `baton check`: the files of several hosts, and the answers of the daemons. */
 import type { NameserviceStatus } from '@baton/console/status'
 import type { ActiveNodeInfo, Configuration } from '@baton/hadoop'
 import type { QuorumVerifier, ServerConfig } from '@baton/server'
 import type { Found } from './findings.ts'
 
-/** `core-site.xml` and `hdfs-site.xml` of one host. */
+/** The `core-site.xml` and `hdfs-site.xml` of one host. */
 export interface Site {
   readonly name: string
   readonly directory: string
-  /** What its paths name is on this machine. */
+  /** True for this host's configuration, whose paths refer to local files. */
   readonly isHere: boolean
   readonly conf: Configuration
 }
 
-/** `zoo.cfg` of one coordination server. */
+/** The `zoo.cfg` of one coordination server. */
 export interface Server {
   readonly name: string
   readonly config: ServerConfig
   readonly myId: number | undefined
-  /** What was made of its list of servers while they served, and is in force. */
+  /** The membership that is in effect, if `reconfig` has changed it from the one in zoo.cfg. */
   readonly changedList: QuorumVerifier | undefined
 }
 
 export interface Files {
   readonly sites: readonly Site[]
   readonly servers: readonly Server[]
-  /** What came up while they were read. */
+  /** Errors and warnings from reading the files. */
   readonly problems: readonly (Found & { readonly severity: 'error' | 'warning' })[]
 }
 
-/** A file or directory that only some may read. */
+/** A file or directory whose permissions must be restricted. */
 export interface Guarded {
   readonly key: string
   readonly source: string
   readonly path: string
   readonly what: string
-  /** Permissions, as `0o600`; undefined: it is not there. */
+  /** The permission bits, such as `0o600`, or undefined if the file does not exist. */
   readonly mode: number | undefined
-  /** By the account that checks. */
+  /** Whether the user who runs the check can read it. */
   readonly isReadable: boolean
 }
 
-/** A coordination server, by its word `conf`. */
+/** A running coordination server, with the settings that it reports for `conf`. */
 export interface RunningServer {
   readonly address: string
   readonly values: ReadonlyMap<string, string>
 }
 
-/** The clock of a host, as its web port told it. */
+/** The clock of a host, as reported by its web port. */
 export interface HostClock {
   readonly host: string
-  /** Against the clock of this machine, in ms; it is told in whole seconds. */
+  /** The offset from this machine's clock, accurate to about a second. */
   readonly aheadMs: number
 }
 
-/** A web port that would not do to ask for the time. */
+/** A host whose clock could not be read because HTTPS failed. */
 export interface UntoldClock {
   readonly host: string
   readonly why: string
 }
 
-/** A znode of the election, and the NameNode that it names. */
+/** An election znode, and the NameNode that it names. */
 export interface NamedNode extends ActiveNodeInfo {
   readonly znode: string
 }
 
-/** What the parts say of which one site's files speak. */
+/** The answers of the daemons that one host's configuration names. */
 export interface Running {
   readonly site: Site
   readonly statuses: readonly NameserviceStatus[]
   readonly servers: readonly RunningServer[]
   readonly clocks: readonly HostClock[]
   readonly untoldClocks: readonly UntoldClock[]
-  /** What `ha.zookeeper.parent-znode` has below it; undefined: nobody told. */
+  /** The children of `ha.zookeeper.parent-znode`, or undefined if they could not be read. */
   readonly nameservices: readonly string[] | undefined
   readonly namedNodes: readonly NamedNode[]
 }

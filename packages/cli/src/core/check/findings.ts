@@ -1,15 +1,17 @@
-/** What a check found, and the tables of rules that find it. */
+/** The types of findings and rules, and the code that applies the rules. */
 import { ConfigurationError } from '@baton/hadoop'
 
 /**
- * `error`: a failover would not work, or two NameNodes could be active. `warning`: it would, with
- * less to spare, or not as meant. `notice`: good to know.
+ * The severities, most severe first:
+ * - `error`: a failover would not work, or two NameNodes could be active.
+ * - `warning`: a failover would work, but with less margin or not as intended.
+ * - `notice`: for information only.
  */
 export const SEVERITIES = ['error', 'warning', 'notice'] as const
 export type Severity = (typeof SEVERITIES)[number]
 
 export interface Found {
-  /** Empty: it is about a file as a whole. */
+  /** The key that the finding is about, or '' if it concerns a whole file. */
   readonly key: string
   readonly files: readonly string[]
   readonly why: string
@@ -27,7 +29,7 @@ export interface Rule<Facts> {
   readonly find: (facts: Facts) => readonly Found[]
 }
 
-/** A value that cannot be read is a finding of its own, and ends this rule for these facts. */
+/** Applies the rules. If a rule meets an invalid value, that value becomes its only finding. */
 export function judge<Facts>(rules: readonly Rule<Facts>[], facts: Facts): readonly Finding[] {
   return rules.flatMap(({ name, severity, find }): readonly Finding[] => {
     try {
@@ -43,7 +45,9 @@ export function judge<Facts>(rules: readonly Rule<Facts>[], facts: Facts): reado
   })
 }
 
-/** The gravest first; the same of several hosts once, with all their files. */
+/**
+ * Merges identical findings from several hosts, and sorts the result with the most severe first.
+ */
 export function merged(findings: readonly Finding[]): readonly Finding[] {
   const each = new Map<string, Finding>()
   for (const finding of findings) {
@@ -57,7 +61,10 @@ export function merged(findings: readonly Finding[]): readonly Finding[] {
 
 const CORRECT = 'correct it there'
 
-/** Of a text in the form of `Configuration.describe`, or one that begins with a file. */
+/**
+ * Turns an error text into a finding. It understands the format of `Configuration.describe`, and
+ * texts that begin with a file name.
+ */
 export function foundIn(problem: string): Found {
   const [, key, value, source, why] =
     /^(\S+) = "([^]*)" \(([^()]*)\): ([^]*)$/.exec(problem) ??

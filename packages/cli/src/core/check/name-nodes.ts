@@ -1,4 +1,4 @@
-/** The NameNodes that a site's files name, each with its own view of the keys. */
+/** Lists the NameNodes in a host's configuration, each with its suffixed keys promoted. */
 import {
   getNameNodeIds,
   getNameServiceIds,
@@ -12,9 +12,9 @@ export interface NameNode extends Identity {
   readonly conf: Configuration
 }
 
-/** Those of nameservices that have two or more: only there is something to fail over. */
+/** Returns the NameNodes of this cluster's HA nameservices. */
 export function nameNodesOf(conf: Configuration): readonly NameNode[] {
-  // The others are of clusters that this one only talks to.
+  // Any other nameservice belongs to a remote cluster.
   const own = conf.getTrimmedStrings('dfs.internal.nameservices')
   return getNameServiceIds(conf)
     .filter(id => own.length === 0 || own.includes(id))
@@ -31,18 +31,18 @@ export function nameservicesOf(conf: Configuration): readonly string[] {
   return [...new Set(nameNodesOf(conf).map(({ nameserviceId }) => nameserviceId))]
 }
 
-/** Said somewhere, and not only Hadoop's default. */
+/** Returns true if the key is set explicitly, and not just by Hadoop's defaults. */
 export function isSet(conf: Configuration, key: string): boolean {
   return conf.has(key) && conf.sourceOf(key) !== 'default'
 }
 
-/** Where its value stands; empty where it is a default or not set. */
+/** Returns the files that set these keys. Keys that are unset or have their default add nothing. */
 export function filesOf(conf: Configuration, ...keys: readonly string[]): readonly string[] {
   const found = keys.filter(key => isSet(conf, key)).map(key => conf.sourceOf(key))
   return [...new Set(found.map(source => source.replace(/, from .*$/, '')))]
 }
 
-/** Of a key, in the files that have it. */
+/** Builds a finding about a key, with the files that set it. */
 export function about(conf: Configuration, key: string, why: string, remedy: string): Found {
   return { key, files: filesOf(conf, key), why, remedy }
 }

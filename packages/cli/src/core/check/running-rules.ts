@@ -1,4 +1,4 @@
-/** Where the files and what runs do not fit each other: one row a finding. */
+/** The rules that compare the configuration files with the running daemons. */
 import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
 import type { Running, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
@@ -13,7 +13,7 @@ export interface Compared extends Running {
 const QUORUM = 'ha.zookeeper.quorum'
 const FENCING = 'dfs.ha.fencing.methods'
 const SESSION = CONTROLLER_KEYS.sessionTimeoutMs
-/** Web servers tell whole seconds, and an answer takes its time. */
+/** The tolerance covers the one-second resolution of the Date header and the request's duration. */
 const CLOCK_MS_MAX = 2_000
 
 export const RUNNING_RULES: readonly Rule<Compared>[] = [
@@ -65,7 +65,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     severity: 'notice',
     find: ({ site, statuses }) =>
       statuses.flatMap(({ hostLoss, nameNodes }) => {
-        // Else it is said above, or nothing is to be done.
+        // The other outcomes are reported by the rules above, or need no action.
         if (hostLoss?.outcome !== 'perhaps') return []
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`
@@ -102,7 +102,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: ({ servers }) => {
       const said = servers.map(({ address, values }) => {
         const lines = [...values].filter(([key]) => key.startsWith('server.'))
-        // Without the address for clients, which a server may know of itself alone.
+        // Ignore client addresses, because a server may know only its own.
         const list = lines.map(([key, value]) => `${key}=${value.replace(/;.*$/, '')}`)
         return { name: address, value: list.sort().join(' ') }
       })

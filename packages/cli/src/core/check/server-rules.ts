@@ -1,4 +1,4 @@
-/** What can be wrong with the `zoo.cfg` files, with each other and with the controllers' files. */
+/** The rules that check `zoo.cfg` files, alone and against each other and the site files. */
 import { parseConnectString } from '@baton/client'
 import { CONTROLLER_KEYS } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
@@ -183,7 +183,7 @@ const LIMITS: Values = [
   ['maxSessionTimeout', config => config.maxSessionTimeoutMs],
 ]
 
-/** Who a client is, and what it may do. */
+/** The settings that affect authentication and authorization. */
 const RIGHTS: Values = [
   ['skipACL', config => config.skipAcl],
   ['authProvider.N', ({ auth }) => [...auth.schemes].sort().join(', ')],
@@ -236,7 +236,7 @@ function quorums({ sites }: Files): readonly Quorum[] {
       const all = parseConnectString(value).servers
       return [{ found: { key: QUORUM, files: filesOf(conf, QUORUM) }, all }]
     } catch (error) {
-      // It is told of the site itself.
+      // The site rules already report the invalid value.
       if (error instanceof RangeError) return []
       throw error
     }

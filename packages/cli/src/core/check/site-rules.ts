@@ -1,4 +1,4 @@
-/** What can be wrong with the files of one host by themselves: one row a finding. */
+/** The rules that check the site files of a single host. */
 import { parseConnectString } from '@baton/client'
 import {
   addressOf,
@@ -56,7 +56,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         const remedy = 'write it the same way in every key of hdfs-site.xml'
         return misspelt.map(why => about(conf, 'dfs.nameservices', why, remedy))
       }
-      // The host of a JournalNode needs none of it.
+      // The host of a JournalNode needs no nameservice.
       const isOther = [...conf.keys()].some(
         key => /^dfs\.journalnode\./.test(key) && isSet(conf, key),
       )
@@ -176,7 +176,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       fencingOf(conf, ({ methods }) => {
         if (methods.length === 0 || !methods.every(method => /^[\w.]*ssh/i.test(method)))
           return undefined
-        // Then the promise of the old controller stands in for it.
+        // With JournalNodes, the controller's lease allows a failover even if sshfence fails.
         if (isOnJournal(conf) && conf.getTrimmed(ZKFC_KEYS.leaseMs.key) !== '0') return undefined
         const why =
           'sshfence alone cannot fence a host without power or network: then nobody takes over'
@@ -255,7 +255,7 @@ const TIME_OUTS: readonly {
   readonly setting: Setting<number>
   readonly isWrong: (ms: number, conf: Configuration) => boolean
   readonly why: string
-  /** Beside the default. */
+  /** Advice to append to the sentence that gives the default. */
   readonly remedy?: string
 }[] = [
   {
@@ -293,7 +293,7 @@ const TIME_OUTS: readonly {
   },
 ]
 
-/** Where a key belongs that is missing for this NameNode. */
+/** Returns the files that list the NameNode, where a missing key should be added. */
 function filesListing(conf: Configuration, { nameserviceId }: NameNode): readonly string[] {
   return filesOf(conf, suffixed('dfs.ha.namenodes', nameserviceId))
 }
@@ -303,7 +303,7 @@ interface Methods {
   readonly problem: string | undefined
 }
 
-/** Once for each key that holds methods, however many NameNodes it is for. */
+/** Applies a check once to each fencing key, even if several NameNodes use that key. */
 function fencingOf(
   conf: Configuration,
   judgeMethods: (methods: Methods) => Pick<Found, 'why' | 'remedy'> | undefined,
@@ -337,7 +337,7 @@ interface Listener {
   readonly address: Address
 }
 
-/** Every port that these files give to somebody. */
+/** Lists every address that the files assign to a daemon. */
 function listenersOf(conf: Configuration): readonly Listener[] {
   const nodes = nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId }) => {
     const at = (base: string): string => suffixed(base, nameserviceId, namenodeId)
@@ -378,7 +378,7 @@ interface NamedList {
   readonly all: readonly Address[]
 }
 
-/** Lists of servers of which a majority is needed. */
+/** Returns the server lists that need a majority: the coordination servers and the JournalNodes. */
 export function listsOf(conf: Configuration): readonly NamedList[] {
   const found = new Map<string, NamedList>()
   for (const { nameserviceId, namenodeId, conf: own } of nameNodesOf(conf)) {
@@ -399,7 +399,7 @@ export function listsOf(conf: Configuration): readonly NamedList[] {
   return [...found.values()]
 }
 
-/** What makes a list of servers bear less than it could; undefined: nothing. */
+/** Explains why a list of servers tolerates fewer failures than it could, or returns undefined. */
 export function weaknessOf(all: readonly Address[], what: string): string | undefined {
   const count = all.length
   const each = new Set(all.map(address => formatAddress(address).toLowerCase()))

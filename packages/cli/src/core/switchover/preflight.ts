@@ -1,4 +1,4 @@
-/** What has to hold before the role is moved by hand, each with its value. Asks nobody. */
+/** The checks that must pass before a switchover. This module does no I/O. */
 import type { Finding, NameNodeStatus, NameserviceStatus } from '@baton/console/status'
 import type { Pause } from '@baton/zkfc'
 import { FENCES_NOTHING } from '../../status/render.ts'
@@ -6,7 +6,7 @@ import { FENCES_NOTHING } from '../../status/render.ts'
 export interface Check {
   readonly name: string
   readonly value: string
-  /** null: nobody could tell, which keeps nothing from going on. */
+  /** Null means that the result is unknown, which does not block the switchover. */
   readonly isOk: boolean | null
 }
 
@@ -14,18 +14,21 @@ export interface Preflight {
   readonly from: NameNodeStatus
   readonly to: NameNodeStatus
   readonly checks: readonly Check[]
-  /** What to do about those that failed, and what else is wrong. */
+  /** Advice for the failed checks, and any other problems. */
   readonly findings: readonly Finding[]
   readonly isReady: boolean
 }
 
-/** More than this a standby reads for minutes before it is active. */
+/** A standby that is further behind needs minutes to catch up before it becomes active. */
 const BEHIND_TXNS_MAX = 1_000_000
 const GRAVE: readonly Finding['severity'][] = ['critical', 'error']
-/** Grave, and what mends it is to move the role. */
+/** Serious findings that do not block a switchover, because the switchover fixes them. */
 const MENDED_BY_IT: ReadonlySet<string> = new Set(['breadcrumb-of-other'])
 
-/** A text: why there is nothing to check. `to`: undefined chooses the best standby. */
+/**
+ * Checks a switchover to `to`, or by default to the best standby. Returns a message if no
+ * switchover is possible at all.
+ */
 export function preflight(
   status: NameserviceStatus,
   to: string | undefined,
@@ -55,7 +58,7 @@ export function preflight(
   }
 }
 
-/** `why`: its controller refuses whoever asks as we do. */
+/** Adds a failed check because the target's controller denies this user, for the reason `why`. */
 export function refused(plan: Preflight, why: string): Preflight {
   const finding: Finding = {
     ...{ rule: 'not-allowed', severity: 'error', about: `controller of ${plan.to.id}`, why },
@@ -72,8 +75,8 @@ export function refused(plan: Preflight, why: string): Preflight {
 }
 
 /**
- * Adds the check that the active NameNode can step down in time. `isSaving`: it is saving its namespace;
- * undefined: it does not say.
+ * Adds the check that the active NameNode can step down in time. `isSaving` says whether it is
+ * saving its namespace, and is undefined if that is unknown.
  */
 export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined): Preflight {
   const { id, controller } = plan.from
@@ -100,7 +103,7 @@ export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined
   }
 }
 
-/** The one that lacks least. */
+/** Chooses the standby that is least behind, preferring those that are ready and healthy. */
 function bestOf(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | undefined {
   const behind = (node: NameNodeStatus): number => node.behindTxns ?? Infinity
   const standbys = nameNodes.filter(({ state }) => state === 'standby')
@@ -119,7 +122,7 @@ function checksOf(
   const [pause] = pauses
   const serving = coordinationServers.filter(({ mode }) => mode !== null).length
   const writing = journalNodes.filter(({ lastTxid }) => lastTxid !== null).length
-  // That a method fails where another would do it keeps nothing from going on.
+  // A failing fencing method does not block the switchover if another method would work.
   const fencing = findings.filter(
     ({ about, rule }) => about === `fencing of ${from.id}` && rule !== 'fencing-method-fails',
   )
@@ -159,7 +162,7 @@ function checksOf(
       value: fault === undefined ? 'would work' : (FENCING_FAULTS[fault.rule] ?? 'would fail'),
       isOk: fault === undefined ? true : GRAVE.includes(fault.severity) ? false : null,
     },
-    // The role moves all the same: who is asked to step down answers.
+    // This check never blocks a switchover, because the old NameNode is up and can step down.
     ...(hostLoss === null
       ? []
       : [
@@ -186,7 +189,7 @@ function controllerCheck({ id, controller }: NameNodeStatus): Check {
   }
 }
 
-/** By the rule that found it. */
+/** The text of the fencing check, by the rule that reported the fault. */
 const FENCING_FAULTS: Readonly<Record<string, string>> = {
   'fences-nothing': FENCES_NOTHING,
   'fencing-by-people': 'left to a person',
