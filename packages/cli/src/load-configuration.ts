@@ -49,7 +49,7 @@ export async function readConfiguration(
       'java.io.tmpdir': tmpdir(),
     },
     warn,
-    ...(await placesOf(disk, io, options)),
+    ...(await findConfiguration(disk, io, options)),
   })
 }
 
@@ -59,18 +59,22 @@ export async function readConfiguration(
  */
 export async function missingConfigurationHint(io: CliIo, options: Named): Promise<string> {
   const { disk } = await io.runtime()
-  const { directory, files } = await placesOf(disk, io, options)
+  const { directory, files } = await findConfiguration(disk, io, options)
   const given = options.overrides.some(([key]) => SUFFICIENT_KEYS.has(key))
   return directory === undefined && files === undefined && !given ? NOTHING_READ : ''
 }
 
-export interface Places {
+export interface ConfigurationPaths {
   readonly directory?: string
   readonly files?: readonly string[]
 }
 
 /** Finds the configuration directory and any extra file. The result is empty if there are none. */
-export async function placesOf(disk: Disk, io: CliIo, { conf: named }: Named): Promise<Places> {
+export async function findConfiguration(
+  disk: Disk,
+  io: CliIo,
+  { conf: named }: Named,
+): Promise<ConfigurationPaths> {
   const fromEnvironment = io.env['HADOOP_CONF_DIR']
   const otherwise = fromEnvironment === '' ? undefined : fromEnvironment
   if (named === undefined) {

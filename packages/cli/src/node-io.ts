@@ -6,7 +6,7 @@ import { openShellHistory, type ShellHistory } from './line-memory.ts'
 import { lineReader } from './line-reader.ts'
 import { Output } from './output.ts'
 import { terminalShell } from './terminal-shell.ts'
-import { shownText, widthOf } from './text-page.ts'
+import { shownText, pageWidth } from './text-page.ts'
 
 /** The directory in which Hadoop's packages put the site files. */
 const DEFAULT_CONF_DIRECTORY = '/etc/hadoop/conf'
@@ -39,7 +39,7 @@ export function nodeIo(onStopSignal: () => void = () => {}): CliIo {
       return !output.hasFailed
     },
     readLine,
-    columns: () => (process.stdout.isTTY ? widthOf(process.stdout.columns) : undefined),
+    columns: () => (process.stdout.isTTY ? pageWidth(process.stdout.columns) : undefined),
     // A terminal that does not know its size reports 0.
     rows: () => (process.stdout.isTTY && process.stdout.rows > 0 ? process.stdout.rows : undefined),
     onResize: run => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { pageOf, paint, shownText, wrap } from './text-page.ts'
+import { detectPage, paint, shownText, wrap } from './text-page.ts'
 
 const TEXT = 'ERROR fencing of nn1: sshfence was refused by nn1.example.com'
 
@@ -10,7 +10,7 @@ test.each([
   [undefined, undefined],
   [132, 132],
 ])('a terminal that reports %j columns gets a page width of %j', (said, columns) => {
-  expect(pageOf({ env: {}, columns: () => said })).toMatchObject({ columns })
+  expect(detectPage({ env: {}, columns: () => said })).toMatchObject({ columns })
 })
 
 test.each([0, 1, 3, 7, 20])('wrapping at %i columns terminates and loses no text', columns => {

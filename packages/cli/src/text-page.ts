@@ -27,15 +27,15 @@ const COLUMNS_UNKNOWN = 80
 const COLUMNS_MIN = 20
 
 /** Returns the page width to use for the width that a terminal reports. */
-export function widthOf(columns: number | undefined): number {
+export function pageWidth(columns: number | undefined): number {
   return columns === undefined || columns <= 0 ? COLUMNS_UNKNOWN : Math.max(columns, COLUMNS_MIN)
 }
 
-export function pageOf({ env, columns }: Pick<CliIo, 'env' | 'columns'>): Page {
+export function detectPage({ env, columns }: Pick<CliIo, 'env' | 'columns'>): Page {
   const width = columns()
   const isPlain = (env['NO_COLOR'] ?? '') !== '' || env['TERM'] === 'dumb'
   return {
-    columns: width === undefined ? undefined : widthOf(width),
+    columns: width === undefined ? undefined : pageWidth(width),
     hasColours: width !== undefined && !isPlain,
   }
 }

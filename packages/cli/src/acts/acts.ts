@@ -10,9 +10,9 @@ import { SERVICE_FAILED } from '../haadmin/ha-calls.ts'
 import { EXIT } from '../exit-codes.ts'
 import { ownCommand, type Given, type Run } from '../own-command.ts'
 import { linesText, printJson } from '../print.ts'
-import { lookNow } from '../status/watches.ts'
+import { queryStatusOnce } from '../status/watches.ts'
 import { renderJudgement } from '../status/render.ts'
-import { pageOf, plain } from '../text-page.ts'
+import { detectPage, plain } from '../text-page.ts'
 import { Controllers, type Answered, type Controller } from './controllers.ts'
 
 const DEFAULT_FOR = '1h'
@@ -227,8 +227,8 @@ async function retry(io: CliIo, controllers: Controllers, given: Asked): Promise
   const isActive = outcomes.some(one => one.isActive)
   const isOk = before.every(needsNoRetry) || isActive
   if (!isActive && !isOk && !given.json) {
-    const statuses = await lookNow(io, controllers.conf, controllers.nameservice)
-    const lines = statuses.flatMap(status => ['', ...renderJudgement(status, pageOf(io))])
+    const statuses = await queryStatusOnce(io, controllers.conf, controllers.nameservice)
+    const lines = statuses.flatMap(status => ['', ...renderJudgement(status, detectPage(io))])
     io.stdout(linesText(lines))
   }
   return isOk && !answered.some(isDenied) ? EXIT.ok : EXIT.problem

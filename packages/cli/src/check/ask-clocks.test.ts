@@ -37,15 +37,17 @@ function ask(trusted) {
   return askClocks(createNodeRuntime(), conf)
 }
 
-test('where all is HTTPS, clocks are asked for with the stores of ssl-client.xml', async () => {
-  const { clocks, untoldClocks } = await ask(authority)
-  expect(untoldClocks).toEqual([])
+test('with HTTPS only, clocks are read using the key stores from ssl-client.xml', async () => {
+  const { clocks, unreadableClocks } = await ask(authority)
+  expect(unreadableClocks).toEqual([])
   expect(clocks).toEqual([{ host: '127.0.0.1', aheadMs: expect.closeTo(AHEAD_MS, -4) }])
 })
 
-test('a web port that nobody here trusts is named', async () => {
+test('a web port with an untrusted certificate is reported', async () => {
   expect(await ask(foreign.certificates)).toEqual({
     clocks: [],
-    untoldClocks: [{ host: '127.0.0.1', why: expect.stringContaining('nobody who is trusted') }],
+    unreadableClocks: [
+      { host: '127.0.0.1', why: expect.stringContaining('nobody who is trusted') },
+    ],
   })
 })

@@ -13,35 +13,35 @@ import { askHttp, formatAddress, HttpError } from '@baton/runtime'
 import type { HttpAccess, Runtime } from '@baton/runtime'
 import type { Running } from '../core/check/facts.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
-import { listsOf } from '../core/check/site-rules.ts'
+import { listQuorums } from '../core/check/site-rules.ts'
 
 const ANSWER_WITHIN_MS = 2_000
 
-type Clocks = Pick<Running, 'clocks' | 'untoldClocks'>
+type Clocks = Pick<Running, 'clocks' | 'unreadableClocks'>
 
 export async function askClocks(runtime: Runtime, conf: Configuration): Promise<Clocks> {
-  const webs = websOf(conf)
+  const webs = listWebUrls(conf)
   try {
     const access = await openWebAccess({ conf, runtime, credential: 'ticketCache' })
-    const told = await Promise.all(webs.map(web => askClock(access, web)))
+    const answers = await Promise.all(webs.map(web => askClock(access, web)))
     return {
-      clocks: told.flatMap(({ clocks }) => clocks),
-      untoldClocks: told.flatMap(({ untoldClocks }) => untoldClocks),
+      clocks: answers.flatMap(({ clocks }) => clocks),
+      unreadableClocks: answers.flatMap(({ unreadableClocks }) => unreadableClocks),
     }
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
     // Broken key stores prevent only the clock check, and not the other checks.
-    const untoldClocks = webs.map(web => ({ host: hostOf(web), why: error.message }))
-    return { clocks: [], untoldClocks }
+    const unreadableClocks = webs.map(web => ({ host: hostOf(web), why: error.message }))
+    return { clocks: [], unreadableClocks }
   }
 }
 
 /** Returns one web URL for each host of a NameNode or JournalNode. */
-function websOf(conf: Configuration): readonly string[] {
+function listWebUrls(conf: Configuration): readonly string[] {
   const scheme = httpPolicy(conf).http ? 'http' : 'https'
   const nameNodes = nameNodesOf(conf).map(node => webUrl(conf, node.nameserviceId, node.namenodeId))
   const { port } = conf.read(JOURNALNODE_KEYS[scheme])
-  const journalNodes = listsOf(conf)
+  const journalNodes = listQuorums(conf)
     .filter(({ what }) => what === 'JournalNodes')
     .flatMap(({ all }) => all.map(({ host }) => `${scheme}://${formatAddress({ host, port })}`))
   const all = [...nameNodes, ...journalNodes]
@@ -59,15 +59,15 @@ async function askClock(access: HttpAccess, web: string): Promise<Clocks> {
   const question = { method: 'HEAD', withinMs: ANSWER_WITHIN_MS, bytesMax: 0 } as const
   try {
     const { header } = await askHttp(access, web, question)
-    const told = Date.parse(header('date') ?? '')
-    if (Number.isNaN(told)) return { clocks: [], untoldClocks: [] }
+    const reportedMs = Date.parse(header('date') ?? '')
+    if (Number.isNaN(reportedMs)) return { clocks: [], unreadableClocks: [] }
     // Use the smallest offset that fits the duration of the request and the rounding to seconds.
-    const aheadMs = Math.max(0, told - Date.now()) + Math.min(0, told + 1_000 - before)
-    return { clocks: [{ host, aheadMs }], untoldClocks: [] }
+    const aheadMs = Math.max(0, reportedMs - Date.now()) + Math.min(0, reportedMs + 1_000 - before)
+    return { clocks: [{ host, aheadMs }], unreadableClocks: [] }
   } catch (error) {
     if (!(error instanceof HttpError)) throw error
     // Only a TLS failure is reported. If the port is just down, the clock stays unknown.
     const { fault: why } = error
-    return { clocks: [], untoldClocks: why === undefined ? [] : [{ host, why }] }
+    return { clocks: [], unreadableClocks: why === undefined ? [] : [{ host, why }] }
   }
 }

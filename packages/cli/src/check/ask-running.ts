@@ -5,7 +5,7 @@ import { formatAddress, parentDirectory, type Address, type Runtime } from '@bat
 import { readZkfcConfig, withTicketLogin, zooKeeperAccess } from '@baton/zkfc'
 import type { ZkfcConfig } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
-import { lookAt, withWatches } from '../status/watches.ts'
+import { queryStatuses, withWatches } from '../status/watches.ts'
 import { askClocks } from './ask-clocks.ts'
 import type { NamedNode, Running, RunningServer, Site } from '../core/check/facts.ts'
 import { nameNodesOf, nameservicesOf } from '../core/check/name-nodes.ts'
@@ -25,7 +25,7 @@ export async function askRunning(io: CliIo, site: Site): Promise<Running> {
   const config = node && (await readZkfcConfig(node.conf, node.nameserviceId, runtime))
   const servers = config === undefined ? [] : parseConnectString(config.quorum).servers
   const [statuses, running, clocks, znodes] = await Promise.all([
-    withWatches(io, conf, undefined, lookAt),
+    withWatches(io, conf, undefined, queryStatuses),
     Promise.all(servers.map(address => askServer(withTls(runtime, config?.tls), address))),
     askClocks(runtime, conf),
     config &&
@@ -67,12 +67,12 @@ async function askZnodes(
     const { children } = await zookeeper.getChildren(above, limits)
     const paths = nameservices.flatMap(id => ELECTION.map(name => `${above}/${id}/${name}`))
     const named = paths.map(async (znode): Promise<readonly NamedNode[]> => {
-      const found = await zookeeper.getData(znode, limits).catch(notTold)
+      const found = await zookeeper.getData(znode, limits).catch(ignoreZooKeeperError)
       return !found?.data ? [] : [{ znode, ...decodeActiveNodeInfo(found.data) }]
     })
     return { nameservices: children, namedNodes: (await Promise.all(named)).flat() }
   } catch (error) {
-    notTold(error)
+    ignoreZooKeeperError(error)
     return { nameservices: undefined, namedNodes: [] }
   } finally {
     await zookeeper.close()
@@ -82,6 +82,6 @@ async function askZnodes(
 /**
  * Ignores a ZooKeeper error: a missing, protected or unreachable znode is no fault of the files.
  */
-function notTold(error: unknown): undefined {
+function ignoreZooKeeperError(error: unknown): undefined {
   if (!(error instanceof ZooKeeperError)) throw error
 }

@@ -53,11 +53,11 @@ async function check(...args: readonly string[]): Promise<{ rc: number; findings
   return { rc, findings: JSON.parse(stdout).findings }
 }
 
-test('nothing is wrong with the shipped samples', async () => {
+test('the shipped sample files have no findings', async () => {
   expect(await check()).toEqual({ rc: 0, findings: [] })
 })
 
-test("this host's zoo.cfg is looked at once it is no sample any more", async () => {
+test("this host's zoo.cfg is checked only after the sample has been edited", async () => {
   const defaultZooCfg = join(root, 'zk1/zoo.cfg')
   const look = async () => {
     const words = ['check', '--offline', '--json', '--conf', join(root, 'nn1')]
@@ -68,7 +68,7 @@ test("this host's zoo.cfg is looked at once it is no sample any more", async () 
   expect(await look()).toBeGreaterThan(before)
 })
 
-test('a fencing script that is not on this host is named', async () => {
+test('a fencing script that is missing on this host is reported', async () => {
   const hdfs = 'nn1/hdfs-site.xml'
   edit(hdfs, /shell\(\/\S+/, `shell(${root}/power-off.sh`)
   const look = async () => {
@@ -80,7 +80,7 @@ test('a fencing script that is not on this host is named', async () => {
   expect(await look()).toEqual([])
 })
 
-test('a zoo.cfg whose list was changed while the servers served is to be brought up to date', async () => {
+test('a zoo.cfg that is out of date after a reconfig is reported', async () => {
   const list = (version, ...ids) =>
     [
       ...ids.map(id => `server.${id}=zk${id}.example.com:2888:3888:participant`),
@@ -204,16 +204,19 @@ const MISTAKES: readonly (readonly [string, string | RegExp, string, number, str
   ],
 ]
 
-test.each(MISTAKES)('%s: %s, and there stands %s', async (file, from, to, code, key, why) => {
-  edit(file, from, to)
-  const { rc, findings } = await check()
-  const found = findings.find(one => one.key === key && why.test(one.why))
-  expect(found, JSON.stringify(findings, undefined, 1)).toBeDefined()
-  expect(found?.files.join()).toContain(join(root, dirname(file)))
-  expect(rc).toBe(code)
-})
+test.each(MISTAKES)(
+  'a mistake in %s is found when %s is changed to %s',
+  async (file, from, to, code, key, why) => {
+    edit(file, from, to)
+    const { rc, findings } = await check()
+    const found = findings.find(one => one.key === key && why.test(one.why))
+    expect(found, JSON.stringify(findings, undefined, 1)).toBeDefined()
+    expect(found?.files.join()).toContain(join(root, dirname(file)))
+    expect(rc).toBe(code)
+  },
+)
 
-test('on this host it sees who may read the key that fences', async () => {
+test('an ssh key for fencing that other users can read is reported', async () => {
   const key = join(root, 'id')
   writeFileSync(key, '', { mode: 0o644 })
   chmodSync(key, 0o644)
@@ -228,7 +231,7 @@ test('on this host it sees who may read the key that fences', async () => {
   expect(rc).toBe(1)
 })
 
-test('on this host it sees who may read passwords', async () => {
+test('passwords that other users can read are reported', async () => {
   const password = join(root, 'password')
   writeFileSync(password, 'x')
   chmodSync(password, 0o640)
@@ -255,13 +258,13 @@ test.each([
   [['/no/such'], /no such file or directory/],
   [['--ofline'], /unknown option '--ofline'/],
   [[], /no configuration was read/],
-])('%j: 3, and what is wrong', async (args, text) => {
+])('%j exits with 3 and explains the error', async (args, text) => {
   const { rc, stderr } = await run(['check', ...args])
   expect(stderr).toMatch(text)
   expect(rc).toBe(3)
 })
 
-test('with Kerberos, the keytabs of this host have the keys of its daemons', async () => {
+test('with Kerberos, a keytab that lacks the key of a local daemon is reported', async () => {
   const keytab = join(root, 'nn.keytab')
   writeFileSync(keytab, 'no key', { mode: 0o600 })
   const property = (key: string, value: string): string =>

@@ -7,15 +7,21 @@ import { loadNearest } from '../load-nearest.ts'
 import { problemOfNameservice } from '../named-nameservice.ts'
 import { InputError, ownCommand } from '../own-command.ts'
 import { printJson } from '../print.ts'
-import { pageOf } from '../text-page.ts'
+import { detectPage } from '../text-page.ts'
 import { differences } from '../core/check/difference-rules.ts'
 import type { Files } from '../core/check/facts.ts'
-import { foundIn, judge, merged, type Finding, type Severity } from '../core/check/findings.ts'
+import {
+  parseProblem,
+  applyRules,
+  merged,
+  type Finding,
+  type Severity,
+} from '../core/check/findings.ts'
 import { keytabFindings } from './keytabs.ts'
 import { readFiles } from './read-files.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
 import { render } from './render.ts'
-import { guardedBy, RIGHTS_RULES } from './rights.ts'
+import { findSensitiveFiles, RIGHTS_RULES } from './rights.ts'
 import { RUNNING_RULES } from '../core/check/running-rules.ts'
 import { SERVER_RULES } from '../core/check/server-rules.ts'
 import { SITE_RULES } from '../core/check/site-rules.ts'
@@ -45,14 +51,14 @@ export const runCheck = ownCommand<Options>({
     const [ownConf, ...others] = confs.filter(arg => !isNamed(arg))
     const own = { conf: ownConf, overrides }
     const named = await readFiles(io, own, [...confs.filter(isNamed), ...others, ...args])
-    const all = isEmpty(named) ? await filesOfDemo(io) : named
-    const files = ns === undefined ? all : onlyOf(all, ns)
+    const all = isEmpty(named) ? await readDemoFiles(io) : named
+    const files = ns === undefined ? all : restrictToNameservice(all, ns)
     if (isEmpty(files)) throw new InputError((await missingConfigurationHint(io, own)).trim())
-    const found = await findingsOf(io, files)
-    const asked = offline ? [] : await findingsOfRunning(io, files)
+    const found = await checkFiles(io, files)
+    const asked = offline ? [] : await checkRunningDaemons(io, files)
     const findings = merged([...found, ...asked])
-    if (json) printJson(io, recordOf(files, findings))
-    else io.stdout(render(files, findings, pageOf(io)))
+    if (json) printJson(io, toJson(files, findings))
+    else io.stdout(render(files, findings, detectPage(io)))
     return Math.max(0, ...findings.map(({ severity }) => EXIT[severity]))
   },
 })
@@ -64,7 +70,7 @@ function isEmpty({ sites, servers, problems }: Files): boolean {
 /**
  * Reads the files of a demo that is running on this machine. The result is empty if there is none.
  */
-async function filesOfDemo(io: CliIo): Promise<Files> {
+async function readDemoFiles(io: CliIo): Promise<Files> {
   const none = { conf: undefined, overrides: [] }
   const demo = await loadNearest(io, none)
   const key = 'dfs.nameservices'
@@ -72,7 +78,7 @@ async function filesOfDemo(io: CliIo): Promise<Files> {
 }
 
 /** Restricts the check to one nameservice. Throws `InputError` if no host has that nameservice. */
-function onlyOf(files: Files, nameservice: string): Files {
+function restrictToNameservice(files: Files, nameservice: string): Files {
   const problems = files.sites.map(({ conf }) => problemOfNameservice(conf, nameservice))
   const [first] = problems
   if (first !== undefined && !problems.includes(undefined)) throw new InputError(first.message)
@@ -83,43 +89,43 @@ function onlyOf(files: Files, nameservice: string): Files {
   return { ...files, sites }
 }
 
-async function findingsOf(io: CliIo, files: Files): Promise<readonly Finding[]> {
+async function checkFiles(io: CliIo, files: Files): Promise<readonly Finding[]> {
   const here = files.sites.find(({ isHere }) => isHere)
   return [
     ...files.problems.map(found => ({ rule: 'unreadable', ...found })),
-    ...files.sites.flatMap(site => judge(SITE_RULES, site)),
+    ...files.sites.flatMap(site => applyRules(SITE_RULES, site)),
     ...differences(files),
-    ...judge(SERVER_RULES, files),
-    ...judge(RIGHTS_RULES, await guardedBy(files)),
+    ...applyRules(SERVER_RULES, files),
+    ...applyRules(RIGHTS_RULES, await findSensitiveFiles(files)),
     ...(here === undefined ? [] : await keytabFindings(io, here)),
-    ...(here === undefined ? [] : judge(UNIT_RULES, await nameNodeUnits())),
+    ...(here === undefined ? [] : applyRules(UNIT_RULES, await nameNodeUnits())),
   ]
 }
 
 /**
  * Checks the running daemons, using this host's files or else the first ones that have NameNodes.
  */
-async function findingsOfRunning(io: CliIo, files: Files): Promise<readonly Finding[]> {
+async function checkRunningDaemons(io: CliIo, files: Files): Promise<readonly Finding[]> {
   const { sites, servers } = files
   const withNodes = sites.filter(({ conf }) => nameNodesOf(conf).length > 0)
   const site = withNodes.find(({ isHere }) => isHere) ?? withNodes[0]
   if (site === undefined) return []
   const { askRunning } = await import('./ask-running.ts')
   try {
-    return judge(RUNNING_RULES, { ...(await askRunning(io, site)), zooCfgs: servers })
+    return applyRules(RUNNING_RULES, { ...(await askRunning(io, site)), zooCfgs: servers })
   } catch (error) {
     const isExpected = error instanceof ConfigurationError || error instanceof GssError
     if (!isExpected) throw error
     const problems = error instanceof ConfigurationError ? error.problems : [error.message]
     return problems.map(problem => {
-      const { why, ...found } = foundIn(problem)
+      const { why, ...found } = parseProblem(problem)
       const text = `the running daemons were not asked: ${why}`
       return { rule: 'not-asked', severity: 'warning', ...found, why: text }
     })
   }
 }
 
-function recordOf({ sites, servers }: Files, findings: readonly Finding[]): object {
+function toJson({ sites, servers }: Files, findings: readonly Finding[]): object {
   return {
     checked: [
       ...sites.map(({ name, directory }) => ({ name, path: directory })),

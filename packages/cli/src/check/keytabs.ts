@@ -9,7 +9,7 @@ import type { Finding } from '../core/check/findings.ts'
 import { filesOf, nameNodesOf } from '../core/check/name-nodes.ts'
 
 const NAMENODE_KEYTAB = 'dfs.namenode.keytab.file'
-const OF_JOURNALNODE = {
+const JOURNALNODE_LOGIN_KEYS = {
   keytab: 'dfs.journalnode.keytab.file',
   principal: 'dfs.journalnode.kerberos.principal',
 }
@@ -23,7 +23,7 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
     .filter(node => node.conf.has('dfs.namenode.rpc-address'))
     .map(node => ({ view: node.conf, identity: nameNodeIdentity(node.conf) }))
   const journalNodes = peersOf(conf, () => {}).flatMap(({ all }) =>
-    all.map(({ host }) => ({ view: conf, identity: { keys: OF_JOURNALNODE, host } })),
+    all.map(({ host }) => ({ view: conf, identity: { keys: JOURNALNODE_LOGIN_KEYS, host } })),
   )
   const found: Finding[] = []
   for (const { view, identity } of [...nameNodes, ...journalNodes]) {
@@ -31,13 +31,17 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
     const path = view.getTrimmed(keys.keytab)
     // The host name does not resolve.
     const ips = await network.resolve(host).catch(() => [] as readonly string[])
-    if (path === undefined || !ips.some(ip => own.has(ip)) || !(await isToJudge(path, keys.keytab)))
+    if (
+      path === undefined ||
+      !ips.some(ip => own.has(ip)) ||
+      !(await shouldCheck(path, keys.keytab))
+    )
       continue
-    const whose = await ownPrincipal(view, identity, network)
-    const problem = await keytabProblem(path, whose)
+    const principal = await ownPrincipal(view, identity, network)
+    const problem = await keytabProblem(path, principal)
     if (problem === undefined) continue
-    const why = `${path} has no key for ${whose}: ${problem}`
-    const remedy = `write a keytab for ${whose}, or correct ${keys.keytab} or ${keys.principal}`
+    const why = `${path} has no key for ${principal}: ${problem}`
+    const remedy = `write a keytab for ${principal}, or correct ${keys.keytab} or ${keys.principal}`
     const files = filesOf(view, keys.keytab, keys.principal)
     found.push({ rule: 'keytab-unfit', severity: 'error', key: keys.keytab, files, why, remedy })
   }
@@ -45,7 +49,7 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
 }
 
 /** Skips unreadable keytabs and a missing NameNode keytab, which `rights.ts` reports. */
-function isToJudge(path: string, key: string): Promise<boolean> {
+function shouldCheck(path: string, key: string): Promise<boolean> {
   return access(path, constants.R_OK).then(
     () => true,
     ({ code }: NodeJS.ErrnoException) => code === 'ENOENT' && key !== NAMENODE_KEYTAB,

@@ -6,10 +6,10 @@ import type { ServerConfig } from '@baton/server'
 import { textOfFile } from '@baton/security'
 import type { CliIo } from '../cli-io.ts'
 import type { GenericOptions } from '../generic-options.ts'
-import { loadConfiguration, placesOf } from '../load-configuration.ts'
+import { loadConfiguration, findConfiguration } from '../load-configuration.ts'
 import { InputError } from '../own-command.ts'
 import type { Files, Server, Site } from '../core/check/facts.ts'
-import { foundIn, type Found } from '../core/check/findings.ts'
+import { parseProblem, type Found } from '../core/check/findings.ts'
 
 const SITE_FILES = ['core-site.xml', 'hdfs-site.xml']
 const ZOO_CFG = 'zoo.cfg'
@@ -19,7 +19,7 @@ const HOSTS_MAX = 1000
 const MYID_BYTES_MAX = 1024
 const ZOO_CFG_BYTES_MAX = 1_048_576
 
-export interface Place {
+export interface NamedPath {
   readonly name: string
   readonly path: string
 }
@@ -40,16 +40,16 @@ export async function readFiles(
 ): Promise<Files> {
   const { disk } = await io.runtime()
   const draft: Draft = { io, disk, sites: [], servers: [], problems: [] }
-  const { directory, files = [] } = await placesOf(disk, io, own)
+  const { directory, files = [] } = await findConfiguration(disk, io, own)
   if (directory !== undefined && named.length === 0) await requireSite(disk, directory)
   if (directory !== undefined || files.length > 0 || own.overrides.length > 0) {
     const shown = directory ?? files.join(', ')
     await readSite(draft, { name: 'this host', path: shown }, own, true)
   }
-  const places = (await Promise.all(named.map(arg => placesBelow(disk, arg)))).flat()
+  const places = (await Promise.all(named.map(arg => expandArgument(disk, arg)))).flat()
   const isServed = await isEdited(disk, io.defaultZooCfg)
-  const zooCfgs: Place[] = isServed ? [{ name: 'this host', path: io.defaultZooCfg }] : []
-  const directories: Place[] = []
+  const zooCfgs: NamedPath[] = isServed ? [{ name: 'this host', path: io.defaultZooCfg }] : []
+  const directories: NamedPath[] = []
   for (const place of places) {
     const isDirectory = (await disk.stat(place.path))?.isDirectory === true
     const names = isDirectory ? await disk.list(place.path) : []
@@ -84,23 +84,24 @@ async function requireSite(disk: Disk, directory: string): Promise<void> {
 
 async function readSite(
   { io, sites, problems }: Draft,
-  { name, path }: Place,
+  { name, path }: NamedPath,
   options: Pick<GenericOptions, 'conf' | 'overrides'>,
   isHere: boolean,
 ): Promise<void> {
   const warn = (text: string): void => {
-    problems.push({ severity: 'warning', ...foundIn(text) })
+    problems.push({ severity: 'warning', ...parseProblem(text) })
   }
   try {
     const conf = await loadConfiguration(io, options, warn)
     sites.push({ name, directory: path, isHere, conf })
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
-    for (const problem of error.problems) problems.push({ severity: 'error', ...foundIn(problem) })
+    for (const problem of error.problems)
+      problems.push({ severity: 'error', ...parseProblem(problem) })
   }
 }
 
-async function readServers(draft: Draft, places: readonly Place[]): Promise<void> {
+async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<void> {
   const found: Pick<Server, 'name' | 'config'>[] = []
   for (const { name, path } of places) {
     try {
@@ -170,7 +171,7 @@ async function readMyId(
 }
 
 /** Expands an argument `NAME=PATH` or `PATH` into the configurations at or below that path. */
-async function placesBelow(disk: Disk, arg: string): Promise<readonly Place[]> {
+async function expandArgument(disk: Disk, arg: string): Promise<readonly NamedPath[]> {
   const [, given, path = arg] = /^([\w.-]+)=(.+)$/.exec(arg) ?? []
   const found = await disk.stat(path)
   if (found === undefined) throw new InputError(`${path}: no such file or directory`)
@@ -207,7 +208,7 @@ async function search(disk: Disk, path: string, depth: number): Promise<readonly
 /**
  * Removes duplicates. Entries that share a name, such as `conf`, are named by their paths instead.
  */
-function distinct(places: readonly Place[]): readonly Place[] {
+function distinct(places: readonly NamedPath[]): readonly NamedPath[] {
   const each = [...new Map(places.map(place => [place.path, place])).values()]
   return each.map(place => {
     const isOnly = each.filter(({ name }) => name === place.name).length === 1

@@ -16,19 +16,19 @@ export function render(
   page: Page,
 ): string {
   const checked = [
-    ...sites.map(({ name, directory }) => shownPlace(name, directory)),
-    ...servers.map(({ name, config }) => shownPlace(name, config.file)),
+    ...sites.map(({ name, directory }) => formatSource(name, directory)),
+    ...servers.map(({ name, config }) => formatSource(name, config.file)),
   ]
   const lines = [
     ...findings.flatMap(finding => [...renderFinding(finding, page), '']),
     ...wrap(`checked: ${checked.join(', ')}`, page, '  '),
-    summaryOf(findings),
+    countBySeverity(findings),
   ]
   return linesText(lines)
 }
 
 /** Shows the name only if the path does not already contain it. */
-function shownPlace(name: string, path: string): string {
+function formatSource(name: string, path: string): string {
   return name === path || path.split('/').includes(name) ? path : `${name} (${path})`
 }
 
@@ -39,7 +39,7 @@ function renderFinding(finding: Finding, page: Page): readonly string[] {
   return findingLines(head, COLOURS[severity], [...where, `-> ${remedy}`], page)
 }
 
-function summaryOf(findings: readonly Finding[]): string {
+function countBySeverity(findings: readonly Finding[]): string {
   const counts = SEVERITIES.flatMap(grade => {
     const count = findings.filter(({ severity }) => severity === grade).length
     return count === 0 ? [] : [`${count} ${grade}${count === 1 ? '' : 's'}`]

@@ -4,7 +4,7 @@ import { isKerberosOn, isSecretKey, type Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
 import type { ServerConfig } from '@baton/server'
 import { FENCING_METHODS_KEY, stateDirectories } from '@baton/zkfc'
-import type { Files, Guarded, Site } from '../core/check/facts.ts'
+import type { Files, SensitiveFile, Site } from '../core/check/facts.ts'
 import type { Rule } from '../core/check/findings.ts'
 import { nameNodesOf } from '../core/check/name-nodes.ts'
 
@@ -23,16 +23,21 @@ const SCRIPT = /^\s*(?:shell|[\w.]*ShellCommandFencer)\((\/[^\s)"';|&$]+)/gm
  */
 const NO_PASSWORD = /=$|truststore\.password=|=rediss?:\/\/[^@]*$/i
 
-type Named = Pick<Guarded, 'key' | 'path' | 'what' | 'source'>
+type Named = Pick<SensitiveFile, 'key' | 'path' | 'what' | 'source'>
 
 /**
  * Collects the sensitive files of this host. Paths in other hosts' files cannot be checked here.
  */
-export async function guardedBy({ sites, servers }: Files): Promise<readonly Guarded[]> {
+export async function findSensitiveFiles({
+  sites,
+  servers,
+}: Files): Promise<readonly SensitiveFile[]> {
   const here = sites.find(({ isHere }) => isHere)
   const all = [
-    ...(here === undefined ? [] : ofSite(here)),
-    ...servers.filter(({ name }) => name === 'this host').flatMap(({ config }) => ofServer(config)),
+    ...(here === undefined ? [] : siteSecrets(here)),
+    ...servers
+      .filter(({ name }) => name === 'this host')
+      .flatMap(({ config }) => serverSecrets(config)),
   ]
   return Promise.all(
     all
@@ -54,7 +59,7 @@ function holdsPassword(key: string, value: string): boolean {
   return !NO_PASSWORD.test(`${key}=${value}`)
 }
 
-function ofSite({ conf }: Site): readonly Named[] {
+function siteSecrets({ conf }: Site): readonly Named[] {
   const own = nameNodesOf(conf)[0]?.conf
   if (own === undefined) return []
   const named = (key: string, path: string, what: string): Named => {
@@ -76,7 +81,11 @@ function ofSite({ conf }: Site): readonly Named[] {
     ...scripts.map(([, path = '']) => named(FENCING_METHODS_KEY, path, SCRIPTS)),
     ...keys.map(path => named(KEY_FILES, path, 'ssh key')),
     ...passwords,
-    named(STORE_PASSWORD, besides(conf, storePassword), 'password of the password store'),
+    named(
+      STORE_PASSWORD,
+      resolveInConfDirectory(conf, storePassword),
+      'password of the password store',
+    ),
     named(
       KEYTAB,
       isKerberosOn(own) ? (own.getTrimmed(KEYTAB) ?? '') : '',
@@ -87,13 +96,13 @@ function ofSite({ conf }: Site): readonly Named[] {
 }
 
 /** Resolves a relative name against the configuration directory, where Java's class path starts. */
-function besides(conf: Configuration, name: string): string {
+function resolveInConfDirectory(conf: Configuration, name: string): string {
   if (name === '' || name.startsWith('/')) return name
   return `${parentDirectory(conf.sourceOf(STORE_PASSWORD))}/${name}`
 }
 
 /** Lists the files that hold the key store passwords of a coordination server. */
-function ofServer({ file, tls }: ServerConfig): readonly Named[] {
+function serverSecrets({ file, tls }: ServerConfig): readonly Named[] {
   return [tls.clients?.keyStore, tls.peers?.keyStore].flatMap(store => {
     if (store?.name === undefined) return []
     const { name, password = '', passwordFile } = store
@@ -118,7 +127,7 @@ async function modeOf(path: string): Promise<number | undefined> {
   }
 }
 
-export const RIGHTS_RULES: readonly Rule<readonly Guarded[]>[] = [
+export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
   {
     name: 'key-missing',
     severity: 'error',
@@ -153,12 +162,12 @@ export const RIGHTS_RULES: readonly Rule<readonly Guarded[]>[] = [
     severity: 'warning',
     find: guarded =>
       guarded
-        .filter(({ mode = 0, ...one }) => one.what !== SCRIPTS && (mode & closedTo(one)) !== 0)
+        .filter(({ mode = 0, ...one }) => one.what !== SCRIPTS && (mode & forbiddenBits(one)) !== 0)
         .map(({ key, source, path, what, mode = 0 }) => {
           const why = `other users of this host may use the ${what} in ${path} (mode ${mode.toString(8)})`
           const remedy =
             path === source
-              ? `write it into a file of its own, mode 600, and name that: ${elsewhere(key)}`
+              ? `write it into a file of its own, mode 600, and name that: ${separateFileSetting(key)}`
               : `chmod ${key === STATE ? '700' : '600'} ${path}, as the controllers' account`
           return { key, files: isPath(source) ? [source] : [], why, remedy }
         }),
@@ -168,12 +177,16 @@ export const RIGHTS_RULES: readonly Rule<readonly Guarded[]>[] = [
 /**
  * Returns the forbidden mode bits. A group may read a site file, since several daemons share it.
  */
-function closedTo({ key, path, source }: Pick<Guarded, 'key' | 'path' | 'source'>): number {
+function forbiddenBits({
+  key,
+  path,
+  source,
+}: Pick<SensitiveFile, 'key' | 'path' | 'source'>): number {
   return path === source && !key.startsWith(AUTH) ? 0o007 : 0o077
 }
 
 /** Returns the setting that moves this password into a separate file. */
-function elsewhere(key: string): string {
+function separateFileSetting(key: string): string {
   if (key.startsWith(AUTH)) return `${key}=@/path/file`
   if (/^ssl\..*Store\.password$/.test(key)) return `${key}Path=/path/file`
   return 'hadoop.security.credential.provider.path'

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { judge } from '../core/check/findings.ts'
+import { applyRules } from '../core/check/findings.ts'
 import { nameNodeUnits, UNIT_RULES } from './units.ts'
 
 let root = ''
@@ -23,8 +23,8 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(root, { recursive: true }))
 
-test('a NameNode that systemd does not start again is named with its unit', async () => {
+test('a NameNode unit that systemd would not restart is reported', async () => {
   const units = await nameNodeUnits(['etc', 'none', 'lib'].map(name => join(root, name)))
-  const found = judge(UNIT_RULES, units).map(({ why }) => why.replace(/:.*/, ''))
+  const found = applyRules(UNIT_RULES, units).map(({ why }) => why.replace(/:.*/, ''))
   expect(found.sort()).toEqual(['"no" in hadoop-namenode.service', '"no" in namenode.service'])
 })

@@ -10,7 +10,7 @@ import type { Rule } from '../core/check/findings.ts'
 const DIRECTORIES = ['/etc/systemd/system', '/usr/lib/systemd/system', '/lib/systemd/system']
 const NAMENODE = /(^|[^a-z])namenode[^/]*\.service$/i
 /** The values of `Restart=` that cover both a kill and an exit with an error. */
-const ENOUGH: ReadonlySet<string> = new Set(['always', 'on-failure'])
+const RESTARTING: ReadonlySet<string> = new Set(['always', 'on-failure'])
 
 export interface Unit {
   readonly name: string
@@ -51,7 +51,7 @@ export const UNIT_RULES: readonly Rule<readonly Unit[]>[] = [
     severity: 'warning',
     find: units =>
       units
-        .filter(({ restart }) => !ENOUGH.has(restart))
+        .filter(({ restart }) => !RESTARTING.has(restart))
         .map(({ name, files, restart }) => ({
           key: 'Restart',
           files,

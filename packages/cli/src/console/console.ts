@@ -10,7 +10,7 @@ import { loadNearest } from '../load-nearest.ts'
 import { EXIT } from '../exit-codes.ts'
 import { ownCommand } from '../own-command.ts'
 import { PAGE_DIRECTORY } from '../package/about.ts'
-import { lookAt, withWatches } from '../status/watches.ts'
+import { queryStatuses, withWatches } from '../status/watches.ts'
 import { openAccess, type AccessOptions } from './console-access.ts'
 import { HistoryReader } from './history-reader.ts'
 
@@ -88,7 +88,7 @@ async function serve(io: CliIo, generic: GenericOptions, options: Options): Prom
   return withWatches(io, conf, nameservice, async watches => {
     const history = await HistoryReader.create({ conf, runtime, watches, nameservice })
     const feed = new ConsoleFeed(runtime.clock, {
-      look: () => lookAt(watches),
+      look: () => queryStatuses(watches),
       history: () => history.read(),
     })
     try {

@@ -18,14 +18,14 @@ import { unlessInterrupted, userName } from '../cli-io.ts'
 import type { ClusterDrillKind } from '../demo/demo-drills.ts'
 import { stamped, printResult, type TourResult } from '../demo/demo-report.ts'
 import { RunFailure } from '../until.ts'
-import { lookAhead } from '../switchover/look-ahead.ts'
+import { runPreflight } from '../switchover/look-ahead.ts'
 import type { Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from '../switchover/render-preflight.ts'
 import { moveRole } from '../switchover/move-role.ts'
-import { eventsOf, type Tools } from '../switchover/tools.ts'
+import { fetchAllEvents, type Tools } from '../switchover/tools.ts'
 import { EXIT } from '../exit-codes.ts'
 import { signalProcess } from '../own-processes.ts'
-import { pageOf } from '../text-page.ts'
+import { detectPage } from '../text-page.ts'
 import { formatDrillResult } from './card.ts'
 import { Gauge, type Fault } from './gauge.ts'
 import { openNamespace, type OpenedNamespace } from './open-namespace.ts'
@@ -78,9 +78,9 @@ export async function drillCluster(
 
 async function checkReadiness(tools: Tools, say: (text: string) => void): Promise<Preflight> {
   const { io, nameservice } = tools
-  const { status, plan } = await lookAhead(tools, undefined)
+  const { status, plan } = await runPreflight(tools, undefined)
   if (typeof plan === 'string') throw new Refusal(plan)
-  for (const line of renderPreflight(nameservice, plan, pageOf(io))) say(line)
+  for (const line of renderPreflight(nameservice, plan, detectPage(io))) say(line)
   const { state, isHealthy, id } = plan.to
   // A drill is stricter than a switchover: if the standby fails, no NameNode is left.
   if (status.verdict.outcome !== 'ready' || !plan.isReady) {
@@ -179,7 +179,7 @@ async function measure(
   const writer = new Writer({ namespace, nameNodes: ids, directory })
   try {
     const result = await unlessInterrupted(io, over => {
-      const gauge = new Gauge({ watch, writer, events: () => eventsOf(tools), over })
+      const gauge = new Gauge({ watch, writer, events: () => fetchAllEvents(tools), over })
       return gauge.measure([() => prepareFault(scene, gauge, watch)], startedAt)
     })
     if (result !== undefined) return result

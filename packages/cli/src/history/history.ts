@@ -8,7 +8,7 @@ import { problemOfNameservice } from '../named-nameservice.ts'
 import { EXIT } from '../exit-codes.ts'
 import { ownCommand, type Given } from '../own-command.ts'
 import { printJson } from '../print.ts'
-import { lookNow } from '../status/watches.ts'
+import { queryStatusOnce } from '../status/watches.ts'
 import { askControllers } from './ask-controllers.ts'
 import { collectEvents, type Collected } from './collect-events.ts'
 import { readArguments, type Arguments, type Options } from './read-arguments.ts'
@@ -110,7 +110,7 @@ async function withOutage(
   const { nameserviceId, to } = one.change
   const newest = all.find(({ change }) => change.nameserviceId === nameserviceId)
   if (to !== undefined || one !== newest) return one
-  const [status] = await lookNow(io, conf, nameserviceId)
+  const [status] = await queryStatusOnce(io, conf, nameserviceId)
   return status?.lastActive ? { ...one, outageMs: status.atMs - status.lastActive.untilMs } : one
 }
 

@@ -6,9 +6,9 @@ import type { Configuration } from '@baton/hadoop'
 import { whyNot } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
 import { linesText, printJson } from '../print.ts'
-import { lookNow } from '../status/watches.ts'
+import { queryStatusOnce } from '../status/watches.ts'
 import { renderJudgement } from '../status/render.ts'
-import { pageOf } from '../text-page.ts'
+import { detectPage } from '../text-page.ts'
 import { stoppedControllers, type Collected } from './collect-events.ts'
 import { renderWhyNot } from './render-history.ts'
 
@@ -21,7 +21,7 @@ export async function explainWhyNot(
 ): Promise<boolean> {
   const runtime = await io.runtime()
   const [nameservices, stopped] = await Promise.all([
-    lookNow(io, conf, ns),
+    queryStatusOnce(io, conf, ns),
     stoppedControllers(own, runtime),
   ])
   const findings = whyNot(events, nodes, stopped)
@@ -30,7 +30,7 @@ export async function explainWhyNot(
     printJson(io, { findings, nameservices })
     return true
   }
-  const page = pageOf(io)
+  const page = detectPage(io)
   const judged = nameservices.flatMap(status => [...renderJudgement(status, page), ''])
   // The status output already contains advice, so the advice from the events is left out.
   const shown = nameservices.length === 0 ? findings : findings.map(({ advice: _, ...one }) => one)

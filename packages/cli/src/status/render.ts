@@ -81,17 +81,17 @@ const DROPPED_FIRST = ['LAST TXID', 'FENCING', 'HEALTH', 'CONTROLLER']
 function renderNameNodes(status: NameserviceStatus, page: Page): readonly string[] {
   const { columns: width = Infinity } = page
   let columns = COLUMNS
-  let lines = tableOf(columns, status)
+  let lines = formatTable(columns, status)
   for (const title of DROPPED_FIRST) {
     if (lines.every(line => line.length <= width)) break
     columns = columns.filter(column => column.title !== title)
-    lines = tableOf(columns, status)
+    lines = formatTable(columns, status)
   }
   const [head = '', ...rows] = lines.map(line => line.slice(0, width))
   return [paint(head, 'dim', page), ...rows]
 }
 
-function tableOf(columns: readonly Column[], status: NameserviceStatus): readonly string[] {
+function formatTable(columns: readonly Column[], status: NameserviceStatus): readonly string[] {
   return tableLines([
     columns.map(({ title }) => title),
     ...status.nameNodes.map(node => columns.map(({ cell }) => cell(node, status))),

@@ -25,7 +25,7 @@ beforeAll(async () => {
   configuration = entries.flatMap(entry => ['-D', entry])
 })
 
-test('--watch draws within the terminal, anew when that changes, and ends in order', async () => {
+test('--watch fits its output to the terminal, redraws after a resize, and exits cleanly', async () => {
   const size = { columns: 50, rows: 12 }
   const pictures: string[][] = []
   let interrupt = (): void => {}
@@ -68,7 +68,7 @@ const ended = (): void => {}
 test.each([
   ['no such nameservice', ['-ns', 'other'], /dfs\.nameservices = "mycluster".*does not name other/],
   ['wrong arguments', ['--wach'], /unknown option '--wach' \(Did you mean --watch\?\)/],
-])('%s: 3, and what is wrong', async (_, args, text) => {
+])('%s exits with 3 and explains the error', async (_, args, text) => {
   const { rc, stderr } = await run([...configuration, 'status', ...args])
   expect(rc).toBe(3)
   expect(stderr).toMatch(text)

@@ -9,9 +9,9 @@ import { loadNearest } from '../load-nearest.ts'
 import { ownCommand } from '../own-command.ts'
 import { linesText, printJson } from '../print.ts'
 import { LiveScreen } from './live-screen.ts'
-import { lookAt, withWatches } from './watches.ts'
+import { queryStatuses, withWatches } from './watches.ts'
 import { render } from './render.ts'
-import { pageOf } from '../text-page.ts'
+import { detectPage } from '../text-page.ts'
 
 const EXIT: Readonly<Record<Outcome, number>> = {
   ready: 0,
@@ -23,7 +23,7 @@ const EXIT: Readonly<Record<Outcome, number>> = {
 const CANNOT_TELL = EXIT.cannotTell
 /** With several nameservices, the exit code is the first of these that any of them has. */
 const WORST_FIRST = [2, 3, 1, 0]
-const LOOK_EVERY_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 
 interface Options {
   readonly ns?: string
@@ -53,14 +53,14 @@ async function once(
   watches: readonly NameserviceWatch[],
   { json }: Options,
 ): Promise<number> {
-  const nameservices = await lookAt(watches)
+  const nameservices = await queryStatuses(watches)
   if (json) printJson(io, { nameservices })
-  else io.stdout(textOf(io, nameservices))
+  else io.stdout(formatStatuses(io, nameservices))
   return exitCodeOf(nameservices)
 }
 
-function textOf(io: CliIo, statuses: readonly NameserviceStatus[]): string {
-  return linesText(render(statuses, pageOf(io)))
+function formatStatuses(io: CliIo, statuses: readonly NameserviceStatus[]): string {
+  return linesText(render(statuses, detectPage(io)))
 }
 
 /** Refreshes the status until a signal arrives. On a terminal, the last status remains visible. */
@@ -77,39 +77,39 @@ async function watch(
   const cancel = io.onSignal(INTERRUPTS, () => over.abort())
   const screen = json || io.columns() === undefined ? undefined : new LiveScreen(io)
   let last: readonly NameserviceStatus[] | undefined
-  let told = ''
+  let printed = ''
   try {
     screen?.show(() => ['asking …'])
     while (!over.signal.aborted) {
-      const found = await Promise.race([lookAt(watches), isOver])
+      const found = await Promise.race([queryStatuses(watches), isOver])
       if (found === undefined) break
       last = found
       if (json) io.stdout(`${JSON.stringify({ nameservices: found })}\n`)
       else if (screen !== undefined) {
-        screen.show(() => [...render(found, pageOf(io)), '', footOf(found)])
-      } else if (told !== (told = gistOf(found))) {
-        io.stdout(`${footOf(found)}\n${textOf(io, found)}\n`)
+        screen.show(() => [...render(found, detectPage(io)), '', footer(found)])
+      } else if (printed !== (printed = fingerprint(found))) {
+        io.stdout(`${footer(found)}\n${formatStatuses(io, found)}\n`)
       }
       if (!(await io.waitForReader(over.signal))) break
-      await sleep(clock, LOOK_EVERY_MS, over.signal)
+      await sleep(clock, POLL_INTERVAL_MS, over.signal)
     }
   } finally {
     cancel()
     screen?.close()
   }
   if (last === undefined) return CANNOT_TELL
-  if (screen !== undefined) io.stdout(textOf(io, last))
+  if (screen !== undefined) io.stdout(formatStatuses(io, last))
   return exitCodeOf(last)
 }
 
 /**
  * Returns the parts whose change is worth printing to a pipe. Txids, which always change, are not.
  */
-function gistOf(statuses: readonly NameserviceStatus[]): string {
+function fingerprint(statuses: readonly NameserviceStatus[]): string {
   return JSON.stringify(statuses.map(({ verdict, findings }) => [verdict, findings]))
 }
 
-function footOf([first]: readonly NameserviceStatus[]): string {
+function footer([first]: readonly NameserviceStatus[]): string {
   return first === undefined
     ? ''
     : `asked at ${new Date(first.atMs).toISOString().slice(11, 19)} UTC`

@@ -37,7 +37,7 @@ export async function withWatches<T>(
   }
 }
 
-export function lookAt(
+export function queryStatuses(
   watches: readonly NameserviceWatch[],
 ): Promise<readonly NameserviceStatus[]> {
   return Promise.all(watches.map(watch => watch.look()))
@@ -47,13 +47,13 @@ export function lookAt(
  * Queries the status once. Returns nothing if the configuration is incomplete or a ticket is
  * missing.
  */
-export async function lookNow(
+export async function queryStatusOnce(
   io: CliIo,
   conf: Configuration,
   named: string | undefined,
 ): Promise<readonly NameserviceStatus[]> {
   try {
-    return await withWatches(io, conf, named, lookAt)
+    return await withWatches(io, conf, named, queryStatuses)
   } catch (error) {
     if (error instanceof ConfigurationError || error instanceof GssError) return []
     throw error

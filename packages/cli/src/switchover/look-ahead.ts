@@ -7,13 +7,13 @@ import {
   withStepDownCheck,
   type Preflight,
 } from '../core/switchover/preflight.ts'
-import { eventsOf, isActive, refusalOf, type Tools } from './tools.ts'
+import { fetchAllEvents, isActive, probeAccess, type Tools } from './tools.ts'
 
 /** The checks are repeated, because a busy host may answer late and a daemon may be restarting. */
-const LOOKS_MAX = 3
+const ATTEMPTS_MAX = 3
 const PAUSE_MS = 1_000
 
-export interface Outlook {
+export interface PreflightResult {
   readonly status: NameserviceStatus
   /** The results of the checks, or a message if no switchover is possible at all. */
   readonly plan: Preflight | string
@@ -21,22 +21,22 @@ export interface Outlook {
 }
 
 /** Runs the preflight checks, up to three times if they fail. */
-export async function lookAhead(tools: Tools, to: string | undefined): Promise<Outlook> {
-  for (let looks = 1; ; looks++) {
-    const [status, events] = await Promise.all([tools.watch.look(), eventsOf(tools)])
+export async function runPreflight(tools: Tools, to: string | undefined): Promise<PreflightResult> {
+  for (let attempt = 1; ; attempt++) {
+    const [status, events] = await Promise.all([tools.watch.look(), fetchAllEvents(tools)])
     const pauses = status.nameNodes.flatMap(({ controller }) => controller?.report?.pauses ?? [])
     const first = preflight(status, to, pauses)
     const found =
       typeof first === 'string'
         ? first
         : withStepDownCheck(first, await tools.watch.askIsSaving(first.from.id))
-    const refusal = typeof found === 'string' ? undefined : await refusalOf(tools, found.to.id)
+    const refusal = typeof found === 'string' ? undefined : await probeAccess(tools, found.to.id)
     const plan = typeof found === 'string' || !refusal ? found : refused(found, refusal)
     const isReady = typeof plan !== 'string' && plan.isReady
     // Waiting does not change any of these conditions.
     const isFinal =
       pauses.length > 0 || refusal !== undefined || (to !== undefined && isActive(status, to))
-    if (isReady || isFinal || looks === LOOKS_MAX) return { status, plan, events }
+    if (isReady || isFinal || attempt === ATTEMPTS_MAX) return { status, plan, events }
     await sleep(PAUSE_MS)
   }
 }

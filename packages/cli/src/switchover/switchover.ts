@@ -11,13 +11,13 @@ import { EXIT } from '../exit-codes.ts'
 import { ownCommand } from '../own-command.ts'
 import { linesText, printJson } from '../print.ts'
 import { render, renderJudgement } from '../status/render.ts'
-import { pageOf } from '../text-page.ts'
+import { detectPage } from '../text-page.ts'
 import { expectedOutage, outageText, type ExpectedOutage } from './expected-outage.ts'
-import { lookAhead } from './look-ahead.ts'
+import { runPreflight } from './look-ahead.ts'
 import { preflight, type Preflight } from '../core/switchover/preflight.ts'
 import { renderPreflight } from './render-preflight.ts'
 import { moveRole } from './move-role.ts'
-import { eventsOf, isActive, withTools, type Tools } from './tools.ts'
+import { fetchAllEvents, isActive, withTools, type Tools } from './tools.ts'
 
 interface Options {
   readonly ns?: string
@@ -32,7 +32,7 @@ export const runSwitchover = ownCommand<Options>({
   name: 'switchover',
   usage: '[--ns <id>] [--to <namenode>] [--reason <text>] [--dry-run] [--at <time>] [--json]',
   run: async ({ io, runtime, options, ...generic }) => {
-    const atMs = atOf(options, runtime.clock.wallTime())
+    const atMs = parseStartTime(options, runtime.clock.wallTime())
     return withTools(io, generic, options, tools => {
       const ids = getNameNodeIds(tools.conf, tools.nameservice)
       if (options.to !== undefined && !ids.includes(options.to)) {
@@ -44,7 +44,7 @@ export const runSwitchover = ownCommand<Options>({
 })
 
 /** Parses `--at`. Returns undefined for an immediate switchover. Throws `UsageError`. */
-function atOf({ at, dryRun }: Options, nowMs: number): number | undefined {
+function parseStartTime({ at, dryRun }: Options, nowMs: number): number | undefined {
   if (at === undefined) return undefined
   if (dryRun) throw new UsageError('--dry-run checks at once: leave out --at')
   const found = parseUpcomingTime(at, nowMs)
@@ -82,11 +82,11 @@ class Switchover {
   async run(atMs: number | undefined): Promise<number> {
     const { io, conf, nameservice, runtime } = this.#tools
     const { to } = this.#options
-    if (!isAutomaticFailoverEnabled(conf, nameservice)) return this.#leaveToHands()
+    if (!isAutomaticFailoverEnabled(conf, nameservice)) return this.#explainNoControllers()
     if (atMs !== undefined) {
-      const { plan } = await lookAhead(this.#tools, to)
+      const { plan } = await runPreflight(this.#tools, to)
       const text =
-        typeof plan === 'string' ? [plan] : renderPreflight(nameservice, plan, pageOf(io))
+        typeof plan === 'string' ? [plan] : renderPreflight(nameservice, plan, detectPage(io))
       const wait = durationText(Math.max(0, atMs - runtime.clock.wallTime()))
       const last = `This is the state now. The switchover begins at ${minuteText(atMs)} UTC, in ${wait}, after another check. Ctrl-C cancels it`
       io.stderr(linesText([...text, last]))
@@ -101,7 +101,7 @@ class Switchover {
   /**
    * Explains that there are no controllers, and suggests `haadmin -failover` if that would work.
    */
-  async #leaveToHands(): Promise<number> {
+  async #explainNoControllers(): Promise<number> {
     const { io, nameservice, watch } = this.#tools
     const status = await watch.look()
     const plan = preflight(status, this.#options.to, [])
@@ -111,7 +111,7 @@ class Switchover {
     const isReady = typeof plan !== 'string' && status.verdict.outcome === 'ready'
     const lines = isReady
       ? [`By hand: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`]
-      : render([status], pageOf(io))
+      : render([status], detectPage(io))
     io.stderr(linesText(lines))
     return EXIT.problem
   }
@@ -130,14 +130,14 @@ class Switchover {
   async #moveNow(): Promise<number> {
     const { io, conf, nameservice } = this.#tools
     const { to, json, dryRun } = this.#options
-    const { status, plan: found, events } = await lookAhead(this.#tools, to)
+    const { status, plan: found, events } = await runPreflight(this.#tools, to)
     if (to !== undefined && isActive(status, to)) {
       if (json) printJson(io, { nameservice, isDone: true, active: to })
       else io.stdout(`${to} is active already: there is nothing to do\n`)
       return EXIT.ok
     }
     if (typeof found === 'string') {
-      const lines = [found, '', ...renderJudgement(status, pageOf(io))]
+      const lines = [found, '', ...renderJudgement(status, detectPage(io))]
       io.stderr(linesText(lines))
       return EXIT.problem
     }
@@ -145,13 +145,13 @@ class Switchover {
     const plan = { ...found, expected: expectedOutage(events, nodes, nameservice) }
     if (!json) this.#show(plan)
     if (dryRun || !plan.isReady) {
-      if (json) printJson(io, recordOf(nameservice, plan))
+      if (json) printJson(io, toJson(nameservice, plan))
       return plan.isReady ? EXIT.ok : EXIT.problem
     }
     const outcome = await this.#act(plan)
     if (outcome === undefined) return EXIT.interrupted
-    if (json) printJson(io, { ...recordOf(nameservice, plan), ...outcome })
-    else io.stdout(this.#textOf(plan, outcome))
+    if (json) printJson(io, { ...toJson(nameservice, plan), ...outcome })
+    else io.stdout(this.#formatOutcome(plan, outcome))
     return outcome.isDone && outcome.fencedBy === undefined ? EXIT.ok : EXIT.problem
   }
 
@@ -161,7 +161,7 @@ class Switchover {
     const last = isReady
       ? `expected: ${outageText(expected)}`
       : `the role is NOT moved: ${from.id} stays active`
-    const lines = [...renderPreflight(nameservice, plan, pageOf(io)), last]
+    const lines = [...renderPreflight(nameservice, plan, detectPage(io)), last]
     io.stdout(linesText(lines))
   }
 
@@ -184,12 +184,12 @@ class Switchover {
     if (error !== undefined) return { isDone: false, error, status }
     const nodes = { [nameservice]: getNameNodeIds(conf, nameservice) }
     // Take the newest change instead of comparing times exactly, because host clocks differ.
-    const change = roleChanges(await eventsOf(this.#tools), nodes).findLast(
+    const change = roleChanges(await fetchAllEvents(this.#tools), nodes).findLast(
       ({ nameserviceId }) => nameserviceId === nameservice,
     )
-    const isIt = change?.to === to.id && change.at > startedAt - CLOCKS_MS
-    const withoutActiveMs = isIt ? change.withoutActive?.durationMs : undefined
-    const fencedBy = isIt ? change.fencedBy : undefined
+    const isOurChange = change?.to === to.id && change.at > startedAt - CLOCKS_MS
+    const withoutActiveMs = isOurChange ? change.withoutActive?.durationMs : undefined
+    const fencedBy = isOurChange ? change.fencedBy : undefined
     return {
       isDone: true,
       status,
@@ -198,7 +198,7 @@ class Switchover {
     }
   }
 
-  #textOf({ from, to }: Plan, outcome: Outcome): string {
+  #formatOutcome({ from, to }: Plan, outcome: Outcome): string {
     const { isDone, error, withoutActiveMs, fencedBy, status } = outcome
     if (isDone) {
       const old = status.nameNodes.find(({ id }) => id === from.id)?.state ?? 'not answering'
@@ -216,7 +216,7 @@ class Switchover {
       `the role was not moved: ${error}`,
       '',
       'This is the state now:',
-      ...render([status], pageOf(this.#tools.io)),
+      ...render([status], detectPage(this.#tools.io)),
     ]
     return linesText(lines)
   }
@@ -225,7 +225,7 @@ class Switchover {
 const WAIT_STEP_MS = 10_000
 const CLOCKS_MS = 60_000
 
-function recordOf(nameservice: string, plan: Plan): object {
+function toJson(nameservice: string, plan: Plan): object {
   const { from, to, checks, findings, isReady, expected } = plan
   return {
     ...{ nameservice, from: from.id, to: to.id, isReady, checks, findings },

@@ -51,7 +51,7 @@ export async function withTools<T>(
 }
 
 /** Returns the events from all reachable controllers and from this host's files, oldest first. */
-export async function eventsOf({
+export async function fetchAllEvents({
   conf,
   runtime,
   nameservice,
@@ -70,7 +70,7 @@ const ILLEGAL_ARGUMENT = 'java.lang.IllegalArgumentException'
  * The probe is a request to resume a NameNode that does not exist. The controller checks access
  * before it checks the name, so an unauthorized user is denied and nothing changes for the others.
  */
-export async function refusalOf(
+export async function probeAccess(
   { conf, nameservice, client }: Tools,
   namenodeId: string,
 ): Promise<string | undefined> {

@@ -8,12 +8,12 @@ interface Row {
   readonly key: string
   readonly severity: Severity
   /** The consequence if the values differ. */
-  readonly so: string
+  readonly consequence: string
   /** Normalizes a value, so that equivalent spellings compare equal. */
   readonly plain?: (value: string) => string
   readonly remedy?: string
   /** The milder consequence if the server lists differ but have a server in common. */
-  readonly soIfShared?: string
+  readonly consequenceIfShared?: string
 }
 
 const lower = (value: string): string => value.toLowerCase()
@@ -36,7 +36,8 @@ const ROWS: readonly Row[] = [
   {
     key: 'dfs.namenode.shared.edits.dir',
     severity: 'error',
-    so: 'each NameNode could find a majority of JournalNodes of its own, and both could write',
+    consequence:
+      'each NameNode could find a majority of JournalNodes of its own, and both could write',
     plain: list(8485),
     remedy:
       'on all hosts, list the JournalNodes that really run. Then restart the NameNodes, the standby first',
@@ -44,78 +45,80 @@ const ROWS: readonly Row[] = [
   {
     key: 'ha.zookeeper.quorum',
     severity: 'error',
-    so: 'controllers that use different coordination services make two NameNodes active',
-    soIfShared: 'the controller with fewer servers loses its connection sooner',
+    consequence: 'controllers that use different coordination services make two NameNodes active',
+    consequenceIfShared: 'the controller with fewer servers loses its connection sooner',
     plain: list(2181),
   },
   {
     key: 'ha.zookeeper.parent-znode',
     severity: 'error',
-    so: 'each controller holds an election of its own, and two NameNodes become active',
+    consequence: 'each controller holds an election of its own, and two NameNodes become active',
     plain: text => text.replace(/\/$/, ''),
   },
   {
     key: 'dfs.namenode.rpc-address',
     severity: 'error',
-    so: 'controllers and clients use a wrong address, and a failover fences the wrong process',
+    consequence:
+      'controllers and clients use a wrong address, and a failover fences the wrong process',
     plain: port(8020),
   },
   {
     key: 'dfs.namenode.servicerpc-address',
     severity: 'error',
-    so: 'a controller announces one port in the coordination service, and the others expect another',
+    consequence:
+      'a controller announces one port in the coordination service, and the others expect another',
     plain: port(8020),
   },
   {
     key: 'dfs.namenode.lifeline.rpc-address',
     severity: 'warning',
-    so: 'health checks may go to a port on which nothing listens',
+    consequence: 'health checks may go to a port on which nothing listens',
     plain: port(8020),
   },
   {
     key: 'dfs.ha.zkfc.port',
     severity: 'error',
-    so: 'a failover by hand does not reach the controller of the other NameNode',
+    consequence: 'a failover by hand does not reach the controller of the other NameNode',
     plain: number,
   },
   {
     key: 'dfs.ha.automatic-failover.enabled',
     severity: 'error',
-    so: 'automatic failover is enabled on some hosts only',
+    consequence: 'automatic failover is enabled on some hosts only',
     plain: lower,
   },
   {
     key: 'hadoop.security.authentication',
     severity: 'error',
-    so: 'the parts refuse each other',
+    consequence: 'the parts refuse each other',
     plain: lower,
   },
   {
     key: 'ha.zookeeper.acl',
     severity: 'warning',
-    so: 'who may change the znodes depends on who was active first',
+    consequence: 'who may change the znodes depends on who was active first',
   },
   {
     key: 'ha.zookeeper.auth',
     severity: 'error',
-    so: 'a controller may not read the znodes that the other one made',
+    consequence: 'a controller may not read the znodes that the other one made',
   },
   {
     key: 'ha.zookeeper.session-timeout.ms',
     severity: 'warning',
-    so: 'how soon a dead host is noticed depends on which one it is',
+    consequence: 'how soon a dead host is noticed depends on which one it is',
     plain: number,
   },
   {
     key: 'ha.health-monitor.rpc-timeout.ms',
     severity: 'warning',
-    so: 'how soon a hanging NameNode is noticed depends on which one it is',
+    consequence: 'how soon a hanging NameNode is noticed depends on which one it is',
     plain: number,
   },
   {
     key: 'dfs.ha.fencing.methods',
     severity: 'warning',
-    so: 'whether a NameNode can be fenced depends on which one it is',
+    consequence: 'whether a NameNode can be fenced depends on which one it is',
     plain: text =>
       text
         .split('\n')
@@ -127,13 +130,13 @@ const ROWS: readonly Row[] = [
   {
     key: 'dfs.namenode.http-address',
     severity: 'notice',
-    so: 'the standby sends its checkpoints to the address that its own files name',
+    consequence: 'the standby sends its checkpoints to the address that its own files name',
     plain: port(9870),
   },
   {
     key: 'dfs.ha.tail-edits.in-progress',
     severity: 'notice',
-    so: 'how far a standby is behind depends on which one it is',
+    consequence: 'how far a standby is behind depends on which one it is',
     plain: lower,
   },
 ]
@@ -172,18 +175,18 @@ function nameOf({ nameserviceId, namenodeId }: NameNode): string {
 }
 
 function differentNodes(known: readonly Known[]): readonly Finding[] {
-  const said = known.map(({ site, nodes }) => {
+  const values = known.map(({ site, nodes }) => {
     const files = filesOf(site.conf, 'dfs.nameservices', ...nodes.map(keyOfList))
     return { name: site.name, value: nodes.map(nameOf).sort().join(', '), files }
   })
-  if (new Set(said.map(({ value }) => value)).size < 2) return []
+  if (new Set(values.map(({ value }) => value)).size < 2) return []
   return [
     {
       rule: 'differs',
       severity: 'error',
       key: 'dfs.ha.namenodes',
-      files: said.flatMap(({ files }) => files),
-      why: `${whoSaysWhat(said)}: the hosts list different NameNodes`,
+      files: values.flatMap(({ files }) => files),
+      why: `${formatValuesByHost(values)}: the hosts list different NameNodes`,
       remedy: 'name the same nameservices and NameNodes on all hosts',
     },
   ]
@@ -194,40 +197,40 @@ function keyOfList({ nameserviceId }: NameNode): string {
 }
 
 function differenceIn(row: Row, views: readonly View[]): readonly Finding[] {
-  const { key, plain = text => text, remedy, soIfShared } = row
-  const said = views.map(({ site, node }) => {
+  const { key, plain = text => text, remedy, consequenceIfShared } = row
+  const values = views.map(({ site, node }) => {
     const { nameserviceId, namenodeId } = node
     const own = effectiveKey(site.conf, key, nameserviceId, namenodeId)
     const value = node.conf.getTrimmed(key) ?? ''
     return { name: site.name, key: own, value, files: filesOf(site.conf, own), site }
   })
-  const meant = said.map(({ value }) => (value === '' ? '' : plain(value)))
-  if (new Set(meant).size < 2) return []
-  const [first = '', ...others] = meant
+  const normalized = values.map(({ value }) => (value === '' ? '' : plain(value)))
+  if (new Set(normalized).size < 2) return []
+  const [first = '', ...others] = normalized
   const isShared = first.split(';').some(one => others.every(list => list.split(';').includes(one)))
-  const isMild = soIfShared !== undefined && isShared
+  const isMild = consequenceIfShared !== undefined && isShared
   const severity = isMild ? 'warning' : row.severity
-  const so = isMild ? soIfShared : row.so
-  const isSecret = said.some(({ key: own, site }) => isSecretKey(own, site.conf))
-  const shown = isSecret ? 'the hosts have different values' : whoSaysWhat(said)
+  const consequence = isMild ? consequenceIfShared : row.consequence
+  const isSecret = values.some(({ key: own, site }) => isSecretKey(own, site.conf))
+  const shown = isSecret ? 'the hosts have different values' : formatValuesByHost(values)
   return [
     {
       rule: 'differs',
       severity,
-      key: said.map(one => one.key).sort((a, b) => b.length - a.length)[0] ?? key,
-      files: said.flatMap(({ files }) => files),
-      why: `${shown}: ${so}`,
+      key: values.map(one => one.key).sort((a, b) => b.length - a.length)[0] ?? key,
+      files: values.flatMap(({ files }) => files),
+      why: `${shown}: ${consequence}`,
       remedy: remedy ?? 'use the same value on all hosts, then restart the programs that read it',
     },
   ]
 }
 
 /** Lists the values by host, as in `"a" on nn1, nn3; "b" on nn2`. */
-export function whoSaysWhat(
-  said: readonly { readonly name: string; readonly value: string }[],
+export function formatValuesByHost(
+  values: readonly { readonly name: string; readonly value: string }[],
 ): string {
   const names = new Map<string, string[]>()
-  for (const { name, value } of said) names.set(value, [...(names.get(value) ?? []), name])
+  for (const { name, value } of values) names.set(value, [...(names.get(value) ?? []), name])
   return [...names]
     .map(([value, who]) => `${value === '' ? 'not set' : `"${value}"`} on ${who.join(', ')}`)
     .join('; ')

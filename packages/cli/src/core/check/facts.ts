@@ -30,7 +30,7 @@ export interface Files {
 }
 
 /** A file or directory whose permissions must be restricted. */
-export interface Guarded {
+export interface SensitiveFile {
   readonly key: string
   readonly source: string
   readonly path: string
@@ -55,7 +55,7 @@ export interface HostClock {
 }
 
 /** A host whose clock could not be read because HTTPS failed. */
-export interface UntoldClock {
+export interface UnreadableClock {
   readonly host: string
   readonly why: string
 }
@@ -71,7 +71,7 @@ export interface Running {
   readonly statuses: readonly NameserviceStatus[]
   readonly servers: readonly RunningServer[]
   readonly clocks: readonly HostClock[]
-  readonly untoldClocks: readonly UntoldClock[]
+  readonly unreadableClocks: readonly UnreadableClock[]
   /** The children of `ha.zookeeper.parent-znode`, or undefined if they could not be read. */
   readonly nameservices: readonly string[] | undefined
   readonly namedNodes: readonly NamedNode[]

@@ -30,7 +30,7 @@ export interface Rule<Facts> {
 }
 
 /** Applies the rules. If a rule meets an invalid value, that value becomes its only finding. */
-export function judge<Facts>(rules: readonly Rule<Facts>[], facts: Facts): readonly Finding[] {
+export function applyRules<Facts>(rules: readonly Rule<Facts>[], facts: Facts): readonly Finding[] {
   return rules.flatMap(({ name, severity, find }): readonly Finding[] => {
     try {
       return find(facts).map(found => ({ rule: name, severity, ...found }))
@@ -39,7 +39,7 @@ export function judge<Facts>(rules: readonly Rule<Facts>[], facts: Facts): reado
       return error.problems.map(problem => ({
         rule: 'unreadable',
         severity: 'error',
-        ...foundIn(problem),
+        ...parseProblem(problem),
       }))
     }
   })
@@ -65,15 +65,15 @@ const CORRECT = 'correct it there'
  * Turns an error text into a finding. It understands the format of `Configuration.describe`, and
  * texts that begin with a file name.
  */
-export function foundIn(problem: string): Found {
+export function parseProblem(problem: string): Found {
   const [, key, value, source, why] =
     /^(\S+) = "([^]*)" \(([^()]*)\): ([^]*)$/.exec(problem) ??
     /^(\S+) (\(not set\))()[:] ([^]*)$/.exec(problem) ??
     []
   if (key !== undefined && why !== undefined) {
-    const said = value === '(not set)' ? 'is not set' : `"${value}"`
+    const shownValue = value === '(not set)' ? 'is not set' : `"${value}"`
     const files = source === undefined || source === '' ? [] : [source.replace(/, from .*$/, '')]
-    return { key, files, why: `${said}: ${why}`, remedy: CORRECT }
+    return { key, files, why: `${shownValue}: ${why}`, remedy: CORRECT }
   }
   const [, file, rest] = /^(\/[^:,]*)[:,] ([^]*)$/.exec(problem) ?? []
   if (file !== undefined && rest !== undefined) {

@@ -3,7 +3,7 @@ import { CONTROLLER_KEYS, effectiveKey, suffixed } from '@baton/hadoop'
 import type { Running, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { about } from './name-nodes.ts'
-import { whoSaysWhat } from './difference-rules.ts'
+import { formatValuesByHost } from './difference-rules.ts'
 
 export interface Compared extends Running {
   /** The `zoo.cfg` files that were given. */
@@ -31,7 +31,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
     name: 'no-answer',
     severity: 'warning',
-    find: running => (answersAnything(running) ? silentParts(running) : []),
+    find: running => (answersAnything(running) ? findSilentDaemons(running) : []),
   },
   {
     name: 'fencing-fails',
@@ -100,14 +100,14 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     name: 'running-lists-differ',
     severity: 'error',
     find: ({ servers }) => {
-      const said = servers.map(({ address, values }) => {
+      const memberships = servers.map(({ address, values }) => {
         const lines = [...values].filter(([key]) => key.startsWith('server.'))
         // Ignore client addresses, because a server may know only its own.
         const list = lines.map(([key, value]) => `${key}=${value.replace(/;.*$/, '')}`)
         return { name: address, value: list.sort().join(' ') }
       })
-      if (new Set(said.map(({ value }) => value)).size < 2) return []
-      const why = `the coordination servers run with different lists: ${whoSaysWhat(said)}`
+      if (new Set(memberships.map(({ value }) => value)).size < 2) return []
+      const why = `the coordination servers run with different lists: ${formatValuesByHost(memberships)}`
       const remedy = 'finish the change of the list, or correct zoo.cfg: deploy/changes.md'
       return [{ key: 'server.N', files: [], why, remedy }]
     },
@@ -206,8 +206,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
   {
     name: 'web-untrusted',
     severity: 'warning',
-    find: ({ untoldClocks }) =>
-      untoldClocks.map(({ host, why }) => ({
+    find: ({ unreadableClocks }) =>
+      unreadableClocks.map(({ host, why }) => ({
         ...{ key: 'clock', files: [] },
         why: `the clock of ${host} was not compared, because its web port cannot be asked by HTTPS: ${why}`,
         remedy: 'correct ssl-client.xml, which NameNodes and JournalNodes also use to fetch edits',
@@ -235,16 +235,16 @@ function portKey(conf: Running['site']['conf'], nameservice: string, id: string)
   return conf.has(service) ? service : suffixed('dfs.namenode.rpc-address', nameservice, id)
 }
 
-interface Part {
+interface Daemon {
   readonly key: string
   readonly address: string
   readonly what: string
   readonly silence: string | undefined
 }
 
-function partsOf({ site: { conf }, statuses }: Running): readonly Part[] {
+function listDaemons({ site: { conf }, statuses }: Running): readonly Daemon[] {
   return statuses.flatMap(({ nameservice, nameNodes, coordinationServers, journalNodes }) => [
-    ...nameNodes.flatMap(({ id, address, silence, controller }): readonly Part[] => [
+    ...nameNodes.flatMap(({ id, address, silence, controller }): readonly Daemon[] => [
       { key: portKey(conf, nameservice, id), address, what: `NameNode ${id}`, silence },
       ...(controller === null
         ? []
@@ -268,11 +268,11 @@ function partsOf({ site: { conf }, statuses }: Running): readonly Part[] {
 }
 
 function answersAnything(running: Running): boolean {
-  return partsOf(running).some(({ silence }) => silence === undefined)
+  return listDaemons(running).some(({ silence }) => silence === undefined)
 }
 
-function silentParts(running: Running): readonly Found[] {
-  return partsOf(running).flatMap(({ key, address, what, silence }) => {
+function findSilentDaemons(running: Running): readonly Found[] {
+  return listDaemons(running).flatMap(({ key, address, what, silence }) => {
     if (silence === undefined) return []
     const why = `${what} cannot be asked at ${address}: ${silence}`
     const remedy = 'start it, or correct the address: baton status says more'

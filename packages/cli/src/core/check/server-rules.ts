@@ -2,13 +2,13 @@
 import { parseConnectString } from '@baton/client'
 import { CONTROLLER_KEYS } from '@baton/hadoop'
 import { formatAddress, type Address } from '@baton/runtime'
-import { whoSaysWhat } from './difference-rules.ts'
+import { formatValuesByHost } from './difference-rules.ts'
 import { configDifference, serverText } from '@baton/server'
 import type { QuorumVerifier } from '@baton/server'
 import type { Files, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
 import { filesOf, nameNodesOf } from './name-nodes.ts'
-import { weaknessOf } from './site-rules.ts'
+import { describeWeakness } from './site-rules.ts'
 
 export const SERVER_RULES: readonly Rule<Files>[] = [
   {
@@ -75,11 +75,11 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
       const every = new Set(lists.flatMap(({ lines }) => [...lines]))
       const odd = [...every].filter(line => lists.some(({ lines }) => !lines.has(line)))
       if (odd.length === 0) return []
-      const told = odd.map(line => {
+      const descriptions = odd.map(line => {
         const who = lists.filter(({ lines }) => lines.has(line)).map(({ name }) => name)
         return `${line} only on ${who.join(', ')}`
       })
-      const why = `${told.join('; ')}: servers with different lists can each find a majority`
+      const why = `${descriptions.join('; ')}: servers with different lists can each find a majority`
       const remedy =
         'write the same lines on all servers. If the list is being changed: deploy/changes.md'
       return [{ key: 'server.N', files: lists.map(({ file }) => file), why, remedy }]
@@ -108,7 +108,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
       members(servers).flatMap(({ config }) => {
         const all = [...(config.quorum?.verifier.servers.values() ?? [])]
         const voters = all.filter(({ observer }) => !observer).map(one => one.quorumAddress)
-        const why = weaknessOf(voters, 'coordination servers')
+        const why = describeWeakness(voters, 'coordination servers')
         const remedy = 'three, each on its own host, tolerate one failure'
         return why === undefined ? [] : [{ key: 'server.N', files: [config.file], why, remedy }]
       }),
@@ -194,16 +194,20 @@ const RIGHTS: Values = [
   ['enforce.auth.schemes', ({ auth }) => [...auth.enforcedSchemes].sort().join(', ')],
 ]
 
-function differing(servers: readonly Server[], values: Values, so: string): readonly Found[] {
+function differing(
+  servers: readonly Server[],
+  values: Values,
+  consequence: string,
+): readonly Found[] {
   return values.flatMap(([key, valueOf]) => {
-    const said = members(servers).map(({ name, config }) => ({
+    const settings = members(servers).map(({ name, config }) => ({
       name,
       value: String(valueOf(config)),
     }))
-    if (new Set(said.map(({ value }) => value)).size < 2) return []
+    if (new Set(settings.map(({ value }) => value)).size < 2) return []
     const files = members(servers).map(({ config }) => config.file)
     const remedy = 'use the same value on all servers'
-    return [{ key, files, why: `${whoSaysWhat(said)}: ${so}`, remedy }]
+    return [{ key, files, why: `${formatValuesByHost(settings)}: ${consequence}`, remedy }]
   })
 }
 

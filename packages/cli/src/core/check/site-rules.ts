@@ -111,12 +111,12 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'port-twice',
     severity: 'error',
     find: ({ conf }) => {
-      const places = new Map<string, Listener>()
-      return listenersOf(conf).flatMap(listener => {
+      const byAddress = new Map<string, Listener>()
+      return listListeners(conf).flatMap(listener => {
         const text = formatAddress(listener.address).toLowerCase()
-        const other = places.get(text)
+        const other = byAddress.get(text)
         if (other === undefined || other.what === listener.what) {
-          places.set(text, listener)
+          byAddress.set(text, listener)
           return []
         }
         const why = `${text} is both ${listener.what} and ${other.what} (${other.key})`
@@ -146,7 +146,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'no-fencing',
     severity: 'error',
     find: ({ conf }) =>
-      fencingOf(conf, ({ methods, problem }) => {
+      checkFencing(conf, ({ methods, problem }) => {
         const remedy = 'name sshfence, and a method that can switch the host off: deploy/fencing.md'
         if (problem !== undefined) return { why: problem, remedy }
         if (methods.length > 0) return undefined
@@ -158,7 +158,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'fences-nothing',
     severity: 'warning',
     find: ({ conf }) =>
-      fencingOf(conf, ({ methods }) => {
+      checkFencing(conf, ({ methods }) => {
         const idle = methods.find(method => FENCES_NOTHING.test(method))
         if (idle === undefined) return undefined
         const why = `${idle} always succeeds and fences nothing: the old active may keep answering reads with old data`
@@ -173,7 +173,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'ssh-alone',
     severity: 'warning',
     find: ({ conf }) =>
-      fencingOf(conf, ({ methods }) => {
+      checkFencing(conf, ({ methods }) => {
         if (methods.length === 0 || !methods.every(method => /^[\w.]*ssh/i.test(method)))
           return undefined
         // With JournalNodes, the controller's lease allows a failover even if sshfence fails.
@@ -226,8 +226,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     name: 'quorum-size',
     severity: 'warning',
     find: ({ conf }) =>
-      listsOf(conf).flatMap(({ key, what, all }) => {
-        const why = weaknessOf(all, what)
+      listQuorums(conf).flatMap(({ key, what, all }) => {
+        const why = describeWeakness(all, what)
         if (why === undefined) return []
         return [about(conf, key, why, 'three, each on its own host, tolerate one failure')]
       }),
@@ -304,7 +304,7 @@ interface Methods {
 }
 
 /** Applies a check once to each fencing key, even if several NameNodes use that key. */
-function fencingOf(
+function checkFencing(
   conf: Configuration,
   judgeMethods: (methods: Methods) => Pick<Found, 'why' | 'remedy'> | undefined,
 ): readonly Found[] {
@@ -314,14 +314,14 @@ function fencingOf(
     keys.set(effectiveKey(conf, FENCING_METHODS_KEY, nameserviceId, namenodeId), node)
   }
   return [...keys].flatMap(([key, node]) => {
-    const found = judgeMethods(methodsOf(node.conf))
+    const found = judgeMethods(readMethods(node.conf))
     if (found === undefined) return []
     const files = isSet(conf, key) ? filesOf(conf, key) : filesListing(conf, node)
     return [{ key, files, ...found }]
   })
 }
 
-function methodsOf(conf: Configuration): Methods {
+function readMethods(conf: Configuration): Methods {
   try {
     const lines = parseFencingMethods(conf.get(FENCING_METHODS_KEY) ?? '')
     return { methods: lines.map(({ text }) => text), problem: undefined }
@@ -338,7 +338,7 @@ interface Listener {
 }
 
 /** Lists every address that the files assign to a daemon. */
-function listenersOf(conf: Configuration): readonly Listener[] {
+function listListeners(conf: Configuration): readonly Listener[] {
   const nodes = nameNodesOf(conf).flatMap(({ nameserviceId, namenodeId }) => {
     const at = (base: string): string => suffixed(base, nameserviceId, namenodeId)
     if (!isSet(conf, at(RPC_ADDRESS))) return []
@@ -366,7 +366,7 @@ function listenersOf(conf: Configuration): readonly Listener[] {
       },
     ]
   })
-  const services = listsOf(conf).flatMap(({ key, what, all }) =>
+  const services = listQuorums(conf).flatMap(({ key, what, all }) =>
     all.map(address => ({ key, what: `one of the ${what}`, address })),
   )
   return [...nodes, ...services]
@@ -379,7 +379,7 @@ interface NamedList {
 }
 
 /** Returns the server lists that need a majority: the coordination servers and the JournalNodes. */
-export function listsOf(conf: Configuration): readonly NamedList[] {
+export function listQuorums(conf: Configuration): readonly NamedList[] {
   const found = new Map<string, NamedList>()
   for (const { nameserviceId, namenodeId, conf: own } of nameNodesOf(conf)) {
     const quorum = own.getTrimmed(QUORUM) ?? ''
@@ -400,7 +400,7 @@ export function listsOf(conf: Configuration): readonly NamedList[] {
 }
 
 /** Explains why a list of servers tolerates fewer failures than it could, or returns undefined. */
-export function weaknessOf(all: readonly Address[], what: string): string | undefined {
+export function describeWeakness(all: readonly Address[], what: string): string | undefined {
   const count = all.length
   const each = new Set(all.map(address => formatAddress(address).toLowerCase()))
   const hosts = new Set(all.map(({ host }) => host.toLowerCase()))

@@ -63,13 +63,13 @@ test.each([
     [],
     'coordination servers',
   ],
-])('%s keeps the role where it is', (_, found, pauses, name) => {
+])('%s blocks the switchover', (_, found, pauses, name) => {
   const plan = preflight(found, undefined, pauses)
   expect(plan.checks.filter(({ isOk }) => isOk === false).map(one => one.name)).toEqual([name])
   expect(plan.isReady).toBe(false)
 })
 
-test('a fencing method that fails where another would do it does not', () => {
+test('a failing fencing method does not block the switchover if another one works', () => {
   const findings = [
     { ...error('fencing of nn1'), rule: 'fencing-method-fails', severity: 'warning' },
   ]
@@ -78,19 +78,19 @@ test('a fencing method that fails where another would do it does not', () => {
   expect(plan.checks).toContainEqual({ name: 'fencing of nn1', value: 'would work', isOk: true })
 })
 
-test('a fencing method that fences nothing is called so, as in baton status', () => {
+test('a fencing method that fences nothing is labelled as in baton status', () => {
   const findings = [{ ...error('fencing of nn1'), rule: 'fences-nothing', severity: 'warning' }]
   const plan = preflight(status([nn1, nn2], { findings }), undefined, [])
   const value = 'FENCES NOTHING'
   expect(plan.checks).toContainEqual({ name: 'fencing of nn1', value, isOk: null })
 })
 
-test('a breadcrumb that names another does not either: to move the role mends it', () => {
+test('a breadcrumb that names another NameNode does not block the switchover, which fixes it', () => {
   const findings = [{ ...error('nn1'), rule: 'breadcrumb-of-other' }]
   expect(preflight(status([nn1, nn2], { findings }), undefined, []).isReady).toBe(true)
 })
 
-test('a controller that refuses whoever asks keeps the role where it is', () => {
+test('a controller that denies the user blocks the switchover', () => {
   const plan = refused(preflight(status([nn1, nn2]), undefined, []), 'Disallowed')
   expect(plan.isReady).toBe(false)
   expect(plan.findings).toMatchObject([{ about: 'controller of nn2', why: 'Disallowed' }])
@@ -101,14 +101,17 @@ test.each([
   ['does not say whether it saves', undefined, null, null],
   ['saves its namespace', true, null, false],
   ['owes its controller an answer', false, { text: 'it works' }, false],
-])('the step-down check of an active NameNode that %s', (_, isSaving, silence, isOk) => {
-  const active = { ...nn1, controller: { ...nn1.controller, report: { silence } } }
-  const plan = withStepDownCheck(preflight(status([active, nn2]), undefined, []), isSaving)
-  expect(plan.checks.at(-1)).toMatchObject({ name: 'step-down of nn1', isOk })
-  expect(plan.isReady).toBe(isOk !== false)
-})
+])(
+  'the step-down check has the right result for an active NameNode that %s',
+  (_, isSaving, silence, isOk) => {
+    const active = { ...nn1, controller: { ...nn1.controller, report: { silence } } }
+    const plan = withStepDownCheck(preflight(status([active, nn2]), undefined, []), isSaving)
+    expect(plan.checks.at(-1)).toMatchObject({ name: 'step-down of nn1', isOk })
+    expect(plan.isReady).toBe(isOk !== false)
+  },
+)
 
-test('what nobody could tell does not, and of several the one that lacks least is chosen', () => {
+test('unknown results do not block the switchover, and the standby that is least behind is chosen', () => {
   const shy = { isHealthy: null, isInSafeMode: null }
   const nn3 = node('nn3', 'standby', { ...shy, behindTxns: 1 })
   const plan = preflight(
@@ -119,7 +122,7 @@ test('what nobody could tell does not, and of several the one that lacks least i
   expect(plan).toMatchObject({ from: nn1, to: nn3, isReady: true })
 })
 
-test('without one active NameNode there is nothing to move', () => {
+test('a switchover is refused unless exactly one NameNode is active', () => {
   expect(preflight(status([nn2]), undefined, [])).toMatch(/^no NameNode is active/)
   expect(preflight(status([nn1, node('nn2', 'active')]), undefined, [])).toMatch(/^two NameNodes/)
 })

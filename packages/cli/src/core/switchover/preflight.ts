@@ -21,9 +21,9 @@ export interface Preflight {
 
 /** A standby that is further behind needs minutes to catch up before it becomes active. */
 const BEHIND_TXNS_MAX = 1_000_000
-const GRAVE: readonly Finding['severity'][] = ['critical', 'error']
+const BLOCKING: readonly Finding['severity'][] = ['critical', 'error']
 /** Serious findings that do not block a switchover, because the switchover fixes them. */
-const MENDED_BY_IT: ReadonlySet<string> = new Set(['breadcrumb-of-other'])
+const FIXED_BY_SWITCHOVER: ReadonlySet<string> = new Set(['breadcrumb-of-other'])
 
 /**
  * Checks a switchover to `to`, or by default to the best standby. Returns a message if no
@@ -45,16 +45,16 @@ export function preflight(
     const many = from === undefined ? 'no NameNode is' : 'two NameNodes are'
     return `${many} active, and a switchover needs exactly one`
   }
-  const target = nameNodes.find(({ id }) => id === to) ?? bestOf(nameNodes)
+  const target = nameNodes.find(({ id }) => id === to) ?? chooseStandby(nameNodes)
   if (target === undefined) return `no NameNode can take over from ${from.id}`
-  const checks = checksOf(status, from, target, pauses)
-  const isGrave = findings.some(
-    ({ severity, rule }) => GRAVE.includes(severity) && !MENDED_BY_IT.has(rule),
+  const checks = runChecks(status, from, target, pauses)
+  const isBlocked = findings.some(
+    ({ severity, rule }) => BLOCKING.includes(severity) && !FIXED_BY_SWITCHOVER.has(rule),
   )
   return {
     ...{ from, to: target, checks },
     findings: findings.filter(({ severity }) => severity !== 'notice'),
-    isReady: !isGrave && checks.every(({ isOk }) => isOk !== false),
+    isReady: !isBlocked && checks.every(({ isOk }) => isOk !== false),
   }
 }
 
@@ -104,7 +104,7 @@ export function withStepDownCheck(plan: Preflight, isSaving: boolean | undefined
 }
 
 /** Chooses the standby that is least behind, preferring those that are ready and healthy. */
-function bestOf(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | undefined {
+function chooseStandby(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | undefined {
   const behind = (node: NameNodeStatus): number => node.behindTxns ?? Infinity
   const standbys = nameNodes.filter(({ state }) => state === 'standby')
   const fit = standbys.filter(({ isReady, isHealthy }) => isReady === true && isHealthy !== false)
@@ -112,7 +112,7 @@ function bestOf(nameNodes: readonly NameNodeStatus[]): NameNodeStatus | undefine
   return best ?? nameNodes.find(({ state }) => state === null)
 }
 
-function checksOf(
+function runChecks(
   { coordinationServers, journalNodes, findings, hostLoss }: NameserviceStatus,
   from: NameNodeStatus,
   to: NameNodeStatus,
@@ -160,7 +160,7 @@ function checksOf(
     {
       name: `fencing of ${from.id}`,
       value: fault === undefined ? 'would work' : (FENCING_FAULTS[fault.rule] ?? 'would fail'),
-      isOk: fault === undefined ? true : GRAVE.includes(fault.severity) ? false : null,
+      isOk: fault === undefined ? true : BLOCKING.includes(fault.severity) ? false : null,
     },
     // This check never blocks a switchover, because the old NameNode is up and can step down.
     ...(hostLoss === null
