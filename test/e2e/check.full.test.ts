@@ -52,6 +52,6 @@ test('check reports a file that differs from what a running controller uses', as
 test('check reports that the coordination service does not answer', async () => {
   await rig.server.kill()
   const { findings } = await check(rig.conf)
-  const silent = findings.filter(({ why }) => /cannot be asked at/.test(why))
+  const silent = findings.filter(({ why }) => /cannot be reached at/.test(why))
   expect(silent.map(({ key }) => key)).toEqual(['ha.zookeeper.quorum'])
 })

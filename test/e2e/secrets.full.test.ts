@@ -188,7 +188,7 @@ test('baton status reaches every daemon over TLS and HTTPS', async () => {
 test('baton check reaches every daemon over TLS and HTTPS', async () => {
   await until('everybody is asked', async () => {
     const { findings } = JSON.parse((await ask('check', '--json')).stdout)
-    return !findings.some(({ why }) => /cannot be asked/.test(why))
+    return !findings.some(({ why }) => /cannot be (asked|reached at)|web port failed/.test(why))
   })
 })
 

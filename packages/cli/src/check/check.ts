@@ -119,7 +119,7 @@ async function checkRunningDaemons(io: CliIo, files: Files): Promise<readonly Fi
     const problems = error instanceof ConfigurationError ? error.problems : [error.message]
     return problems.map(problem => {
       const { why, ...found } = parseProblem(problem)
-      const text = `the running daemons were not asked: ${why}`
+      const text = `the running daemons were not checked: ${why}`
       return { rule: 'not-asked', severity: 'warning', ...found, why: text }
     })
   }

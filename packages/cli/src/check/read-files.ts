@@ -78,7 +78,7 @@ async function requireSite(disk: Disk, directory: string): Promise<void> {
   const found = await Promise.all(SITE_FILES.map(name => disk.stat(join(directory, name))))
   if (found.some(file => file !== undefined)) return
   throw new InputError(
-    `${directory}: neither ${SITE_FILES.join(' nor ')} is in it; name the right one with --conf DIR or HADOOP_CONF_DIR`,
+    `${directory} contains neither ${SITE_FILES.join(' nor ')}; choose another directory with --conf DIR or HADOOP_CONF_DIR`,
   )
 }
 
@@ -112,7 +112,13 @@ async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<
       const whys = error instanceof ConfigError ? error.problems : [`cannot be read: ${error.code}`]
       for (const why of whys) {
         const [, key = ''] = /^(?:line \d+: )?([\w.]+)=/.exec(why) ?? []
-        draft.problems.push({ severity: 'error', key, files: [path], why, remedy: 'correct it' })
+        draft.problems.push({
+          severity: 'error',
+          key,
+          files: [path],
+          why,
+          remedy: 'correct the file',
+        })
       }
     }
   }
@@ -153,13 +159,18 @@ async function readMyId(
       if (bytes === undefined) continue
       const text = textOfFile(bytes).trim()
       if (/^\d{1,16}$/.test(text)) return Number(text)
-      const why = `"${text}" is not a number: that server does not start`
-      const remedy = 'write one line with the N of its own line server.N'
+      const why = `"${text}" is not a number, so the server will not start`
+      const remedy = "write the N of this server's server.N line into the file"
       problems.push({ severity: 'error', key: 'myid', files: [file], why, remedy })
       return undefined
     } catch (error) {
       if (error instanceof RangeError) {
-        const found = { key: 'myid', files: [file], why: error.message, remedy: 'write it again' }
+        const found = {
+          key: 'myid',
+          files: [file],
+          why: error.message,
+          remedy: 'write the file again',
+        }
         problems.push({ severity: 'error', ...found })
         return undefined
       }
@@ -183,7 +194,7 @@ async function expandArgument(disk: Disk, arg: string): Promise<readonly NamedPa
   const places = await search(disk, path, 0)
   if (places.length === 0) {
     const wanted = [...SITE_FILES, ZOO_CFG].join(', ')
-    throw new InputError(`${path}: none of ${wanted} is in it, or in a directory below it`)
+    throw new InputError(`${path}: found none of ${wanted} in this directory or below it`)
   }
   return places.map(place => {
     const [below = ''] = place.slice(path.length).split('/').filter(Boolean)

@@ -137,9 +137,9 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
         .map(({ key, source, path, what }) => {
           const why =
             what === SCRIPTS
-              ? `the fencing script ${path} is not there`
-              : `${path}, which has the ${what}, is not there`
-          return { key, files: [source], why, remedy: 'put it there, or correct the path' }
+              ? `the fencing script ${path} does not exist`
+              : `${path}, which should hold the ${what}, does not exist`
+          return { key, files: [source], why, remedy: 'create the file, or correct the path' }
         }),
   },
   {
@@ -151,9 +151,9 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
           return mode !== undefined && !isReadable && what !== SCRIPTS
         })
         .map(({ key, source, path, what }) => {
-          const why = `this account may not read ${path}, which has the ${what}`
+          const why = `this user cannot read ${path}, which holds the ${what}`
           const remedy =
-            "run it as the controllers' account. If you did, make that account the owner of the file with chown"
+            "run the check as the controllers' user. If you did, make that user the owner of the file with chown"
           return { key, files: isPath(source) ? [source] : [], why, remedy }
         }),
   },
@@ -167,8 +167,8 @@ export const RIGHTS_RULES: readonly Rule<readonly SensitiveFile[]>[] = [
           const why = `other users of this host may use the ${what} in ${path} (mode ${mode.toString(8)})`
           const remedy =
             path === source
-              ? `write it into a file of its own, mode 600, and name that: ${separateFileSetting(key)}`
-              : `chmod ${key === STATE ? '700' : '600'} ${path}, as the controllers' account`
+              ? `move it into a separate file with mode 600, and refer to that file with ${separateFileSetting(key)}`
+              : `chmod ${key === STATE ? '700' : '600'} ${path}, as the controllers' user`
           return { key, files: isPath(source) ? [source] : [], why, remedy }
         }),
   },

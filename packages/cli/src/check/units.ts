@@ -55,8 +55,8 @@ export const UNIT_RULES: readonly Rule<readonly Unit[]>[] = [
         .map(({ name, files, restart }) => ({
           key: 'Restart',
           files,
-          why: `"${restart}" in ${name}: a NameNode that was replaced ends, and is then missing as a standby until somebody starts it`,
-          remedy: `systemctl edit ${name}, with the lines [Service] and Restart=on-failure`,
+          why: `"${restart}" in ${name}: a NameNode exits when it is replaced, and there is no standby until somebody starts it again`,
+          remedy: `systemctl edit ${name}, and add the lines [Service] and Restart=on-failure`,
         })),
   },
 ]

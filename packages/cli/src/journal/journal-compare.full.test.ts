@@ -202,7 +202,9 @@ describe.concurrent('baton journal compare', () => {
     expect(blank.rc).toBe(1)
     expect(blank.stdout.match(isNew)).toHaveLength(3)
     const lost = await compare(`qjournal://${nameOf(0)};${nameOf(1)};127.0.0.1:1/nobody`)
-    expect(lost.stdout.match(/ is not formatted\n {2}start those that are silent/g)).toHaveLength(2)
+    expect(lost.stdout.match(/ is not formatted\n {2}first start the JournalNodes/g)).toHaveLength(
+      2,
+    )
   })
 
   test('advises that a blank JournalNode is restored from those that have edits', async () => {

@@ -71,7 +71,7 @@ interface Column {
 const COLUMNS: readonly Column[] = [
   { title: 'NAMENODE', cell: ({ id }) => id },
   { title: 'STATE', cell: stateText },
-  { title: 'HEALTH', cell: ({ isHealthy }) => choose(isHealthy, 'well', 'NOT WELL') },
+  { title: 'HEALTH', cell: ({ isHealthy }) => choose(isHealthy, 'healthy', 'UNHEALTHY') },
   { title: 'CONTROLLER', cell: controllerText },
   { title: 'FENCING', cell: fencingText },
   { title: 'LAST TXID', cell: txidText },
@@ -107,7 +107,7 @@ function controllerText({ controller }: NameNodeStatus, { atMs }: NameserviceSta
   if (controller === null) return '-'
   const { isAlive, lock } = controller
   const holds = lock === null ? '' : `has the lock, ${ageText(atMs - lock.sinceMs)}`
-  if (isAlive) return holds === '' ? 'lives' : holds
+  if (isAlive) return holds === '' ? 'running' : holds
   return holds === '' ? 'NO ANSWER' : `NO ANSWER, ${holds}`
 }
 

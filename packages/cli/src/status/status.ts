@@ -79,7 +79,7 @@ async function watch(
   let last: readonly NameserviceStatus[] | undefined
   let printed = ''
   try {
-    screen?.show(() => ['asking …'])
+    screen?.show(() => ['querying …'])
     while (!over.signal.aborted) {
       const found = await Promise.race([queryStatuses(watches), isOver])
       if (found === undefined) break
@@ -112,5 +112,5 @@ function fingerprint(statuses: readonly NameserviceStatus[]): string {
 function footer([first]: readonly NameserviceStatus[]): string {
   return first === undefined
     ? ''
-    : `asked at ${new Date(first.atMs).toISOString().slice(11, 19)} UTC`
+    : `updated at ${new Date(first.atMs).toISOString().slice(11, 19)} UTC`
 }

@@ -31,7 +31,13 @@ export async function moveRole(
   const error = await requestMove(tools, move)
   const status = await untilSettled(tools, signal)
   const isMoved = isActive(status, move.to) && !isActive(status, move.from)
-  return { error: isMoved ? undefined : (error ?? 'the controller said that it is done'), status }
+  return {
+    error: isMoved
+      ? undefined
+      : (error ??
+        'the controller reported success, but the NameNodes are not in the expected states'),
+    status,
+  }
 }
 
 /** Sends the request. Resolves with an error message, or undefined on success. */

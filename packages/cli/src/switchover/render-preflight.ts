@@ -4,6 +4,14 @@ import type { Check, Preflight } from '../core/switchover/preflight.ts'
 
 const WORDS = { true: ['ok  ', 'green'], false: ['NO  ', 'red'] } as const
 
+/** Scripts may match these values in the JSON output, so only the text output rewords them. */
+const SHOWN_VALUES: ReadonlyMap<string, string> = new Map([
+  ['well', 'healthy'],
+  ['not well', 'unhealthy'],
+  ['lives', 'running'],
+  ['lives, has the lock', 'running, has the lock'],
+])
+
 /** Formats each check with its value, followed by advice for the failed checks. */
 export function renderPreflight(
   nameservice: string,
@@ -13,7 +21,7 @@ export function renderPreflight(
   const width = Math.max(...checks.map(({ name }) => name.length))
   const line = ({ name, value, isOk }: Check): string => {
     const [word, colour] = isOk === null ? (['?   ', 'yellow'] as const) : WORDS[`${isOk}`]
-    return `  ${paint(word, colour, page)} ${name.padEnd(width)}  ${plain(value)}`
+    return `  ${paint(word, colour, page)} ${name.padEnd(width)}  ${SHOWN_VALUES.get(value) ?? plain(value)}`
   }
   return [
     `${nameservice}: from ${from.id} to ${to.id}`,

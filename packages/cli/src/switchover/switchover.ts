@@ -36,7 +36,7 @@ export const runSwitchover = ownCommand<Options>({
     return withTools(io, generic, options, tools => {
       const ids = getNameNodeIds(tools.conf, tools.nameservice)
       if (options.to !== undefined && !ids.includes(options.to)) {
-        throw new UsageError(`there is no ${options.to}, only ${ids.join(', ')}`)
+        throw new UsageError(`unknown NameNode ${options.to}; the NameNodes are ${ids.join(', ')}`)
       }
       return new Switchover(tools, options).run(atMs)
     })
@@ -46,13 +46,14 @@ export const runSwitchover = ownCommand<Options>({
 /** Parses `--at`. Returns undefined for an immediate switchover. Throws `UsageError`. */
 function parseStartTime({ at, dryRun }: Options, nowMs: number): number | undefined {
   if (at === undefined) return undefined
-  if (dryRun) throw new UsageError('--dry-run checks at once: leave out --at')
+  if (dryRun)
+    throw new UsageError('--dry-run checks the current state, so it cannot be combined with --at')
   const found = parseUpcomingTime(at, nowMs)
   if (found === undefined) {
     throw new UsageError(`--at is "${at}": expected 03:00 or "2026-12-21 03:00", in UTC`)
   }
   if (found > nowMs) return found
-  throw new UsageError(`--at is "${at}": that has passed (times are in UTC)`)
+  throw new UsageError(`--at is "${at}": that time is in the past (times are in UTC)`)
 }
 
 interface Plan extends Preflight {
@@ -110,7 +111,9 @@ class Switchover {
     )
     const isReady = typeof plan !== 'string' && status.verdict.outcome === 'ready'
     const lines = isReady
-      ? [`By hand: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`]
+      ? [
+          `To fail over manually, run: baton haadmin -ns ${nameservice} -failover ${plan.from.id} ${plan.to.id}`,
+        ]
       : render([status], detectPage(io))
     io.stderr(linesText(lines))
     return EXIT.problem
@@ -209,11 +212,11 @@ class Switchover {
       const fenced =
         fencedBy === undefined
           ? ''
-          : `${from.id} did not step down and was fenced by ${fencedBy}. Start it again if it has ended\n`
+          : `${from.id} did not step down and was fenced by ${fencedBy}. Start it again if it has exited\n`
       return `${to.id} is active, ${from.id} is ${old}${outage}\n${fenced}`
     }
     const lines = [
-      `the role was not moved: ${error}`,
+      `the switchover failed: ${error}`,
       '',
       'This is the state now:',
       ...render([status], detectPage(this.#tools.io)),

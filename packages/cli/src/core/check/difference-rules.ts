@@ -37,7 +37,7 @@ const ROWS: readonly Row[] = [
     key: 'dfs.namenode.shared.edits.dir',
     severity: 'error',
     consequence:
-      'each NameNode could find a majority of JournalNodes of its own, and both could write',
+      'each NameNode could find a different majority of JournalNodes, and both could write',
     plain: list(8485),
     remedy:
       'on all hosts, list the JournalNodes that really run. Then restart the NameNodes, the standby first',
@@ -52,7 +52,7 @@ const ROWS: readonly Row[] = [
   {
     key: 'ha.zookeeper.parent-znode',
     severity: 'error',
-    consequence: 'each controller holds an election of its own, and two NameNodes become active',
+    consequence: 'each controller holds a separate election, and two NameNodes become active',
     plain: text => text.replace(/\/$/, ''),
   },
   {
@@ -78,7 +78,7 @@ const ROWS: readonly Row[] = [
   {
     key: 'dfs.ha.zkfc.port',
     severity: 'error',
-    consequence: 'a failover by hand does not reach the controller of the other NameNode',
+    consequence: 'a manual failover does not reach the controller of the other NameNode',
     plain: number,
   },
   {
@@ -90,35 +90,35 @@ const ROWS: readonly Row[] = [
   {
     key: 'hadoop.security.authentication',
     severity: 'error',
-    consequence: 'the parts refuse each other',
+    consequence: 'the daemons refuse connections from each other',
     plain: lower,
   },
   {
     key: 'ha.zookeeper.acl',
     severity: 'warning',
-    consequence: 'who may change the znodes depends on who was active first',
+    consequence: 'the ACL of the znodes depends on which controller created them',
   },
   {
     key: 'ha.zookeeper.auth',
     severity: 'error',
-    consequence: 'a controller may not read the znodes that the other one made',
+    consequence: 'a controller cannot read the znodes that the other one created',
   },
   {
     key: 'ha.zookeeper.session-timeout.ms',
     severity: 'warning',
-    consequence: 'how soon a dead host is noticed depends on which one it is',
+    consequence: 'the time to detect a dead host differs between the hosts',
     plain: number,
   },
   {
     key: 'ha.health-monitor.rpc-timeout.ms',
     severity: 'warning',
-    consequence: 'how soon a hanging NameNode is noticed depends on which one it is',
+    consequence: 'the time to detect a hung NameNode differs between the hosts',
     plain: number,
   },
   {
     key: 'dfs.ha.fencing.methods',
     severity: 'warning',
-    consequence: 'whether a NameNode can be fenced depends on which one it is',
+    consequence: 'fencing may work for one NameNode but not for the other',
     plain: text =>
       text
         .split('\n')
@@ -136,7 +136,7 @@ const ROWS: readonly Row[] = [
   {
     key: 'dfs.ha.tail-edits.in-progress',
     severity: 'notice',
-    consequence: 'how far a standby is behind depends on which one it is',
+    consequence: 'one NameNode lags further behind as a standby than the other',
     plain: lower,
   },
 ]

@@ -59,7 +59,7 @@ export function merged(findings: readonly Finding[]): readonly Finding[] {
   return SEVERITIES.flatMap(grade => all.filter(({ severity }) => severity === grade))
 }
 
-const CORRECT = 'correct it there'
+const CORRECT = 'correct the configuration'
 
 /**
  * Turns an error text into a finding. It understands the format of `Configuration.describe`, and

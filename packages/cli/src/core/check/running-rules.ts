@@ -24,7 +24,12 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       if (running.statuses.length === 0 || answersAnything(running)) return []
       const why = 'no part of the cluster answers this host: only the files were compared'
       return [
-        { key: '', files: [], why, remedy: 'run it on the host of a NameNode, or with --offline' },
+        {
+          key: '',
+          files: [],
+          why,
+          remedy: 'run the check on the host of a NameNode, or use --offline',
+        },
       ]
     },
   },
@@ -69,7 +74,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         if (hostLoss?.outcome !== 'perhaps') return []
         const active = nameNodes.find(({ state }) => state === 'active')?.id
         const why = `if the host of ${active} loses its power or its network, ${hostLoss.text}`
-        const remedy = 'deploy/fencing.md, "The host is gone, or cut off", says what it takes'
+        const remedy = 'deploy/fencing.md, "The host is gone, or cut off", explains what is needed'
         return [about(site.conf, FENCING, why, remedy)]
       }),
   },
@@ -90,8 +95,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       return [...ids].flatMap(id => {
         const same = servers.filter(server => idOf(server) === id).map(({ address }) => address)
         if (same.length < 2) return []
-        const why = `the servers at ${same.join(' and ')} both run with the id ${id}, or are one and the same`
-        const remedy = 'stop one: each needs the N of its own server.N line in its myid'
+        const why = `the servers at ${same.join(' and ')} both run with the id ${id}, or these are two addresses of one server`
+        const remedy = 'stop one of them: each myid must hold the N of the matching server.N line'
         return [{ key: 'myid', files: [], why, remedy }]
       })
     },
@@ -107,8 +112,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         return { name: address, value: list.sort().join(' ') }
       })
       if (new Set(memberships.map(({ value }) => value)).size < 2) return []
-      const why = `the coordination servers run with different lists: ${formatValuesByHost(memberships)}`
-      const remedy = 'finish the change of the list, or correct zoo.cfg: deploy/changes.md'
+      const why = `the coordination servers run with different server.N lines: ${formatValuesByHost(memberships)}`
+      const remedy = 'finish the membership change, or correct zoo.cfg: see deploy/changes.md'
       return [{ key: 'server.N', files: [], why, remedy }]
     },
   },
@@ -130,8 +135,15 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         return Object.entries(now).flatMap(([key, value]) => {
           const runs = values.get(key)
           if (runs === undefined || runs === String(value)) return []
-          const why = `${value} in the file, and the server at ${address} runs with ${runs}`
-          return [{ key, files: [file], why, remedy: 'restart that server; the leader last' }]
+          const why = `the file has ${value}, but the server at ${address} runs with ${runs}`
+          return [
+            {
+              key,
+              files: [file],
+              why,
+              remedy: 'restart that server; if there are several, restart the leader last',
+            },
+          ]
         })
       }),
   },
@@ -144,8 +156,9 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         const min = Number(values.get('minSessionTimeout') ?? 0)
         const max = Number(values.get('maxSessionTimeout') ?? Infinity)
         if (ms >= min && ms <= max) return []
-        const why = `${ms} ms is outside of what the server at ${address} allows: it makes it ${ms < min ? min : max}`
-        const remedy = 'change it, or minSessionTimeout, maxSessionTimeout or tickTime in zoo.cfg'
+        const why = `${ms} ms is outside the range that the server at ${address} allows, so the server uses ${ms < min ? min : max}`
+        const remedy =
+          'change this key, or change minSessionTimeout, maxSessionTimeout or tickTime in zoo.cfg'
         return [about(site.conf, SESSION.key, why, remedy)]
       })
     },
@@ -160,7 +173,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       const isMissing = own.some(id => !nameservices.includes(id))
       const why = `the coordination service also has the znodes of ${others.join(', ')}, which these files do not name`
       const remedy = isMissing
-        ? `${own.join(', ')} is not there: if its name is misspelt, correct it, and do not format`
+        ? `${own.join(', ')} has no znode: if its name is misspelt, correct it, and do not format`
         : 'nothing, if they belong to other clusters'
       return [about(site.conf, 'dfs.nameservices', why, remedy)]
     },
@@ -174,7 +187,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
         const list = suffixed('dfs.ha.namenodes', nameserviceId)
         const remedy = 'make the files of that host the same as these, and restart its controller'
         if (!known.includes(namenodeId)) {
-          const why = `${znode} names ${namenodeId}, which is none of ${known.join(', ')}: a controller runs with other files`
+          const why = `${znode} names ${namenodeId}, which is not one of ${known.join(', ')}: a controller runs with a different configuration`
           return [about(conf, list, why, remedy)]
         }
         const named = [
@@ -185,7 +198,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
           const value = conf.getTrimmed(key) ?? ''
           const ours = /(?:^|:)(\d+)\/?$/.exec(value)?.[1] ?? '8020'
           if (Number(ours) === ran) return []
-          const why = `port ${ours} in the file, and ${znode} has port ${ran}: the controller of ${namenodeId} runs with other files, and a failover would fence another port`
+          const why = `the file has port ${ours}, but ${znode} has port ${ran}: the controller of ${namenodeId} runs with a different configuration, and a failover would fence the wrong port`
           return [about(conf, key, why, remedy)]
         })
       }),
@@ -209,7 +222,7 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     find: ({ unreadableClocks }) =>
       unreadableClocks.map(({ host, why }) => ({
         ...{ key: 'clock', files: [] },
-        why: `the clock of ${host} was not compared, because its web port cannot be asked by HTTPS: ${why}`,
+        why: `the clock of ${host} was not compared, because HTTPS to its web port failed: ${why}`,
         remedy: 'correct ssl-client.xml, which NameNodes and JournalNodes also use to fetch edits',
       })),
   },
@@ -274,8 +287,8 @@ function answersAnything(running: Running): boolean {
 function findSilentDaemons(running: Running): readonly Found[] {
   return listDaemons(running).flatMap(({ key, address, what, silence }) => {
     if (silence === undefined) return []
-    const why = `${what} cannot be asked at ${address}: ${silence}`
-    const remedy = 'start it, or correct the address: baton status says more'
+    const why = `${what} cannot be reached at ${address}: ${silence}`
+    const remedy = 'start it, or correct the address; baton status has details'
     return [about(running.site.conf, key, why, remedy)]
   })
 }

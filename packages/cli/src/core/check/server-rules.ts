@@ -21,7 +21,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
         if (same.length < 2) return []
         const why = `${same.map(({ name }) => name).join(' and ')} have the id ${id}: each is mistaken for the other, and acknowledged writes can be lost`
         const remedy =
-          'stop the wrong one, write the N of its own line server.N into its myid, and empty its' +
+          'stop the wrong one, write the N of its server.N line into its myid, and empty its' +
           ' directory except for that file. It then copies everything from the others'
         return [{ key: 'myid', files: same.map(({ config }) => config.file), why, remedy }]
       })
@@ -34,13 +34,13 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
       members(servers).flatMap(({ myId, config }) => {
         const known = [...(config.quorum?.verifier.servers.keys() ?? [])]
         if (myId === undefined || known.includes(myId)) return []
-        const why = `its myid is ${myId}, and there is no line server.${myId}: it does not start`
+        const why = `its myid is ${myId}, and there is no line server.${myId}, so the server will not start`
         return [
           {
             key: `server.${myId}`,
             files: [config.file],
             why,
-            remedy: `its id is one of ${known.join(', ')}`,
+            remedy: `set its myid to one of ${known.join(', ')}`,
           },
         ]
       }),
@@ -79,9 +79,9 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
         const who = lists.filter(({ lines }) => lines.has(line)).map(({ name }) => name)
         return `${line} only on ${who.join(', ')}`
       })
-      const why = `${descriptions.join('; ')}: servers with different lists can each find a majority`
+      const why = `${descriptions.join('; ')}: servers with different server.N lines can form separate majorities`
       const remedy =
-        'write the same lines on all servers. If the list is being changed: deploy/changes.md'
+        'write the same lines on all servers. If you are changing the membership, see deploy/changes.md'
       return [{ key: 'server.N', files: lists.map(({ file }) => file), why, remedy }]
     },
   },
@@ -98,7 +98,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
       differing(
         servers,
         RIGHTS,
-        'a controller that may take the lock at one server may not at the next',
+        'a controller may be allowed to take the lock on one server but not on another',
       ),
   },
   {
@@ -109,7 +109,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
         const all = [...(config.quorum?.verifier.servers.values() ?? [])]
         const voters = all.filter(({ observer }) => !observer).map(one => one.quorumAddress)
         const why = describeWeakness(voters, 'coordination servers')
-        const remedy = 'three, each on its own host, tolerate one failure'
+        const remedy = 'use three on separate hosts, which tolerates one failure'
         return why === undefined ? [] : [{ key: 'server.N', files: [config.file], why, remedy }]
       }),
   },
@@ -150,8 +150,9 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
           const { minSessionTimeoutMs: min, maxSessionTimeoutMs: max, file } = config
           if (ms >= min && ms <= max) return []
           const given = ms < min ? min : max
-          const why = `${ms} ms is outside of what ${file} allows (${min} to ${max} ms): the server makes it ${given}`
-          const remedy = 'change it, or tickTime, minSessionTimeout and maxSessionTimeout there'
+          const why = `${ms} ms is outside the range that ${file} allows (${min} to ${max} ms), so the server uses ${given}`
+          const remedy =
+            'change this key, or change tickTime, minSessionTimeout or maxSessionTimeout in zoo.cfg'
           return [{ key: found.key, files: [...found.files, file], why, remedy }]
         }),
       ),
@@ -166,7 +167,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
           const limit = quorum?.syncLimitMs || (quorum?.syncLimit ?? 0) * tickTimeMs
           if (limit <= ms) return []
           const why = `a server that is cut off keeps its clients for ${limit} ms (syncLimit x tickTime), and a controller's session ends after ${ms} ms: this causes an unnecessary failover`
-          const remedy = `syncLimit=${Math.max(1, Math.floor(ms / tickTimeMs))}, or a longer ${found.key}`
+          const remedy = `set syncLimit=${Math.max(1, Math.floor(ms / tickTimeMs))}, or increase ${found.key}`
           return [{ key: 'syncLimit', files: [file, ...found.files], why, remedy }]
         }),
       ),

@@ -53,7 +53,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       const ids = getNameServiceIds(conf)
       const misspelt = ids.flatMap(id => misspeltNameService(conf, id) ?? [])
       if (misspelt.length > 0) {
-        const remedy = 'write it the same way in every key of hdfs-site.xml'
+        const remedy = 'spell the nameservice the same way in every key of hdfs-site.xml'
         return misspelt.map(why => about(conf, 'dfs.nameservices', why, remedy))
       }
       // The host of a JournalNode needs no nameservice.
@@ -73,8 +73,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       nameservicesOf(conf).flatMap(id => {
         const key = suffixed('dfs.ha.namenodes', id)
         if (getNameNodeIds(conf, id).length !== 1) return []
-        const why = 'names one NameNode: nobody could take over from it'
-        return [about(conf, key, why, 'name both, as nn1,nn2')]
+        const why = 'names only one NameNode, so there is no standby to take over'
+        return [about(conf, key, why, 'list at least two, such as nn1,nn2')]
       }),
   },
   {
@@ -86,7 +86,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         if (isSet(conf, key)) return []
         const listed = suffixed('dfs.ha.namenodes', nameserviceId)
         const why = `is not set, and ${listed} names ${namenodeId}`
-        const remedy = `set it to host:port, or take ${namenodeId} off the list`
+        const remedy = `set it to host:port, or remove ${namenodeId} from the list`
         return [{ key, files: filesOf(conf, listed), why, remedy }]
       }),
   },
@@ -101,7 +101,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         const isOurs = nameservices.some(ns => id.startsWith(`${ns}.`))
         if (!isOurs || ids.includes(id)) return []
         const near = nearest(id, ids)
-        const hint = near === undefined ? '' : `; is ${near} meant?`
+        const hint = near === undefined ? '' : `; did you mean ${near}?`
         const why = `belongs to no NameNode of dfs.ha.namenodes (${ids.join(', ')})${hint}`
         return [about(conf, key, why, 'correct the id, or remove the line')]
       })
@@ -121,7 +121,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         }
         const why = `${text} is both ${listener.what} and ${other.what} (${other.key})`
         const files = filesOf(conf, listener.key, other.key)
-        return [{ key: listener.key, files, why, remedy: 'give each a port or a host of its own' }]
+        return [{ key: listener.key, files, why, remedy: 'give them different ports or hosts' }]
       })
     },
   },
@@ -138,7 +138,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       if (local.length === nodes.length) return []
       return local.map(({ key, host }) => {
         const why = `${host} is a local address: other hosts cannot reach this NameNode`
-        return about(conf, key, why, 'write the name that the other hosts know it by')
+        return about(conf, key, why, 'use a host name that the other hosts can reach')
       })
     },
   },
@@ -147,7 +147,8 @@ export const SITE_RULES: readonly Rule<Site>[] = [
     severity: 'error',
     find: ({ conf }) =>
       checkFencing(conf, ({ methods, problem }) => {
-        const remedy = 'name sshfence, and a method that can switch the host off: deploy/fencing.md'
+        const remedy =
+          'configure sshfence and a method that can switch the host off: see deploy/fencing.md'
         if (problem !== undefined) return { why: problem, remedy }
         if (methods.length > 0) return undefined
         const why = 'names no method: this NameNode can never be fenced, and no controller starts'
@@ -165,7 +166,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         return {
           why,
           remedy:
-            'use sshfence, or a script that ends with 0 only if it has made sure that the NameNode is down',
+            'use sshfence, or a script that exits with 0 only if it has made sure that the NameNode is down',
         }
       }),
   },
@@ -179,7 +180,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         // With JournalNodes, the controller's lease allows a failover even if sshfence fails.
         if (isOnJournal(conf) && conf.getTrimmed(ZKFC_KEYS.leaseMs.key) !== '0') return undefined
         const why =
-          'sshfence alone cannot fence a host without power or network: then nobody takes over'
+          'sshfence alone cannot fence a host without power or network: no NameNode would take over'
         return {
           why,
           remedy: 'add a second method that can switch the host off: deploy/fencing.md',
@@ -218,7 +219,12 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         const why = `is not set for ${node.namenodeId}: a standby has no edits to read; is it misspelt?`
         const files = filesListing(conf, node)
         return [
-          { key: SHARED_EDITS, files, why, remedy: 'qjournal://jn1:8485;jn2:8485;jn3:8485/ID' },
+          {
+            key: SHARED_EDITS,
+            files,
+            why,
+            remedy: 'set it, for example to qjournal://jn1:8485;jn2:8485;jn3:8485/ID',
+          },
         ]
       }),
   },
@@ -229,7 +235,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
       listQuorums(conf).flatMap(({ key, what, all }) => {
         const why = describeWeakness(all, what)
         if (why === undefined) return []
-        return [about(conf, key, why, 'three, each on its own host, tolerate one failure')]
+        return [about(conf, key, why, 'use three on separate hosts, which tolerates one failure')]
       }),
   },
   {
@@ -406,9 +412,10 @@ export function describeWeakness(all: readonly Address[], what: string): string 
   const hosts = new Set(all.map(({ host }) => host.toLowerCase()))
   if (each.size < count)
     return `names one of the ${what} twice: there are fewer of them than it seems`
-  if (count === 1) return `names only one of the ${what}: nothing fails over without it`
+  if (count === 1) return `names only one of the ${what}: if it fails, no failover is possible`
   if (count === 2) return `two ${what} tolerate no failure`
-  if (hosts.size === 1) return `all ${what} are on ${[...hosts].join()}: they are lost together`
+  if (hosts.size === 1)
+    return `all ${what} are on ${[...hosts].join()}: one host failure takes all of them down`
   if (count % 2 === 0) return `${count} ${what} tolerate no more failures than ${count - 1}`
   return undefined
 }

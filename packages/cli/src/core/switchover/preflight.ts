@@ -39,7 +39,7 @@ export function preflight(
   const active = nameNodes.filter(({ state }) => state === 'active')
   const [from] = active
   if (to !== undefined && !nameNodes.some(({ id }) => id === to)) {
-    return `there is no NameNode ${to}, only ${ids}`
+    return `unknown NameNode ${to}; the NameNodes are ${ids}`
   }
   if (from === undefined || active.length > 1) {
     const many = from === undefined ? 'no NameNode is' : 'two NameNodes are'
@@ -63,7 +63,7 @@ export function refused(plan: Preflight, why: string): Preflight {
   const finding: Finding = {
     ...{ rule: 'not-allowed', severity: 'error', about: `controller of ${plan.to.id}`, why },
     remedy:
-      "run this as the NameNodes' user: sudo -u hdfs baton …; or name yourself in dfs.cluster.administrators",
+      "run this as the NameNodes' user: sudo -u hdfs baton …; or add your user to dfs.cluster.administrators",
   }
   const check = { name: 'right to move the role', value: 'refused', isOk: false }
   return {
