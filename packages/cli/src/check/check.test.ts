@@ -106,7 +106,7 @@ const MISTAKES: readonly (readonly [string, string | RegExp, string, number, str
     'jn4.example.com:8485',
     2,
     'dfs.namenode.shared.edits.dir',
-    /jn3.*on nn1; .*jn4.*on nn2: each NameNode could find a majority/,
+    /jn3.*on nn1; .*jn4.*on nn2: each NameNode could find a different majority/,
   ],
   [
     'nn2/hdfs-site.xml',
@@ -200,7 +200,7 @@ const MISTAKES: readonly (readonly [string, string | RegExp, string, number, str
     'tickTime=2000\nkerberos.removeHostFromPrincipal=true',
     1,
     'kerberos.removeHostFromPrincipal',
-    /"false" on zk1, zk2; "true" on zk3: a controller that may take the lock/,
+    /"false" on zk1, zk2; "true" on zk3: a controller may be allowed to take the lock/,
   ],
 ]
 
