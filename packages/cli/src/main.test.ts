@@ -70,7 +70,7 @@ describe('options of the hdfs script before the command', () => {
 test('--version prints the version of the package, commit and date', async () => {
   const file = new URL('../../../package.json', import.meta.url)
   const { version } = JSON.parse(await readFile(file, 'utf8')) as { version: string }
-  // The commit is known to the bundled program alone.
+  // Only the bundled program knows its commit.
   const stdout = `${version} (unknown commit)\n`
   expect(await run(['--version'])).toEqual({ rc: 0, stdout, stderr: '' })
   const build = { version, commit: '4b87280', commitDate: '2025-12-21 03:49 UTC' }
