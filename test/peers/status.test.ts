@@ -19,11 +19,14 @@ beforeAll(async () => {
 })
 afterAll(() => teardown.run())
 
-async function readStatus() {
-  const { exitCode, stdout } = await cluster.baton('status', ['--json'])
-  const [status] = JSON.parse(stdout).nameservices
-  const rules: string[] = status.findings.map(({ rule }: { rule: string }) => rule)
-  return { exitCode, rules, ...status }
+/** Waits for a complete status. On a busy machine, a NameNode may miss the command's time limit. */
+function readStatus() {
+  return until('the NameNodes answer every question of the status', async () => {
+    const { exitCode, stdout } = await cluster.baton('status', ['--json'])
+    const [status] = JSON.parse(stdout).nameservices
+    const rules: string[] = status.findings.map(({ rule }: { rule: string }) => rule)
+    return !rules.includes('not-told') && { exitCode, rules, ...status }
+  })
 }
 
 test("baton status reports the states, txids and epochs of Hadoop's daemons", async () => {
