@@ -350,13 +350,6 @@ export class Cluster {
     )
   }
 
-  /** Whether a request from host `from` would reach the NameNode `to`, or be refused by its host. */
-  canAsk(from, to) {
-    const [a, b] = [this.sim.host(from), this.sim.host(to)]
-    const isStalled = this.nameNodes.get(to).process?.paused === true
-    return b.up && !a.cutTo.has(b) && !b.cutTo.has(a) && !isStalled
-  }
-
   /** Cuts `hosts` off from all others except `except`. Returns a function that reconnects them. */
   cutOff(hosts, except = []) {
     const { network } = this.sim

@@ -100,12 +100,10 @@ export class JustifiedKillChecker {
   #areClientsStuck(id, { frozenMs = Infinity }) {
     const cluster = this.#cluster
     const { sim } = cluster
-    const mayBeActive = other =>
-      cluster.runningNameNodes.get(other)?.state === 'active' || !cluster.canAsk(id, other)
     return (
       sim.now - frozenMs >= CLIENTS_WAITING_MS &&
       cluster.hasWaitingRequests(id) &&
-      cluster.nodes.some(other => other !== id && mayBeActive(other))
+      cluster.activeNameNodes().some(other => other !== id)
     )
   }
 

@@ -48,6 +48,34 @@ test('a NameNode that got the role back meanwhile is not ended when its controll
   expect(process.alive).toBe(true)
 })
 
+test('a controller that comes back without a lease deletes the one of its earlier run', async () => {
+  const told = await promised()
+  cluster.options.entries = [['baton.zkfc.lease.ms', '0']]
+  cluster.controllers.get('nn1').process.kill()
+  cluster.controllers.get('nn1').start()
+  await cluster.sim.runUntil(() => told.includes('nn1 sessionReattach'))
+  await cluster.sim.runFor(100)
+  cluster.cutOff(['nn1'])
+  await cluster.sim.runUntil(() => told.includes('nn2 failoverEnded'))
+  expect(cluster.activeNameNodes()).toEqual(['nn1'])
+})
+
+test('a NameNode that is frozen during its activation continues once ZooKeeper is back', async () => {
+  const told = await promised()
+  const slow = { syncMinMs: 300, syncMaxMs: 300 }
+  for (const { host } of cluster.journalNodes.values()) host.disk.setLatency(slow)
+  cluster.options.entries = [['ha.failover-controller.new-active.rpc-timeout.ms', '600000']]
+  cluster.controllers.get('nn2').process.kill()
+  cluster.controllers.get('nn2').start()
+  cluster.nameNodes.get('nn1').process.kill()
+  await cluster.sim.runUntil(() => told.includes('nn2 kept'))
+  const reconnect = cluster.cutOff(['nn2'])
+  await cluster.sim.runFor(10_000)
+  reconnect()
+  await cluster.sim.runFor(5000)
+  expect(told.filter(event => /frozen|thawed/.test(event))).toEqual(['nn2 frozen', 'nn2 thawed'])
+})
+
 test('a NameNode that does not step down is gone before another is active', async () => {
   await promised()
   const { process } = cluster.nameNodes.get('nn1')

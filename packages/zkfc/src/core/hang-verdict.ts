@@ -27,6 +27,8 @@ export interface NameNodeLook {
   readonly readBytes: number
   /** The waits for a disk of threads that write edits or serve requests. Each wait has its own name. */
   readonly diskWaits: readonly string[]
+  /** Those of `diskWaits` that hold up a single request, and not the edit log. */
+  readonly requestDiskWaits?: readonly string[]
   /** The disks below its storage directories. */
   readonly disks: readonly DiskLook[]
   /** Threads that wait for each other and hold up requests. Absent: no dump was taken, or came. */

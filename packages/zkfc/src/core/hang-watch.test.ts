@@ -190,6 +190,16 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.verdicts).toEqual(['notResponding: hung @23'])
   })
 
+  test('while one request waits for a disk, until the other requests are stuck too', () => {
+    const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 0 }]
+    beside.look = () => ({ diskWaits: ['5/1'], requestDiskWaits: ['5/1'], disks })
+    beside.run(100_000)
+    expect(beside.endedAt).toBe(0)
+    beside.answers = silent
+    beside.run(15_000)
+    expect(beside.told.at(-1)).toBe('health disk')
+  })
+
   test('if the successor was ready a moment ago, but is not ready now', () => {
     beside.answers = silent
     beside.look = () => ({ isStopped: true })

@@ -167,8 +167,20 @@ export class HangWatch {
     }
     if (input.id !== s.lookId || input.id === 0) return
     s.lookId = 0
-    if (input.look !== undefined) this.#onSeen({ ...input.look, atMs: this.#context.now })
+    if (input.look !== undefined) this.#onSeen(this.#withoutHarmlessWaits(input.look))
     if (this.#sinceMs !== Infinity) this.#judge()
+  }
+
+  /**
+   * One request can wait for an unrelated disk while all others are served, as `refreshNodes` does
+   * for its hosts file. Such a wait counts only while the controller's own requests are stuck too.
+   */
+  #withoutHarmlessWaits(look: Omit<NameNodeLook, 'atMs'>): NameNodeLook {
+    const { now: atMs } = this.#context
+    const { health, namespace } = this.state.owed
+    if (atMs - Math.min(health, namespace) >= LOOK_INTERVAL_MS) return { ...look, atMs }
+    const diskWaits = look.diskWaits.filter(wait => look.requestDiskWaits?.includes(wait) !== true)
+    return { ...look, atMs, diskWaits }
   }
 
   #onSeen(look: NameNodeLook): void {

@@ -25,7 +25,7 @@ class World {
   /** The NameNode answers nothing before this time. */
   silentUntilMs = 0
   areClientsWaiting = false
-  others = 'unknown'
+  isAnotherActive = false
   news = []
   lastText = ''
   records = []
@@ -59,7 +59,12 @@ class World {
 
   /** The successor has fenced our NameNode by its lease, and is active. */
   replace() {
-    Object.assign(this, { lock: 'theirs', breadcrumb: 'nn2', epochs: [7, 7, 7], others: 'active' })
+    Object.assign(this, {
+      lock: 'theirs',
+      breadcrumb: 'nn2',
+      epochs: [7, 7, 7],
+      isAnotherActive: true,
+    })
   }
 
   #ask(service, answer) {
@@ -101,8 +106,8 @@ class World {
     askOwnState: ({ id }) => this.at(5, () => this.#answerOwnState(id)),
     checkClients: () =>
       this.at(5, () => {
-        const { areClientsWaiting: areWaiting, others } = this
-        this.give({ kind: 'clientsChecked', areWaiting, others })
+        const { areClientsWaiting: areWaiting, isAnotherActive } = this
+        this.give({ kind: 'clientsChecked', areWaiting, isAnotherActive })
       }),
     record: ({ record }) => {
       this.records.push(record)
@@ -249,6 +254,19 @@ describe('a NameNode that was replaced', () => {
     expect(world.isKilled).toBe(true)
   })
 
+  test('is left alone if its activation was given up and it says that it is a standby', () => {
+    const world = new World({ state: 'inactive' })
+    world.hold('activating')
+    world.run(2000)
+    world.give({ kind: 'lockLost' })
+    world.replace()
+    world.run(60_000)
+    expect([world.running, world.news]).toEqual([true, ['kept']])
+    world.state = 'active'
+    world.run(LEASE_MS / 4 + 10)
+    expect(world.running).toBe(false)
+  })
+
   test('is left alone if it has stepped down, even if it says so only at the last moment', () => {
     const world = leased()
     world.replace()
@@ -261,11 +279,10 @@ describe('a NameNode that was replaced', () => {
 
 describe('a frozen NameNode whose controller learns nothing', () => {
   test.each([
-    ['is killed if clients wait and another NameNode is active', { others: 'active' }, true],
-    ['is killed if clients wait and another NameNode may be active', {}, true],
-    ['is spared if no client waits', { others: 'active', areClientsWaiting: false }, false],
-    ['is spared if all other NameNodes are standby', { others: 'inactive' }, false],
-    ['is spared during a pause', { others: 'active', isPaused: true }, false],
+    ['is killed if clients wait and another NameNode is active', { isAnotherActive: true }, true],
+    ['is spared if no client waits', { isAnotherActive: true, areClientsWaiting: false }, false],
+    ['is spared unless another NameNode says that it is active', {}, false],
+    ['is spared during a pause', { isAnotherActive: true, isPaused: true }, false],
   ])('%s', (_, options, isKilled) => {
     const world = leased({ areClientsWaiting: true, ...options })
     world.runWithout(EVERYBODY, 22_000)
@@ -275,7 +292,7 @@ describe('a frozen NameNode whose controller learns nothing', () => {
   })
 
   test('is not killed for the time in which the controller was stalled', () => {
-    const world = leased({ areClientsWaiting: true, others: 'active' })
+    const world = leased({ areClientsWaiting: true, isAnotherActive: true })
     world.runWithout(EVERYBODY, 10_000)
     world.stall(60_000)
     world.run(10_000)
@@ -366,6 +383,12 @@ describe.each([
     const world = afterGap({ ...replaced, state: 'inactive', silentUntilMs: 100_000 })
     world.run(200_000)
     expect([world.running, world.isKilled, world.phase]).toEqual([true, false, 'off'])
+  })
+
+  test('a NameNode that cannot be asked is left alone', () => {
+    const world = afterGap({ ...replaced, state: 'unknown' })
+    world.run(60_000)
+    expect([world.running, world.isKilled]).toEqual([true, false])
   })
 
   test('a newer epoch is no proof, because the NameNode may have taken it itself', () => {

@@ -13,12 +13,11 @@ import type {
   LeaseNews,
   LeaseRecord,
   LeaseSignal,
-  OthersState,
-  OwnState,
   RenewalResult,
+  ReportedState,
   SignalOutcome,
 } from './lease-messages.ts'
-import { addCheck, summarize } from './waiting-clients.ts'
+import { addCheck } from './waiting-clients.ts'
 import type { WaitingClients } from './waiting-clients.ts'
 
 /*
@@ -59,6 +58,7 @@ export interface LeaseState {
   identity: ProcessIdentity | null
   /** How far the controller was with the activation when it last held the lock. */
   stage: RoleStage
+  holdsLock: boolean
   /** The NameNode was seen active, and the controller has watched it without a gap since then. */
   isKnownActive: boolean
   /** The NameNode must not be frozen before it has answered a new request for its state. */
@@ -138,6 +138,7 @@ function initialState(): LeaseState {
     phase: 'off',
     identity: null,
     stage: 'active',
+    holdsLock: false,
     isKnownActive: false,
     mustAskFirst: false,
     ownStateId: 0,
@@ -202,7 +203,9 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     switch (input.kind) {
       case 'tick':
       case 'findingProcess':
+        return
       case 'lockLost':
+        this.state.holdsLock = false
         return
       case 'held':
         return this.#onHeld(input.identity, input.stage)
@@ -221,7 +224,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       case 'ownState':
         return this.#onOwnState(input.id, input.state)
       case 'clientsChecked':
-        return this.#onClientsChecked(input.areWaiting, input.others)
+        return this.#onClientsChecked(input)
       case 'signalled':
         return this.#onSignalled(input.signal, input.outcome)
       default:
@@ -282,6 +285,7 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     }
     if (s.phase === 'killing') return
     s.stage = stage
+    s.holdsLock = true
     // The lease znode is bound to the breadcrumb, which may have been written since the last renewal.
     this.#renewSoon()
     if (stage === 'active') return this.#onSeenActive()
@@ -477,16 +481,19 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#effects.emit({ kind: 'askOwnState', id: s.ownStateId })
   }
 
-  #onOwnState(id: number, state: OwnState): void {
+  #onOwnState(id: number, state: ReportedState): void {
     const s = this.state
     if (id !== s.ownStateId) return
     s.ownStateId = 0
-    // A NameNode that cannot be asked may still serve clients. One that is silent serves nobody.
-    if (state === 'active' || state === 'failed') s.mustAskFirst = false
-    // During an activation the state can change at any moment, and only the controller can tell.
-    if (s.stage !== 'active') return
-    if (state === 'active') this.#onSeenActive()
-    if (state === 'inactive') this.#release('it is not active')
+    if (state === 'active') s.mustAskFirst = false
+    if (s.stage === 'active') {
+      if (state === 'active') this.#onSeenActive()
+      if (state === 'inactive') this.#release('it is not active')
+    } else if (state === 'inactive' && !s.holdsLock && s.phase === 'kept') {
+      // The activation was given up, but the NameNode may still carry it out. So the keeper leaves
+      // the standby alone and goes on asking.
+      s.mustAskFirst = true
+    }
   }
 
   // Freezing, thawing and killing
@@ -509,12 +516,14 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (s.isFreezeVerified) this.#report('thawed', reason, this.#frozenForMs)
   }
 
-  #onClientsChecked(areWaiting: boolean, others: OthersState): void {
+  #onClientsChecked(input: Extract<LeaseInputBody, { kind: 'clientsChecked' }>): void {
     const s = this.state
     if (s.phase !== 'frozen') return
-    const check = { areWaiting, others, nowMs: this.#now, gapMsMax: this.#settings.leaseMs }
-    s.waitingClients = addCheck(s.waitingClients, check)
-    if (s.waitingClients !== null) this.#killIfJustified({ clients: summarize(s.waitingClients) })
+    const check = { nowMs: this.#now, gapMsMax: this.#settings.leaseMs }
+    s.waitingClients = input.areWaiting ? addCheck(s.waitingClients, check) : null
+    if (s.waitingClients === null) return
+    const waitingMs = this.#now - s.waitingClients.sinceMs
+    this.#killIfJustified({ clients: { waitingMs, isAnotherActive: input.isAnotherActive } })
   }
 
   /** `news`: the facts that count only at the moment at which they are learned. */

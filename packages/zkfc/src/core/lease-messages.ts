@@ -20,11 +20,8 @@ export type RenewalResult =
   /** There was no answer, or another controller may be taking over. */
   | { readonly outcome: 'unknown' }
 
-/** `silent`: the request was sent and got no answer. `failed`: the request could not be made. */
-export type OwnState = 'active' | 'inactive' | 'silent' | 'failed'
-
-/** `active`: one says that it is. `inactive`: each says that it is not, or is not running. */
-export type OthersState = 'active' | 'inactive' | 'unknown'
+/** A NameNode's answer to a request for its state. `unknown`: the request failed. */
+export type ReportedState = 'active' | 'inactive' | 'unknown'
 
 /** `stopped`: the process was already stopped when SIGSTOP was sent. */
 export type SignalOutcome = 'done' | 'stopped' | 'gone' | 'refused'
@@ -45,8 +42,12 @@ export type LeaseInputBody =
       readonly epoch: number
     }
   | { readonly kind: 'renewalEnded'; readonly id: number; readonly result: RenewalResult }
-  | { readonly kind: 'ownState'; readonly id: number; readonly state: OwnState }
-  | { readonly kind: 'clientsChecked'; readonly areWaiting: boolean; readonly others: OthersState }
+  | { readonly kind: 'ownState'; readonly id: number; readonly state: ReportedState }
+  | {
+      readonly kind: 'clientsChecked'
+      readonly areWaiting: boolean
+      readonly isAnotherActive: boolean
+    }
   | { readonly kind: 'signalled'; readonly signal: LeaseSignal; readonly outcome: SignalOutcome }
 
 export type LeaseInput = LeaseInputBody & { readonly wallMs: number; readonly isPaused: boolean }

@@ -162,6 +162,7 @@ export class ZkFailoverController
     // Whether a failover that failed is still to be made is decided now, not after its next wait.
     if (wasPaused !== isPaused) this.elector.retry()
     if (ended && !isPaused) this.#onResumed()
+    this.#stopWaitingIfFrozen()
     this.#continueStop()
     this.#endIfStopped()
     return effects
@@ -399,6 +400,16 @@ export class ZkFailoverController
 
   get isFrozen(): boolean {
     return this.health.state.isFrozen
+  }
+
+  /**
+   * An activation that was given up waits for the NameNode's answer before it opens a new session.
+   * A frozen NameNode cannot answer, and needs that session to be thawed.
+   */
+  #stopWaitingIfFrozen(): void {
+    if (!this.isFrozen || this.activation.isUnderWay) return
+    if (this.nameNode.state.current?.call !== 'active') return
+    this.#onCalled(this.nameNode.giveUp('the NameNode is frozen'))
   }
 
   onBreadcrumbOutdated(): void {

@@ -4,15 +4,14 @@ import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import { CoreRunner, sleep, unreachable, within } from '@baton/runtime'
 import type { Address, Cancel, Runtime } from '@baton/runtime'
 import type { HeldRole } from '../core/held-role.ts'
-import type { CallOutcome, ProcessIdentity, ZkResult } from '../core/inputs-and-effects.ts'
+import type { ProcessIdentity, ZkResult } from '../core/inputs-and-effects.ts'
 import { isSameProcess, LEASE_MARGIN_MS, LeaseKeeper } from '../core/lease-keeper.ts'
 import type {
   LeaseEffect,
   LeaseInput,
   LeaseInputBody,
   LeaseRecord,
-  OthersState,
-  OwnState,
+  ReportedState,
 } from '../core/lease-messages.ts'
 import type { LeaseReport } from '../report.ts'
 import type { EventSender } from './event-sender.ts'
@@ -99,6 +98,16 @@ export class LeaseIo {
     return this.#core.state.phase === 'frozen'
   }
 
+  /** Whether the lease is kept, or is being prepared and has not failed. */
+  get isKeptOrPending(): boolean {
+    return this.#core.canOffer || this.#isPending
+  }
+
+  get #isPending(): boolean {
+    const { phase, problem } = this.#core.state
+    return this.#role?.kind === 'findingProcess' || (phase === 'preparing' && problem === null)
+  }
+
   get report(): LeaseReport {
     const { problem, isFreezeVerified } = this.#core.state
     return { ...this.#offer, problem, isFrozen: this.isFrozen && isFreezeVerified }
@@ -151,8 +160,7 @@ export class LeaseIo {
   }
 
   #sendWaitingWrites(): void {
-    const { phase, problem } = this.#core.state
-    if (this.#role?.kind === 'findingProcess' || (phase === 'preparing' && problem === null)) return
+    if (this.#isPending) return
     for (const send of [...this.#waitingWrites.keys()]) send()
   }
 
@@ -267,35 +275,26 @@ export class LeaseIo {
 
   /** The call has no time-out, so that a NameNode answers it as soon as it serves again. */
   async #askOwnState(id: number): Promise<void> {
-    const outcome = await this.#askState(this.#options.own, 0)
-    this.#step({ kind: 'ownState', id, state: toOwnState(outcome) })
+    this.#step({ kind: 'ownState', id, state: await this.#askState(this.#options.own, 0) })
   }
 
   async #checkClients(identity: ProcessIdentity): Promise<void> {
     const { processes, others, leaseMs } = this.#options
     const areWaiting = await processes.hasWaitingRequests(identity)
     const asked = areWaiting ? others.map(address => this.#askState(address, leaseMs / 2)) : []
-    const state = toOthersState(await Promise.all(asked))
-    this.#step({ kind: 'clientsChecked', areWaiting, others: state })
+    const isAnotherActive = (await Promise.all(asked)).includes('active')
+    this.#step({ kind: 'clientsChecked', areWaiting, isAnotherActive })
   }
 
-  #askState(address: Address, rpcTimeoutMs: number): Promise<CallOutcome> {
+  async #askState(address: Address, rpcTimeoutMs: number): Promise<ReportedState> {
     const { ipc, leaseMs } = this.#options
     const limits = { rpcTimeoutMs, connectTimeoutMs: leaseMs / 2 }
-    return ipc
+    const outcome = await ipc
       .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
       .then(({ state }) => ({ ok: true, state }) as const, outcomeOf)
+    if (!outcome.ok) return 'unknown'
+    return outcome.state === 'active' ? 'active' : 'inactive'
   }
-}
-
-function toOwnState(outcome: CallOutcome): OwnState {
-  if (outcome.ok) return outcome.state === 'active' ? 'active' : 'inactive'
-  return outcome.how === 'noAnswer' ? 'silent' : 'failed'
-}
-
-function toOthersState(outcomes: readonly CallOutcome[]): OthersState {
-  if (outcomes.some(outcome => outcome.ok && outcome.state === 'active')) return 'active'
-  return outcomes.every(outcome => outcome.ok || outcome.how === 'refused') ? 'inactive' : 'unknown'
 }
 
 function isSameRole(a: HeldRole, b: HeldRole | undefined): boolean {

@@ -15,7 +15,10 @@ import type { BreadcrumbWrite } from './zk-session-io.ts'
  * voids all earlier leases. A lease names the zxid that wrote the breadcrumb, or it was written by
  * that very zxid, in one `multi` with the breadcrumb.
  */
-const ZNODE_PREFIX = 'BatonLease-'
+export function leasePath(parentPath: string, namenodeId: string): string {
+  return `${parentPath}/BatonLease-${namenodeId}`
+}
+
 const NO_DATA = new Uint8Array(0)
 
 export interface LeaseOffer {
@@ -50,7 +53,7 @@ export class LeaseZnode {
   constructor(options: LeaseZnodeOptions) {
     this.#options = options
     this.#crumbPath = `${options.parentPath}/${CRUMB_NAME}`
-    this.#ownPath = this.#leasePath(options.namenodeId)
+    this.#ownPath = leasePath(options.parentPath, options.namenodeId)
   }
 
   /** Writes the breadcrumb and the lease atomically, or the breadcrumb alone if that is refused. */
@@ -165,20 +168,19 @@ export class LeaseZnode {
       client.submit({ kind: 'exists', path: this.#crumbPath, watch: undefined }, (_error, stat) => {
         crumbZxid = stat?.mzxid
       })
-      client.submit({ kind: 'getData', path: this.#leasePath(namenodeId) }, (error, found) => {
-        if (error !== undefined && error.codeName !== 'noNode') {
-          return resolve(`its lease cannot be read (${error.codeName})`)
-        }
-        const offer = decodeOffer(found?.data ?? undefined)
-        if (offer === undefined) return resolve(none)
-        const isValid = offer.crumb === String(crumbZxid) || found?.stat.mzxid === crumbZxid
-        resolve(isValid ? offer : `${none} since that NameNode became active`)
-      })
+      client.submit(
+        { kind: 'getData', path: leasePath(this.#options.parentPath, namenodeId) },
+        (error, found) => {
+          if (error !== undefined && error.codeName !== 'noNode') {
+            return resolve(`its lease cannot be read (${error.codeName})`)
+          }
+          const offer = decodeOffer(found?.data ?? undefined)
+          if (offer === undefined) return resolve(none)
+          const isValid = offer.crumb === String(crumbZxid) || found?.stat.mzxid === crumbZxid
+          resolve(isValid ? offer : `${none} since that NameNode became active`)
+        },
+      )
     })
-  }
-
-  #leasePath(namenodeId: string): string {
-    return `${this.#options.parentPath}/${ZNODE_PREFIX}${namenodeId}`
   }
 }
 

@@ -65,6 +65,7 @@ test('the kernel says what a process did, what it waits for, and what its own di
     cpuMs: 3400,
     readBytes: 4096,
     diskWaits: ['10/55'],
+    requestDiskWaits: [],
     disks: [
       { name: '8:16', finishedCount: 124, waitingCount: 7 },
       { name: '8:32', finishedCount: 1, waitingCount: 0 },

@@ -15,12 +15,13 @@ const TICK_MS = 10
 const SIGQUIT = 3
 /** A NameNode locks each of its storage directories by a file of this name. */
 const STORAGE_LOCK = '/in_use.lock'
-/**
- * Matches the `stat` line of a thread that writes edits (`FSEditLogAsync`) or serves a request
- * (`IPC Server handler …`). The JVM gives the kernel a shortened name. Any other thread, such as
- * one that writes metrics, can wait for a disk without holding up a client.
+/*
+ * The JVM gives the kernel a shortened name for each thread, which these patterns find in its `stat`
+ * line. Some builds of Java 8 call every thread `java`. Any other thread, such as one that writes
+ * metrics, can wait for a disk without holding up a client.
  */
-const SERVING_THREAD = /^\d+ \((FSEditLog|IPC Ser)/
+const EDIT_LOG_THREAD = /^\d+ \(FSEditLog/
+const REQUEST_THREAD = /^\d+ \((IPC Ser|java\))/
 
 /**
  * Reads `/proc`, which answers also where a disk does not: no path of the process is opened, and no
@@ -51,27 +52,27 @@ export class ProcessLooks {
     if (stat?.startTicks !== startTicks) return undefined
     const disks = this.#disksOf(identity)
     const counts = disks.size === 0 ? '' : this.#proc.readNow('/proc/diskstats')
+    const waits = this.#diskWaits(pid)
     return {
       isStopped: stat.state === 'T' || stat.state === 't',
       cpuMs: stat.cpuTicks * TICK_MS,
       readBytes: numberAfter('read_bytes', this.#proc.readNow(`/proc/${pid}/io`)),
-      diskWaits: this.#diskWaits(pid),
+      diskWaits: waits.map(({ name }) => name),
+      requestDiskWaits: waits.filter(({ isRequest }) => isRequest).map(({ name }) => name),
       disks: counts.split('\n').flatMap(line => diskIn(line, disks)),
     }
   }
 
-  #diskWaits(pid: number): readonly string[] {
+  #diskWaits(pid: number): readonly { readonly name: string; readonly isRequest: boolean }[] {
     return this.#proc.listNow(`/proc/${pid}/task`).flatMap(thread => {
       const path = `/proc/${pid}/task/${thread}`
-      const status = this.#ifThere(() => {
-        const stat = this.#proc.readNow(`${path}/stat`)
-        const isStuck = parseStat(stat)?.state === 'D' && SERVING_THREAD.test(stat)
-        return isStuck ? this.#proc.readNow(`${path}/status`) : undefined
-      })
-      // Whoever was woken meanwhile went to sleep once more.
-      return status === undefined
-        ? []
-        : `${thread}/${numberAfter('voluntary_ctxt_switches', status)}`
+      const stat = this.#ifThere(() => this.#proc.readNow(`${path}/stat`)) ?? ''
+      const isRequest = REQUEST_THREAD.test(stat)
+      if (parseStat(stat)?.state !== 'D' || !(isRequest || EDIT_LOG_THREAD.test(stat))) return []
+      const status = this.#ifThere(() => this.#proc.readNow(`${path}/status`))
+      if (status === undefined) return []
+      // A thread that was woken in the meantime has gone to sleep once more, so its wait has a new name.
+      return { name: `${thread}/${numberAfter('voluntary_ctxt_switches', status)}`, isRequest }
     })
   }
 

@@ -48,6 +48,7 @@ export class RunningController implements CoreOwner {
     if (input.kind === 'healthConnected') process.onConnected()
     if (input.kind === 'healthReplied') void process.checkAccess()
     lease?.keeper.follow()
+    this.parts.unkeptLease.follow()
     breadcrumb.follow(!this.#runner.isClosed && needsBreadcrumb(this.core))
   }
 

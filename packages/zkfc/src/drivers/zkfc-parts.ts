@@ -3,6 +3,7 @@ import { IpcClient, serviceAuthorization, zkfcBindAddress } from '@baton/hadoop'
 import type { Configuration, Identity, KerberosService } from '@baton/hadoop'
 import type { Runtime, StartHttp } from '@baton/runtime'
 import type { ZkfcConfig } from '../config.ts'
+import { needsBreadcrumb } from '../core/held-role.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
 import type { ZkFailoverController } from '../core/zk-failover-controller.ts'
 import type { EventListener } from '../events.ts'
@@ -21,6 +22,7 @@ import { EventSender } from './event-sender.ts'
 import { HaServiceClient } from './ha-service-client.ts'
 import { createLease } from './lease.ts'
 import type { JournalQuorum } from './lease-io.ts'
+import { leasePath } from './lease-znode.ts'
 import { NameNodeProcess } from './name-node-process.ts'
 import { PauseStore } from './pause-store.ts'
 import type { LocalProcesses } from './local-processes.ts'
@@ -28,6 +30,7 @@ import { RemoteNodes } from './remote-nodes.ts'
 import type { SessionKey, SessionStore } from './session-store.ts'
 import type { Targets } from './start-checks.ts'
 import { nameNodeWeb } from './thread-dump.ts'
+import { UnkeptLease } from './unkept-lease.ts'
 import { WebPort } from './web-port.ts'
 import { CRUMB_NAME, ZkSessionIo } from './zk-session-io.ts'
 import { ZkfcRpcServer } from './zkfc-rpc-server.ts'
@@ -144,6 +147,12 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     ownData: () => owner.core.elector.state.ownData,
     onChanged: () => lease?.keeper.onBreadcrumbChanged(),
   })
+  const unkeptLease = new UnkeptLease({
+    path: leasePath(parentPath, namenodeId),
+    logger,
+    clientIfUnkept: () =>
+      needsBreadcrumb(owner.core) && lease?.keeper.isKeptOrPending !== true ? zk.client : undefined,
+  })
   const fencers = new ReloadedFencers({
     ...{ runtime, conf, reload: options.reload, environment: env, nameserviceId },
   })
@@ -197,7 +206,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     ...{ events, eventFile, heartbeat },
     ...{ pauses, zk },
     ...{ ipc, nameNode, remoteNodes, process },
-    ...{ lease, breadcrumb, fencers, fence },
+    ...{ lease, unkeptLease, breadcrumb, fencers, fence },
     ...{ reporter, rpc, web },
   }
 }
