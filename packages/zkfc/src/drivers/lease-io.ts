@@ -170,7 +170,9 @@ export class LeaseIo {
     this.#isWithdrawn = true
     if (this.#core.state.phase === 'off') return
     const isRemoved = await within(runtime.clock, WITHDRAW_MS_MAX, znode.withdraw())
-    if (isRemoved && !this.isFrozen) return this.#step({ kind: 'released' })
+    // `close` reports a NameNode that stays frozen.
+    if (this.isFrozen) return
+    if (isRemoved) return this.#step({ kind: 'released' })
     const text =
       'the lease could not be withdrawn. Start this controller again soon: until then, nothing ' +
       'freezes the NameNode if this host is cut off'
