@@ -1,7 +1,7 @@
 /*
- * Values as small numbers. A state of many servers is then a short row of numbers, and what one
- * server does with one input is worked out once for all the states in which it happens: the code
- * under test runs for each pair of (its own state, input), not for each state of the whole world.
+ * Maps values to small numbers. The state of a whole ensemble is then a short row of numbers. The
+ * code under test runs only once for each pair of server state and input, and not once for each
+ * global state.
  */
 import { Codec } from '../engine/codec.ts'
 
@@ -27,12 +27,12 @@ export class Interner<T> {
     return id
   }
 
-  /** A copy of one's own. */
+  /** Returns a fresh copy that the caller may modify. */
   copyOf(id: number): T {
     return this.#codec.decode(this.#find(id)) as T
   }
 
-  /** One copy for all: to be looked at only. */
+  /** Returns a shared copy that must not be modified. */
   valueOf(id: number): Readonly<T> {
     return (this.#shared[id] ??= this.copyOf(id))
   }
@@ -44,7 +44,9 @@ export class Interner<T> {
   }
 }
 
-/** Lists of numbers, as one number each: 0 is the empty list. What is in a channel, say. */
+/**
+ * Maps each list of numbers, such as the packets in a queue, to one number. 0 is the empty list.
+ */
 export class Sequences {
   readonly #lists: (readonly number[])[] = [[]]
   readonly #ids = new Map<string, number>([['', 0]])
@@ -86,7 +88,7 @@ export class Sequences {
     return longer
   }
 
-  /** Without the first. */
+  /** Returns the id of the list without its first item. */
   restOf(id: number): number {
     return (this.#rests[id] ??= this.idOf(this.valueOf(id).slice(1)))
   }
@@ -96,9 +98,11 @@ const PAIRS_AT_START = 1 << 10
 const LOAD_MAX = 0.5
 const MIX = 0x9e3779b1
 
-/** Numbers from 0 up, by pairs of such numbers: a table that never lets go. */
+/** A hash table from pairs of non-negative integers to integers. Entries are never removed. */
 export class Pairs {
-  /** One more than the first of the pair, the second, the value. */
+  /**
+   * Each slot has three numbers: the first key plus one (0 means empty), the second key, the value.
+   */
   #table = new Int32Array(3 * PAIRS_AT_START)
   #size = 0
 
@@ -141,7 +145,7 @@ export class Pairs {
   }
 }
 
-/** `work`, once for each pair of numbers. */
+/** Caches `work`, so that it runs once for each pair of numbers. */
 export function memoised<T>(work: (a: number, b: number) => T): (a: number, b: number) => T {
   const places = new Pairs()
   const values: T[] = []

@@ -1,8 +1,9 @@
 /*
- * What an election promises, whatever happens: who was elected knows at least as much as everyone
- * that elected it; never do two leaders have a quorum of one round each; a server that may have
- * lost its disk has no say beside servers that have a history, unless it heard all (blank-vote.ts;
- * all zxids of this model are of epoch 0).
+ * The invariants of an election:
+ * - A leader's history is at least as new as that of every server that elected it.
+ * - Two leaders never both have a quorum in the same round.
+ * - A server that may have lost its disk does not elect a server with data, unless it has heard
+ *   from all voters (see blank-vote.ts; all zxids in this model are in epoch 0).
  */
 import type { Row } from '../engine/model.ts'
 import type { ElectionModel } from './election-model.ts'

@@ -1,13 +1,13 @@
 /*
- * Model (1): an ensemble that elects, over the shipped core.
+ * The model of leader election. It runs the real election core.
  *
- * A state is a row of numbers: each server's own state, what is under way between each two of them,
- * which links are up, and how many faults of each kind there were. A connection of the election
- * port holds one message each way: a newer one takes the place of one that was not sent yet (queue
- * depth 1). When the connection breaks, what is under way is lost; once it is up again both know.
+ * A state is a row of numbers: each server's state, the message in transit between each pair, the
+ * links that are up, and the number of faults of each kind. A connection holds one message in each
+ * direction, and a newer message replaces it. When a connection breaks, that message is lost, and
+ * both sides are told when it is up again.
  *
- * Discovery and synchronization are one abstract step here, "established": a leader that a quorum
- * follows gives its epoch and history to those that follow it. Model (2) is about that part.
+ * Discovery and synchronization are one abstract step here: a leader that a quorum follows gives
+ * its epoch and history to its followers. `zab-model.ts` covers those phases in detail.
  */
 import { Interner, memoised } from '../actors/interner.ts'
 import { hasLeft, spend } from '../engine/model.ts'
@@ -24,7 +24,7 @@ interface Work {
   readonly letters: readonly { readonly to: number; readonly message: number }[]
 }
 
-/** More than all faults within the bounds can lead to. */
+/** No run within the fault bounds needs this many rounds. */
 const ROUND_MAX = 14
 const CALM_ROUNDS_MAX = 12
 const CALM_STEPS_MAX = 1_000
@@ -41,7 +41,7 @@ export class ElectionModel implements Model {
   constructor(options: ElectionOptions) {
     this.#options = options
     this.sids = Array.from({ length: options.serverCount }, (_, at) => at + 1)
-    // Number 0 is the empty place.
+    // Message number 0 means that no message is in transit.
     this.#messages.idOf(null)
   }
 
@@ -49,7 +49,7 @@ export class ElectionModel implements Model {
     return `${this.#servers.size} server states, ${this.#messages.size} messages`
   }
 
-  // The layout of a row: servers, places for messages, links, what was committed, faults left.
+  // The layout of a row: servers, messages, links, the last committed write, and fault counters.
 
   get #count(): number {
     return this.#options.serverCount
@@ -120,7 +120,7 @@ export class ElectionModel implements Model {
     }
   }
 
-  // What may happen
+  // Enabled steps
 
   actions(row: Row): readonly Action[] {
     const actions: Action[] = []
@@ -143,7 +143,7 @@ export class ElectionModel implements Model {
     return hasLeft(row, this.#options.bounds, kind)
   }
 
-  /** It is up, and connected to all that are. */
+  /** Starts a server and connects it to all running servers. */
   #start(row: Row, sid: number, begin: LocalInput = { kind: 'look' }): void {
     this.#tell(row, sid, begin)
     for (const other of this.sids) {
@@ -173,7 +173,7 @@ export class ElectionModel implements Model {
     for (const other of this.sids) {
       if (other !== sid) this.#withOther(actions, row, sid, other)
     }
-    // Nothing is under way to it: the wait is as long as messages take, unless one is late.
+    // The finalize wait normally outlasts all messages in transit. A late message is a fault.
     if (server.core?.decideAt !== undefined && this.#isHeardOut(row, sid)) {
       actions.push(this.#local(sid, { kind: 'decideDue' }, 'waited long enough for better votes'))
     }
@@ -273,14 +273,14 @@ export class ElectionModel implements Model {
     return this.sids.every(other => row[this.#place(other, sid)] === 0)
   }
 
-  /** It was in sync, and its leader is not there for it any more: its connection has ended. */
+  /** True if an established role has lost its leader or its quorum, and so must end. */
   #mustGiveUp(row: Row, sid: number, server: Readonly<ElectionServer>): boolean {
     if (server.role === 'leading') return server.joined && !this.#hasQuorum(row, sid)
     if (server.role !== 'following' || !server.joined) return false
     return !this.#isLedBy(row, sid)
   }
 
-  /** The leader it follows still leads the epoch it follows it in. */
+  /** True if this server's leader still leads the epoch that this server joined. */
   #isLedBy(row: Row, sid: number): boolean {
     const { vote } = this.server(row, sid)
     const leader = this.server(row, vote?.leader ?? sid)
@@ -299,7 +299,10 @@ export class ElectionModel implements Model {
     return 2 * (inSync.length + 1) > this.#count
   }
 
-  /** A leader takes in who follows it, once a quorum of servers that may count does, or all do. */
+  /**
+   * True if the leader can synchronize its followers. It needs a quorum that counts, or all
+   * servers.
+   */
   #mayEstablish(row: Row, sid: number, server: Readonly<ElectionServer>): boolean {
     if (server.role !== 'leading') return false
     const waiting = this.followers(row, sid).filter(other => !this.server(row, other).joined)
@@ -316,9 +319,9 @@ export class ElectionModel implements Model {
         const { disk, joined } = this.server(next, sid)
         const waiting = this.followers(next, sid).filter(other => !this.server(next, other).joined)
         const newer = waiting.some(other => isNewer(this.server(next, other).disk, disk))
-        // Discovery: the leader gives up where somebody knows more.
+        // In discovery, the leader gives up if a follower has a newer history.
         if (!joined && newer) {
-          // Their links to it end with its role.
+          // The followers lose their connections when the leader's role ends.
           for (const one of [sid, ...waiting]) this.#tell(next, one, { kind: 'look' })
           return
         }
@@ -344,9 +347,9 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * Nothing is under way. From here on no fault comes: servers repeat what they say, wait as long
-   * as they do, and give up what does not come about; a port that refused one refuses all. Soon a
-   * leader must have all that are up.
+   * Checks liveness from a state at rest. Without further faults, servers repeat their votes, wait,
+   * and give up roles that make no progress. A port that refused one server refuses all. Within a
+   * few rounds, all running servers must have joined one leader.
    */
   checkAtRest(row: Row): string | undefined {
     const up = this.sids.filter(sid => this.server(row, sid).core !== null)
@@ -363,7 +366,7 @@ export class ElectionModel implements Model {
     return `no leader has all that are up ${rounds}: ${this.describe(next)}`
   }
 
-  /** One that may have lost its disk has no say where anybody has a history, unless all are up. */
+  /** True if this server may vote. A blank one may not if another has data, unless all are up. */
   #maySpeak(row: Row, sid: number, up: readonly number[]): boolean {
     const { disk, core } = this.server(row, sid)
     if (!disk.blank || up.length === this.#count) return true
@@ -390,7 +393,9 @@ export class ElectionModel implements Model {
     else if (role !== 'looking' && round % 3 === 2) this.#tell(row, sid, { kind: 'look' })
   }
 
-  /** A host that is silent may stay so to all; one that refuses is known by all before long. */
+  /**
+   * Once one server knows that `down` is gone, tells all of them. A silent host may stay unknown.
+   */
   #tellGone(row: Row, down: number, up: readonly number[]): void {
     const knows = (sid: number): boolean => this.server(row, sid).core?.gone.has(down) === true
     if (!up.some(knows)) return

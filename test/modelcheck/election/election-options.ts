@@ -3,25 +3,27 @@ import type { Disk } from './election-server.ts'
 
 export interface ElectionOptions {
   readonly serverCount: number
-  /** lost: connections; timeouts: what is said again, roles that are given up after a time. */
+  /** `lost` counts broken connections. `timeouts` counts repeated votes and roles that time out. */
   readonly bounds: FaultBounds
   readonly starts: readonly ElectionStart[]
 }
 
 export interface ElectionStart {
   readonly disks: readonly Disk[]
-  /** Those that are up; the others never come. */
+  /** The servers that run at the start. */
   readonly up: readonly number[]
-  /** The last write that was acknowledged before, as (peerEpoch, zxid). */
+  /** The last acknowledged write, as epoch and zxid. */
   readonly committed: { readonly peerEpoch: number; readonly zxid: number }
-  /** The others follow this one without an election: a Java leader's `reconfig` named it. */
+  /**
+   * A Java leader named this server in a `reconfig`, so the others follow it without an election.
+   */
   readonly heir?: number
 }
 
-/** What may happen in a row. */
+/** A step that is enabled in a state. */
 export interface Action {
   readonly words: () => string
   readonly run: (row: Row) => void
-  /** It need not happen. */
+  /** True for a step that may never happen. A state with only such steps is at rest. */
   readonly isFault?: boolean
 }

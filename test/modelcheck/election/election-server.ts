@@ -1,10 +1,9 @@
 /*
- * One server of the election model: the shipped FastLeaderElection, what the disk says of its
- * history, and the role it took, without the rest of Zab. Plain data and a pure step.
+ * One server of the election model: the real FastLeaderElection, the end of its history on disk,
+ * and its role. The rest of Zab is left out.
  *
- * Time is taken out: every step happens at 0, and a timer is either not set or set. That it fires
- * is an action of the model, which may come at any time. So the model knows every timing there is,
- * and a few that a clock would not allow.
+ * There is no clock. Every step happens at time 0, and a timer is only set or not set. The model
+ * may fire it at any moment, so it covers every real timing and a few impossible ones.
  */
 import { initialElectionState } from '../../../packages/server/src/core/election/election-state.ts'
 import type {
@@ -21,21 +20,21 @@ import type { Notification, Vote } from '../../../packages/server/src/core/elect
 export interface Disk {
   zxid: number
   peerEpoch: number
-  /** Empty, without the file `initialize`. */
+  /** True if the disk is empty and has no file `initialize`. */
   blank: boolean
 }
 
 export interface ElectionServer {
   disk: Disk
-  /** null: the process is down. */
+  /** Null while the process is down. */
   core: ElectionState | null
   role: 'looking' | 'leading' | 'following'
-  /** What it was elected by, or follows. */
+  /** The vote that won its last election. */
   vote: Vote | null
   round: number
-  /** In sync with its leader (or leading in sync with a quorum). */
+  /** True if it is in sync with its leader, or leads a synchronized quorum. */
   joined: boolean
-  /** Of a leader: whose ballots elected it, and which of them were looking themselves. Sids. */
+  /** On a leader, the servers whose ballots elected it. `electors` are those that were LOOKING. */
   tally: number[]
   electors: number[]
 }
@@ -43,13 +42,13 @@ export interface ElectionServer {
 export type LocalInput =
   | Exclude<ElectionInput, { readonly kind: 'look' | 'tick' | 'settled' }>
   | { readonly kind: 'look' }
-  /** As a Java server, for whom its last leader named. */
+  /** Follow the successor that the last leader named, as a Java server does. */
   | { readonly kind: 'appointed'; readonly leader: number }
   | { readonly kind: 'crash' }
   | { readonly kind: 'wipe' }
   | { readonly kind: 'decideDue' }
   | { readonly kind: 'notifyDue' }
-  /** The leader's epoch is established here, with this history. */
+  /** The server has received its leader's epoch and history. */
   | { readonly kind: 'joined'; readonly zxid: number; readonly peerEpoch: number }
 
 export interface Letter {
@@ -102,7 +101,7 @@ export function stoppedServer(disk: Disk): ElectionServer {
   }
 }
 
-/** Changes `server`, which is the caller's own. */
+/** Applies an input to `server`, in place. */
 export function stepServer(
   options: ElectionOptions,
   server: ElectionServer,
@@ -123,7 +122,7 @@ export function stepServer(
   return { next: server, letters }
 }
 
-/** What the core is told; the model's own part changes with it. */
+/** Translates a model input into a core input, and updates the model's own fields. */
 function inputOf(
   options: ElectionOptions,
   server: ElectionServer,
@@ -175,7 +174,7 @@ function onElected(
   server.electors = state === 'leading' ? tally(vote, true) : []
 }
 
-/** Who is for a vote, as far as this server knows in this step. */
+/** Returns a function that lists the supporters of a vote, as known to this server in this step. */
 function tallyBefore(
   { sid }: ElectionOptions,
   core: ElectionState,

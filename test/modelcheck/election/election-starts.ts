@@ -1,7 +1,8 @@
 /*
- * Histories that three servers may have when they begin to look, and the last write of each that
- * was acknowledged: all alike, one ahead by a txn or by an epoch, a wiped disk among them, a
- * standalone server beside empty ones; then a leader that named its heir, who has all or lags behind.
+ * Initial states for three servers that start an election, each with the last acknowledged write.
+ * The servers differ by a txn or by an epoch, or some are blank, or one was standalone. In the last
+ * two states, a Java leader has named its successor, which is up to date in one and behind in the
+ * other.
  */
 import type { ElectionStart } from './election-options.ts'
 
@@ -18,7 +19,7 @@ export const ELECTION_STARTS: readonly ElectionStart[] = [
   { disks: [of(1, 5), of(2, 4), of(1, 4)], up: UP, committed: of(1, 4) },
   { disks: [of(1, 5), of(1, 4), BLANK], up: UP, committed: of(1, 5) },
   { disks: [BLANK, BLANK, BLANK], up: UP, committed: of(0, 0) },
-  // No quorum has acknowledged what a standalone server has.
+  // No quorum has acknowledged the txns of a standalone server.
   { disks: [of(0, 5), BLANK, BLANK], up: UP, committed: of(0, 0) },
   { disks: [of(1, 5), of(1, 4), of(1, 5)], up: UP, committed: of(1, 5), heir: 1 },
   { disks: [of(1, 5), of(1, 4), of(1, 5)], up: UP, committed: of(1, 5), heir: 2 },

@@ -1,10 +1,10 @@
-/* States and messages of the election model in words, and which history goes further. */
+/* Describes the states and messages of the election model for traces, and compares histories. */
 import type { Notification } from '../../../packages/server/src/core/election/vote.ts'
 import type { Disk, ElectionServer } from './election-server.ts'
 
 type Known = Pick<Disk, 'peerEpoch' | 'zxid'>
 
-/** The model's own opinion: that of the code under test may be wrong. */
+/** Compares histories independently of the code under test, which may be wrong. */
 export function isNewer(a: Known, b: Known): boolean {
   return a.peerEpoch === b.peerEpoch ? a.zxid > b.zxid : a.peerEpoch > b.peerEpoch
 }

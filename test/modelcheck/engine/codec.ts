@@ -1,12 +1,11 @@
 /*
- * Plain data to bytes and back: numbers, strings, bigints, booleans, null, undefined, arrays, plain
- * objects, Maps, Sets and Uint8Arrays, as cores keep them in `state`.
+ * Encodes plain data to bytes and back: numbers, strings, bigints, booleans, null, undefined,
+ * arrays, plain objects, Maps, Sets and Uint8Arrays.
  *
- * The bytes are canonical: keys of objects, Maps and Sets are sorted, a property that is undefined
- * is the same as none. So equal states have equal bytes, whatever way led to them, and reading the
- * bytes makes a fresh copy, far quicker than structuredClone. Texts, big numbers and the key lists
- * of objects are written as small numbers out of tables that only grow. So is a frozen object, whatever
- * it is: nobody changes it, and states share it.
+ * The encoding is canonical. The keys of objects, Maps and Sets are sorted, and an undefined
+ * property is left out. So equal states have equal bytes, and decoding is a much faster copy than
+ * structuredClone. Strings, large numbers and the key lists of objects are written as indexes into
+ * tables that only grow. Frozen objects are stored the same way, since states can share them.
  */
 const TAG = {
   undefined: 0,
@@ -22,7 +21,7 @@ const TAG = {
   set: 10,
   bytes: 11,
   frozen: 12,
-  /** From here on: small whole numbers, from SMALL_MIN up. */
+  /** This tag and all higher ones encode small integers, starting at SMALL_MIN. */
   small: 13,
 } as const
 
@@ -33,7 +32,7 @@ const DEPTH_MAX = 40
 
 type Key = string | number
 
-/** A table of values that come again and again. */
+/** Assigns an index to each distinct value. */
 class Table<T> {
   readonly values: T[] = []
   readonly #ids = new Map<T, number>()
@@ -49,7 +48,7 @@ class Table<T> {
   }
 }
 
-/** The key lists of objects, sorted, found by the keys as they stand. */
+/** Assigns an index to each distinct set of object keys, in whatever order they come. */
 class Shapes {
   readonly sorted: (readonly string[])[] = []
   readonly #ids = new Map<string, number>()
@@ -81,7 +80,7 @@ export class Codec {
   #bytes = new Uint8Array(BYTES_AT_START)
   #at = 0
 
-  /** A view that holds until the next call. */
+  /** Encodes a value. The result is valid only until the next call. */
   encode(value: unknown): Uint8Array {
     this.#at = 0
     this.#write(value, 0)
@@ -240,7 +239,7 @@ interface Reading {
   at: number
 }
 
-/** Numbers by size, then texts and bigints; anything else may not be a key. */
+/** Sorts the keys of a Map or Set. Objects are not allowed as keys. */
 function sortedKeys(keys: Iterable<unknown>): readonly unknown[] {
   const list = [...keys]
   if (list.length < 2) return list

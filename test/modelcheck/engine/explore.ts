@@ -1,12 +1,11 @@
 /*
- * Every state that a model can come to, each once: first all that need no fault and no txn, breadth
- * first, then those that need one of either, and so on.
+ * Visits every reachable state of a model once, breadth first. States that need no fault and no txn
+ * come first, then those that need one, and so on. So the first violation that is found needs the
+ * fewest faults and txns.
  *
- * A model says what may happen next in a state, and what happening does to a copy of it. The first
- * violation found has the fewest of them. The search is
- * complete when nothing is left in the frontier; when a bound of the search itself ends it before,
- * the answer is `incomplete`, which no test may take for a pass. Bounds of the model (how many
- * crashes, say) are the model's own counters: within them the search is complete.
+ * The search is complete when the frontier is empty. If it hits its own limit on states or time,
+ * the outcome is `incomplete`, which a test must not treat as a pass. Limits such as the number of
+ * crashes belong to the model, and the search is complete within them.
  */
 import { Frontier } from './frontier.ts'
 import { hash128 } from './hash128.ts'
@@ -19,7 +18,7 @@ import type { Trace } from './trace.ts'
 export interface Bounds {
   readonly statesMax: number
   readonly timeMsMax: number
-  /** A state in which nothing but faults can happen. */
+  /** Called for each state at rest, which is a state in which only faults can happen. */
   readonly onRest?: (row: Row) => void
 }
 
@@ -28,16 +27,16 @@ export interface Exploration {
   readonly stateCount: number
   readonly transitionCount: number
   readonly depth: number
-  /** Faults and txns, of the states that were looked into last: of a violation, the fewest. */
+  /** The number of faults and txns in the last explored state. For a violation, it is minimal. */
   readonly cost: number
-  /** States that were found and not looked into. */
+  /** The number of states that were found but not explored. */
   readonly frontierCount: number
   readonly timeMs: number
-  /** What is broken, or what bound was hit. */
+  /** The violated invariant, or the limit that was hit. */
   readonly why: string | undefined
-  /** The way to the violation, in words. */
+  /** The steps that lead to the violation. */
   readonly trace: readonly string[]
-  /** States in which nothing but faults could happen. */
+  /** The number of states in which only faults could happen. */
   readonly restCount: number
 }
 
@@ -54,11 +53,11 @@ class Search implements Steps {
   readonly #seen = new StateSet()
   readonly #hash = new Uint32Array(4)
   readonly #startedMs = performance.now()
-  /** By how many faults it takes, those of the depth after this one. */
+  /** The unexplored states, indexed by the number of faults and txns that they need. */
   readonly #waiting: Frontier[] = []
   readonly #width: number
   readonly #next: Row
-  /** Of the step that is being made. */
+  /** The id of the state that is being expanded. */
   #parent = NONE
   #number = 0
   #words: Words | undefined

@@ -1,4 +1,4 @@
-/* States of one depth that wait to be looked into: number and row, end to end in large chunks. */
+/* A queue of unexplored states of one depth. Ids and rows are packed into large chunks. */
 import type { Row } from './model.ts'
 
 const CHUNK_ROWS = 1 << 16
@@ -23,7 +23,7 @@ export class Frontier {
     this.size += 1
   }
 
-  /** In the order they came; a chunk is let go once it is read. */
+  /** Yields the states in order, and releases each chunk after it was read. */
   *drain(): Generator<{ readonly id: number; readonly row: Row }> {
     const entry = { id: 0, row: new Int32Array(this.#width) }
     let chunk: Int32Array | undefined

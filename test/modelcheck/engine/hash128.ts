@@ -1,7 +1,7 @@
 /*
- * MurmurHash3 x86 128 (Appleby) of a row of 32-bit numbers. The search keeps 96 bits: with n states
- * the chance that any two different ones are taken for one is about n^2 / 2^97, for a thousand
- * million below 10^-11. The last block is filled up with zeros; the length is mixed in at the end.
+ * MurmurHash3 x86 128 (Appleby) of a row of 32-bit numbers. The search keeps 96 bits. With n
+ * states, the chance of a collision is about n^2 / 2^97, which is below 10^-11 for a billion
+ * states. The last block is padded with zeros, and the length is mixed in at the end.
  */
 export type Hash128 = Uint32Array
 

@@ -1,55 +1,56 @@
-/* What the search is told of a model, and what the model tells the search. */
+/* The interface between a model and the search. */
 
-/** A state: numbers that tell states apart, then one that says what was spent (`spentOf`). */
+/** A state as a row of numbers. The last one holds the counters of faults and txns (`spentOf`). */
 export type Row = Int32Array
 
-/** Where a model puts what may come next. */
+/** Receives the successors of a state from the model. */
 export interface Steps {
   /**
-   * A copy of the row, to be changed; it holds until the next call. What is thrown before `end`
-   * is a broken promise. `isFault`: need not happen; without other steps the state is at rest.
+   * Starts a step, and returns a copy of the row to modify, valid until the next call. An error
+   * that is thrown before `end` is a violation. A state that has only steps with `isFault` is at
+   * rest.
    */
   begin(row: Row, isFault: boolean, words: Words, a?: number, b?: number): Row
   end(): void
 }
 
-/** What a step does, for the trace: made only where it is read. */
+/** Describes a step. It is called only when a trace is printed. */
 export type Words = (a: number, b: number, row: Row) => string
 
 export interface Model {
   readonly initial: Iterable<Row>
   /**
-   * All that may happen; or less, where the model knows that nothing it looks for is missed.
-   * `isWhole`: all in any case.
+   * Generates the enabled steps. The model may omit steps that cannot hide a violation, unless
+   * `isWhole` is true.
    */
   expand(row: Row, steps: Steps, isWhole?: boolean): void
-  /** A broken promise in words. */
+  /** Returns a description of the violated invariant, if there is one. */
   check(row: Row): string | undefined
-  /** The same for a state in which nothing but faults can happen. */
+  /** Like `check`, for a state in which only faults can happen. */
   checkAtRest?(row: Row): string | undefined
-  /** Makes, in place, the steps that are enough for now and alone: their rows are not kept. */
+  /** Takes, in place, the steps that need no branching. The states in between are not stored. */
   hurry?(row: Row, onStep?: (words: string) => void): void
-  /** Rewrites the row as the one that stands for all that are alike; the spent stays. */
+  /** Replaces the row by the representative of its symmetry class, and keeps its counters. */
   canonical?(row: Row): void
-  /** For the trace: what a state is, in few words. */
+  /** Describes a state briefly, for the trace. */
   describe?(row: Row): string
 }
 
-/** What is counted, four bits each: kinds of faults, and what was proposed. */
+/** The kinds of faults. Each has a counter of four bits, as do txns and reconfigs. */
 export const FAULT_KINDS = ['crashes', 'restarts', 'lost', 'timeouts'] as const
 export type FaultKind = (typeof FAULT_KINDS)[number]
 
 export interface FaultBounds extends Readonly<Record<FaultKind, number>> {
-  /** All kinds together. */
+  /** The limit for all kinds of faults together. */
   readonly faults: number
 }
 
-/** Counts go no further: the highest bit of each four is free for `isNoMore`. */
+/** The largest count. The top bit of each counter stays free for `isNoMore`. */
 export const COUNT_MAX = 7
 const SHIFT = { crashes: 0, restarts: 4, lost: 8, timeouts: 12, txns: 16, changes: 20 } as const
 const HIGH_BITS = 0x888888
 
-/** `changes`: of the list of servers. */
+/** The name of a counter. `changes` counts reconfigs. */
 export type Counted = keyof typeof SHIFT
 
 export function spentOf(row: Row): number {
@@ -66,12 +67,12 @@ export function faultsIn(spent: number): number {
   return sum
 }
 
-/** What the search goes by: faults, txns and changes. */
+/** Returns the sum of faults, txns and reconfigs, by which the search orders states. */
 export function costOf(spent: number): number {
   return faultsIn(spent) + countIn(spent, 'txns') + countIn(spent, 'changes')
 }
 
-/** One more fault of the kind is within the bounds. */
+/** True if one more fault of this kind is within the bounds. */
 export function hasLeft(row: Row, bounds: FaultBounds, kind: FaultKind): boolean {
   const spent = spentOf(row)
   return countIn(spent, kind) < bounds[kind] && faultsIn(spent) < bounds.faults
@@ -81,7 +82,7 @@ export function spend(row: Row, kind: Counted): void {
   row[row.length - 1] = spentOf(row) + (1 << SHIFT[kind])
 }
 
-/** Of each kind. */
+/** True if no counter in `spent` exceeds the same counter in `than`. */
 export function isNoMore(spent: number, than: number): boolean {
   return (((than | HIGH_BITS) - spent) & HIGH_BITS) === HIGH_BITS
 }

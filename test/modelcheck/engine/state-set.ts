@@ -1,10 +1,10 @@
 /*
- * The hashes of all states seen, each with the state and the step that first led to it: what a
- * shortest trace is made of. Typed arrays off the heap, in chunks that are never copied; only the
- * table of places doubles. 21 bytes a state and its share of the table.
+ * The hashes of all visited states, each with the parent state and the step that first reached it,
+ * from which a shortest trace is built. They are stored in chunks of typed arrays that are never
+ * copied; only the slot table doubles. A state takes 21 bytes plus its share of that table.
  *
- * `spent` says how much of each kind of fault it took to come there. Who came to a state with no
- * more of any kind can do all that one who spent more can, so the latter is no news.
+ * `spent` has the number of faults of each kind on the way to the state. A visit that has used at
+ * least as many of every kind cannot reach anything new, so it is skipped.
  */
 import type { Hash128 } from './hash128.ts'
 import { isNoMore } from './model.ts'
@@ -19,12 +19,12 @@ const STEPS_MAX = 255
 
 export class StateSet {
   #slots = new Uint32Array(SLOTS_AT_START)
-  /** Of each state three words of its hash, its parent, what was spent. */
+  /** Five words per state: three of its hash, its parent's id, and its counters. */
   readonly #chunks: Uint32Array[] = []
   readonly #steps: Uint8Array[] = []
   size = 0
 
-  /** The number of the new state; -1 where it was seen before, with as little spent. */
+  /** Adds a state and returns its id, or -1 if it was already reached with no more faults. */
   add(hash: Hash128, parent: number, step: number, spent = 0): number {
     const mask = this.#slots.length - 1
     let slot = (hash[0] ?? 0) & mask

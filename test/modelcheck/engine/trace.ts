@@ -1,17 +1,17 @@
 /*
- * The way to a state in words. The search knows it by the numbers of the steps, each taken in the
- * row that stands for all that are alike; the words are of one run, in which no server changes its
- * name on the way: at each step the one is sought that leads to a row with the same canonical form.
+ * Builds a readable trace to a state. The search stores step numbers, each relative to a canonical
+ * state, in which server ids may be permuted. The trace must keep the ids stable. So at each step
+ * it looks for the real step whose result has the same canonical form.
  */
 import type { Model, Row, Steps, Words } from './model.ts'
 
 export interface Trace {
   readonly lines: readonly string[]
-  /** What is broken at its end, in the names of the trace. */
+  /** The violation at the end of the trace, with the server ids of the trace. */
   readonly why: string | undefined
 }
 
-/** `numbers`: which initial state, then which step of each row. */
+/** `numbers` has the index of the initial state, followed by the index of each step. */
 export function traceOf(model: Model, numbers: readonly number[]): Trace {
   const [first = 0, ...rest] = numbers
   const start = [...model.initial][first]
@@ -48,7 +48,7 @@ function brokenIn(model: Model, row: Row): string | undefined {
   return why === undefined ? undefined : `at rest: ${why}`
 }
 
-/** What the search keeps of a row. */
+/** Returns the form in which the search stores a row. */
 function standingFor(model: Model, row: Row): Row {
   const copy = row.slice()
   model.hurry?.(copy)
@@ -61,12 +61,12 @@ interface Step {
   readonly row: Row
 }
 
-/** Keeps the steps of one row. */
+/** Collects the steps of one state. */
 class Listed implements Steps {
   readonly found: Step[] = []
   #next: Row = new Int32Array(0)
   words = ''
-  /** What the step that breaks a promise says; those after it do not come. */
+  /** The description of a step that violates an invariant. No later steps are collected. */
   broken: string | undefined
 
   begin(row: Row, _isFault: boolean, words: Words, a = 0, b = 0): Row {

@@ -1,6 +1,6 @@
 /*
- * Logs of the model: zxids. Who proposed a txn needs no place in it: nobody proposes but who leads
- * an epoch that nobody led before (`onLeads`), and each zxid once, so a zxid names one txn.
+ * In the model, a log is a list of zxids. A zxid identifies a txn, because each epoch has only one
+ * leader (`onLeads`) and that leader proposes each zxid once.
  */
 import { formatZxid } from '../../../packages/server/src/core/tree/zxid.ts'
 

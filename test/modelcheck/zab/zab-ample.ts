@@ -1,39 +1,42 @@
 /*
- * Partial-order reduction: in which rows it is enough to look into what one server does, and what
- * befalls it, and to leave the others for later (a weak stubborn set: A. Valmari).
+ * Partial-order reduction (a weak stubborn set; A. Valmari). In some states it is enough to explore
+ * the steps and faults of one server, and to postpone those of the others.
  *
- * Let p be a follower that has a packet to read, or one that closes its link while nothing but an
- * epoch is on its way to the disk, T all steps and faults of p as they stand, and k reading that
- * packet, or settling. The claim: whatever wrong or rest there is on a way w from the row is also
- * on one that begins with a step of T.
+ * Let p be a follower that has a packet to read, or a server that is closing its link while at most
+ * an epoch is being saved. Let T be all enabled steps and faults of p. Let k be the step that reads
+ * the packet or finishes the closing. Claim: if a path w from this state reaches a violation or a
+ * state at rest, then so does a path that starts with a step of T.
  *
- * 1. No other server's step makes a step of p possible that is not in T: what p reads first stays
- *    the first (links are queues), its disk and its role are its own.
- * 2. If the steps b of others are followed by t of T, then t may come first, and b after it, to the
- *    same row. Packets are put behind those that are read; what is sent on a link whose other end
- *    is gone is dropped, and a server that leaves its role drops what is on the way to it, so the
- *    order of sending and leaving does not tell; counters of faults and txns are sums. Where p
- *    comes to look for a leader by t, nothing is forbidden by it to others: an election needs so
- *    many voters or more; nobody gives up because p came (who has no quorum gives up anyway; who
- *    has one does so only where nothing is under way, and p has something); and since no other
- *    server is blank, none abstains because p has a history. What was a fault before (an election
- *    without a majority of those who look) may be free after, and who spent less can do more. A
- *    break of p's link that its leader notices first loses as much before t as after; and if p then
- *    loses what is on the way to it, the same comes of p noticing first and the leader losing.
- * 3. k stays possible, and what follows, as long as no step of T is made.
- * 4. k shows nothing: it commits nothing, leads no epoch, breaks no promise, changes no log. What
- *    `check` looks at is the same before and after, but for an accepted epoch that only grows. What
- *    a server serves or delivers is compared with what is committed, which only grows: what is
- *    right now is right later.
+ * 1. No step of another server enables a step of p outside T. Links are queues, so p's next packet
+ * stays the same, and only p changes its disk and its role.
  *
- * So if w has a step of T, the first of them may come first, and the rest of w is shorter. Else k
- * may come first, and w after it. That can't go on for ever: reading shortens what is on the way
- * down by one and settling ends an epoch's way to the disk, while no server but a leader makes the
- * former longer and settling never does. A row at rest has no such p, so w had a step of T.
+ * 2. If steps b of other servers are followed by a step t of T, then t followed by b reaches the
+ * same state:
+ * - New packets are appended behind those that are read. Packets to a closed link are dropped, and
+ *   so are packets to a server that leaves its role, so the order of sending and leaving does not
+ *   matter. The counters of faults and txns are sums.
+ * - If t makes p look for a leader, that disables nothing for the others. An election only needs a
+ *   minimum number of voters. No leader gives up because p is looking: a leader without a quorum
+ *   gives up anyway, and one with a quorum gives up only if nothing is pending. No server abstains
+ *   because p has data, since no other server is blank.
+ * - An election that counted as a fault may become free, and a path with fewer faults can do more.
+ * - If p's leader notices a broken link first, the same packets are lost before t as after it. If p
+ *   then loses its incoming packets too, the result equals that of p noticing first.
  *
- * A crash of p is in T with all its kinds, so p still crashes before and after each of its steps;
- * so is its time-out and the break of its link. What p has synced or replaced is never a k, since
- * `check` looks at logs.
+ * 3. k stays enabled as long as no step of T is taken.
+ *
+ * 4. k is invisible: it commits nothing, starts no epoch, violates no invariant, and changes no
+ * log. `check` sees the same values afterwards, except for an accepted epoch, which only grows.
+ * What a server serves or delivers is compared with the committed history, which also only grows.
+ *
+ * So if w contains a step of T, the first such step can be moved to the front, and the rest of w is
+ * shorter. Otherwise k can be put before w. This cannot repeat forever: reading shortens the queue
+ * from the leader, which only a leader can extend, and closing finishes the save of an epoch. A
+ * state at rest has no such p, so a path to it contains a step of T.
+ *
+ * T includes every kind of crash of p, its timeout and the loss of its link, so these are still
+ * explored before and after each of its steps. A log sync or a replaced history is never k, because
+ * `check` reads the logs.
  */
 import { hasLeft } from '../engine/model.ts'
 import type { Row } from '../engine/model.ts'
@@ -42,8 +45,8 @@ import type { Facts } from './zab-tables.ts'
 import type { ZabWorld } from './zab-world.ts'
 
 /**
- * What `sid` does, and what befalls it, is enough for now: `out` is the row after its k. False: all
- * has to be looked into.
+ * True if exploring only the steps and faults of `sid` is enough in this state. `out` then holds
+ * the state after the step k.
  */
 export function isReducible(world: ZabWorld, row: Row, sid: number, out: Row): boolean {
   const facts = world.facts(row, sid)
@@ -54,10 +57,10 @@ export function isReducible(world: ZabWorld, row: Row, sid: number, out: Row): b
     if (facts.role === 'closing') world.tell(out, sid, INPUTS.settle)
     else world.take(out, world.downAt(sid), sid)
   } catch {
-    // A promise is broken by it: all is looked into, and this is found.
+    // The step violates an invariant. A full expansion will find and report that.
     return false
   }
-  // Others take over its list.
+  // Other servers may adopt the new configuration, so this step is not independent of theirs.
   if (world.facts(out, sid).lists.own !== facts.lists.own) return false
   return out[world.committedAt] === row[world.committedAt]
 }
@@ -67,7 +70,7 @@ function mayGoFirst(world: ZabWorld, row: Row, sid: number, facts: Facts): boole
   return facts.role === 'closing' && facts.unsyncedCount === 0 && !facts.isReplacing
 }
 
-/** Of one that is reducible: its k is all there is in T. */
+/** For a reducible server: true if the step k is the only step in T. */
 export function isAlone(world: ZabWorld, row: Row, sid: number): boolean {
   const { bounds } = world.options
   if (hasLeft(row, bounds, 'crashes')) return false
@@ -80,12 +83,12 @@ export function isAlone(world: ZabWorld, row: Row, sid: number): boolean {
 }
 
 /**
- * A learner of whose next packet leader `sid` makes nothing, now or ever; 0: none.
+ * Returns a learner whose next packet has no effect on the leader `sid`, now or later, or else 0.
  *
- * That is an ACK of NEWLEADER from one that is up to date, or of a txn up to what is committed or
- * was acknowledged before. What is committed only grows; what a learner has told changes by its own
- * packets alone, and this is the next of them. So to read it is a step that leaves all others as
- * they are, whenever it comes: alone it is enough for now.
+ * Such a packet is an ACK of NEWLEADER from a learner that is up to date, or an ACK of a txn that
+ * is already committed or acknowledged. The committed history only grows, and a learner's state in
+ * the leader changes only through its own packets. So reading this packet is independent of all
+ * other steps, and it can be taken at once.
  */
 export function idleLearnerOf(world: ZabWorld, row: Row, sid: number): number {
   const { phase, learners } = world.facts(row, sid)

@@ -1,16 +1,16 @@
 /*
- * What a core remembers and never looks at again, put back to one value: states that differ in it
- * alone have the same future. A test steps the code from both and compares.
+ * Resets the fields that a core will never read again, so that states which differ only in them are
+ * merged. `zab-reductions.full.test.ts` checks that such states have the same successors.
  *
- * A leader looks at what a learner said of its history, and whether that counts, until it has begun
- * to synchronize it; at the epochs it came with until it leads; and never at an ACK below what is
- * committed. A follower looks at the epochs it came with until it has answered the leader's, and at
- * the end of the history it was given until that is on disk; what it keeps of the leader's last
- * epoch is for the clients' side, which is no part of the model, and so are the leaders that say things
- * twice.
+ * A leader reads a learner's reported history only until it starts to synchronize that learner. It
+ * reads its own initial epochs only until its new epoch is established, and it never reads an ACK
+ * below the committed zxid. A follower reads its initial epochs only until it has answered
+ * LEADERINFO, and the end of the received history only until that is synced. The leader's previous
+ * epoch and the handling of repeated txns matter only for clients and for Java leaders, which the
+ * model leaves out.
  *
- * Of the lists of servers its own is the only one that a leader looks at once it serves, and the last
- * one that a server looks at which votes in that and whose log reaches into their epoch.
+ * A serving leader reads only its own quorum configuration. A server reads only the last stored
+ * configuration if it votes in that one and its log reaches into that epoch.
  */
 import { epochOf } from '../../../packages/server/src/core/tree/zxid.ts'
 import { JAVA_LEADER } from '../../../packages/server/src/core/zab/follower-state.ts'
@@ -27,7 +27,7 @@ const BEFORE_ANSWER: ReadonlySet<string> = new Set([
 ])
 const AFTER_LOGGING: ReadonlySet<string> = new Set(['savingCurrent', 'ready', 'serving'])
 
-/** Changes the server, which is the caller's own. `votesIn`: whether it is in that list. */
+/** Modifies `server` in place. `votesIn` says whether the server votes in a configuration. */
 export function forget(server: ZabServer, votesIn: (list: number) => boolean): void {
   if (server.role === 'leading') {
     const core = server.core as LeaderState

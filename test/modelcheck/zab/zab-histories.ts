@@ -1,7 +1,7 @@
 /*
- * Every history that three servers may have within two epochs and two txns in a log, up to the
- * names of the servers: each with its promise, the epoch it took over, and its log, as long as all
- * three together keep what Zab promises.
+ * Generates every combination of histories that three servers can have, with up to two epochs and
+ * two txns per log, ignoring the order of the servers. A history is an accepted epoch, a current
+ * epoch and a log. Only combinations that satisfy Zab's invariants are kept.
  */
 import { epochOf, zxidOf } from '../../../packages/server/src/core/tree/zxid.ts'
 import { isPrefix, lastZxidOf, logInWords } from './entries.ts'
@@ -10,7 +10,7 @@ import type { ZabStart } from './zab-world.ts'
 interface Member {
   readonly accepted: number
   readonly current: number
-  /** It never took over an epoch, and was not there when the ensemble was founded. */
+  /** True if the server never completed an epoch and was not a founding member. */
   readonly blank: boolean
   readonly log: readonly number[]
 }
@@ -20,7 +20,9 @@ const LOGS = [[], [A1], [A1, A2], [B1], [A1, B1], [B1, B2]]
 const EPOCHS = [0, 1, 2]
 const QUORUM = 2
 
-/** What one server may have: nothing of an epoch that it has not accepted. */
+/**
+ * Yields every possible state of one server. It has no txn of an epoch that it has not accepted.
+ */
 function* members(): Generator<Member> {
   for (const accepted of EPOCHS) {
     for (const current of EPOCHS.slice(0, accepted + 1)) {
@@ -36,7 +38,7 @@ function isQuorum(all: readonly Member[], when: (member: Member) => boolean): bo
   return all.filter(when).length >= QUORUM
 }
 
-/** An epoch is taken over once a quorum accepted it, and has txns once a quorum took it over. */
+/** An epoch is completed only after a quorum accepted it, and has txns only after a quorum did. */
 function hasQuorums(all: readonly Member[]): boolean {
   const taken = Math.max(...all.map(({ current }) => current))
   const written = Math.max(...all.map(({ log }) => epochOf(lastZxidOf(log))))
@@ -51,8 +53,8 @@ function ofFirstEpoch({ log }: Member): readonly number[] {
 }
 
 /**
- * Who took over the second epoch, or has txns of it, has the history that its leader began with;
- * and of the quorum that accepted it nobody knew more.
+ * True if all servers in the second epoch have the same initial history, and a quorum accepted that
+ * epoch without having a longer one.
  */
 function isOneHistory(all: readonly Member[]): boolean {
   const later = all.filter(({ current, log }) => current === 2 || epochOf(lastZxidOf(log)) === 2)
@@ -64,12 +66,12 @@ function isOneHistory(all: readonly Member[]): boolean {
   )
 }
 
-/** Txns of an epoch that a server did not take over say nothing. */
+/** True if the member has no more than `history`. Txns of an uncompleted epoch do not count. */
 function knowsNoMore(member: Member, history: readonly number[]): boolean {
   return member.current === 0 || ofFirstEpoch(member).length <= history.length
 }
 
-/** All that may have been: what a quorum has of an epoch that it took over. */
+/** Returns the longest history that may be committed: a quorum has it and completed its epoch. */
 function committedOf(all: readonly Member[]): readonly number[] {
   const mayBe = LOGS.filter(history =>
     isQuorum(

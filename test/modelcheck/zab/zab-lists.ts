@@ -1,7 +1,7 @@
 /*
- * The lists of servers of the Zab model, by number: those that zoo.cfg may have, then what `reconfig`
- * made of one of them, each with the zxid of its txn for a version. Which of them count for a server,
- * and which is in force, is asked of the code that ships.
+ * Numbers the quorum configurations of the Zab model. The configurations of zoo.cfg come first,
+ * followed by those that a `reconfig` creates, with its zxid as their version. The real
+ * `ServerLists` decides which ones count for a server.
  */
 import {
   majority,
@@ -17,15 +17,15 @@ import type { ZabServer } from './zab-state.ts'
 
 type Numbers = readonly number[]
 
-/** Those that matter to a server. */
+/** The configurations that matter to one server. */
 export interface CountedLists {
-  /** In force, as far as it knows. */
+  /** The newest configuration that it knows to be committed. */
   readonly own: number
-  /** By which it leads, or would. */
+  /** The configuration that it leads with, or would lead with. */
   readonly current: number
-  /** Under which its history was led. */
+  /** The configurations that its history was written under. */
   readonly historyLists: Numbers
-  /** Of which it takes a quorum at present. */
+  /** The configurations in which it needs a quorum now. */
   readonly counted: Numbers
 }
 
@@ -34,9 +34,9 @@ const FIRST: CountedLists = { own: 0, current: 0, historyLists: [0], counted: [0
 export class ZabLists {
   readonly #known: QuorumVerifier[] = []
   readonly #numbers = new Map<string, number>()
-  /** Those of zoo.cfg. */
+  /** The numbers of the configurations that zoo.cfg can have. */
   readonly configured: Numbers
-  /** There is one, which never changes: nobody has to keep it. */
+  /** True if there is only one fixed configuration, which servers then need not store. */
   readonly isOne: boolean
 
   constructor(members: readonly Numbers[]) {
@@ -71,22 +71,22 @@ export class ZabLists {
     return this.at(list).voters.has(sid)
   }
 
-  /** Those that have this server; that of its zoo.cfg may be any of them. */
+  /** Returns the configurations that include this server. Its zoo.cfg may have any of them. */
   with(sid: number): Numbers {
     return this.configured.filter(list => this.has(list, sid))
   }
 
-  /** What a `reconfig` makes of it whose txn has this zxid. */
+  /** Returns the configuration as a `reconfig` with this zxid would create it. */
   made(list: number, zxid: number): QuorumVerifier {
     return majority(this.at(list).servers.values(), zxid)
   }
 
-  /** What `reconfig` may make of a list. */
+  /** Returns the configurations that a `reconfig` can change this one to. */
   others(list: number): Numbers {
     return this.configured.filter(other => !sameQuorums(this.at(other), this.at(list)))
   }
 
-  /** Of each list. */
+  /** True if `sids` is a quorum of every given configuration. */
   isQuorum(lists: Numbers, sids: Numbers): boolean {
     const those = new Set(sids)
     return lists.every(list => this.at(list).containsQuorum(those))
@@ -113,7 +113,7 @@ export class ZabLists {
     return this.numbersOf(jointLists(this.at(own), this.of(before)))
   }
 
-  /** As the server left it; what it keeps on its disk is kept in `server`. */
+  /** Rebuilds the real `ServerLists` from the server's state. Its disk writes go to `server`. */
   knownTo(server: ZabServer, sid: number): ServerLists {
     const { served, current, log, unsynced } = server
     const kept = (list: number | null): QuorumVerifier | undefined =>
@@ -129,7 +129,7 @@ export class ZabLists {
         get previous() {
           return kept(server.previous)
         },
-        // Who changes zoo.cfg does not use `reconfig` here.
+        // The model never combines edits of zoo.cfg with `reconfig`.
         isInForce: true,
       },
       keep: (list, as) => {

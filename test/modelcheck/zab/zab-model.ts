@@ -1,20 +1,18 @@
 /*
- * Model (2): discovery, synchronization and broadcast, over the shipped cores of leader, follower
- * and learner-sync.
+ * The model of Zab's discovery, synchronization and broadcast. It runs the real leader, follower
+ * and learner-sync cores.
  *
- * Links are first in, first out; one that ends brings what was sent before, unless it was lost: a
- * break is noticed by one side, which loses what was on the way to it; the other may lose as much
- * as you like of what is on the way to itself. Every disk operation ends on its own, whenever it
- * likes; a crash leaves any prefix of the txns that were not synced, and an epoch or a new history
- * that was just being written is there or not.
+ * Links are FIFO queues. A link that is closed still delivers its packets. If a link breaks, the
+ * side that notices first loses all incoming packets, and the other side may lose any suffix of its
+ * own. Each disk operation completes at an arbitrary time. A crash keeps any prefix of the unsynced
+ * txns, and an epoch or a new history that was being written may or may not survive.
  *
- * The election is an oracle: whoever looks, together with a quorum that looks and knows no more
- * than it does, may become leader; others may follow it. That is what fast leader election gives;
- * that a server is elected which knows less, or beside another one, costs one of the time-outs.
+ * The election is an oracle. A looking server may become leader if a quorum of looking servers has
+ * no newer history, and others may then follow it. This is what fast leader election normally
+ * gives. Electing a server with an older history, or a second leader, costs one timeout fault.
  *
- * Of what may happen in a row, not all need be looked into: zab-ample.ts. Rows that differ in the
- * names of servers alone are one, zab-renaming.ts, and those that differ in what is never looked at
- * again: zab-forgetting.ts. With `isWhole` all this is left out: what the tests compare with.
+ * Three reductions shrink the search: `zab-ample.ts`, `zab-renaming.ts` and `zab-forgetting.ts`.
+ * `isWhole` turns them off, so that tests can compare the results.
  */
 import { countIn, hasLeft, spend, spentOf } from '../engine/model.ts'
 import type { FaultKind, Model, Row, Steps, Words } from '../engine/model.ts'
@@ -31,7 +29,7 @@ import type { ZabWords } from './zab-words.ts'
 import { ZabWorld } from './zab-world.ts'
 import type { ZabModelOptions } from './zab-world.ts'
 
-/** More than all faults within the bounds can lead to. */
+/** No run within the fault bounds needs this many epochs. */
 const EPOCH_MAX = 12
 
 export class ZabModel extends ZabWorld implements Model {
@@ -75,7 +73,7 @@ export class ZabModel extends ZabWorld implements Model {
     if (!this.#isWhole) this.renaming.canonical(row)
   }
 
-  /** Without wiped disks: what is committed is durable on a quorum, always. */
+  /** Checks that committed txns are durable on a quorum, unless a disk was wiped. */
   check(row: Row): string | undefined {
     const committed = this.sequence(row, this.committedAt)
     const those: number[] = []
@@ -116,8 +114,9 @@ export class ZabModel extends ZabWorld implements Model {
   }
 
   /**
-   * It is to get a vote by a change that it has not logged, and has none so far. It lends its vote
-   * then, which the oracle leaves out: scenario `reconfig-unknown-to-who-returns`.
+   * True if this server becomes a voter through a `reconfig` that it has not logged. The real
+   * election lets it repeat other votes, but the oracle leaves that out. The scenario
+   * `reconfig-unknown-to-who-returns` covers it.
    */
   #isUnaware(row: Row, sid: number, counted: readonly number[]): boolean {
     const { lists } = this.tables
@@ -126,7 +125,7 @@ export class ZabModel extends ZabWorld implements Model {
     return counted.some(list => lists.has(list, sid) && lists.at(list).version > lastZxid)
   }
 
-  // What may happen
+  // Enabled steps
 
   expand(row: Row, steps: Steps, isWhole = false): void {
     if (!isWhole && !this.#isWhole) {
@@ -136,7 +135,7 @@ export class ZabModel extends ZabWorld implements Model {
     for (const sid of this.sids) this.#ofServer(row, steps, sid)
   }
 
-  /** All that `sid` may do, and that may befall it. */
+  /** Generates all steps and faults of server `sid`. */
   #ofServer(row: Row, steps: Steps, sid: number): void {
     const facts = this.facts(row, sid)
     if (facts.role === 'down') return this.#whileDown(row, steps, sid)
@@ -245,8 +244,8 @@ export class ZabModel extends ZabWorld implements Model {
   }
 
   /**
-   * It has waited for a quorum in vain. One that has enough learners does so only when nothing goes
-   * on anywhere, and nobody is left who might come: else they would meet and part for ever.
+   * True if the leader may give up waiting for a quorum. A leader with enough learners gives up
+   * only when nothing is pending and no other server can join. Otherwise elections would never end.
    */
   #mayGiveUp(row: Row, sid: number, { learners, phase, lists }: Facts): boolean {
     if (!this.#isQuorum(lists.counted, [sid, ...learners])) return true
@@ -254,7 +253,7 @@ export class ZabModel extends ZabWorld implements Model {
     return !this.sids.some(other => this.#followsFreely(row, other, sid))
   }
 
-  /** Nothing is under way anywhere. */
+  /** True if no packet and no disk operation is pending anywhere. */
   #isQuiet(row: Row): boolean {
     return this.sids.every(sid => {
       const { isSaving, unsyncedCount, isReplacing } = this.facts(row, sid)
@@ -269,7 +268,7 @@ export class ZabModel extends ZabWorld implements Model {
     const { counted } = facts.lists
     const isCandidate = voters.includes(sid) && this.#isIn(counted, sid)
     if (isCandidate && this.#isQuorum(counted, voters)) {
-      // Nothing is to depend on one that is in none of the lists that it counts itself.
+      // Do not rely on a server that does not vote in any configuration that it counts itself.
       const below = voters
         .filter(other => this.#isIn(this.facts(row, other).lists.counted, other))
         .filter(other => this.#isNoHindrance(row, other, facts))
@@ -286,7 +285,7 @@ export class ZabModel extends ZabWorld implements Model {
     this.#hears(row, steps, sid)
   }
 
-  /** Of a newer list than its own, from who has a leader. */
+  /** Lets a looking server learn a newer configuration from a server that has a leader. */
   #hears(row: Row, steps: Steps, sid: number): void {
     for (const from of this.sids) {
       const { role, lists } = this.facts(row, from)
@@ -296,7 +295,7 @@ export class ZabModel extends ZabWorld implements Model {
     }
   }
 
-  /** What the server itself may make nothing of. */
+  /** Generates a step for `input`, but only if it changes the server's state. */
   #mayChange(row: Row, steps: Steps, sid: number, input: ZabInput, words: Words, from = 0): void {
     if (this.options.changesMax === 0) return
     const id = this.tables.inputOf(sid, input)
@@ -305,7 +304,7 @@ export class ZabModel extends ZabWorld implements Model {
     steps.end()
   }
 
-  /** Somebody was elected and may still get its quorum, or has one. */
+  /** True if an elected leader has a quorum or may still get one. */
   #hasLeader(row: Row): boolean {
     return this.sids.some(sid => {
       const { role, phase, learners, lists } = this.facts(row, sid)
@@ -322,14 +321,16 @@ export class ZabModel extends ZabWorld implements Model {
     return this.tables.lists.isQuorum(lists, sids)
   }
 
-  /** To that leader: it knows no more, or it is in no list that the leader's history was led under. */
+  /**
+   * True if `sid` cannot make this leader give up: its history is not newer, or it never counted.
+   */
   #isNoHindrance(row: Row, sid: number, leader: Facts): boolean {
     if (isAtMost(this.facts(row, sid), leader)) return true
     const { historyLists, current } = leader.lists
     return !this.#isIn(historyLists.length === 0 ? [current] : historyLists, sid)
   }
 
-  /** One that may have lost its disk abstains where anybody has a history. */
+  /** A server that may have lost its disk abstains if any looking server has a history. */
   mayVote(row: Row, sid: number, looking: readonly number[]): boolean {
     const { blank, log } = this.facts(row, sid)
     if (!blank) return true
@@ -347,7 +348,7 @@ export class ZabModel extends ZabWorld implements Model {
     return row[this.upAt(sid)] === 0 && row[this.downAt(sid)] === 0
   }
 
-  /** It looks, and knows no more than the leader, or the leader has a quorum already. */
+  /** True if following costs no fault: the leader is established, or our history is not newer. */
   #followsFreely(row: Row, sid: number, leader: number): boolean {
     const [facts, theirs] = [this.facts(row, sid), this.facts(row, leader)]
     if (facts.role !== 'looking' || !this.#canFollow(row, sid, leader)) return false
@@ -368,7 +369,7 @@ export class ZabModel extends ZabWorld implements Model {
     steps.end()
   }
 
-  /** It voted in a round without any history. */
+  /** True if this blank server joins a blank leader in founding the ensemble. */
   #isFounding(row: Row, sid: number, leader: number): boolean {
     const { log, current, founding } = this.facts(row, leader)
     return this.facts(row, sid).blank && founding && log.length === 0 && current === 0
@@ -401,7 +402,7 @@ export class ZabModel extends ZabWorld implements Model {
     }
   }
 
-  /** The link of a learner breaks, and `sid`, which is one of its ends, is the first to notice. */
+  /** Generates the loss of each link of `sid`, where `sid` is the first to notice it. */
   #breaks(row: Row, steps: Steps, sid: number, { role, leader, learners }: Facts): void {
     const { end, sequences, broken } = this.tables
     if (role === 'following' && this.isLinked(row, leader, sid)) {

@@ -6,8 +6,8 @@ import { ZabModel } from './zab-model.ts'
 import { FRESH, LIST_STARTS, LISTS, SERVED_LISTS, SERVED_STARTS, STARTS } from './zab-starts.ts'
 
 /*
- * What lets the search look into less (names, memory and order) rests on what the cores do. It is
- * held against them here: over rows that walks of chance lead to, and by what is found without it.
+ * The state space reductions (symmetry, forgetting and partial order) rely on how the cores behave.
+ * These tests check them on states from random walks, and against a search without reductions.
  */
 const ALL = [...STARTS, FRESH]
 const MORE = { wipesMax: 0, changesMax: 0, recentCount: 9, serverCount: 3 }
@@ -36,7 +36,7 @@ function* walked(model) {
   }
 }
 
-/** What follows a changed row is what follows the row, changed. */
+/** Expects that applying `change` to a state does not alter its successors, apart from `change`. */
 function expectSameFuture(model, row, change) {
   const asSet = rows => [...new Set(rows.map(one => change(one).join()))].sort()
   const ofChanged = asSet(followersOf(model, change(row)))
@@ -60,7 +60,7 @@ test.each([
     }
     return out
   }
-  // Its own smallest name: the same for all that differ in names alone.
+  // The canonical form is the same for all states that differ only in server ids.
   const renamed = row => {
     const out = row.slice()
     model.renaming.canonical(out)
@@ -72,7 +72,7 @@ test.each([
   }
 })
 
-/** Whoever is who: what each server is, and what is committed. */
+/** Describes a state without server ids: the state of each server, and the committed history. */
 function portrait(model, row) {
   const [servers, committed = ''] = model.describe(row).split('; committed: ')
   const anyone = servers.split('; ').map(text => text.slice(2))

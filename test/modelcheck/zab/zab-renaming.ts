@@ -1,13 +1,12 @@
 /*
- * Symmetry. The Zab cores treat all servers alike: ids are compared for equality and counted, never
- * ordered (in an election they are: see the other model). So two rows that differ in the names of
- * servers alone have the same future but for those names, and one of them stands for all: of the
- * rows that the permutations of ids lead to, the first in the order of numbers. A test holds this
- * against the code: what may follow a renamed row is what may follow the row, renamed.
+ * Symmetry reduction. The Zab cores compare server ids only for equality and never order them,
+ * unlike the election. So two states that differ only by a permutation of ids behave alike, and the
+ * numerically smallest permutation represents them all. `zab-reductions.full.test.ts` checks this
+ * against the real cores.
  *
- * Names are in a server's own state (its leader, its learners), on the way (who says hello), and in
- * the place that each server has in a row. Where there are several lists of servers, only those
- * names are exchanged that stand in the same ones.
+ * Ids occur in a server's state (its leader and its learners), in FOLLOWERINFO packets, and as
+ * positions in the row. With several quorum configurations, two ids are swapped only if they are in
+ * the same configurations.
  */
 import { decode, encode, LearnerInfo, PacketType } from '@baton/jute'
 import type { Row } from '../engine/model.ts'
@@ -15,14 +14,14 @@ import type { LeaderState } from '../../../packages/server/src/core/zab/leader-s
 import type { OnLink, ZabServer } from './zab-state.ts'
 import type { ZabTables } from './zab-tables.ts'
 
-/** A learner that did not yet say who it is. */
+/** The id of a learner that has not sent its id yet. */
 const NOBODY = -1
 
-/** `names[sid]` is the new id. */
+/** A permutation of server ids: `names[sid]` is the new id. */
 type Names = readonly number[]
 
 export class ZabRenaming {
-  /** All of them, the one that changes nothing first. */
+  /** All allowed permutations, starting with the identity. */
   readonly all: readonly Names[]
   readonly #tables: ZabTables
   readonly #count: number
@@ -45,7 +44,7 @@ export class ZabRenaming {
     this.#other = new Int32Array(width)
   }
 
-  /** In place. */
+  /** Replaces the row, in place, by its smallest permutation. */
   canonical(row: Row): void {
     this.#best.set(row)
     for (let which = 1; which < this.all.length; which += 1) {
@@ -108,7 +107,7 @@ function renamed(sid: number, names: Names): number {
   return sid === NOBODY ? NOBODY : (names[sid] ?? sid)
 }
 
-/** Changes the server, which is the caller's own. */
+/** Applies a permutation to `server`, in place. */
 function renamedServer(server: ZabServer, names: Names): ZabServer {
   const byId = (sids: Iterable<number>): number[] =>
     [...sids].map(sid => renamed(sid, names)).sort((a, b) => a - b)

@@ -1,11 +1,11 @@
 /*
- * One server of the Zab model: the shipped cores of leader and follower in a driver of plain data,
- * with a disk that loses what was not synced. A pure step: input in; next state, packets, closed
- * links and what happened out.
+ * One server of the Zab model. It runs the real leader and follower cores in a driver that uses
+ * only plain data, with a disk that loses unsynced writes. A step takes an input, and produces the
+ * next state, packets, closed links and events.
  *
- * The driver does what zab/leading.ts and zab/following.ts do, one disk operation at a time:
- * a txn is durable when `synced` comes, an epoch when `saved` does, a cut or a snapshot when
- * `replaced` does. Time is taken out: everything happens at 0, and a time-out is an input.
+ * The driver mirrors zab/leading.ts and zab/following.ts, one disk operation at a time. A txn is
+ * durable at the input `synced`, an epoch at `saved`, and a truncation or snapshot at `replaced`.
+ * There is no clock: everything happens at time 0, and a timeout is an input.
  */
 import { PacketType } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
@@ -36,11 +36,11 @@ import type { OnWay, ZabEvent, ZabInput, ZabOptions, ZabOutcome, ZabServer } fro
 
 const NOW = 0
 const LATE = 1e9
-/** A txn is known by its zxid: see entries.ts. That of a `reconfig` has its list for data. */
+/** The data of an ordinary txn, which is identified by its zxid alone (see entries.ts). */
 const TXN = Buffer.from([1])
 const LIMITS = { tickMs: 1_000, initLimitMs: 10_000, syncLimitMs: 5_000 }
 
-/** Changes `server`, which is the caller's own. */
+/** Applies an input to `server`, in place. */
 export function stepZabServer(options: ZabOptions, server: ZabServer, input: ZabInput): ZabOutcome {
   const driver = new Driver(options, server)
   driver.take(input)
@@ -96,7 +96,7 @@ class Driver implements ZabOutcome {
     this.#known = undefined
   }
 
-  /** undefined: there is one for ever. */
+  /** Undefined if the model has only one fixed configuration. */
   get #lists(): ServerLists | undefined {
     const { lists, sid } = this.#options
     return lists.isOne ? undefined : (this.#known ??= lists.knownTo(this.#server, sid))
@@ -112,13 +112,13 @@ class Driver implements ZabOutcome {
     return [...this.#server.log, ...this.#server.unsynced]
   }
 
-  // Beginning and end of a process
+  // Process start and crash
 
   #start(list = this.#server.list): void {
     const server = this.#server
     server.list = list
     const ofLog = epochOf(lastZxidOf(server.log))
-    // As EpochFiles does: an interrupted take-over is caught up with.
+    // As in EpochFiles, currentEpoch catches up with the log after an interrupted synchronization.
     const current = server.blank ? 0 : Math.max(server.current, ofLog)
     if (current > server.accepted) {
       throw new ZabProblem(`its log is of epoch ${ofLog}, and it accepted only ${server.accepted}`)
@@ -177,7 +177,7 @@ class Driver implements ZabOutcome {
     const { blank, current } = this.#server
     const { sid } = this.#options
     const isFounded = !blank && current === 0
-    // The lists that are kept are of use to it where the leader tells none: a Java server.
+    // `historyLists` matters to a follower only under a Java leader, which the model leaves out.
     const { leader } = this.#server
     return { sid, observer: false, isFounded, baseZxid: 0, historyLists: [], leader, ...LIMITS }
   }
@@ -224,7 +224,7 @@ class Driver implements ZabOutcome {
     if (this.#lists?.shouldStepDown(new Set(synced), 0) === true) this.#endRole()
   }
 
-  /** The list that the txn makes. */
+  /** Appends a txn. If it is a `reconfig`, returns the new configuration. */
   #append(zxid: number, data: Uint8Array): QuorumVerifier | undefined {
     const { lists } = this.#options
     const server = this.#server
@@ -243,8 +243,9 @@ class Driver implements ZabOutcome {
   }
 
   /**
-   * Runs the core of the role, and carries out what it wants. Lists of servers are saved at once: it
-   * tells nobody anything before they are, so a crash just before is one before this very step.
+   * Steps the role's core and carries out its effects. Configurations are saved at once. That loses
+   * no behavior: the core sends nothing until they are saved, so a crash before the save equals a
+   * crash before this step.
    */
   #step(input: LeaderInput | FollowerInput, now = NOW): void {
     const server = this.#server
@@ -266,7 +267,7 @@ class Driver implements ZabOutcome {
     if (done.has('saveLists')) this.#step({ kind: 'listsSaved' })
   }
 
-  /** A leader that counted several begins with a no-op: see served-lists.ts. */
+  /** A leader that counted several configurations first proposes a no-op (see served-lists.ts). */
   #establishList(): void {
     const { verifier, historyLists } = this.#leaderOptions()
     if (jointLists(verifier, historyLists).length > 1) this.#propose()
@@ -362,7 +363,7 @@ class Driver implements ZabOutcome {
     this.#lists?.onCommitted(zxid)
   }
 
-  /** As synchronize-learner.ts does. */
+  /** Mirrors synchronize-learner.ts. */
   #synchronize(effect: LeaderEffect & { kind: 'synchronize' }): void {
     const { learner, peerZxid, peerBaseZxid, upToZxid } = effect
     const data = Buffer.from(textOfLists(effect.lists))
@@ -450,7 +451,7 @@ class Driver implements ZabOutcome {
     const { kind, zxid, log, reconfigs } = replacing
     if (server.unsynced.length > 0) throw new ZabProblem('txns wait behind a history that goes')
     this.#lists?.onTruncated(kind === 'installed' ? 0 : zxid)
-    // What was applied beyond is undone by loading the files again, with the list that they have.
+    // Applied txns are undone by reloading the files, which also reloads their configuration.
     const [last] = this.#options.lists.of(reconfigs.slice(-1))
     const isLoaded = kind === 'installed' || server.applied > zxid
     if (isLoaded && last !== undefined) this.#lists?.onLogged(Buffer.from(last.text))
@@ -459,7 +460,9 @@ class Driver implements ZabOutcome {
     return { kind, zxid }
   }
 
-  /** The link is closed; what was on its way to the disk arrives there, then it looks again. */
+  /**
+   * Closes the links. The server looks for a leader again once its pending disk writes are done.
+   */
   #endRole(): void {
     const server = this.#server
     server.role = 'closing'
@@ -487,7 +490,7 @@ function packetOf({ type, zxid, data }: OutgoingPacket): QuorumPacket {
   return { type, zxid, data: bytes, authinfo: null }
 }
 
-/** The bytes came out of a table of states, as plain ones. */
+/** Converts the packet's data to a Buffer, because the state table returns a plain Uint8Array. */
 function readable(packet: QuorumPacket): QuorumPacket {
   return packet.data === null ? packet : { ...packet, data: Buffer.from(packet.data) }
 }

@@ -1,7 +1,7 @@
 /*
- * Histories that three servers may have when they look for a leader. The cores treat all servers
- * alike, so one of each kind is enough, whoever has it. Epoch 1 was led by server 1, epoch 2 by
- * server 2; an uncommitted tail is what its leader had logged when it lost its place.
+ * Initial states for three servers that look for a leader. The cores treat all servers alike, so
+ * one assignment of histories to servers is enough for each case. Server 1 led epoch 1, and server
+ * 2 led epoch 2. An uncommitted tail is what a leader had logged when it was deposed.
  */
 import { zxidOf } from '../../../packages/server/src/core/tree/zxid.ts'
 import type { ZabStart } from './zab-world.ts'
@@ -48,7 +48,7 @@ export const STARTS: readonly ZabStart[] = [
   },
 ]
 
-/** The smallest of which majorities need not meet: server 1 alone, and all three. */
+/** The smallest configurations whose majorities need not overlap: server 1 alone, and all three. */
 export const LISTS = [[1], [1, 2, 3]]
 const [ONE, ALL] = [0, 1]
 
@@ -58,7 +58,7 @@ interface Member {
   readonly log: number[]
 }
 
-/** `own`: the list of server 1; the others are in one only. `served`: what each of them kept. */
+/** `own` is server 1's configuration; the others have ALL. `served` is each one's `lastServers`. */
 function inChange(
   own: number,
   members: readonly Member[],
@@ -72,7 +72,7 @@ function inChange(
   }))
 }
 
-/** In the middle of a change; server 1 may have either list by now. */
+/** States in the middle of a change by restarts. Server 1 may have either configuration. */
 export const LIST_STARTS: readonly ZabStart[] = [ONE, ALL].flatMap(own => [
   {
     name: `one grows to three, which are behind; server 1 has list ${own}`,
@@ -112,10 +112,10 @@ export const LIST_STARTS: readonly ZabStart[] = [ONE, ALL].flatMap(own => [
   },
 ])
 
-/** Of two that `reconfig` makes of each other no majorities need meet. */
+/** The configurations that `reconfig` switches between. Their majorities need not overlap. */
 export const SERVED_LISTS = [[1], [1, 2], [2, 3], [1, 2, 3]]
 
-/** Who is not in the list follows all the same; its zoo.cfg has all. */
+/** A server outside the configuration still follows. Its zoo.cfg lists all three servers. */
 const ALL_UP: readonly ZabStart[] = SERVED_LISTS.map((voters, list) => ({
   name: `servers ${voters.join()} vote`,
   servers: [1, 2, 3].map(sid => ({
@@ -127,7 +127,9 @@ const ALL_UP: readonly ZabStart[] = SERVED_LISTS.map((voters, list) => ({
   list,
 }))
 
-/** With two changes and a restart, server 3 comes back with the list of two changes ago. */
+/**
+ * With two changes and a restart, server 3 returns with a configuration that is two changes old.
+ */
 const ONE_AWAY: readonly ZabStart[] = ALL_UP.slice(-1).map(start => ({
   ...start,
   name: `${start.name}, and server 3 is away`,
@@ -136,7 +138,9 @@ const ONE_AWAY: readonly ZabStart[] = ALL_UP.slice(-1).map(start => ({
 
 const [ALONE, TWO, THREE, GROWN, SHRUNK] = [0, 1, 3, SERVED_LISTS.length, SERVED_LISTS.length + 1]
 
-/** Server 2 led, and is down. Server 1 has not heard that the second change is committed. */
+/**
+ * Server 2 was the leader and is down. Server 1 does not know that the last change is committed.
+ */
 const JOINED_AND_LEFT: ZabStart = {
   name: 'servers 1,2 became 1,2,3 and then 1 under one leader',
   made: [

@@ -1,4 +1,4 @@
-/* What one server of the Zab model is, what it is told, and what comes out of it: plain data. */
+/* The state, inputs and outputs of one server in the Zab model, as plain data. */
 import type { QuorumPacket } from '@baton/jute'
 import type { FollowerState } from '../../../packages/server/src/core/zab/follower.ts'
 import type { LeaderState } from '../../../packages/server/src/core/zab/leader-state.ts'
@@ -6,25 +6,25 @@ import type { ZabLists } from './zab-lists.ts'
 
 export interface ZabServer {
   role: 'down' | 'looking' | 'leading' | 'following' | 'closing'
-  /** Of one that follows, or is closing its link: its leader. */
+  /** The leader of a server that is following or closing its link. */
   leader: number
   // Durable
   accepted: number
   current: number
-  /** No epoch was ever taken over or founded here: it may have lost what it once acknowledged. */
+  /** True if it never completed an epoch or founded an ensemble, so it may have lost its disk. */
   blank: boolean
   log: number[]
-  /** Lists that txns of `reconfig` made, by number: of those in the log, and of those on the way to it. */
+  /** The numbers of the configurations that its logged `reconfig` txns create, synced or not. */
   reconfigs: readonly number[]
-  /** Of zoo.cfg, by number. */
+  /** The number of the configuration in its zoo.cfg. */
   list: number
-  /** What `changedServers` says. */
+  /** The configuration in the file `changedServers`. */
   changed: number | null
-  /** The list that `changed` replaced, which that file keeps too. */
+  /** The configuration that `changed` replaced, which is stored in the same file. */
   previous: number | null
-  /** What `lastServers` says. */
+  /** The content of the file `lastServers`. */
   served: { readonly epoch: number; readonly lists: readonly number[] }
-  // On the way to the disk
+  // Pending disk writes
   unsynced: number[]
   saving: { readonly which: 'accepted' | 'current'; readonly epoch: number } | null
   replacing: {
@@ -35,23 +35,23 @@ export interface ZabServer {
   } | null
   // In memory
   applied: number
-  /** Elected among servers that have no history, this one among them. */
+  /** True if this server and the quorum of its election had no history. */
   founding: boolean
   core: LeaderState | FollowerState | null
-  /** Those `reconfigs` that may not be committed, as far as it knows. */
+  /** The entries of `reconfigs` that it does not know to be committed. */
   logged: readonly number[]
-  /** Of one that leads: the lists that its history was led under when it began. */
+  /** On a leader, the configurations that its history was written under when it was elected. */
   historyLists: readonly number[]
-  /** Of one that leads its own list when it began, of one that follows what NEWLEADER says. */
+  /** On a leader, its configuration when it was elected. On a follower, the one in NEWLEADER. */
   leaderList: number
   /**
-   * Of a leader: whose links are open. The number of a learner is its server's id: a server comes
-   * again only when its last link is closed on both sides, so nothing is left of that.
+   * On a leader, the learners with an open link. A learner's number is its server id, which is safe
+   * because a server reconnects only after both sides have closed its last link.
    */
   learners: Set<number>
 }
 
-/** A packet on a link; a snapshot carries the txns it stands for, and the newest of their lists. */
+/** A packet on a link. A snapshot also carries its txns and its newest configuration. */
 export interface OnWay {
   readonly packet: QuorumPacket
   readonly log?: readonly number[]
@@ -59,15 +59,15 @@ export interface OnWay {
 }
 
 /**
- * `null`: the link ends, behind all that was sent. `broken`: it ends, and of what was sent before
- * the last part may be lost, as much of it as you like.
+ * An item on a link. `null` closes the link after all packets. `broken` closes it too, but any
+ * suffix of the packets before it may be lost.
  */
 export type OnLink = OnWay | 'broken' | null
 
 export type ZabInput =
-  /** `list`: another one than before. */
+  /** If `list` is set, the server starts with that configuration in its zoo.cfg. */
   | { readonly kind: 'start'; readonly list?: number }
-  /** `kept`: so many unsynced txns survive; `isSaved`: the epoch, or the new history, does. */
+  /** `kept` unsynced txns survive. With `isSaved`, so does the pending epoch or new history. */
   | { readonly kind: 'crash'; readonly kept: number; readonly isSaved: boolean }
   | { readonly kind: 'wipe' }
   | { readonly kind: 'lead'; readonly founding: boolean }
@@ -75,11 +75,11 @@ export type ZabInput =
   | { readonly kind: 'accept'; readonly from: number }
   | { readonly kind: 'fromLearner'; readonly from: number; readonly on: OnWay | null }
   | { readonly kind: 'fromLeader'; readonly on: OnWay | null }
-  /** `list`: a txn that makes this one the list of servers. */
+  /** If `list` is set, the txn is a `reconfig` to that configuration. */
   | { readonly kind: 'propose'; readonly list?: number }
-  /** Server `from` says in an election which list it has. */
+  /** Server `from` reports its configuration in an election notification. */
   | { readonly kind: 'hear'; readonly from: number; readonly list: number }
-  /** A leader that is not in the list makes way for one that is, if that can lead. */
+  /** A removed leader steps down if a member of the new configuration can lead. */
   | { readonly kind: 'stepDown' }
   | { readonly kind: 'synced' }
   | { readonly kind: 'saved' }
@@ -88,7 +88,7 @@ export type ZabInput =
   | { readonly kind: 'timeout' }
 
 export type ZabEvent =
-  /** `log`: all it has up to there. */
+  /** `log` is the server's history up to the delivered txn. */
   | { readonly kind: 'delivered'; readonly log: readonly number[] }
   | { readonly kind: 'leads'; readonly epoch: number; readonly log: readonly number[] }
   | { readonly kind: 'serves'; readonly log: readonly number[]; readonly applied: number }
@@ -102,7 +102,7 @@ export interface ZabOutcome {
 export interface ZabOptions {
   readonly sid: number
   readonly lists: ZabLists
-  /** So many of the newest txns are in memory; who is further behind gets a snapshot. */
+  /** The number of recent txns in memory. A learner that is further behind gets a snapshot. */
   readonly recentCount: number
 }
 
@@ -140,7 +140,7 @@ const counted = Array.from({ length: COUNTED }, (_, at) => at)
 
 const each = (make: (number: number) => ZabInput): readonly ZabInput[] => counted.map(make)
 
-/** Those that come again and again, made once. */
+/** The common inputs. They are created once, so that their ids can be cached. */
 export const INPUTS = {
   start: { kind: 'start' },
   wipe: { kind: 'wipe' },
@@ -162,7 +162,7 @@ export const INPUTS = {
   crashSaved: each(kept => ({ kind: 'crash', kept, isSaved: true })),
 } as const
 
-/** Of a list by number: no more servers, and no more unsynced txns, than there are of them. */
+/** Returns an element by index, and throws if the index exceeds the model's limits. */
 export function at<T>(list: readonly T[], number: number): T {
   const found = list[number]
   if (found === undefined) throw new Error(`${number} is beyond what the model counts to`)

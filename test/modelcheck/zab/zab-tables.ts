@@ -1,6 +1,7 @@
 /*
- * What the Zab model has found out so far: server states, packets, sequences and inputs as numbers,
- * what each server state comes to with each input, and the few facts that decide what may happen.
+ * The caches of the Zab model. They number server states, packets, sequences and inputs. They also
+ * store the result of each input in each server state, and the facts that decide which steps are
+ * enabled.
  */
 import { PacketType } from '@baton/jute'
 import { Interner, memoised, Sequences } from '../actors/interner.ts'
@@ -14,7 +15,7 @@ import { forget } from './zab-forgetting.ts'
 import { ZabProblem } from './zab-state.ts'
 import type { OnLink, ZabEvent, ZabInput, ZabServer } from './zab-state.ts'
 
-/** Of a server state, for all that happens between servers. */
+/** The parts of a server's state that the interactions between servers depend on. */
 export interface Facts {
   readonly role: ZabServer['role']
   readonly phase: string | undefined
@@ -30,28 +31,28 @@ export interface Facts {
   readonly isSaving: boolean
   readonly isReplacing: boolean
   readonly lists: CountedLists
-  /** Of the newest `reconfig` in its log. */
+  /** The configuration of the newest `reconfig` in its log. */
   readonly lastReconfig: number | undefined
-  /** Its `reconfig` is not committed yet. */
+  /** True if it leads and has proposed a `reconfig` that is not committed yet. */
   readonly isChanging: boolean
 }
 
-/** What comes of a server state and an input. */
+/** The result of one input in one server state. */
 export interface Work {
   readonly next: number
   readonly out: readonly { readonly to: number; readonly on: number }[]
   readonly closed: readonly number[]
   readonly events: readonly ZabEvent[]
-  /** A broken promise of this server alone. */
+  /** An invariant that this server violated on its own. */
   readonly problem: string | undefined
 }
 
 export interface ZabTableOptions {
   readonly serverCount: number
-  /** Members of each; absent: all servers, always. */
+  /** The members of each configuration. By default, there is one configuration with all servers. */
   readonly lists?: readonly (readonly number[])[]
   readonly recentCount: number
-  /** Nothing is left out, nothing is forgotten, no rows are taken for one. */
+  /** Turns off all state space reductions. */
   readonly isWhole?: boolean
 }
 
@@ -81,14 +82,14 @@ export class ZabTables {
     this.broken = this.packets.idOf('broken')
   }
 
-  /** The input befalls server `sid`. Each is best made once: `INPUTS`. */
+  /** Returns the id of an input to server `sid`. It is cached for the objects in `INPUTS`. */
   inputOf(sid: number, input: ZabInput): number {
     let ids = this.#known.get(input)
     if (ids === undefined) this.#known.set(input, (ids = []))
     return (ids[sid] ??= this.#inputs.idOf({ sid, input }))
   }
 
-  /** A packet comes to `sid`: from its leader, or from the learner `from`. */
+  /** Returns the input that delivers a packet to a server, from its leader or from a learner. */
   readonly delivery = memoised((packet, between) => {
     const on = this.packets.valueOf(packet)
     if (on === 'broken') throw new Error('what broke is no packet')
@@ -103,7 +104,7 @@ export class ZabTables {
   }
 
   factsOf(server: number, sid: number): Facts {
-    // Lists alone tell servers apart.
+    // The facts depend on the server id only if there are several configurations.
     const facts = (this.#facts[this.lists.isOne ? 0 : sid] ??= [])
     return (facts[server] ??= factsOf(this.servers.copyOf(server), sid, this.lists))
   }
@@ -157,7 +158,7 @@ function factsOf(server: ZabServer, sid: number, lists: ZabLists): Facts {
   }
 }
 
-/** Whether it knows no more. */
+/** True if the history of `a` is not newer than that of `b`. */
 export function isAtMost(a: Facts, b: Facts): boolean {
   if (a.current !== b.current) return a.current < b.current
   return a.lastZxid <= b.lastZxid

@@ -1,4 +1,4 @@
-/* States and packets of the Zab model in words. */
+/* Describes the states, packets and steps of the Zab model for traces. */
 import { packetTypeName } from '@baton/jute'
 import type { FollowerState } from '../../../packages/server/src/core/zab/follower.ts'
 import type { LeaderState } from '../../../packages/server/src/core/zab/leader-state.ts'
@@ -24,7 +24,7 @@ export function onLinkInWords(on: OnLink): string {
 
 export type ZabWords = ReturnType<typeof zabWords>
 
-/** Of each kind of step: `a` is the server, `b` the other one, or how many txns survive. */
+/** Describes each kind of step. `a` is the server; `b` is its peer or a count of surviving txns. */
 export function zabWords(model: ZabModel) {
   const state = (row: Row, sid: number): ZabServer => model.tables.servers.copyOf(row[sid - 1] ?? 0)
   const of = (row: Row, sid: number, from: number): string =>

@@ -1,6 +1,6 @@
 /*
- * The world of the Zab model: rows of numbers, what one server does in them, links between servers,
- * and the promises that are judged at the moment something happens.
+ * The global state of the Zab model, as a row of numbers. This file applies a server's step to the
+ * row, manages the links, and checks the invariants that concern single events.
  */
 import type { FaultBounds, Row } from '../engine/model.ts'
 import { epochOf } from '../../../packages/server/src/core/tree/zxid.ts'
@@ -11,10 +11,14 @@ import { ZabTables } from './zab-tables.ts'
 import type { Facts, ZabTableOptions } from './zab-tables.ts'
 
 export interface ZabModelOptions extends ZabTableOptions {
-  /** lost: links that break; timeouts: roles given up for silence, elections of who knows less. */
+  /**
+   * `lost` counts broken links. `timeouts` counts roles that time out, and wrong election results.
+   */
   readonly bounds: FaultBounds
   readonly txnsMax: number
-  /** Of the list of servers while they serve; 0: it changes by restarts. */
+  /**
+   * The most `reconfig` requests in a run. With 0, the configuration changes by restarts instead.
+   */
   readonly changesMax: number
   readonly wipesMax: number
   readonly starts: readonly ZabStart[]
@@ -23,18 +27,20 @@ export interface ZabModelOptions extends ZabTableOptions {
 export interface ZabStart {
   readonly name: string
   readonly servers: readonly Partial<ZabServer>[]
-  /** What a quorum had acknowledged before. */
+  /** The txns that a quorum has already acknowledged. */
   readonly committed: readonly number[]
-  /** Under which it had; absent: the first. */
+  /** The configuration in which they were committed. The default is the first one. */
   readonly list?: number
-  /** Lists that `reconfig` made before, each with its zxid. They get the numbers after those of zoo.cfg. */
+  /**
+   * The configurations and zxids of earlier reconfigs. They are numbered after those of zoo.cfg.
+   */
   readonly made?: readonly (readonly [list: number, zxid: number])[]
 }
 
 /*
- * A row: servers, what is on the way up from each to its leader, what is on the way down to it,
- * what is committed, which epochs were led, disks that were wiped, the list of the newest leader
- * that served or what it made of that, and what was spent.
+ * A row holds, in this order: each server's state, its queue to its leader, its queue from its
+ * leader, the committed history, the epochs that had a leader, the number of wiped disks, the
+ * newest committed configuration, and the counters of faults and txns.
  */
 export class ZabWorld {
   readonly sids: readonly number[]
@@ -109,7 +115,7 @@ export class ZabWorld {
     const after = this.tables.factsOf(work.next, sid)
     const isFollower = before.role === 'following' || after.role === 'following'
     for (const { to, on } of work.out) {
-      // What is sent on a link that has ended is lost.
+      // A packet that is sent on a closed link is lost.
       if (!isFollower) {
         if (this.reads(row, to, sid)) this.push(row, this.downAt(to), on)
       } else if (this.isLinked(row, to, sid)) this.push(row, this.upAt(sid), on)
@@ -127,38 +133,38 @@ export class ZabWorld {
     if (!this.hasEnd(row, at)) row[at] = sequences.append(row[at] ?? 0, on)
   }
 
-  /** Nothing is sent on it any more. */
+  /** True if the queue ends with a close or a break, so that nothing more can be sent. */
   hasEnd(row: Row, at: number): boolean {
     const last = this.tables.sequences.lastOf(row[at] ?? 0)
     return last === this.tables.end || last === this.tables.broken
   }
 
-  /** The first on a link goes to who reads it: a leader from a learner, or a follower. */
+  /** Delivers the first item of a queue to `sid`. `from` is the learner, or 0 for its leader. */
   take(row: Row, at: number, sid: number, from = 0): void {
     const { sequences, end, broken } = this.tables
     const before = row[at] ?? 0
     const first = sequences.firstOf(before)
     if (first === undefined) throw new Error('nothing is under way on this link')
     const rest = sequences.restOf(before)
-    // Where nothing is left to lose a break is an end like any other.
+    // A break with no packets before it is the same as a normal close.
     row[at] = sequences.firstOf(rest) === broken ? sequences.append(0, end) : rest
     this.tellId(row, sid, this.tables.delivery(first, from * (this.count + 1) + sid))
   }
 
-  /** The same for the end of the link: what was before it is lost. */
+  /** Drops all packets of a queue, and delivers the end of the link. */
   takeEnd(row: Row, at: number, sid: number, from = 0): void {
     row[at] = this.tables.sequences.append(0, this.tables.end)
     this.take(row, at, sid, from)
   }
 
-  /** Who reads it may lose the rest of what is under way. */
+  /** Marks a queue as broken, so that its reader may lose any suffix of it. */
   breakLink(row: Row, at: number): void {
     const { sequences, end, broken } = this.tables
     const sent = this.sequence(row, at).filter(on => on !== end)
     row[at] = sequences.idOf([...sent, sent.length === 0 ? end : broken])
   }
 
-  /** Its end of the link is still open. */
+  /** True if `sid` still has its end of the link to `leader` open. */
   reads(row: Row, sid: number, leader: number): boolean {
     const { role, leader: followed } = this.facts(row, sid)
     return role === 'following' && followed === leader
@@ -173,7 +179,9 @@ export class ZabWorld {
     if (this.reads(row, sid, leader)) this.push(row, this.downAt(sid), this.tables.end)
   }
 
-  /** With a role its links end; the other side learns it behind what was sent before. */
+  /**
+   * Closes the links of a role that has ended. The peer sees the close after the earlier packets.
+   */
   closeLinks(row: Row, sid: number, before: Facts, after: Facts): void {
     if (before.role === 'leading' && after.role !== 'leading') {
       for (const other of before.learners) this.closeByLeader(row, other, sid)
@@ -184,7 +192,7 @@ export class ZabWorld {
     else this.push(row, this.upAt(sid), this.tables.end)
   }
 
-  // Promises that are broken by something that happens
+  // Invariants on events
 
   onEvent(row: Row, sid: number, event: ZabEvent): void {
     const committed = this.sequence(row, this.committedAt)
@@ -206,9 +214,9 @@ export class ZabWorld {
   }
 
   /**
-   * What was committed before is part of the history of every leader (Zab paper, section 4.2). A
-   * leader may learn late that a quorum followed it, when a later one has been established already:
-   * the history that it began with is then part of what the later one went on from.
+   * Checks that a new leader has every committed txn (Zab paper, section 4.2). A leader may learn
+   * of its quorum only after a later leader was established. Its initial history must then be a
+   * prefix of the committed history.
    */
   onLeads(row: Row, sid: number, { epoch, log }: ZabEvent & { readonly kind: 'leads' }): void {
     const led = this.sequence(row, this.ledAt)
@@ -241,7 +249,7 @@ export class ZabWorld {
     return Math.min(...this.sids.map(sid => this.facts(row, sid).accepted))
   }
 
-  /** That nobody leads what is below what all have accepted is looked at instead. */
+  /** Drops epochs below every server's accepted epoch. `onLeads` refuses those epochs anyway. */
   forgetLed(row: Row): void {
     const floor = this.#floor(row)
     const led = this.sequence(row, this.ledAt)

@@ -1,7 +1,7 @@
 /*
- * Sees every step of the election and Zab cores of all servers, after it was taken and before its
- * effects are carried out. Nothing in the shipped code knows of this. Two rules can be changed for
- * what cannot be shown otherwise: see `SpyRules`.
+ * Observes every step of the election and Zab cores of all servers, before its effects are carried
+ * out. It patches the prototypes, so the product needs no hooks. A scenario can also change two
+ * rules: it can let empty disks vote, and it can start the zxid counter above 0.
  */
 import { FastLeaderElection } from '../../../packages/server/src/core/election/fast-leader-election.ts'
 import { Follower } from '../../../packages/server/src/core/zab/follower.ts'
@@ -16,7 +16,7 @@ let installed = false
 const leaderSids = new WeakMap()
 const followerSids = new WeakMap()
 
-/** One world at a time: the answer ends the listening. */
+/** Sets the only listener, and returns a function that removes it. */
 export function spyOnCores(next) {
   if (!installed) {
     installed = true
@@ -91,7 +91,7 @@ function spyOnFollower() {
   }
 }
 
-/** The first proposal of an epoch whose counter does not begin at 0. */
+/** Lets a follower accept the first proposal of an epoch whose counter starts above 0. */
 function leapToCounter({ state }, input) {
   const counter = listener?.rules.counterFrom ?? 0
   if (counter === 0 || input.kind !== 'packet') return

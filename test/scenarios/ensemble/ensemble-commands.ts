@@ -1,26 +1,27 @@
 /*
- * The commands of a scenario of an ensemble. All have plain words:
+ * The commands of an ensemble scenario:
  *
- *   ensemble 3 [and 1 observer] [key=value ...]   first, where it is not three voters
+ *   ensemble 3 [and 1 observer] [key=value ...]   must come first; the default is three voters
  *   start 1 2 3 [every 1s]      kill 1        pause 1       resume 1      wipe 1      tear 1
- *   crash 1 2 3                 power fails on these; slow 1 300ms: each sync of the disk
- *   list 1 2 3 [observers 4 5]  the servers in the zoo.cfg of those that start from now on
- *   initialize 1                puts the file in which an operator vouches for an empty disk
+ *   crash 1 2 3                 these hosts lose power
+ *   slow 1 300ms                each disk sync on server 1 takes this long
+ *   list 1 2 3 [observers 4 5]  sets the servers in zoo.cfg for later starts
+ *   initialize 1                creates the file that lets a server with an empty disk vote
  *   cleanup 1 keeping 2         deletes all but the newest 2 txn logs and snapshots of server 1
- *   resume 1 reading first      what has come before its timers
- *   start 3 as 2                with another server's id
- *   start 1 alone               as a standalone server
+ *   resume 1 reading first      the process reads its sockets before it runs its timers
+ *   start 3 as 2                starts server 3 with the id of server 2
+ *   start 1 alone               starts a standalone server
  *   cut 1 2      cut 1->2       split 1 2 | 3 4             heal
- *   hold COMMIT 3->1            the link is cut before the leader 3 says that to 1 (or `sync`)
- *   kill 1 before currentEpoch  once it would save that file
- *   epoch 1 currentEpoch 7      writes that into the file; `missing` removes it
- *   c1 create /x=1 [...]        a client of server 1, also `set`, `read /x`; c1b is another one
- *   c1 open 2                   its session through server 2, or a new one; `c1 close`
- *   c1 reconfig join=4          a server of the ensemble joins, or leaves: leave=4; or members=1,2,4
+ *   hold COMMIT 3->1            cuts the link just before leader 3 sends this packet (or `sync`)
+ *   kill 1 before currentEpoch  kills the server just before it saves that file
+ *   epoch 1 currentEpoch 7      writes 7 into the file; `missing` deletes the file
+ *   c1 create /x=1 [...]        a request to server 1, also `set` and `read`; c1b is another client
+ *   c1 open 2                   opens or resumes the session on server 2; also `c1 close`
+ *   c1 reconfig join=4          adds a voter; also leave=4 and members=1,2,4
  *   c1 reconfig observe=4       adds server 4 as an observer
- *   c1 over-old /x=1            a write over the connection its session was moved away from
- *   c1 timeout 1s, c1 takes read-only               before it is opened
- *   tell epochs | proposals     in the trace from here on
+ *   c1 over-old /x=1            writes on the connection that the session has moved away from
+ *   c1 timeout 1s, c1 takes read-only               sets an option before the session is opened
+ *   tell epochs | proposals     adds these events to the trace from now on
  *   run 2s
  *   show roles | histories | epochs | logs | reads /x
  */
@@ -124,7 +125,7 @@ function cut({ sids, sim: { network } }, [a, b]) {
   else for (const sid of sids) if (sid !== Number(a)) network.cut(`s${a}`, `s${sid}`)
 }
 
-/** A client of the server that it is called after. */
+/** Runs a client command. The client `cN` connects to server N unless it is told otherwise. */
 async function ask(world, name, [verb, ...words]) {
   const { sim, told } = world
   const client = await world.client(name)

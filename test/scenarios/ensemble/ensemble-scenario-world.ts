@@ -1,7 +1,7 @@
 /*
- * An ensemble of real servers in the simulation, with the faults that scenarios name. Every link
- * and disk takes the same time, so that what happens follows from what the servers do and not from
- * chance. Zab's invariants are checked in every scenario.
+ * An ensemble of real servers in the simulation, with the faults that scenarios can inject. All
+ * links and disks have a fixed latency, so the outcome depends only on what the servers do. Every
+ * scenario checks Zab's invariants.
  */
 import { PacketType } from '@baton/jute'
 import { DiskError, NetworkError } from '@baton/runtime'
@@ -30,12 +30,12 @@ export class EnsembleScenarioWorld {
   sids
   running = new Map()
   clients = new Map()
-  /** What the checker of Zab's invariants finds is told, where it is what a scenario shows. */
+  /** If true, a violation of Zab's invariants appears in the trace instead of failing the test. */
   tellsViolations = false
-  /** Whom the zoo.cfg of those names that start from now on. */
+  /** The server ids in the zoo.cfg of servers that start from now on. */
   list
   observers = []
-  /** A resumed process looks at its clocks before it reads what came, or after. */
+  /** Whether a resumed process runs its timers before it reads its sockets. */
   takesTimersFirst = true
   #options
   #processes = new Map()
@@ -69,7 +69,7 @@ export class EnsembleScenarioWorld {
     ]
   }
 
-  /** What a process that goes on takes up first is said by the scenario, not by chance. */
+  /** Lets the scenario, and not chance, decide what a resumed process handles first. */
   #orderResumes() {
     const { random } = this.sim
     const fork = random.fork.bind(random)
@@ -100,7 +100,7 @@ export class EnsembleScenarioWorld {
 
   // Servers
 
-  /** `as`: the id in its myid, where that is not its own; `config`: its zoo.cfg. */
+  /** Starts a server. `as` is the id in its `myid`, and `config` is the text of its zoo.cfg. */
   start(sid, as = sid, config = this.#config()) {
     const host = this.host(sid)
     const key = this.#keyOf(sid)
@@ -111,7 +111,7 @@ export class EnsembleScenarioWorld {
     this.#processes.set(key, process)
   }
 
-  /** Without an ensemble, on the same data directory. */
+  /** Starts a standalone server on the same data directory. */
   startAlone(sid) {
     const client = `clientPort=2181\nclientPortAddress=s${sid}`
     this.start(sid, sid, `dataDir=/data\n${LIMITS}\n${client}`)
@@ -165,7 +165,9 @@ export class EnsembleScenarioWorld {
 
   // Faults
 
-  /** `from` to `to` only, at the moment the leader would say it. */
+  /**
+   * Cuts the link from `from` to `to` at the moment when the leader would send the packet `what`.
+   */
   hold(what, from, to) {
     const type = Object.entries(PacketType).find(([name]) => name.toUpperCase() === what)?.[1]
     if (type === undefined && what !== 'sync') throw new Error(`no such packet: ${what}`)
@@ -183,7 +185,7 @@ export class EnsembleScenarioWorld {
     }
   }
 
-  /** Before the rename that a save of `name` is: what it says lies aside already. */
+  /** Kills the server just before it renames the new content of the file `name` into place. */
   killBeforeSaving(sid, name) {
     const { disk } = this.host(sid)
     const process = this.process(sid)
@@ -213,7 +215,7 @@ export class EnsembleScenarioWorld {
     }
   }
 
-  /** The last record of the log as an interrupted write may leave it: its end is zeros. */
+  /** Simulates an interrupted write by zeroing the end of the last record in the log. */
   tear(sid) {
     const { disk } = this.host(sid)
     const path = disk.paths().findLast(name => name.startsWith(`${DIRECTORY}/log.`))
@@ -222,17 +224,17 @@ export class EnsembleScenarioWorld {
     disk.put(path ?? '', bytes.fill(0, end - TORN_BYTES))
   }
 
-  /** undefined: removes it. */
+  /** Overwrites an epoch file, or deletes it if `text` is undefined. */
   putEpoch(sid, name, text) {
     const { disk } = this.host(sid)
     const path = `${DIRECTORY}/${name}`
-    // What it knew is no longer what it promised.
+    // The checker must not compare the edited epochs with the earlier ones.
     this.#checker.forget(sid)
     if (text === undefined) disk.remove(path, path, this.host(sid))
     else disk.put(path, Buffer.from(text))
   }
 
-  /** undefined where there is none. */
+  /** Returns the content of an epoch file, or undefined if it does not exist. */
   epochOnDisk(sid, name) {
     try {
       const bytes = this.host(sid).disk.peek(`${DIRECTORY}/${name}`)

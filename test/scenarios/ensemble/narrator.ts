@@ -1,13 +1,13 @@
 /*
- * Tells what an ensemble does in an operator's words: who is elected and why, what a learner is
- * sent, which epochs are saved, who serves and why a role ended. Taken from the servers' log lines
- * and from what their cores want done; times are left out.
+ * Writes the trace of a scenario: which server is elected and why, what a learner is sent, which
+ * epochs are saved, which servers serve, and why a role ended. It uses the servers' log lines and
+ * the effects of their cores, and leaves out times.
  */
 import { OpCode, PacketType } from '@baton/jute'
 import { decodeTxn } from '../../../packages/server/src/core/tree/txn.ts'
 import { counterOf, epochOf, formatZxid } from '../../../packages/server/src/core/tree/zxid.ts'
 
-/** `0x1.00000003`: epoch and counter of a zxid. */
+/** Formats a zxid as epoch and counter, such as `0x1.00000003`. */
 export function shortZxid(zxid) {
   if (zxid < 0) return formatZxid(zxid)
   if (zxid === 0) return '0x0'
@@ -16,16 +16,16 @@ export function shortZxid(zxid) {
 
 export class Narrator {
   #told
-  /** Which server a host name or address stands for. */
+  /** Maps a host name or an IP address to a server id. */
   #nameOf
   #own = new Map()
   #elections = new Map()
   #syncTo = new Map()
   #logs = new Map()
   #ends = new Map()
-  /** Saved epochs too are told. */
+  /** Whether the trace includes saved epochs. */
   tellsEpochs = false
-  /** And every proposal. */
+  /** Whether the trace includes every proposal. */
   tellsProposals = false
 
   constructor(told, nameOf) {
@@ -33,12 +33,12 @@ export class Narrator {
     this.#nameOf = nameOf
   }
 
-  /** The end of what this server has logged, as far as it was seen. */
+  /** Returns the last zxid that this server was seen to log. */
   logEnd(sid) {
     return this.#ends.get(sid) ?? 0
   }
 
-  /** The writes in its log, oldest first. */
+  /** Returns the writes in a server's log, oldest first. */
   writes(sid) {
     return (this.#logs.get(sid) ?? []).flatMap(({ zxid, text }) =>
       text === undefined ? [] : [`${shortZxid(zxid)} ${text}`],
@@ -217,7 +217,7 @@ function listOf(sids) {
   return sids.join(' ')
 }
 
-/** undefined: a session began or ended. */
+/** Describes a txn for the trace. Returns undefined for the start or end of a session. */
 function inWords(data) {
   const { txn } = decodeTxn(Buffer.from(data))
   switch (txn.type) {

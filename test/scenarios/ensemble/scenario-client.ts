@@ -1,4 +1,4 @@
-/* A client that decides nothing by itself: it asks what the scenario says, and tells what came. */
+/* A client that sends only what the scenario says, never retries, and traces each reply. */
 import { encode, OPEN_ACL_UNSAFE, OpCode, Reader, Xid } from '@baton/jute'
 import * as jute from '@baton/jute'
 import { NetworkError } from '@baton/runtime'
@@ -22,7 +22,7 @@ export class ScenarioClient {
   #tell
   options
   #raw
-  /** Where its session was before. */
+  /** The connection that the session used before it moved. */
   #old
   #sid = 0
   #sessionId = 0n
@@ -42,7 +42,7 @@ export class ScenarioClient {
     return this.#raw !== undefined && !this.#raw.closed
   }
 
-  /** Nothing is under way. */
+  /** True if no connection attempt and no request is pending. */
   get isIdle() {
     return !this.#busy && this.#calls.length === 0
   }
@@ -51,7 +51,7 @@ export class ScenarioClient {
     return this.#busy ? 'its session' : this.#calls.map(({ what }) => what).join(', ')
   }
 
-  /** With its session where it has one, else with a new one. */
+  /** Connects to a server. It resumes its session if it has one, and otherwise creates one. */
   async open(sid) {
     this.#busy = true
     const again = this.#sessionId !== 0n
@@ -137,7 +137,7 @@ export class ScenarioClient {
     })
   }
 
-  /** `join=server.4=…`, `leave=1`, or `members=…`, with commas between them. */
+  /** Sends a `reconfig`. `how` is `join`, `leave` or `members`, and the values are its argument. */
   reconfig(how, ...values) {
     const value = Buffer.from(values.join('='))
     const record = {
@@ -155,7 +155,7 @@ export class ScenarioClient {
     })
   }
 
-  /** A write over the connection its session was moved away from. */
+  /** Writes on the connection that the session has moved away from. */
   'over-old'(path, value) {
     const record = { path, data: Buffer.from(value), version: -1 }
     this.#old?.send(OpCode.setData, encode(jute.SetDataRequest, record))
@@ -177,7 +177,7 @@ export class ScenarioClient {
     this.#raw.send(type, body)
   }
 
-  /** Closes its session too. */
+  /** Closes the session. */
   close() {
     this.#ask(OpCode.closeSession, new Uint8Array(0), {
       what: 'close',

@@ -1,14 +1,14 @@
-/* Fresh starts in every order, each in a world of its own. */
+/* Starts a new ensemble in different orders, each in its own simulation. */
 import { EnsembleScenarioWorld } from './ensemble-scenario-world.ts'
 
-/** Above this many orders a sample is tried. The model check of the election has them all. */
+/** If there are more orders, only a sample is run. The election model check covers them all. */
 const SHOWN_MAX = 6
 const SETTLED_MS = 200
 
-/** Who leads after a start in each order, and whether that is what is to be expected. */
+/** Reports which server leads after each start order, and whether that is the expected one. */
 export async function startOrders(count, everyMs) {
   const orders = permutations(Array.from({ length: count }, (_, at) => at + 1))
-  // All histories are equal, and a quorum does not wait for those that are not there.
+  // All histories are equal, and a quorum does not wait for servers that have not started.
   const heard = everyMs === 0 ? count : Math.floor(count / 2) + 1
   const step = Math.max(1, Math.floor(orders.length / SHOWN_MAX))
   const shown = []

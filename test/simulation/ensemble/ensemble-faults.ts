@@ -12,12 +12,12 @@ function anyHost(context) {
   return world.sim.host(random.pick([...world.clients.keys()]))
 }
 
-/** Mostly short, sometimes longer than any time-out of the ensemble. */
+/** Picks the duration of a fault. It is sometimes longer than every timeout of the ensemble. */
 function sampleMs(random) {
   return sampleWithin(random, RANGES_MS)
 }
 
-/** Longer than any run. */
+/** This is longer than any run, so the operator calms down only when all faults are undone. */
 const CHANGE_MS_MAX = 1e6
 
 const RANGES_MS = [
@@ -27,7 +27,7 @@ const RANGES_MS = [
   [4_000, 9_000],
 ]
 
-/** Two servers, or a client and a server. */
+/** Picks two servers, or a client and a server. */
 function anyPair(context) {
   const { world, random } = context
   const one = anyServer(context)
@@ -59,7 +59,7 @@ function killServer(context, downMs) {
   return true
 }
 
-/** Power of all of them fails within a moment. */
+/** Cuts the power of all servers within 20 ms. */
 function crashAll({ world, random }) {
   for (const sid of world.sids) {
     const downMs = random.between(10, 2_000)
@@ -78,7 +78,7 @@ function changeList({ world, undoAfter }, how) {
   return true
 }
 
-/** What may happen; true: it did. Half of it happens to the leader. */
+/** The faults by name. Each returns true if it was injected. About half of them hit the leader. */
 export const ENSEMBLE_FAULTS = {
   ...hostFaults({ anyPair, anyHost, anyDisk: c => c.world.host(anyServer(c)).disk, sampleMs }),
   killServer: c => killServer(c, sampleMs(c.random)),

@@ -1,7 +1,7 @@
 /*
- * An ensemble in virtual time: one host a server with the real drivers, under a supervisor that
- * starts it again; hosts of clients with the load; everything they saw recorded, and the Zab cores
- * watched from outside.
+ * An ensemble in virtual time. Each server runs the real code on its own host, under a supervisor
+ * that restarts it. Clients on other hosts generate load. Everything that the clients see is
+ * recorded, and the Zab cores are checked from outside.
  */
 import { Simulation } from '@baton/simulation'
 import { DiskError, NetworkError } from '@baton/runtime'
@@ -28,17 +28,17 @@ reconfigEnabled=true
 skipACL=yes`
 const SPARE_COUNT = 3
 const CHANGES_OF_LIST = ['changeList', 'reconfigure']
-/** What a server says that compares the digest of its tree with the leader's. */
+/** The log message of a server whose tree digest differs from the leader's. */
 const DIFFERS = /^the tree of this server is not the leader's/
 const EXPECTED = new Set(['PersistenceError', 'ConfigError', 'EpochFileError'])
 
 export class Ensemble {
   sim
   options
-  /** Also of hosts where a server may come. */
+  /** This includes the spare hosts on which a server may be added later. */
   connectString
   random
-  /** Those that are to run. */
+  /** The servers that should be running. */
   servers = new Map()
   running = new Map()
   clients = new Map()
@@ -46,9 +46,9 @@ export class Ensemble {
   recorder
   checker
   operator
-  /** In sync since their disk was last lost. */
+  /** The servers that have been synchronized since they last lost their disk. */
   whole = new Set()
-  /** Why servers ended, where not by a fault. */
+  /** The errors with which servers exited by themselves. */
   ends = []
   isLoadOver = false
   answerCount = 0
@@ -56,7 +56,7 @@ export class Ensemble {
   #valueCounts = new Map()
   #stopSpying
 
-  /** `config`: more lines of zoo.cfg; `count` hears what happens, for whoever reads a run. */
+  /** `options.config` has extra lines for zoo.cfg. `options.count` counts events for the report. */
   constructor(options) {
     this.options = { count: () => {}, ...options }
     this.sim = new Simulation({ seed: options.seed, traceMax: options.traceMax ?? 2000 })
@@ -90,7 +90,7 @@ export class Ensemble {
     return [...this.servers.keys()]
   }
 
-  /** Servers first; the load begins once every one of them serves. */
+  /** Starts the servers, and then the clients once every server is serving. */
   async start() {
     for (const slot of this.servers.values()) slot.start()
     await this.sim.runUntil(() => this.whyNotServing() === undefined, { limitMs: 60_000 })
@@ -111,7 +111,7 @@ export class Ensemble {
     await this.sim.runUntil(() => done, { limitMs: 60_000 })
   }
 
-  /** undefined: every server serves, and has the list that it is to have. */
+  /** Returns undefined if every server is serving with the intended quorum configuration. */
   whyNotServing() {
     return this.whoDoesNotServe() ?? this.operator.isDue
   }
@@ -141,7 +141,7 @@ export class Ensemble {
     return slot
   }
 
-  /** What it has on its disk stays there. */
+  /** Stops a server for good, but keeps its disk. */
   removeServer(sid) {
     const slot = this.servers.get(sid)
     this.servers.delete(sid)
@@ -162,7 +162,7 @@ export class Ensemble {
   }
 
   async #serverMain(sid, runtime, self) {
-    // It was about to start again when it was taken out.
+    // The server was removed while its restart was pending.
     if (!this.servers.has(sid)) return self.exit(0)
     try {
       await writeMyId(runtime, sid)
@@ -180,7 +180,7 @@ export class Ensemble {
     self.exit(1)
   }
 
-  /** What a server may die of ends its process; anything else ends the run. */
+  /** Records an error that a server may exit with. Any other error fails the run. */
   #onEnd(sid, error) {
     if (error === undefined) return
     const known =
@@ -235,7 +235,7 @@ export class Ensemble {
     this.checker.on(seen)
   }
 
-  /** Power loss; everything of the host is started again `downMs` later. */
+  /** Cuts the power of a host, and restarts its processes after `downMs`. */
   crashHost(host, downMs) {
     if (!host.up) return
     host.crash()
@@ -247,7 +247,7 @@ export class Ensemble {
     })
   }
 
-  /** The disk is replaced by an empty one; no more than a minority may be without its history. */
+  /** True if wiping this disk is survivable, because all other voters have the history. */
   mayWipe(sid) {
     const { everyVoter } = this.operator
     const areOthersWhole = [...everyVoter].every(other => other === sid || this.whole.has(other))
@@ -264,10 +264,10 @@ export class Ensemble {
 }
 
 const SERVES = new Set(['leader', 'follower', 'observer'])
-/** Clients that give a connection up as Java's do. */
+/** The share of clients that close an abandoned connection gracefully, as Java clients do. */
 const GENTLE_CHANCE = 0.5
 
-/** What was sent over a link that is given up still arrives, if late. Ours are reset. */
+/** Replaces resets by graceful closes, so that data on an abandoned connection can arrive late. */
 function closesGently(runtime) {
   const { network } = runtime
   const connect = async (address, options) => {

@@ -1,4 +1,4 @@
-/* What every server shows once nothing changes any more: read by a session on that server alone. */
+/* Reads the final tree of each server, through a session that is connected only to that server. */
 import { ErrorCode, ZooKeeper, ZooKeeperError } from '@baton/client'
 import { CLIENT_PORT, SESSION_TIMEOUT_MS } from './ensemble.ts'
 import { seen } from './recorded-client.ts'

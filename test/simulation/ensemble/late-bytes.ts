@@ -1,16 +1,16 @@
 import { USUAL_LATENCY } from '../inject-faults.ts'
 
 /*
- * A connection that its client gave up and its server knows nothing of: the link between the two is
- * cut. The client goes on elsewhere under the same leader; then that leader dies, and what was sent
- * over the old connection arrives while servers hold what comes until the next one leads. Their
- * disks are slow then, so that it has the time.
+ * A fault in which requests from an abandoned connection arrive late. The link between a client and
+ * its server is cut, and the client moves to another server. Then the leader dies and the link
+ * heals, so the old requests arrive while the servers hold requests for the next leader. The disks
+ * are slowed down to make that election long enough.
  */
 
 const LOOKS_EVERY_MS = 50
-/** A client gives up after two thirds of its session's time-out. */
+/** A client gives up its connection after two thirds of the session timeout. */
 const MOVES_WITHIN_MS = 4_000
-/** The leader dies so long after the move, and the link heals so long after that. */
+/** The delay from the client's move to the leader's death, and from there until the link heals. */
 const AFTER_MS = [50, 400]
 const HEALS_MS = [0, 100]
 const SLOW = { syncMinMs: 20, syncMaxMs: 60 }

@@ -1,33 +1,34 @@
 /*
- * An operator who changes the list of servers, in one of two ways as the manuals tell.
+ * A simulated operator who changes the quorum configuration in one of the manual's two ways.
  *
- * By restarts: writes it into zoo.cfg of each server and restarts one after another, new ones first, with
- * an empty disk and the file `initialize`. Servers that are not in it any more are stopped once somebody
- * has led with it.
+ * By restarts: the operator edits each zoo.cfg and restarts the servers one by one. New servers
+ * start first, with an empty disk and the file `initialize`. Removed servers are stopped once a
+ * leader has used the new configuration.
  *
- * By `reconfig`: starts the new servers, asks for the list until it is in force, and stops who is not in it.
- * zoo.cfg of the others stays as it was, however often they start again, until the next change by restarts.
+ * By `reconfig`: the operator starts the new servers, repeats the request until it succeeds, and
+ * stops the removed servers. The other servers keep their old zoo.cfg, even across restarts, until
+ * the next change by restarts.
  *
- * A change may be taken back half-way, and that is one like any other.
+ * The operator may also undo a change halfway, which is handled like any other change.
  *
- * What the manual asks (deploy/changes.md, the list of coordination servers): the new servers
- * alone are no majority of the new list. So a change begins when every server had the history.
+ * The manual (deploy/changes.md) requires that the new servers alone are not a majority. So a
+ * change begins only when every server has the history.
  */
 import { ZooKeeper } from '@baton/client'
 import { SESSION_TIMEOUT_MS } from './ensemble.ts'
 
 const LOOKS_EVERY_MS = 100
-/** One in a hurry does not wait until the server serves that it restarted last. */
+/** An operator in a hurry does not wait until the last restarted server serves again. */
 const HURRY_CHANCE = 0.5
 const HURRY_MS_MAX = 2_000
 const TAKES_BACK_CHANCE = 0.2
 const KEEPS_DISK_CHANCE = 0.5
 const ASKS_FOR_MS = 3_000
-/** For the quorum and for elections. */
+/** The quorum port and the election port. */
 const PORTS = [2888, 3888]
 const MOVED_PORTS = [2889, 3889]
 
-/** A list: who votes, who follows without a vote, and who has other ports than at first. */
+/** Creates a configuration from its voters, its observers, and the servers with changed ports. */
 const listOf = (voters, observers, moved = []) => {
   const [first, second] = [voters, observers].map(sids => [...sids].sort((a, b) => a - b))
   return {
@@ -43,13 +44,13 @@ export class ListOperator {
   onReconfigure = () => {}
   #world
   #random
-  /** As zoo.cfg of each server has it. */
+  /** The configuration in each server's zoo.cfg. */
   #lists = new Map()
-  /** Servers that were taken out, with their disks. */
+  /** Servers that were removed and still have their disks. */
   #stopped = []
-  /** Hosts where no server ever was. */
+  /** Hosts that have never run a server. */
   #spare
-  /** The change that is under way: the list before it, and whether `reconfig` makes it. */
+  /** The configuration before the change in progress, or undefined if there is no such change. */
   #before
   #byReconfig = false
   #target
@@ -57,7 +58,7 @@ export class ListOperator {
   /** New servers start with a zoo.cfg that lists them as observers. */
   #joinersObserve = false
   #nextMs = 0
-  /** Until then the last `reconfig` may be answered. */
+  /** No new `reconfig` is sent before this time, because the last one may still be answered. */
   #asksUntilMs = 0
 
   constructor(world, { voters, observers, spare }) {
@@ -68,26 +69,26 @@ export class ListOperator {
     for (const sid of this.#target.all) this.#lists.set(sid, this.#target)
   }
 
-  /** The `server.N` lines of one of them. */
+  /** Returns the `server.N` lines in a server's zoo.cfg. */
   linesOf(sid) {
     return linesOf(this.#lists.get(sid))
   }
 
-  /** All that vote in a list that somebody has. */
+  /** The servers that vote in any configuration that is in use. */
   get everyVoter() {
     const { sids } = this.#world
     const lists = [...sids.map(sid => this.#lists.get(sid)), this.#target, this.#before]
     return new Set(lists.flatMap(list => list?.voters ?? []))
   }
 
-  /** undefined: no change is under way, and every server goes by the list that was asked for. */
+  /** Describes what is still pending. Undefined once every server has the target configuration. */
   get isDue() {
     if (this.#before !== undefined) return `the list becomes ${this.#target.text}`
     const other = this.#world.sids.find(sid => !this.#isInForceAt(sid))
     return other && `server ${other} has another list than ${this.#target.text}`
   }
 
-  /** What is asked for; undefined: not now. */
+  /** Starts a random change and returns its description, or undefined if none is possible now. */
   change({ byReconfig }) {
     const { whole } = this.#world
     if (this.#before !== undefined) {
@@ -98,13 +99,13 @@ export class ListOperator {
       return 'is taken back'
     }
     if (!this.#target.all.every(sid => whole.has(sid))) return undefined
-    // Who misses two changes that zoo.cfg tells nothing of may know nobody any more.
+    // A server that misses two reconfigs may no longer know any member.
     if (byReconfig && this.#world.whoDoesNotServe() !== undefined) return undefined
-    // A list grows by two at most.
+    // A change adds at most two servers.
     if (this.#spare.length + this.#stopped.length < 2) return undefined
     const [what, voters, observers = this.#target.observers] = this.#sample(byReconfig)
     const target = listOf(voters, observers)
-    // What zoo.cfg says already, and `reconfig` changed, comes back by `reconfig` alone.
+    // Restarts cannot restore a configuration that zoo.cfg already has; only `reconfig` can.
     const isOld = target.all.some(sid => this.#lists.get(sid)?.text === target.text)
     if (isOld && !byReconfig) return undefined
     this.#hurries = this.#random.chance(HURRY_CHANCE)
@@ -124,12 +125,12 @@ export class ListOperator {
     this.#look()
   }
 
-  /** From now on each step waits until all serve. */
+  /** Makes each later step wait until all servers are serving. */
   calmDown() {
     this.#hurries = false
   }
 
-  /** Those it finds by its zoo.cfg are more than half of each list, without it. */
+  /** True if the other servers in this server's zoo.cfg are a majority of each configuration. */
   mayWipe(sid) {
     const known = this.#listOnceWiped(sid).all.filter(other => other !== sid)
     return [this.#target, this.#before ?? this.#target].every(({ voters }) => {
@@ -141,7 +142,9 @@ export class ListOperator {
     this.#lists.set(sid, this.#listOnceWiped(sid))
   }
 
-  /** With its disk it loses what `reconfig` made of its zoo.cfg, which may be of long ago. */
+  /**
+   * Returns the zoo.cfg for a wiped server. It has lost all reconfigs, so an old one is updated.
+   */
   #listOnceWiped(sid) {
     const list = this.#lists.get(sid)
     const isKnown = list === this.#target || list === this.#before
@@ -175,7 +178,7 @@ export class ListOperator {
     return ['grows', [...left, one, this.#oneMore([...left, one])]]
   }
 
-  /** One that was taken out before comes back with its old disk, or a new one comes. */
+  /** Picks a server to add: either a removed one with its old disk, or a new one. */
   #oneMore(others) {
     const fresh = this.#spare.filter(sid => !others.includes(sid))
     const old = this.#stopped.filter(sid => !others.includes(sid))
@@ -198,12 +201,12 @@ export class ListOperator {
     const { sim, sids } = this.#world
     if (this.#hurries && sim.now >= this.#nextMs) return true
     const leader = this.#world.leader()
-    // Who never had a list with the leader in it does not know where that is.
+    // A server cannot find a leader that is not in its zoo.cfg.
     const mayServe = sids.filter(sid => this.#lists.get(sid).voters.includes(leader))
     return leader !== undefined && this.#world.whoDoesNotServe(mayServe) === undefined
   }
 
-  /** False: nothing is left to be done. */
+  /** Takes the next step of the change. Returns false if the change is complete. */
   #step() {
     const { sids, sim } = this.#world
     this.#nextMs = sim.now + this.#random.between(0, HURRY_MS_MAX)
@@ -231,7 +234,7 @@ export class ListOperator {
     return this.#lists.get(sid)?.text === this.#target.text
   }
 
-  /** As that server says. */
+  /** True if this server reports the target configuration. */
   #isInForceAt(sid) {
     const voters = this.#world.running.get(sid)?.view().peer.voters
     if (voters === undefined || [...voters.keys()].join() !== this.#target.voters.join())
@@ -241,7 +244,9 @@ export class ListOperator {
     )
   }
 
-  /** Whatever comes of it is seen by the list that holds then. */
+  /**
+   * Sends a `reconfig`. Its outcome is judged later, by the configuration that the leader reports.
+   */
   #reconfigure() {
     const { sim, connectString } = this.#world
     if (sim.now < this.#asksUntilMs) return

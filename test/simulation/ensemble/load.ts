@@ -1,7 +1,7 @@
 /*
- * What clients do all the time: write registers with and without a version, take and leave locks,
- * add to a ledger that nobody deletes from, read with and without watches, sync. Several calls are
- * under way at a time; a session that is gone is followed by a new one.
+ * The workload of a client. It writes registers with and without a version, takes and releases
+ * locks, appends to a ledger, reads with and without watches, and syncs. Several calls are pending
+ * at a time. When its session ends, it opens a new one.
  */
 import { RecordedClient } from './recorded-client.ts'
 
@@ -9,10 +9,10 @@ export const REGISTERS = ['/r0', '/r1', '/r2']
 export const LOCKS = ['/lock0', '/lock1']
 export const LEDGER = '/ledger'
 const OUTSTANDING_MAX = 6
-/** Rarely, a session is closed and another one begun. */
+/** The chance per turn that the client closes its session and opens a new one. */
 const CLOSE_CHANCE = 0.004
 
-/** One client host's program; `current` is the session it has now. */
+/** The program on one client host. `current` is its current session. */
 export class Load {
   current
   #options
@@ -32,7 +32,7 @@ export class Load {
     this.#next()
   }
 
-  /** The names it has given so far must not come again. */
+  /** Continues the numbering of values after a restart, so that every value stays unique. */
   continueFrom(valueCount) {
     this.#valueCount = valueCount
     return this

@@ -1,11 +1,11 @@
 /*
- * A client whose every call, answer, event and change of state is written down as it lives them.
- * The recorder stands outside of the simulated process: what a killed client knew is not lost.
+ * A client that records every call, reply, watch event and state change in order. The recorder is
+ * outside the simulated process, so the record survives when the client is killed.
  */
 import { CreateMode, EventType, OpCode, ZooKeeper } from '@baton/client'
 import { Moments } from '../../linearizability/history.ts'
 
-/** All that was recorded in one world; made once, shared by all clients. */
+/** The history of one simulation, shared by all of its clients. */
 export class Recorder {
   #moments = new Moments()
   #nowMs
@@ -16,7 +16,7 @@ export class Recorder {
     this.#nowMs = nowMs
   }
 
-  /** With all that is still open, of unknown outcome. */
+  /** The recorded history. Calls that are still pending are included with an unknown outcome. */
   get history() {
     const open = [...this.#open].map(call => closed(call, { kind: 'unknown' }, Infinity))
     return [...this.#entries, ...open]
@@ -45,7 +45,7 @@ export class Recorder {
     this.#entries.push({ kind: 'session', at: this.moment(), ...change })
   }
 
-  /** The process of this client is gone. */
+  /** Records that the client's process has died. */
   lost(client, session) {
     for (const call of [...this.#open]) {
       if (call.client === client) this.end(call, { kind: 'unknown' })
@@ -75,7 +75,7 @@ const STATES = {
   closed: 'closed',
 }
 
-/** One session. */
+/** A client with a single session. */
 export class RecordedClient {
   zk
   #name
@@ -87,13 +87,13 @@ export class RecordedClient {
     this.zk = new ZooKeeper({ ...options, onState: state => this.#onState(state) })
   }
 
-  /** '' before it is granted. */
+  /** The session id in hexadecimal, or '' before the session is established. */
   get session() {
     const id = this.zk.session?.id
     return id === undefined ? '' : id.toString(16)
   }
 
-  /** Calls `done` with what came back, in wire order with everything else. */
+  /** Sends a request and calls `done` with the reply, in wire order with all other events. */
   call(request, done = () => {}) {
     const open = this.#begin(request)
     this.zk.submit(this.#operationOf(request), (error, value) => {
@@ -175,7 +175,7 @@ function failureOf(error) {
   return isOpen ? { kind: 'unknown' } : { kind: 'refused', why: name }
 }
 
-/** `value` is what the API answers for this kind of request. */
+/** Converts the client library's result for this kind of request into a history entry. */
 function answerOf(request, value) {
   switch (request.kind) {
     case 'create':

@@ -6,7 +6,7 @@ import { LEDGER, LOCKS, REGISTERS } from './load.ts'
 const CONVERGES = { limitMs: 60_000 }
 const BUDGET = { stepsMax: 400_000, timeMsMax: 10_000 }
 
-/** Every server must serve again, every client get an answer; then all that they saw is judged. */
+/** Waits until all servers serve and the clients get replies again, then checks the history. */
 export async function settle(world) {
   const { sim, recorder } = world
   const isServing = () => {
@@ -17,10 +17,10 @@ export async function settle(world) {
   const before = world.answerCount
   await sim.runUntil(() => world.answerCount > before + 5, CONVERGES)
   world.isLoadOver = true
-  // One that stands still says what it was before, and finds its links gone when it goes on.
+  // A paused server still reports its old state, and notices its closed links only when it resumes.
   const isStill = () => [...world.servers.values()].some(slot => slot.process?.paused)
   await sim.runUntil(() => !isStill(), CONVERGES)
-  // Whatever session is not kept has expired by then, and every call is answered.
+  // After this time, abandoned sessions have expired and every call has been answered.
   await sim.runFor(2 * SESSION_TIMEOUT_MS)
   await orSay(world, () => sim.runUntil(isServing, CONVERGES))
   await lastReads(world)
@@ -45,7 +45,7 @@ async function orSay(world, run) {
   }
 }
 
-/** A watch whose event never came is found by these. */
+/** Reads every watched znode once more, which exposes any watch event that was never delivered. */
 async function lastReads(world) {
   let openCount = 0
   for (const { current } of world.loads.values()) {

@@ -2,8 +2,8 @@ import { Ensemble } from './ensemble.ts'
 import { settle } from './settle.ts'
 
 /*
- * A change of the list of servers by `reconfig`, in which server 3 leads at first, with a fault before
- * chosen turns of the servers:
+ * Runs one `reconfig` while server 3 leads, and injects faults just before chosen turns of the
+ * servers. The stories are:
  *
  * | grows         | 4 and 5 join                                          |
  * | observersJoin | 4 and 5 join, though their zoo.cfg says `observer`    |
@@ -25,7 +25,7 @@ const STORIES = {
   leaderMoves: { voters: [1, 2, 3], observers: [], moved: [3] },
 }
 
-/** Of a server: its process ends, its host loses its power, nobody hears it nor is heard. */
+/** The faults of a server: its process is killed, its host loses power, or it is cut off. */
 const FAULTS = {
   kill: (world, sid) => {
     const slot = world.servers.get(sid)

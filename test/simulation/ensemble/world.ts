@@ -6,7 +6,7 @@ import { EnsembleStory } from './story.ts'
 
 const KINDS_MAX = 5
 
-/** Servers that elect and replicate, and clients that write, read, watch and lock. */
+/** The simulation of an ensemble, with clients that write, read, watch and lock. */
 export const ensemble = {
   faults: ENSEMBLE_FAULTS,
   sample: random => ({

@@ -1,14 +1,13 @@
 /*
- * Zab's invariants over what all servers do, whoever they are at the moment (Zab paper, section 3;
- * the names are those of ZooKeeper's TLA+ specification):
+ * Checks Zab's invariants across all servers and roles (Zab paper, section 3). The names come from
+ * ZooKeeper's TLA+ specification.
  *
- * - leadership: one epoch has one leader that serves;
- * - agreement on a txn: one zxid, one content, wherever it is logged;
- * - total order: what is committed is only ever added to at its end, and every server applies it
- *   without a gap;
- * - completeness: who leads has everything that was committed before;
- * - primary integrity: nothing is logged of an epoch that the server has not taken over, and no
- *   promise is taken back: accepted and current epochs only grow.
+ * - Leadership: at most one leader serves in each epoch.
+ * - Agreement: a zxid has the same txn on every server that logs it.
+ * - Total order: the committed history only grows at its end, and servers apply it without gaps.
+ * - Completeness: a leader has every txn that was committed before.
+ * - Primary integrity: a server logs no txn of an epoch that it has not accepted, and its accepted
+ *   and current epochs never decrease.
  */
 
 const EPOCH_UNIT = 0x1_0000_0000
@@ -17,16 +16,18 @@ export class ZabChecker {
   #violation
   #leaders = new Map()
   #contents = new Map()
-  /** What was delivered somewhere, in order. */
+  /** The zxids that any server has delivered, in order. */
   #committed = []
   #delivered = new Set()
   #accepted = new Map()
   #current = new Map()
-  /** Where each server stands in its role; -1 while it does not serve. */
+  /** The last zxid that each serving server has applied. */
   #applied = new Map()
-  /** Everything up to here is committed, delivered or as part of a leader's history. */
+  /**
+   * All txns up to this zxid are committed, by delivery or as part of a leader's initial history.
+   */
   committedUpTo = 0
-  /** The latter alone. */
+  /** The end of the longest initial history of any leader. */
   #historyUpTo = 0
 
   constructor(violation) {
@@ -55,7 +56,7 @@ export class ZabChecker {
     }
   }
 
-  /** The disk of this server is gone, and its promises with it. */
+  /** Forgets a server's epochs, because it has lost its disk. */
   forget(sid) {
     this.#accepted.delete(sid)
     this.#current.delete(sid)
@@ -65,7 +66,7 @@ export class ZabChecker {
   #onHistory({ sid, history }) {
     this.#grows(this.#accepted, sid, history.acceptedEpoch, 'accepted')
     this.#grows(this.#current, sid, history.currentEpoch, 'current')
-    // Beyond currentEpoch: it began to take an epoch over, and was not done with it.
+    // The log may be ahead of currentEpoch if a synchronization was interrupted.
     const epoch = epochOf(history.lastLoggedZxid)
     if (epoch <= history.acceptedEpoch) return
     const end = hex(history.lastLoggedZxid)
@@ -130,8 +131,8 @@ export class ZabChecker {
   }
 
   /**
-   * A leader that has lost its place may still hear the last ACK of what the next one took over, so
-   * the first delivery of a txn may come late; but never of one that nobody has taken over.
+   * Records the first delivery of a txn. A deposed leader may still receive the last ACK for a txn,
+   * so that delivery may come late. The txn must then be in a later leader's initial history.
    */
   #commit(sid, zxid) {
     if (zxid <= this.committedUpTo && zxid > this.#historyUpTo) {
@@ -143,7 +144,7 @@ export class ZabChecker {
     this.committedUpTo = Math.max(this.committedUpTo, zxid)
   }
 
-  /** How many are smaller. */
+  /** Returns the number of committed zxids below `zxid`. */
   #placeOf(zxid) {
     let at = this.#committed.length
     while (at > 0 && (this.#committed[at - 1] ?? 0) >= zxid) at -= 1

@@ -1,6 +1,6 @@
 /*
- * Sees what the two Zab cores of every server are told and want done, at the moment it happens.
- * Each core is known by the server id of its options; nothing in the shipped code knows of this.
+ * Observes the inputs and effects of every server's leader and follower cores as they happen. It
+ * patches the prototypes, so the product needs no hooks.
  */
 import { Follower } from '../../../packages/server/src/core/zab/follower.ts'
 import { Leader } from '../../../packages/server/src/core/zab/leader.ts'
@@ -9,7 +9,7 @@ let listener
 let installed = false
 const sids = new WeakMap()
 
-/** One world at a time: the answer ends the listening. */
+/** Sets the only listener, and returns a function that removes it. */
 export function spyOnZab(run) {
   install()
   listener = run
