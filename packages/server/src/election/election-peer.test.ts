@@ -72,7 +72,7 @@ class Ports {
   }
 }
 
-describe('one link joins two servers', () => {
+describe('two servers share one connection', () => {
   for (const [name, first, second] of [
     ['the larger id speaks first', 2, 1],
     ['the smaller id speaks first', 1, 2],
@@ -91,7 +91,7 @@ describe('one link joins two servers', () => {
     })
   }
 
-  test('both at once', async () => {
+  test('only one connection remains if both servers dial at once', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     one.manager.connectAll()
@@ -106,8 +106,8 @@ describe('one link joins two servers', () => {
   })
 })
 
-describe('of what is said only the newest counts', () => {
-  test('one message waits for a peer that is not there yet', async () => {
+describe('only the newest message is sent', () => {
+  test('one message is queued for a peer that has not started yet', async () => {
     const world = new Ports()
     const one = await world.start(1)
     for (let round = 1; round <= 9; round++) one.manager.send(2, vote(round))
@@ -117,7 +117,7 @@ describe('of what is said only the newest counts', () => {
     expect(two.rounds).toEqual([9])
   })
 
-  test('a new link begins with what was said last', async () => {
+  test('a new connection starts with the last message', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(4))
@@ -127,7 +127,7 @@ describe('of what is said only the newest counts', () => {
     expect(one.rounds).toEqual([4, 4])
   })
 
-  test('or with what is said as the link comes up', async () => {
+  test('a message that is sent as the connection comes up replaces the queued one', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(4))
@@ -140,7 +140,7 @@ describe('of what is said only the newest counts', () => {
     expect(one.rounds.slice(1)).not.toContain(4)
   })
 
-  test('a peer that does not read costs bounded memory and hears the newest', async () => {
+  test('a peer that does not read uses bounded memory, and later gets the newest message', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -159,12 +159,12 @@ describe('of what is said only the newest counts', () => {
   })
 })
 
-describe('the end of a link', () => {
+describe('the end of a connection', () => {
   for (const [name, dead, alive] of [
     ['the larger id dies', 2, 1],
     ['the smaller id dies', 1, 2],
   ] as const) {
-    test(`${name}: it is told at once, and that it refuses`, async () => {
+    test(`${name}: the peer is reported at once as down and refusing`, async () => {
       const world = new Ports()
       for (const sid of [1, 2]) await world.start(sid)
       const port = world.port(alive)
@@ -184,7 +184,7 @@ describe('the end of a link', () => {
     })
   }
 
-  test('a hung peer is down, not refusing', async () => {
+  test('a hung peer is reported as down, but not as refusing', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -198,7 +198,7 @@ describe('the end of a link', () => {
     expect(world.openLinks()).toBe(1)
   })
 
-  test('a machine that forgot the link gets a new one', async () => {
+  test('a peer whose machine has forgotten the connection gets a new one', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -214,8 +214,8 @@ describe('the end of a link', () => {
   })
 })
 
-describe('dials', () => {
-  test('go on while a message waits, at most once a second', async () => {
+describe('connection attempts', () => {
+  test('attempts continue while a message is queued, and slow down to one per second', async () => {
     const world = new Ports()
     const one = await world.start(1)
     one.manager.send(2, vote(1))
@@ -226,7 +226,7 @@ describe('dials', () => {
     expect(new Set(one.events)).toEqual(new Set(['down 2 refused']))
   })
 
-  test('a probe tells whether the peer refuses, without a message', async () => {
+  test('a probe finds out whether the peer refuses connections, without sending a message', async () => {
     const world = new Ports()
     const one = await world.start(1)
     one.manager.probe(2)
@@ -243,7 +243,7 @@ describe('dials', () => {
     expect(one.events.at(-1)).toBe('up 2')
   })
 
-  test('a peer that takes every link and closes it is not dialled without a pause', async () => {
+  test('a peer that closes every connection at once is redialed with a backoff', async () => {
     const world = new Ports()
     let accepted = 0
     const accept = (connection: Connection): void => {
@@ -260,7 +260,7 @@ describe('dials', () => {
     expect(accepted).toBeLessThan(50)
   })
 
-  test('stop ends links, dials and timers', async () => {
+  test('stop ends all connections, attempts and timers', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -278,7 +278,7 @@ describe('dials', () => {
   })
 })
 
-test('only the larger id dials; a knock of the smaller ends with its header', async () => {
+test('the server with the smaller id closes its connection after the header', async () => {
   const world = new Ports()
   const heard: Buffer[] = []
   let ends = 0

@@ -69,7 +69,7 @@ class Pair {
   }
 }
 
-test('both say once which line differs, also over many links', async () => {
+test('both servers warn once about a differing server line, even across reconnects', async () => {
   const wrong = { ...listOf(at(1), at(2)), config: 'server.1=s1:2888:3888\nserver.2=s2:2889:3888' }
   const world = new Pair(listOf(at(1), at(2)), wrong)
   await world.start(1)
@@ -91,7 +91,7 @@ test('both say once which line differs, also over many links', async () => {
   }
 })
 
-test('one that reaches us where our line cannot reach it is told of, once', async () => {
+test('a peer that connects from another address than the configured one causes one warning', async () => {
   const world = new Pair(listOf(at(1, 3999), at(2)), listOf(at(1), at(2)))
   await world.start(2)
   await world.start(1)
@@ -104,7 +104,7 @@ test('one that reaches us where our line cannot reach it is told of, once', asyn
   ])
 })
 
-test('lists that agree are not spoken of, nor one that lists itself by a wildcard', async () => {
+test('equal configurations cause no warning, even if a server lists itself with a wildcard', async () => {
   const own = {
     ...listOf(at(1), at(2)),
     config: 'server.1=s1:2888:3888\nserver.2=0.0.0.0:2888:3888',

@@ -49,7 +49,7 @@ async function withTwin(sid: number): Promise<ElectionEnsemble> {
 }
 
 test.each([1, 2, 3])(
-  'the second server %i says who has its id, where, and what to do, and so does the first',
+  'both servers with the id %i log the address of the other one, and what to do',
   async sid => {
     const world = await withTwin(sid)
     const [first, twin] = [`s${sid}`, 'twin'].map(name => world.sim.host(name))
@@ -72,7 +72,7 @@ test.each([1, 2, 3])(
   },
 )
 
-test('the others say it, too, and their ensemble goes on', async () => {
+test('the other servers also log the duplicate id, and the ensemble keeps running', async () => {
   const world = await withTwin(2)
   for (const sid of [1, 3]) {
     const said = world.warnings.filter(text => text.startsWith(`s${sid}: `))
@@ -85,7 +85,7 @@ test.each([
   [{ host: '10.1.2.3', port: 45_678 }, '10.1.2.3:45678'],
   [{ host: '255.255.255.255', port: 65_535 }, '255.255.255.255:65535'],
   [{ host: 'fd00:1:2:3:4:5:6:7', port: 45_678 }, ''],
-])('the frame that tells of %j is too short to be taken for a notification', (address, text) => {
+])('the frame that reports a duplicate at %j is too short to be mistaken for a notification', (address, text) => {
   const frame = encodeRival(address)
   const payload = frame.subarray(4)
   expect(Buffer.from(frame).readInt32BE(0)).toBe(payload.length)
@@ -95,7 +95,7 @@ test.each([
   expect(() => decodeNotification(payload)).toThrow('the shortest has 28')
 })
 
-test('what is no such frame is none, and a liar cannot steer a terminal', () => {
+test('a malformed duplicate-id frame is ignored, and escape codes in one are removed', () => {
   expect(decodeRival(Buffer.alloc(27, 1))).toBeUndefined()
   expect(decodeRival(Buffer.alloc(3))).toBeUndefined()
   const frame = Buffer.from(encodeRival({ host: '\u001b[31mx', port: 1 }))

@@ -113,7 +113,7 @@ describe('a connection is closed with one warning that says why', () => {
   }
 })
 
-test('half a frame is waited for and holds up nobody else', async () => {
+test('a partial frame does not block other connections', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const caller = await connect(1)
     caller.send(header(3), encodeNotification(VOTE).subarray(0, 20))
@@ -130,7 +130,7 @@ test('half a frame is waited for and holds up nobody else', async () => {
   await expectUndisturbed(world)
 })
 
-test('bytes may come one by one', async () => {
+test('a header and frames may arrive byte by byte', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const caller = await connect(1)
     for (const byte of [...header(3), ...encodeNotification(VOTE)]) {
@@ -142,7 +142,7 @@ test('bytes may come one by one', async () => {
   expect(world.warnings).toEqual([])
 })
 
-test('two hundred connections that say nothing keep no server out', async () => {
+test('two hundred silent connections do not keep a server from connecting', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const callers: Caller[] = []
     for (let count = 0; count < 200; count++) callers.push(await connect(2))
@@ -154,7 +154,7 @@ test('two hundred connections that say nothing keep no server out', async () => 
   expect(world.warnings.filter(text => text.startsWith('s2'))).toHaveLength(1)
 })
 
-test('a larger id that two servers claim is warned of; one keeps the link', async () => {
+test('two servers with the same larger id cause a warning, and one keeps its connection', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const claimed: Caller[] = []
     for (let times = 0; times < 8; times++) {
@@ -172,7 +172,7 @@ test('a larger id that two servers claim is warned of; one keeps the link', asyn
 test.each([
   { rhythm: 'steadily', pausesMs: Array.from({ length: 30 }, () => 300) },
   { rhythm: 'ever less often, as Java does', pausesMs: [200, 400, 800, 1_600, 3_200, 6_400] },
-])('a smaller id that somebody else knocks with $rhythm is warned of', async ({ pausesMs }) => {
+])('a second server with a smaller id that knocks $rhythm causes a warning', async ({ pausesMs }) => {
   const world = await besideTwo(async (connect, { sim }) => {
     for (const pauseMs of pausesMs) {
       const caller = await connect(2)
@@ -185,7 +185,7 @@ test.each([
   await expectUndisturbed(world)
 })
 
-test('a peer whose list of servers differs is warned of once, and heard', async () => {
+test('a peer with a different configuration causes one warning, and its messages are still delivered', async () => {
   const config = 'server.3=c:2888:3888:participant\nversion=0'
   const world = await besideTwo(async (connect, { sim }) => {
     const caller = await connect(1)

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { ensemble } from '../../test/zab/election-world.ts'
 import { ElectionEnsemble, hostOf } from '../../test/election/election-ensemble.ts'
 
-describe('electors over the network', () => {
-  test('three that start together agree within a few round trips', async () => {
+describe('elections over a simulated network', () => {
+  test('three servers that start together agree within a few round trips', async () => {
     const world = new ElectionEnsemble(1, ensemble([1, 2, 3]))
     for (const sid of [1, 2, 3]) world.start(sid)
     await world.sim.runUntil(() => world.agreed(), { limitMs: 1_000 })
@@ -12,7 +12,7 @@ describe('electors over the network', () => {
     expect(world.warnings).toEqual([])
   })
 
-  test('the survivors of a killed leader elect without a wait', async () => {
+  test('after the leader is killed, the other servers elect without the finalize wait', async () => {
     const world = new ElectionEnsemble(2, ensemble([1, 2, 3]))
     for (const sid of [1, 2, 3]) world.start(sid)
     await world.sim.runUntil(() => world.agreed(), { limitMs: 1_000 })
@@ -25,7 +25,7 @@ describe('electors over the network', () => {
     expect(world.sim.now - killedAt).toBeLessThan(50)
   })
 
-  test('agree in spite of resets, delays and loss', async () => {
+  test('servers agree despite resets, delays and packet loss', async () => {
     for (let seed = 0; seed < 10; seed++) {
       const world = new ElectionEnsemble(seed, ensemble([1, 2, 3, 4, 5]))
       world.sim.network.setDefault({ minMs: 0.2, maxMs: 50, loss: 0.05 })
@@ -39,7 +39,7 @@ describe('electors over the network', () => {
     }
   })
 
-  test('agree soon after kills, restarts, hangs and cuts have ended', async () => {
+  test('servers agree soon after kills, restarts, hangs and partitions have ended', async () => {
     for (let seed = 0; seed < SEEDS; seed++) {
       const sids = [1, 2, 3, 4, 5]
       const world = new ElectionEnsemble(seed, ensemble(sids))

@@ -43,8 +43,8 @@ async function served(): Promise<{
   return { disk, trees, maker }
 }
 
-describe('what a server has on disk', () => {
-  test('is read as it was at any txn, and nothing is changed', async () => {
+describe('reading the files of a server', () => {
+  test('the state at any txn can be read without changing the files', async () => {
     const { disk, trees, maker } = await served()
     const before = new Map(disk.files)
     for (const [zxid, tree] of trees) {
@@ -59,7 +59,7 @@ describe('what a server has on disk', () => {
     await expect(readHistory(disk, FILES, { timeMs: 5 })).rejects.toThrow(/was made later/)
   })
 
-  test('a record that is half written is not there yet, and one that was since is', async () => {
+  test('a partly written record is ignored until it is complete', async () => {
     const { disk, maker } = await served()
     const path = [...disk.files.keys()].findLast(name => name.includes('/log.')) ?? ''
     const whole = disk.get(path)
@@ -76,7 +76,7 @@ describe('what a server has on disk', () => {
     expect((await readHistory(disk, FILES)).lastZxid).toBe(maker.zxid)
   })
 
-  test('a snapshot that was being written does not stand for a txn in its middle', async () => {
+  test('a fuzzy snapshot is not used for a zxid that was applied while it was written', async () => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk)
     const maker = new TxnMaker(tree)
@@ -98,7 +98,7 @@ describe('what a server has on disk', () => {
   })
 })
 
-test('a backup that cannot be read back is none', async () => {
+test('a backup fails if it cannot be read back', async () => {
   const { disk } = await served()
   const state = await readHistory(disk, FILES)
   const { path } = await writeBackup(disk, '/backup', state, 'gz')
@@ -115,7 +115,7 @@ test('a backup that cannot be read back is none', async () => {
 const INTERRUPTIONS = ['the power goes', 'the process is killed'] as const
 
 test.each(import.meta.env.MODE === 'full' ? INTERRUPTIONS : INTERRUPTIONS.slice(0, 1))(
-  'a restore that is interrupted leaves the old data or the new, and may be done again: %s',
+  'an interrupted restore leaves the old or the new data, and can be repeated: %s',
   async how => {
     const { disk, trees, maker } = await served()
     const [old = '', zxid] = [trees.get(maker.zxid), 5 * EPOCH + 12]
@@ -168,7 +168,7 @@ test.each(import.meta.env.MODE === 'full' ? INTERRUPTIONS : INTERRUPTIONS.slice(
   },
 )
 
-test('data that is there is not replaced unasked', async () => {
+test('a restore does not replace existing data unless asked to', async () => {
   const { disk } = await served()
   const state = await readHistory(disk, FILES)
   disk.lock = async () => ({ release: async () => {} })

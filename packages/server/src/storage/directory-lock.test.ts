@@ -49,7 +49,7 @@ async function inWorld<T>(sim: Simulation, body: (runtime: Runtime) => Promise<T
   return result.value
 }
 
-test('who comes second is told which process has the directories and where it serves', async () => {
+test('a second server is told which process holds the directories, and its client address', async () => {
   const sim = new Simulation({ seed: 1 })
   await take(sim, lockingOf(11))
   const { error } = await take(sim, lockingOf(12))
@@ -62,7 +62,7 @@ test('who comes second is told which process has the directories and where it se
   })
 })
 
-test('the text of a server that was killed keeps nobody out and is replaced', async () => {
+test('the lock file of a killed server does not block a start, and is overwritten', async () => {
   const sim = new Simulation({ seed: 2 })
   const first = await take(sim, lockingOf(11))
   first.process.kill()
@@ -72,7 +72,7 @@ test('the text of a server that was killed keeps nobody out and is replaced', as
   expect(user?.holder).toEqual({ id: 4, host: 'zk1', clientAddress: '127.0.0.1:2181' })
 })
 
-test('a holder that says nothing of itself is refused to, too', async () => {
+test('a held lock is refused even if its file does not name the holder', async () => {
   const sim = new Simulation({ seed: 3 })
   await take(sim, { config: CONFIG })
   const { error } = await take(sim, lockingOf(12))
@@ -80,7 +80,7 @@ test('a holder that says nothing of itself is refused to, too', async () => {
   expect((error as DirectoryInUseError).holder).toBeUndefined()
 })
 
-test('logs that another server has are named by their lock, and the other is let go', async () => {
+test('a dataLogDir that another server uses is reported, and the dataDir lock is released', async () => {
   const sim = new Simulation({ seed: 4 })
   await inWorld(sim, ({ disk }) => disk.makeDirectory('/disk/other'))
   await take(sim, { ...lockingOf(11), config: { ...CONFIG, dataDir: '/disk/other' } })
@@ -89,7 +89,7 @@ test('logs that another server has are named by their lock, and the other is let
   await inWorld(sim, async ({ disk }) => (await disk.lock('/disk/data/baton.lock')).release())
 })
 
-test('looking for the user of directories that were never used makes none', async () => {
+test('checking unused directories for a running server creates no files', async () => {
   const sim = new Simulation({ seed: 5 })
   const stat = await inWorld(sim, async ({ disk }) => {
     expect(await directoryUser(disk, CONFIG)).toBeUndefined()
@@ -98,7 +98,7 @@ test('looking for the user of directories that were never used makes none', asyn
   expect(stat).toBeUndefined()
 })
 
-test('a lock file that cannot be written ends the start and keeps no lock', async () => {
+test('the start fails and releases its locks if a lock file cannot be written', async () => {
   const sim = new Simulation({ seed: 6 })
   const { disk } = sim.host('zk1')
   disk.onOperation = operation => {

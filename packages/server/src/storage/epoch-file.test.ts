@@ -28,27 +28,27 @@ const saved = (disk: MemoryDisk): string[] =>
 
 const text = (disk: MemoryDisk, name: string): string => disk.get(`${DIRECTORY}/${name}`).toString()
 
-describe('opening', () => {
-  test('reads what ZooKeeper wrote, with or without the end of a line', async () => {
+describe('opening the epoch files', () => {
+  test('reads the files that ZooKeeper wrote, with or without a final newline', async () => {
     const disk = diskWith({ acceptedEpoch: '7', currentEpoch: '6\n' })
     const { accepted, current } = await open(disk, 6 * EPOCH + 3)
     expect([accepted, current]).toEqual([7, 6])
   })
 
-  test('takes missing files for the epoch of the last zxid, and writes them', async () => {
+  test('uses the epoch of the last zxid for missing files, and writes them', async () => {
     const disk = diskWith({})
     const { accepted, current } = await open(disk, 4 * EPOCH + 9)
     expect([accepted, current]).toEqual([4, 4])
     expect([text(disk, 'acceptedEpoch'), text(disk, 'currentEpoch')]).toEqual(['4', '4'])
   })
 
-  test('of an empty directory writes nothing', async () => {
+  test('writes nothing in an empty directory', async () => {
     const disk = diskWith({})
     const { accepted, current } = await open(disk, 0, true)
     expect([accepted, current, disk.files.size]).toEqual([0, 0, 0])
   })
 
-  test('of a promise without an epoch taken over is blank, whatever was logged', async () => {
+  test('treats a server with acceptedEpoch but no currentEpoch as blank, whatever its log has', async () => {
     const disk = diskWith({ acceptedEpoch: '7', 'currentEpoch.next': '7' })
     const files = await open(disk, 7 * EPOCH + 3)
     expect([files.accepted, files.current, files.blank]).toEqual([7, 0, true])
@@ -58,7 +58,7 @@ describe('opening', () => {
     expect([again.blank, (await open(disk, 7 * EPOCH + 3)).blank]).toEqual([false, false])
   })
 
-  test('of a founded server is not blank, though it took over no epoch', async () => {
+  test('does not treat a founding member as blank, although it has completed no epoch', async () => {
     const disk = diskWith({})
     const files = await open(disk, 0, true)
     expect(files.blank).toBe(true)
@@ -68,7 +68,7 @@ describe('opening', () => {
     expect([again.accepted, again.current, again.blank]).toEqual([1, 0, false])
   })
 
-  test('of a directory without data keeps the promise, not the epoch taken over', async () => {
+  test('keeps the accepted epoch but resets the current epoch if there is no data', async () => {
     const disk = diskWith({ acceptedEpoch: '7', currentEpoch: '7' })
     const { accepted, current } = await open(disk, 0, true)
     expect([accepted, current]).toEqual([7, 0])
@@ -118,14 +118,14 @@ describe('opening', () => {
   })
 })
 
-describe('a log of a newer epoch than currentEpoch', () => {
-  test('is what a stopped write of ZooKeeper left, which says how far it got', async () => {
+describe('a log with a newer epoch than currentEpoch', () => {
+  test('is accepted if ZooKeeper left that epoch in currentEpoch.tmp', async () => {
     const disk = diskWith({ acceptedEpoch: '9', currentEpoch: '6', 'currentEpoch.tmp': '9' })
     const { accepted, current } = await open(disk, 8 * EPOCH + 1)
     expect([accepted, current, text(disk, 'currentEpoch')]).toEqual([9, 9, '9'])
   })
 
-  test('is an interrupted take-over: the epoch of the log is taken over, not more', async () => {
+  test('is accepted after an interrupted synchronization, and its epoch becomes the current one', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const logger = new RecordingLogger()
     await (await open(disk, 6 * EPOCH + 1)).saveAccepted(9)
@@ -134,13 +134,13 @@ describe('a log of a newer epoch than currentEpoch', () => {
     expect((await open(disk, 9 * EPOCH + 1)).current).toBe(9)
   })
 
-  test('is one also where the promise stems from ZooKeeper', async () => {
+  test('is accepted also if ZooKeeper wrote acceptedEpoch', async () => {
     const disk = diskWith({ acceptedEpoch: '9', currentEpoch: '6' })
     await open(disk, 6 * EPOCH + 1)
     expect((await open(disk, 9 * EPOCH + 1)).current).toBe(9)
   })
 
-  test('is damage once the epoch was taken over', async () => {
+  test('is refused as damage if the synchronization had been completed', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const epochs = await open(disk, 6 * EPOCH + 1)
     await epochs.saveAccepted(9)
@@ -152,7 +152,7 @@ describe('a log of a newer epoch than currentEpoch', () => {
   })
 })
 
-describe('what a save will say', () => {
+describe('the next value of an epoch file', () => {
   const operations = async (disk: MemoryDisk, run: () => Promise<void>): Promise<string[]> => {
     const made: string[] = []
     disk.onOperation = (kind, path) => void made.push(`${kind} ${path.slice(DIRECTORY.length + 1)}`)
@@ -161,7 +161,7 @@ describe('what a save will say', () => {
     return made.filter(operation => !operation.includes('.next'))
   }
 
-  test('lies aside before: then a rename and one sync are left', async () => {
+  test('is written in advance, so that a save needs only a rename and one sync', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const epochs = await open(disk, 6 * EPOCH + 1)
     await epochs.saveAccepted(7)
@@ -177,7 +177,7 @@ describe('what a save will say', () => {
     expect([text(disk, 'acceptedEpoch'), text(disk, 'currentEpoch')]).toEqual(['8', '7'])
   })
 
-  test('is written anew where it turns out otherwise, or could not be written ahead', async () => {
+  test('is written again if the guess was wrong or the advance write failed', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const epochs = await open(disk, 6 * EPOCH + 1)
     await epochs.saveAccepted(7)
@@ -198,7 +198,7 @@ describe('what a save will say', () => {
   })
 })
 
-test('epochs never fall, and one save runs at a time', async () => {
+test('epochs never decrease, and saves do not overlap', async () => {
   const epochs = await open(diskWith({ acceptedEpoch: '7', currentEpoch: '6' }), 1)
   await expect(epochs.saveAccepted(6)).rejects.toThrow('not taken back')
   await expect(epochs.saveCurrent(5)).rejects.toThrow('never falls')
@@ -210,7 +210,7 @@ test('epochs never fall, and one save runs at a time', async () => {
 })
 
 test.each(['the process is killed', 'the power goes'] as const)(
-  'what was saved is there after a crash at any step: %s',
+  'a saved epoch survives a crash at any step: %s',
   async how => {
     let told = [3, 3]
     const steps = await crashEverywhere(

@@ -17,15 +17,15 @@ const acls = ['one', 'two', 'three'].map(id => [
   { perms: 31, id: { scheme: 'digest', id: `${id}:hash` } },
 ])
 
-describe('a fresh directory', () => {
-  test('gets an empty snapshot, of the very size ZooKeeper writes', async () => {
+describe('a new data directory', () => {
+  test('gets an empty snapshot of the same size as the one that ZooKeeper writes', async () => {
     const disk = new MemoryDisk()
     const { snapshotPath = '', lastZxid, tree } = await open(disk)
     expect([snapshotPath, lastZxid, tree.nodeCount]).toEqual([`${DIRECTORY}/snapshot.0`, 0, 5])
     expect(disk.get(snapshotPath).length).toBe(478)
   })
 
-  test('that cannot be written rejects with the error of the disk', async () => {
+  test('causes the disk error to be reported if it is not writable', async () => {
     const disk = new MemoryDisk()
     disk.onOperation = () => {
       throw new Error('EROFS')
@@ -34,7 +34,7 @@ describe('a fresh directory', () => {
   })
 })
 
-test('a snapshot and the log after it are the tree, its sessions and its digest', async () => {
+test('a snapshot and the log after it restore the tree, the sessions and the digest', async () => {
   const disk = new MemoryDisk()
   const { store, tree, sessions } = await open(disk)
   const maker = new TxnMaker(tree)
@@ -60,7 +60,7 @@ test('a snapshot and the log after it are the tree, its sessions and its digest'
 })
 
 describe('a fuzzy snapshot', () => {
-  test('taken while txns of every kind go on, is the same tree after its replay', async () => {
+  test('gives the correct tree after the replay, whatever txns were applied while it was written', async () => {
     const seen = { duringWalk: 0, runs: 0 }
     await fc.assert(
       fc.asyncProperty(fc.infiniteStream(fc.nat()), async choices => {
@@ -121,7 +121,7 @@ describe('a fuzzy snapshot', () => {
 })
 
 describe('damaged snapshots', () => {
-  test('the next older one is taken, where the log reaches back to it', async () => {
+  test('an older snapshot is used if the log reaches back to it', async () => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk)
     const maker = new TxnMaker(tree)
@@ -137,7 +137,7 @@ describe('damaged snapshots', () => {
     expect(logger.lines).toEqual(['snapshot left aside'])
   })
 
-  test('without a log that reaches back, or any good one, the start is refused', async () => {
+  test('the start is refused if no snapshot is valid or the log does not reach back to one', async () => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk)
     const maker = new TxnMaker(tree)
@@ -153,7 +153,7 @@ describe('damaged snapshots', () => {
     await expect(open(disk)).rejects.toThrow(/none of 1 snapshots can be loaded/)
   })
 
-  test('a log without any snapshot is refused, unless it is to be trusted', async () => {
+  test('a log without a snapshot is refused unless snapshot.trust.empty is set', async () => {
     const disk = new MemoryDisk()
     const { store, tree } = await open(disk)
     const maker = new TxnMaker(tree)
@@ -166,7 +166,7 @@ describe('damaged snapshots', () => {
     expect(trusted.snapshotPath).toBe(`${DIRECTORY}/snapshot.9`)
   })
 
-  test('any bytes are a snapshot or a clear error', async () => {
+  test('arbitrary bytes either load as a snapshot or cause a clear error', async () => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk)
     const maker = new TxnMaker(tree)
@@ -196,7 +196,7 @@ describe('damaged snapshots', () => {
     ['a header of snappy alone', Buffer.from('82534e41505059000000000100000001', 'hex')],
     ['snappy cut short', Buffer.from('82534e415050590000000001000000010000ffff', 'hex')],
     ['snappy that is none', Buffer.from('82534e4150505900000000010000000100000002ffff', 'hex')],
-  ])('%s is refused in plain words', async (_, content) => {
+  ])('%s is refused with a clear message', async (_, content) => {
     const disk = new MemoryDisk()
     disk.files.set(`${DIRECTORY}/snapshot.0`, content)
     await expect(open(disk)).rejects.toThrow(PersistenceError)
@@ -204,7 +204,7 @@ describe('damaged snapshots', () => {
   })
 })
 
-test('without `digest.enabled` a snapshot has no digest, for ZooKeeper reads none then', async () => {
+test('without `digest.enabled`, a snapshot has no digest, because ZooKeeper would not read it', async () => {
   const sizes: number[] = []
   for (const digestEnabled of [true, false]) {
     const disk = new MemoryDisk()
@@ -223,7 +223,7 @@ const LARGE_SNAPSHOTS = [
 ] as const
 
 test.each(import.meta.env.MODE === 'full' ? LARGE_SNAPSHOTS : LARGE_SNAPSHOTS.slice(0, 1))(
-  'a snapshot (compression: %s) is written and read in pieces, so that there is no limit to its size',
+  'a snapshot (compression: %s) is written and read in chunks, so its size is not limited',
   async (snapshotCompression, name) => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk, { snapshotCompression })

@@ -33,7 +33,7 @@ function recordEnds(file: Buffer): number[] {
 }
 
 describe('group commit', () => {
-  test('all that gathered while a sync ran is made durable by the next one', async () => {
+  test('the next sync covers all txns that were appended during the previous one', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk)
     const maker = new TxnMaker()
@@ -52,7 +52,7 @@ describe('group commit', () => {
     expect(disk.syncCount - before).toBe(1)
   })
 
-  test('a group of several megabytes is written in pieces and reads whole', async () => {
+  test('a group of several megabytes is written in parts and read back completely', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk)
     const maker = new TxnMaker()
@@ -63,7 +63,7 @@ describe('group commit', () => {
     expect(dump((await open(disk)).tree)).toBe(dump(maker.tree))
   })
 
-  test('after a failed sync nothing more is taken', async () => {
+  test('the log accepts no more txns after a failed sync', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk)
     const maker = new TxnMaker()
@@ -83,7 +83,7 @@ describe('group commit', () => {
 })
 
 describe('files', () => {
-  test('preallocation grows the file in steps, ahead of what is written', async () => {
+  test('preallocation extends the file in steps, ahead of the writes', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk, { preAllocBytes: 8192 })
     const maker = new TxnMaker()
@@ -97,7 +97,7 @@ describe('files', () => {
     expect(disk.get(LOG).at(-1)).toBe(0x42)
   })
 
-  test('what was preallocated is given back where the log is closed', async () => {
+  test('closing the log releases the preallocated space', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk, { preAllocBytes: 8192 })
     const maker = new TxnMaker()
@@ -108,7 +108,7 @@ describe('files', () => {
     expect(dump((await open(disk)).tree)).toBe(dump(maker.tree))
   })
 
-  test('a file above its limit is followed by a new one', async () => {
+  test('a new file is started when the current one exceeds its size limit', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk, { txnLogSizeLimitBytes: 1000 })
     const maker = new TxnMaker()
@@ -124,7 +124,7 @@ const STEP = import.meta.env.MODE === 'full' ? 1 : 37
 
 describe('a crash at any byte', () => {
   test.each(['cut off there', 'zeros from there'])(
-    'keeps every whole record before it, and the log goes on: %s',
+    'keeps every complete record before that byte, and the log continues: %s',
     async shape => {
       const { disk, maker } = await made(205)
       const snapshots = await snapshotsOf(maker, 10)
@@ -194,7 +194,7 @@ describe('a crash at any byte', () => {
     }
   }
 
-  test('garbage of any kind behind the last record is cut off with a warning', async () => {
+  test('any garbage after the last record is cut off with a warning', async () => {
     const { disk, maker } = await made(5)
     const file = disk.get(LOG)
     const last = file.subarray(recordEnds(file).at(-2))
@@ -208,7 +208,7 @@ describe('a crash at any byte', () => {
     }
   })
 
-  test('a group whose first pages never reached the disk is a torn tail', async () => {
+  test('a group whose first pages never reached the disk is treated as a torn tail', async () => {
     const { disk, maker } = await made(60)
     const file = disk.get(LOG)
     const [from, to] = [1024, 2048]
@@ -220,8 +220,8 @@ describe('a crash at any byte', () => {
   })
 })
 
-describe('damage to what was acknowledged', () => {
-  test('a flipped bit with good records after it is refused, naming file and offset', async () => {
+describe('damage to acknowledged txns', () => {
+  test('a flipped bit before good records is refused, and the error names the file and offset', async () => {
     const { disk } = await made(40)
     const clean = Buffer.from(disk.get(LOG))
     const ends = recordEnds(clean)
@@ -237,7 +237,7 @@ describe('damage to what was acknowledged', () => {
     }
   })
 
-  test('zeros over one record are refused as well', async () => {
+  test('a record that was overwritten with zeros is refused', async () => {
     const { disk } = await made(20)
     const ends = recordEnds(disk.get(LOG))
     // Within one sector: what was lost with the rest of its sector would be a torn tail.
@@ -246,7 +246,7 @@ describe('damage to what was acknowledged', () => {
     await expect(open(disk)).rejects.toThrow(`offset ${ends[2]}: a bad record`)
   })
 
-  test('good records far behind a hole are no torn group', async () => {
+  test('good records far after a hole are not mistaken for a torn group', async () => {
     const { disk } = await made(5)
     const file = disk.get(LOG)
     const last = file.subarray(recordEnds(file).at(-2))
@@ -274,7 +274,7 @@ describe('damage to what was acknowledged', () => {
     await expect(open(disk)).rejects.toThrow(/written by a newer version/)
   })
 
-  test('a file that is no log is refused and left alone', async () => {
+  test('a file that is not a txn log is refused and left unchanged', async () => {
     const { disk } = await made(3)
     disk.files.set(`${DIRECTORY}/log.4`, bytes('something of yours'))
     await expect(open(disk)).rejects.toThrow(/not a ZooKeeper txn log/)
@@ -282,7 +282,7 @@ describe('damage to what was acknowledged', () => {
   })
 })
 
-describe('tail files without a record', () => {
+describe('a last log file without a complete record', () => {
   const header = Buffer.from('5a4b4c47000000020000000000000000', 'hex')
   test.each([
     ['no byte', Buffer.alloc(0)],
@@ -291,7 +291,7 @@ describe('tail files without a record', () => {
     ['a header and zeros', Buffer.concat([header, Buffer.alloc(9000)])],
     ['nothing but zeros', Buffer.alloc(70_000)],
     ['a torn first record', Buffer.concat([header, Buffer.from('00000000aabbccdd000000', 'hex')])],
-  ])('with %s, it is removed and the log goes on under its name', async (_, content) => {
+  ])('with %s is deleted, and its name is used again', async (_, content) => {
     const { disk } = await made(6)
     disk.files.set(`${DIRECTORY}/log.7`, content)
     const { store, tree, lastZxid } = await open(disk)
@@ -306,7 +306,7 @@ describe('tail files without a record', () => {
   })
 })
 
-test('of two txns with one zxid, as Java logs a malformed write, the first one counts', async () => {
+test('only the first of two txns with the same zxid is replayed, as after a malformed write in Java', async () => {
   const { disk, maker } = await made(9)
   const records = disk.get(LOG)
   const ends = recordEnds(records)

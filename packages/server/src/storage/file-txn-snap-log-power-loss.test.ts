@@ -46,7 +46,7 @@ async function live(
   }
 }
 
-test(`no acknowledged txn is lost when the power goes, ${SEEDS} seeds`, async () => {
+test(`no acknowledged txn is lost in a power failure, ${SEEDS} seeds`, async () => {
   const counts = { recovered: 0, snapshots: 0, acked: 0 }
   for (let seed = 1; seed <= SEEDS; seed++) {
     const sim = new Simulation({ seed })
@@ -66,7 +66,7 @@ test(`no acknowledged txn is lost when the power goes, ${SEEDS} seeds`, async ()
   expect(counts.acked).toBeGreaterThan(SEEDS * 20)
 })
 
-test('what a failed sync left in memory alone is on disk once the next start has shown it', async () => {
+test('txns that a failed sync left only in the page cache are on disk after the next start', async () => {
   const sim = new Simulation({ seed: 1 })
   const host = sim.host('server')
   const maker = new TxnMaker()

@@ -132,7 +132,7 @@ class Life {
   }
 }
 
-test(`a history cut or replaced at random is whole after power loss, ${SEEDS} seeds`, async () => {
+test(`a history that is truncated or replaced at random survives a power failure, ${SEEDS} seeds`, async () => {
   const total = { recovered: 0, truncated: 0, refused: 0, installed: 0, snapshots: 0 }
   for (let seed = 1; seed <= SEEDS; seed++) {
     const sim = new Simulation({ seed })

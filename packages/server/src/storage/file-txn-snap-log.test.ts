@@ -24,7 +24,7 @@ function diskWith(...names: string[]): MemoryDisk {
  * `zookeeper-3.9.5`: written by Apache ZooKeeper; the dumps are what its own clients read from it.
  * `baton`: written by this package, and read by Apache ZooKeeper 3.9.5 as the dump says.
  */
-describe('data of Apache ZooKeeper and ours', () => {
+describe('data files written by Apache ZooKeeper and by Baton', () => {
   test.each([
     [
       'a log of Java’s',
@@ -38,7 +38,7 @@ describe('data of Apache ZooKeeper and ours', () => {
     ],
     ['a snapshot of Java’s', ['zookeeper-3.9.5/snapshot.21'], 'zookeeper-3.9.5/in-snapshot.21.txt'],
     ['ours, as Java read it', ['baton/snapshot.1a', 'baton/log.1b'], 'baton/after-log.1b.txt'],
-  ])('%s loads as Java’s clients see it, every digest fits', async (_, files, expected) => {
+  ])('%s loads with the state that Java clients saw, and all digests match', async (_, files, expected) => {
     const logger = new RecordingLogger()
     const { tree, sessions } = await open(diskWith(...files), { extendedTypes: true }, logger)
     expect(dump(tree)).toBe(fixture(expected).toString())
@@ -47,7 +47,7 @@ describe('data of Apache ZooKeeper and ours', () => {
   })
 
   test.each(['zookeeper-3.9.5/log.1', 'baton/log.1b'])(
-    'every record of %s is encoded to the same bytes again',
+    'every record of %s is encoded to the same bytes after decoding',
     async name => {
       const disk = diskWith(name)
       const path = [...disk.files.keys()][0] ?? ''
@@ -66,7 +66,7 @@ describe('data of Apache ZooKeeper and ours', () => {
     },
   )
 
-  test('a snapshot of Java’s written again has the same size and content', async () => {
+  test('a Java snapshot has the same size and content after it is loaded and written again', async () => {
     const disk = diskWith('zookeeper-3.9.5/snapshot.21')
     const { store, tree, sessions } = await open(disk, { extendedTypes: true })
     const { bytes, nodeCount } = await store.takeSnapshot(tree, sessions)
@@ -76,7 +76,7 @@ describe('data of Apache ZooKeeper and ours', () => {
     expect(dump(again.tree)).toBe(fixture('zookeeper-3.9.5/in-snapshot.21.txt').toString())
   })
 
-  test('a tree that is not what the log says is told of', async () => {
+  test('a tree that does not match the digests in the log is reported', async () => {
     const disk = diskWith('zookeeper-3.9.5/snapshot.0', 'zookeeper-3.9.5/log.1')
     const logger = new RecordingLogger()
     const { store, tree } = await open(disk, {}, logger)
@@ -95,7 +95,7 @@ describe('data of Apache ZooKeeper and ours', () => {
   })
 })
 
-test('a snapshot falls due between half and all of snapCount, and rolls the log', async () => {
+test('a snapshot is due after half to all of snapCount txns, and rolls the log', async () => {
   const disk = new MemoryDisk()
   const { store, tree, sessions } = await open(disk, { snapCount: 20 })
   const maker = new TxnMaker(tree)
@@ -127,7 +127,7 @@ test('a snapshot falls due between half and all of snapCount, and rolls the log'
   expect(sized.store.snapshotDue).toBe(true)
 })
 
-test('what had to be replayed counts towards the next snapshot', async () => {
+test('replayed txns count towards the next snapshot', async () => {
   const disk = new MemoryDisk()
   const { store, tree } = await open(disk, { snapCount: 20 })
   const maker = new TxnMaker(tree)
@@ -136,7 +136,7 @@ test('what had to be replayed counts towards the next snapshot', async () => {
   expect((await open(disk, { snapCount: 20 })).store.snapshotDue).toBe(true)
 })
 
-test('purging keeps the newest whole snapshots and the logs the oldest of them needs', async () => {
+test('a purge keeps the newest complete snapshots and the logs that they need', async () => {
   const disk = new MemoryDisk()
   const { store, tree, sessions } = await open(disk)
   const maker = new TxnMaker(tree)
@@ -154,7 +154,7 @@ test('purging keeps the newest whole snapshots and the logs the oldest of them n
   expect(dump(after.tree)).toBe(dump(tree))
 })
 
-test('logs and snapshots may lie apart, but not mixed', async () => {
+test('logs and snapshots may be in separate directories, but a file in the wrong one is refused', async () => {
   const disk = new MemoryDisk()
   const { store, tree } = await open(disk, { dataLogDir: '/logs' })
   const maker = new TxnMaker(tree)
@@ -169,7 +169,7 @@ test('logs and snapshots may lie apart, but not mixed', async () => {
   await expect(open(disk, { dataLogDir: '/logs' })).rejects.toThrow(/Move all snapshot/)
 })
 
-test('a crash at any step of a snapshot leaves what was there', async () => {
+test('a crash at any step of a snapshot loses no data', async () => {
   let steps = 0
   for (let failAt = 1; ; failAt++) {
     const disk = new MemoryDisk()
@@ -196,7 +196,7 @@ test('a crash at any step of a snapshot leaves what was there', async () => {
   expect(steps).toBeGreaterThan(4)
 })
 
-test('a closed store takes nothing more', async () => {
+test('a closed store accepts no more txns', async () => {
   const { store } = await open(new MemoryDisk())
   const maker = new TxnMaker()
   fill(maker, 1)

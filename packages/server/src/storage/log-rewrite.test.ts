@@ -86,7 +86,7 @@ async function written(
   return { disk, store, history }
 }
 
-describe('cutting the log back', () => {
+describe('truncating the log', () => {
   async function truncation(zxid: number, options: typeof OPTIONS): Promise<CrashCase> {
     const { disk, history } = await written(options)
     const ends = history.maker.made.map(({ header }) => header.zxid)
@@ -120,7 +120,7 @@ describe('cutting the log back', () => {
   }
 
   test.each(inSomeWays([15, EPOCH + 3]))(
-    'to zxid 0x$name leaves the old log or the cut one: $how, two disks: $twoDisks',
+    'an interrupted truncation to 0x$name leaves the old or the truncated log: $how, two disks: $twoDisks',
     async way => {
       const options = way.twoDisks === true ? APART : OPTIONS
       const steps = await crashEverywhere(await truncation(way.zxid, options), way)
@@ -128,7 +128,7 @@ describe('cutting the log back', () => {
     },
   )
 
-  test('goes on behind the cut, in a new file, and the index knows', async () => {
+  test('the log continues in a new file after a truncation, and the index is updated', async () => {
     const { disk, store, history } = await written()
     await store.truncate(15)
     expect([store.appendedZxid, store.syncedZxid]).toEqual([15, 15])
@@ -153,7 +153,7 @@ describe('cutting the log back', () => {
     )
   })
 
-  test('to the zero of an epoch gives up the txns of that epoch and later ones', async () => {
+  test('truncating to counter 0 of an epoch drops the txns of that epoch and of later ones', async () => {
     const { disk, store, history } = await written()
     await store.truncate(EPOCH)
     expect((await store.reload()).lastZxid).toBe(20)
@@ -161,7 +161,7 @@ describe('cutting the log back', () => {
     expect(dump((await open(disk)).tree)).toBe(history.dumpAt(20))
   })
 
-  test('what is still in memory is written first', async () => {
+  test('txns that are still in memory are written before the truncation', async () => {
     const { store, history } = await written()
     const { maker } = history
     fill(maker, 2)
@@ -173,7 +173,7 @@ describe('cutting the log back', () => {
   test.each([
     ['a zxid that was never logged', 20.5 * 2 - 10],
     ['a zxid of an epoch that never was', 7 * EPOCH + 1],
-  ])('to %s is refused, and nothing is changed', async (_, zxid) => {
+  ])('truncating to %s is refused and changes nothing', async (_, zxid) => {
     const { disk, store } = await written()
     const before = disk.copy().files
     await expect(store.truncate(zxid)).rejects.toThrow(PersistenceError)
@@ -182,7 +182,7 @@ describe('cutting the log back', () => {
     await store.truncate(EPOCH + 1)
   })
 
-  test('below the oldest snapshot is refused, and nothing is changed', async () => {
+  test('truncating below the oldest snapshot is refused and changes nothing', async () => {
     const { disk, store } = await written()
     await store.purge(1)
     const before = disk.copy().files
@@ -190,7 +190,7 @@ describe('cutting the log back', () => {
     expect(disk.files).toEqual(before)
   })
 
-  test('takes nothing while it runs, and ends a snapshot that is being written', async () => {
+  test('a truncation refuses appends while it runs, and aborts a running snapshot', async () => {
     const { disk, store, history } = await written()
     const tree = new DataTree()
     for (let i = 0; i < 30; i++) {
@@ -210,7 +210,7 @@ describe('cutting the log back', () => {
   })
 })
 
-describe("a leader's snapshot in the place of everything", () => {
+describe('installing a snapshot from the leader', () => {
   function foreignTree(): DataTree {
     const foreign = new TxnMaker()
     foreign.time += 1000
@@ -250,7 +250,7 @@ describe("a leader's snapshot in the place of everything", () => {
   }
 
   test.each(inSomeWays([12, 3 * EPOCH]))(
-    'at zxid 0x$name is there whole or not at all: $how, two disks: $twoDisks',
+    'a snapshot at 0x$name is installed completely or not at all: $how, two disks: $twoDisks',
     async way => {
       const options = way.twoDisks === true ? APART : OPTIONS
       const steps = await crashEverywhere(await installation(way.zxid, options), way)
@@ -258,7 +258,7 @@ describe("a leader's snapshot in the place of everything", () => {
     },
   )
 
-  test('leaves nothing of the old history, neither logs nor snapshots', async () => {
+  test('all old logs and snapshots are deleted', async () => {
     const { disk, store } = await written()
     await install(store, { tree: foreignTree(), sessions }, EPOCH + 2)
     expect([...disk.files.keys()]).toEqual([`${DIRECTORY}/snapshot.100000002`])
@@ -268,7 +268,7 @@ describe("a leader's snapshot in the place of everything", () => {
     expect(store.logBytesSince(EPOCH + 2)).toBe(0)
   })
 
-  test('that does not fit on the disk changes nothing', async () => {
+  test('a snapshot that does not fit on the disk changes nothing', async () => {
     const { disk, store, history } = await written()
     const before = disk.copy().files
     disk.onOperation = (kind, path) => {
@@ -284,8 +284,8 @@ describe("a leader's snapshot in the place of everything", () => {
   })
 })
 
-describe('a disk that fails in the middle', () => {
-  test('ends the store; the next start finishes what was begun, or never began it', async () => {
+describe('a disk error during a rewrite', () => {
+  test('the store fails, and the next start finishes the rewrite or finds the old history', async () => {
     const ends = new Set<number>()
     for (let failAt = 1; ; failAt++) {
       const { disk, store, history } = await written()
@@ -303,7 +303,7 @@ describe('a disk that fails in the middle', () => {
     expect([...ends].sort()).toEqual([15, LAST].sort())
   })
 
-  test('an intent that cannot be read is refused, naming the file', async () => {
+  test('an unreadable intent file is refused, and the error names it', async () => {
     const disk = new MemoryDisk()
     await open(disk)
     disk.files.set(`${DIRECTORY}/rewrite.intent`, Buffer.from('truncate'))
@@ -311,9 +311,9 @@ describe('a disk that fails in the middle', () => {
   })
 })
 
-describe('what else writes and removes files', () => {
+describe('concurrent snapshots and purges', () => {
   test.each([0, 1, 2, 3, 5, 8, 13, 21, 34, 55])(
-    'has ended before the history is cut, whenever it began (%i steps)',
+    'a snapshot or purge ends before the log is truncated, whenever it began (%i steps)',
     async steps => {
       const { disk, store, history } = await written()
       const tree = new DataTree()
@@ -334,7 +334,7 @@ describe('what else writes and removes files', () => {
     },
   )
 
-  test('a snapshot waits with its name for the log that its parts come from', async () => {
+  test('a snapshot gets its final name only after the txns in it are synced to the log', async () => {
     const { disk, store, history } = await written()
     const tree = new DataTree()
     for (const { header, txn } of history.maker.made) tree.processTxn(header, txn)

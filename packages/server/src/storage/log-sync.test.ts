@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { makeLogSync } from './log-sync.ts'
 import { ServerMetrics } from '../clients/metrics.ts'
 
-test('a sync is counted, a slow one told of, and forceSync=no is said to be ignored', async () => {
+test('each sync is counted, and a slow sync and forceSync=no each cause a warning', async () => {
   let nowMs = 0
   let takesMs = 10
   const said: string[] = []

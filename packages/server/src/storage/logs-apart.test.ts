@@ -3,7 +3,7 @@ import { MemoryDisk } from '../../test/storage/memory-disk.ts'
 import { fill, log, open } from '../../test/storage/store.ts'
 import { TxnMaker } from '../../test/tree/txn-maker.ts'
 
-test('a server whose dataLogDir was lost does not start from the snapshot that is left', async () => {
+test('a server whose dataLogDir was lost refuses to start from its remaining snapshot', async () => {
   const disk = new MemoryDisk()
   const options = { dataLogDir: '/log' }
   const maker = new TxnMaker()

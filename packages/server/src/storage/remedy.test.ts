@@ -30,7 +30,7 @@ test.each([
   ['lastServers', 'x'],
   ['foundedAt', 'x'],
 ])(
-  'a member whose %s is damaged is to be emptied but for myid, never given a copy',
+  'if the %s of a member is damaged, the advice is to empty its directory and not to copy files',
   async (...file) => {
     const said = await refusal(...file)
     expect(said).toMatch(/While a majority .* empty \/data but for myid, and start it/)

@@ -21,7 +21,7 @@ async function logged(more: (maker: TxnMaker) => void = () => {}, wrong = 0) {
   return { disk, maker }
 }
 
-test('what the log ends with may wait, and is the same tree then, with its sessions', async () => {
+test('deferred txns give the same tree and sessions once they are applied', async () => {
   const { disk, maker } = await logged()
   const onReplayed: number[] = []
   const found = await open(disk, {
@@ -40,7 +40,7 @@ test('what the log ends with may wait, and is the same tree then, with its sessi
   expect([sessions.has(7n), sessions.has(8n)]).toEqual([true, false])
 })
 
-test('a list of servers does not wait, nor what came before it', async () => {
+test('a reconfig and the txns before it are never deferred', async () => {
   const config = { path: '/zookeeper/config', data: bytes('server.1=a:1:2'), version: -1 }
   const { disk, maker } = await logged(made => {
     made.apply({ type: OpCode.reconfig, body: config })
@@ -50,7 +50,7 @@ test('a list of servers does not wait, nor what came before it', async () => {
   expect(Buffer.from(tree.get(config.path)?.data ?? []).toString()).toBe('server.1=a:1:2')
 })
 
-test('a digest that does not fit is told once all is applied', async () => {
+test('a digest mismatch is reported after all txns are applied', async () => {
   const { disk } = await logged(() => {}, 1)
   const logger = new RecordingLogger()
   const { replay } = await open(disk, { mayStayBehind: true }, logger)

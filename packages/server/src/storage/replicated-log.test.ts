@@ -50,7 +50,7 @@ test.each(Array.from({ length: 8 }, (_, at) => at))(
   },
 )
 
-test('after a sync that failed nothing is synced any more, and nobody waits for ever', async () => {
+test('after a failed sync, no further sync starts and no caller waits forever', async () => {
   const store = new FakeStore()
   const { log, synced, failed, append } = logOf(store, () => Promise.reject(new Error('full')))
   append(1)
@@ -60,7 +60,7 @@ test('after a sync that failed nothing is synced any more, and nobody waits for 
   expect([synced, failed]).toEqual([[], ['full']])
 })
 
-test('one sync is said of exactly the txns that were appended before it began', async () => {
+test('a sync reports exactly the txns that were appended before it began', async () => {
   const store = new FakeStore()
   const ends = []
   const { log, synced, append } = logOf(store, () => {
@@ -83,7 +83,7 @@ test('one sync is said of exactly the txns that were appended before it began', 
   expect(synced).toEqual([1, 2])
 })
 
-test('a delivery out of order is our own mistake', () => {
+test('delivering a txn out of order fails an assertion', () => {
   const { log, append } = logOf(new FakeStore(), () => new Promise(() => {}))
   append(1)
   append(2)

@@ -63,7 +63,7 @@ function filled(): { tree: DataTree; maker: TxnMaker } {
 }
 
 describe('the stream of Apache ZooKeeper 3.9.5', () => {
-  test('is read as its clients see it', () => {
+  test('is decoded to the state that its clients saw', () => {
     const stream = fixture('stream.21')
     const { tree, sessions, rest } = read(stream, [])
     expect(dump(tree)).toBe(fixture('in-snapshot.21.txt').toString())
@@ -72,7 +72,7 @@ describe('the stream of Apache ZooKeeper 3.9.5', () => {
   })
 
   /** The same bytes but for the order of nodes, which Java's hash decides. */
-  test('is written just as large, and the same again', async () => {
+  test('has the same size and content when Baton writes it again', async () => {
     const stream = fixture('stream.21')
     const { tree, sessions } = read(stream, [])
     tree.lastProcessedZxid = 0x21
@@ -86,7 +86,7 @@ describe('the stream of Apache ZooKeeper 3.9.5', () => {
 })
 
 describe('reading', () => {
-  test('takes pieces of any size, and gives back what comes behind', async () => {
+  test('accepts chunks of any size, and returns the bytes after the snapshot', async () => {
     const { tree } = filled()
     const sessions = new Map([
       [1n, 4000],
@@ -106,7 +106,7 @@ describe('reading', () => {
     fc.assert(fc.property(fc.array(fc.nat(stream.length)), check))
   })
 
-  test('of large nodes in small pieces goes on where it was', async () => {
+  test('continues correctly when a large znode arrives in small chunks', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 3; i++) maker.create(`/large${i}`, Buffer.alloc(1_000_000, i))
     const stream = await streamOf(maker.tree)
@@ -114,7 +114,7 @@ describe('reading', () => {
     expect(dump(read(stream, cuts).tree)).toBe(dump(maker.tree))
   })
 
-  test('bounds what it keeps of a record that does not end', async () => {
+  test('limits the memory for a record that never ends', async () => {
     const maker = new TxnMaker()
     maker.create('/large', Buffer.alloc(10_000))
     const stream = await streamOf(maker.tree)
@@ -126,7 +126,7 @@ describe('reading', () => {
     expect(() => read(manyAcls, [], { recordBytesMax: 100_000 })).toThrow(JuteError)
   })
 
-  test('of damaged bytes ends with a JuteError, or in another tree', async () => {
+  test('turns damaged bytes into a JuteError or a different tree, and nothing else', async () => {
     const { tree } = filled()
     const stream = await streamOf(tree, new Map([[1n, 4000]]))
     fc.assert(
@@ -157,7 +157,7 @@ describe('reading', () => {
     expect(() => read(padded, [])).toThrow(message ?? /no parent/)
   })
 
-  test('refuses another signature', async () => {
+  test('refuses a stream with a wrong signature', async () => {
     const stream = await streamOf(new TxnMaker().tree)
     stream.write('BenWasGone', stream.length - 10)
     expect(() => read(stream, [])).toThrow(/does not end with BenWasHere/)
@@ -165,7 +165,7 @@ describe('reading', () => {
 })
 
 describe('writing', () => {
-  test('waits for the receiver after each piece, and none is above 256 KiB', async () => {
+  test('waits for the receiver after each chunk, and no chunk exceeds 256 KiB', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 40; i++) maker.create(`/n${i}`, Buffer.alloc(30_000 * (1 + (i % 20)), i))
     const sizes: number[] = []
@@ -187,7 +187,7 @@ describe('writing', () => {
     expect(timers).toBeGreaterThan(0)
   })
 
-  test('lets a turn pass between pieces, also where there is always room', async () => {
+  test('lets other work run between chunks, even if the receiver always has room', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 40; i++) maker.create(`/n${i}`, Buffer.alloc(100_000, i))
     let [pieces, turnCount] = [0, 0]
@@ -198,7 +198,7 @@ describe('writing', () => {
     expect(turnCount).toBe(pieces)
   })
 
-  test('ends where the receiver does', async () => {
+  test('stops when the receiver fails', async () => {
     const send = (): Promise<void> => Promise.reject(new Error('the learner is gone'))
     const { tree } = filled()
     const writing = writeSnapshotStream(tree, new Map(), { clock: turns, send })
@@ -206,7 +206,7 @@ describe('writing', () => {
   })
 })
 
-test('a fuzzy stream and the txns after its start are the same tree', async () => {
+test('a fuzzy stream and the txns after its start give the correct tree', async () => {
   await fc.assert(
     fc.asyncProperty(fc.infiniteStream(fc.nat()), async choices => {
       const sample = (below: number): number => Number(choices.next().value) % below
@@ -243,11 +243,11 @@ test('a fuzzy stream and the txns after its start are the same tree', async () =
   }
 })
 
-describe('what a stream brings', () => {
+describe('a received snapshot', () => {
   const zxid = 0x5_0000_0007
   const sessions = new Map([[9n, 7000]])
 
-  test('can be installed, and is there at the next start', async () => {
+  test('can be installed, and is loaded at the next start', async () => {
     const { tree } = filled()
     const disk = new MemoryDisk()
     const { store } = await open(disk, { mayStayBlank: true })
@@ -265,7 +265,7 @@ describe('what a stream brings', () => {
     )
   })
 
-  test('is written as the tree would be, byte for byte up to the digest', async () => {
+  test('is stored with the same bytes as a local snapshot, up to the digest', async () => {
     const maker = filled().maker
     for (let i = 0; i < 40; i++) maker.create(`/large${i}`, Buffer.alloc(90_000, i))
     const disk = new MemoryDisk()
@@ -282,7 +282,7 @@ describe('what a stream brings', () => {
     expect(store.newestSnapshotBytes).toBe(received?.length)
   })
 
-  test('changes nothing where its end never comes', async () => {
+  test('changes nothing if the transfer is incomplete', async () => {
     const stream = await streamOf(filled().tree, sessions)
     const disk = new MemoryDisk()
     const { store } = await open(disk)
@@ -302,7 +302,7 @@ describe('what a stream brings', () => {
     expect(store.syncedZxid).toBe(11)
   })
 
-  test('is on the disk but for the last pieces when its end comes', async () => {
+  test('is already on disk, except for its last chunks, when the transfer ends', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 24; i++) maker.create(`/n${i}`, Buffer.alloc(900_000, i))
     const disk = new MemoryDisk()

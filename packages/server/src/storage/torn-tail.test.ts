@@ -59,7 +59,7 @@ function tear(disk: MemoryDisk, durableEnd: number, random: SimRandom): void {
 
 const WORLDS = import.meta.env.MODE === 'full' ? 300 : 50
 
-test(`a group torn by sectors does not keep the server down, ${WORLDS} worlds`, async () => {
+test(`a group with unwritten sectors does not keep the server from starting, ${WORLDS} runs`, async () => {
   const random = new Simulation({ seed: 11 }).random.fork('torn')
   let [cutInside, refused] = [0, 0]
   for (let i = 0; i < WORLDS; i++) {
@@ -78,7 +78,7 @@ test(`a group torn by sectors does not keep the server down, ${WORLDS} worlds`, 
   expect(refused).toBeLessThanOrEqual(WORLDS / 50)
 })
 
-test(`a damaged byte of an acknowledged record is no torn tail, ${WORLDS} worlds`, async () => {
+test(`a damaged byte in an acknowledged record is not mistaken for a torn tail, ${WORLDS} runs`, async () => {
   const random = new Simulation({ seed: 12 }).random.fork('damage')
   let [lost, refused] = [0, 0]
   for (let i = 0; i < WORLDS; i++) {

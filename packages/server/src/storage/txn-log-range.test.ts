@@ -19,7 +19,7 @@ async function read(store: FileTxnSnapLog, from: number, to: number): Promise<nu
 }
 
 describe('appending', () => {
-  test('a txn that comes encoded leaves the same log as one that does not', async () => {
+  test('appending an encoded txn writes the same bytes as appending a decoded one', async () => {
     const maker = new TxnMaker()
     fill(maker, 40)
     maker.create('/large', Buffer.alloc(300_000, 7))
@@ -34,7 +34,7 @@ describe('appending', () => {
     expect(other.get(`${DIRECTORY}/log.1`).equals(one.get(`${DIRECTORY}/log.1`))).toBe(true)
   })
 
-  test('gives views that stay as they are, however much follows', async () => {
+  test('the bytes of an appended txn are not overwritten by later appends', async () => {
     const maker = new TxnMaker()
     const { store } = await open(new MemoryDisk())
     const views: { readonly made: MadeTxn; readonly view: Buffer }[] = []
@@ -52,7 +52,7 @@ describe('appending', () => {
     for (const { made, view } of views) expect(view.equals(withoutDigest(made))).toBe(true)
   })
 
-  test('a sync that is asked for while another runs waits for its own', async () => {
+  test('a sync that is requested during another one waits until its own txns are durable', async () => {
     const maker = new TxnMaker()
     const { store } = await open(new MemoryDisk())
     fill(maker, 9)
@@ -87,7 +87,7 @@ describe('reading txns back', () => {
     return { store, maker }
   }
 
-  test('gives any range of the very bytes that were appended', async () => {
+  test('returns any range of txns with exactly the bytes that were appended', async () => {
     const { store, maker } = await three()
     const all = maker.made.map(made => ({ zxid: made.header.zxid, bytes: encodeTxn(made) }))
     for (let from = 0; from <= 35; from += 5) {
@@ -101,7 +101,7 @@ describe('reading txns back', () => {
     }
   })
 
-  test('waits for whoever takes them, one by one, while appends go on', async () => {
+  test('waits for the receiver after each txn, while appends continue', async () => {
     const { store, maker } = await three()
     let [under, count] = [0, 0]
     await store.readTxns({ fromExclusive: 3, toInclusive: 33 }, async zxid => {
@@ -115,7 +115,7 @@ describe('reading txns back', () => {
     expect(await read(store, 62, 65)).toEqual([63, 64, 65])
   })
 
-  test('reaches back to the snapshot of the start, and to what was written since', async () => {
+  test('covers the txns since the snapshot that was loaded at the start', async () => {
     const disk = new MemoryDisk()
     const { store, maker } = await three(disk)
     await store.sync()
@@ -128,14 +128,14 @@ describe('reading txns back', () => {
     expect(await read(again.store, 33, 38)).toEqual([34, 35, 36, 37, 38])
   })
 
-  test('reaches no further than what a purge left', async () => {
+  test('does not cover txns in logs that were purged', async () => {
     const { store } = await three()
     await store.purge(1)
     expect(await read(store, 25, 35)).toHaveLength(10)
     await expect(read(store, 9, 35)).rejects.toThrow(/does not have all txns/)
   })
 
-  test('rejects where a record was lost, and where the receiver does', async () => {
+  test('rejects if a record is lost or the receiver fails', async () => {
     const disk = new MemoryDisk()
     const { store } = await three(disk)
     await store.sync()
@@ -148,7 +148,7 @@ describe('reading txns back', () => {
     await expect(read(store, 30, 40)).rejects.toThrow(/does not have all txns/)
   })
 
-  test('begins near what it wants, also in large files', async () => {
+  test('starts reading close to the requested zxid, even in a large file', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk)
     const maker = new TxnMaker()
@@ -183,7 +183,7 @@ describe('locating a zxid', () => {
     return store
   }
 
-  test('says what is known, and its neighbours', async () => {
+  test('reports whether the log has the zxid, and the zxids before and after it', async () => {
     const store = await epochs()
     const shown = async (zxid: number): Promise<unknown> => {
       const { known, floorZxid, nextZxid } = (await store.locate(zxid)) ?? {}
@@ -199,7 +199,7 @@ describe('locating a zxid', () => {
     expect(await shown(9 * EPOCH)).toEqual([false, 5 * EPOCH + 4, undefined])
   })
 
-  test('says nothing of what is older than the snapshot of the start', async () => {
+  test('finds no zxid that is older than the snapshot that was loaded at the start', async () => {
     const disk = new MemoryDisk()
     await install(await epochs(disk), { tree: new TxnMaker().tree }, 3 * EPOCH + 2)
     const { store } = await open(disk)
@@ -213,7 +213,7 @@ describe('locating a zxid', () => {
   })
 })
 
-test('what is replayed at a start is handed out as it was appended', async () => {
+test('replayed txns are reported with the bytes that were appended', async () => {
   const disk = new MemoryDisk()
   const maker = new TxnMaker()
   fill(maker, 25)
@@ -227,7 +227,7 @@ test('what is replayed at a start is handed out as it was appended', async () =>
 describe('an empty directory of a member of an ensemble', () => {
   const rules = { mayStayBlank: true }
 
-  test('stays empty, start after start', async () => {
+  test('stays empty across restarts', async () => {
     const disk = new MemoryDisk()
     for (let i = 0; i < 3; i++) {
       const { blank, initialize, snapshotPath, store, lastZxid } = await open(disk, rules)
@@ -236,7 +236,7 @@ describe('an empty directory of a member of an ensemble', () => {
     }
   })
 
-  test('is its history once it is initialized', async () => {
+  test('counts as a valid history once it is initialized', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk, rules)
     await Promise.all([store.initialize(), store.initialize()])
@@ -246,7 +246,7 @@ describe('an empty directory of a member of an ensemble', () => {
     expect([again.blank, again.snapshotPath]).toEqual([false, `${DIRECTORY}/snapshot.0`])
   })
 
-  test('begins with an empty snapshot when a txn is logged', async () => {
+  test('gets an empty snapshot when the first txn is logged', async () => {
     const disk = new MemoryDisk()
     const { store, tree } = await open(disk, rules)
     const maker = new TxnMaker(tree)
@@ -256,7 +256,7 @@ describe('an empty directory of a member of an ensemble', () => {
     expect([lastZxid, replayedCount]).toEqual([3, 3])
   })
 
-  test.each(['/data', '/logs'])('may count where %s has a file initialize', async directory => {
+  test.each(['/data', '/logs'])('counts as a valid history if %s has the file initialize', async directory => {
     const disk = new MemoryDisk()
     disk.files.set(`${directory}/initialize`, Buffer.alloc(0))
     const options = { ...rules, dataLogDir: '/logs' }
@@ -266,7 +266,7 @@ describe('an empty directory of a member of an ensemble', () => {
     expect(paths).toEqual([`${DIRECTORY}/snapshot.0`])
   })
 
-  test('with a file initialize that came too late loses only that', async () => {
+  test('keeps its data and only deletes the file initialize if that file is added later', async () => {
     const disk = new MemoryDisk()
     await open(disk)
     disk.files.set('/data/initialize', Buffer.alloc(0))
@@ -275,7 +275,7 @@ describe('an empty directory of a member of an ensemble', () => {
   })
 })
 
-test('any history can be cut anywhere and goes on', async () => {
+test('any history can be truncated at any zxid and then continued', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.tuple(fc.nat(3), fc.nat(100)), { minLength: 1, maxLength: 25 }),

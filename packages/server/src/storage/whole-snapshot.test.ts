@@ -7,7 +7,7 @@ import { openWholeSnapshot } from './whole-snapshot.ts'
 
 const config = { dataDir: '/data', dataLogDir: '/data', treeDigestEnabled: true }
 
-test('what changed while a snapshot was written is in the one that is taken away', async () => {
+test('a downloaded snapshot includes the changes that were made while the snapshot was written', async () => {
   const disk = new MemoryDisk()
   const { store, tree, sessions } = await open(disk)
   const maker = new TxnMaker(tree)

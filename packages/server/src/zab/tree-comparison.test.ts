@@ -29,7 +29,7 @@ function tamper(world: EnsembleWorld, sid: number): Promise<void> {
   })
 }
 
-test('is told of once, and servers that are alike are not', async () => {
+test('a server with a different tree logs one error, and servers with equal trees log none', async () => {
   await withEnsemble(async world => {
     const told: string[] = []
     world.sim.onLog = ({ process, message }) => {

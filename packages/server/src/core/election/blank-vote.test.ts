@@ -8,7 +8,7 @@ const WIPED = { blank: true }
 const HISTORY = { peerEpoch: 2, zxid: zxidOf(2, 7) }
 
 describe('a blank server', () => {
-  test('of a fresh ensemble votes: any majority starts it', () => {
+  test('votes in a new ensemble, so any majority can start it', () => {
     for (let seed = 0; seed < 50; seed++) {
       const world = new ElectionWorld(THREE)
       for (const sid of [1, 2]) world.start(sid, WIPED)
@@ -22,7 +22,7 @@ describe('a blank server', () => {
     }
   })
 
-  test('is no majority together with one that has history', () => {
+  test('does not form a majority with a server that has data', () => {
     for (let seed = 0; seed < 50; seed++) {
       const world = new ElectionWorld(THREE)
       world.start(1, HISTORY)
@@ -36,7 +36,7 @@ describe('a blank server', () => {
     }
   })
 
-  test('takes its vote back when history comes late', () => {
+  test('withdraws its vote when it learns later that another server has data', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
     for (const sid of [4, 5]) world.start(sid, WIPED)
     world.run(FIRST, 100)
@@ -50,7 +50,7 @@ describe('a blank server', () => {
     expect(world.leader()).toBe(3)
   })
 
-  test('is never counted in the election of a server with history', () => {
+  test('never counts towards the election of a server that has data', () => {
     for (let seed = 0; seed < 100; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
@@ -66,7 +66,7 @@ describe('a blank server', () => {
     }
   })
 
-  test('does not lead those who follow it by an old vote', () => {
+  test('does not lead servers that follow it because of an old vote', () => {
     const world = new ElectionWorld(THREE)
     world.start(3, WIPED)
     const history = {
@@ -83,7 +83,7 @@ describe('a blank server', () => {
     expect(world.elected.has(3)).toBe(false)
   })
 
-  test('says so by zxid -1, which Java passes over', () => {
+  test('abstains with zxid -1, which Java servers ignore', () => {
     const world = new ElectionWorld(THREE)
     world.start(3, WIPED)
     world.start(1, HISTORY)
@@ -93,7 +93,7 @@ describe('a blank server', () => {
     expect([...world.core(1).state.ballots.keys()]).toEqual([1])
   })
 
-  test('founds nothing once it heard of history, or made a promise', () => {
+  test('does not found an ensemble after it has heard of data or accepted an epoch', () => {
     const world = new ElectionWorld(THREE)
     world.start(1, HISTORY)
     world.start(2, WIPED)
@@ -111,10 +111,10 @@ describe('a blank server', () => {
   })
 })
 
-describe('a standalone server among blank ones', () => {
+describe('a former standalone server among blank servers', () => {
   const ALONE = { zxid: 7 }
 
-  test('is elected once all are there, in any order', () => {
+  test('is elected once all servers run, in any start order', () => {
     for (let seed = 0; seed < 200; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(THREE)
@@ -131,7 +131,7 @@ describe('a standalone server among blank ones', () => {
     }
   })
 
-  test('is not forgotten when it is gone again', () => {
+  test('keeps the blank servers from founding an ensemble after it has stopped', () => {
     for (let seed = 0; seed < 200; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(THREE)
@@ -147,7 +147,7 @@ describe('a standalone server among blank ones', () => {
     }
   })
 
-  test('is no reason to vote where a txn of an ensemble is known', () => {
+  test('gets no votes from blank servers if its data has a txn of an ensemble', () => {
     const world = new ElectionWorld(THREE)
     world.start(1, HISTORY)
     for (const sid of [2, 3]) world.start(sid, WIPED)
@@ -156,7 +156,7 @@ describe('a standalone server among blank ones', () => {
   })
 })
 
-test('a server that must not begin empty never votes, and joins', () => {
+test('an empty server with db.autocreate=false never votes, but joins a leader', () => {
   const world = new ElectionWorld(THREE)
   world.start(3, { zxid: -1 })
   world.start(1)

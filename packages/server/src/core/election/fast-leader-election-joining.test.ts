@@ -31,8 +31,8 @@ function elected(effects: readonly ElectionEffect[]): ElectionEffect | undefined
   return effects.find(effect => effect.kind === 'elected')
 }
 
-describe('a server that comes late joins the leader there is', () => {
-  test('also where its own history is the better one', () => {
+describe('joining an existing leader', () => {
+  test('a late server joins the leader even if its own history is newer', () => {
     for (let seed = 0; seed < 50; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(THREE)
@@ -44,7 +44,7 @@ describe('a server that comes late joins the leader there is', () => {
     }
   })
 
-  test('in whatever round it is, and goes on from theirs', () => {
+  test('a late server joins from any round, and adopts the round of the ensemble', () => {
     const world = new ElectionWorld(THREE)
     for (const sid of [1, 2]) world.start(sid)
     world.run()
@@ -55,7 +55,7 @@ describe('a server that comes late joins the leader there is', () => {
     expect(world.core(3).state.round).toBe(world.core(2).state.round)
   })
 
-  test('while the leader takes up its epoch and the others follow one by one', () => {
+  test('a late server joins while the other servers are still switching to the new epoch', () => {
     for (let seed = 0; seed < 50; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(FIVE)
@@ -71,7 +71,7 @@ describe('a server that comes late joins the leader there is', () => {
     }
   })
 
-  test('an observer joins and is never counted', () => {
+  test('an observer joins the leader and never counts towards a quorum', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3], [4, 5]))
     for (const sid of [4, 5, 1]) world.start(sid)
     world.run(FIRST, 2_000)
@@ -84,7 +84,7 @@ describe('a server that comes late joins the leader there is', () => {
     }
   })
 
-  test('an observer whose questions met no leader yet is told of the first one', () => {
+  test('an observer that asked before there was a leader is told of the first leader', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3], [4]))
     world.start(4)
     world.start(1)
@@ -97,8 +97,8 @@ describe('a server that comes late joins the leader there is', () => {
   })
 })
 
-describe('a leader is joined only', () => {
-  test('when it says itself that it leads', () => {
+describe('conditions for joining a leader', () => {
+  test('a server joins only a leader that itself says that it leads', () => {
     const { hear } = looking(1, FIVE)
     for (const from of [2, 4, 5]) {
       expect(elected(hear(from, { state: 'following', electionEpoch: 7 }))).toBeUndefined()
@@ -107,14 +107,14 @@ describe('a leader is joined only', () => {
     expect(joined).toMatchObject({ state: 'following', vote: { leader: 3 } })
   })
 
-  test('when a quorum names it', () => {
+  test('a server joins only a leader that a quorum names', () => {
     const { hear } = looking(1, FIVE)
     expect(elected(hear(3, { state: 'leading', electionEpoch: 7 }))).toBeUndefined()
     expect(elected(hear(2, { state: 'following', electionEpoch: 7 }))).toBeUndefined()
     expect(elected(hear(4, { state: 'following', electionEpoch: 7 }))).toBeDefined()
   })
 
-  test('while those who named it do not look again', () => {
+  test('a server no longer counts a supporter of the leader that starts looking again', () => {
     const { hear } = looking(1, FIVE)
     hear(3, { state: 'leading', electionEpoch: 7 })
     hear(2, { state: 'following', electionEpoch: 7 })
@@ -122,7 +122,7 @@ describe('a leader is joined only', () => {
     expect(elected(hear(4, { state: 'following', electionEpoch: 7 }))).toBeUndefined()
   })
 
-  test('while it is not gone', () => {
+  test('a server does not join a leader that is gone', () => {
     const { core, hear } = looking(1, FIVE)
     hear(3, { state: 'leading', electionEpoch: 7 })
     hear(2, { state: 'following', electionEpoch: 7 })
@@ -130,14 +130,14 @@ describe('a leader is joined only', () => {
     expect(elected(hear(4, { state: 'following', electionEpoch: 7 }))).toBeUndefined()
   })
 
-  test('when it is a voter of this ensemble', () => {
+  test('a server joins only a leader that is a voter of its ensemble', () => {
     const { hear } = looking(1)
     for (const from of [2, 3]) {
       expect(elected(hear(from, { state: 'following', leader: 9 }))).toBeUndefined()
     }
   })
 
-  test('not for the word of observers and servers outside the list', () => {
+  test('observers and unknown servers cannot confirm a leader', () => {
     const { hear } = looking(1, ensemble([1, 2, 3], [4]))
     expect(elected(hear(3, { state: 'leading', electionEpoch: 7 }))).toBeUndefined()
     expect(elected(hear(4, { state: 'observing', electionEpoch: 7 }))).toBeUndefined()
@@ -145,8 +145,8 @@ describe('a leader is joined only', () => {
   })
 })
 
-describe('bugs that ZooKeeper had', () => {
-  test('1732, 1805: votes of one ensemble differ in zxid and round, and count as one', () => {
+describe('known ZooKeeper bugs', () => {
+  test('ZOOKEEPER-1732, 1805: votes for one leader count together although zxid and round differ', () => {
     const { hear } = looking(1, FIVE)
     hear(3, { state: 'leading', zxid: 7, electionEpoch: 2, peerEpoch: 4 })
     hear(2, { state: 'following', zxid: 9, electionEpoch: 3, peerEpoch: 4 })
@@ -154,7 +154,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(joined).toMatchObject({ vote: { leader: 3, peerEpoch: 4 } })
   })
 
-  test('1732: votes for one leader in two epochs are not', () => {
+  test('ZOOKEEPER-1732: votes for one leader in different epochs do not count together', () => {
     const { hear } = looking(1, FIVE)
     hear(3, { state: 'leading', electionEpoch: 2, peerEpoch: 4 })
     hear(2, { state: 'following', electionEpoch: 2, peerEpoch: 4 })
@@ -162,7 +162,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(joined).toBeUndefined()
   })
 
-  test('1818: between a server before 3.4.6 and others the leader is enough', () => {
+  test('ZOOKEEPER-1818: a vote of a server before 3.4.6 only needs to name the same leader', () => {
     const { hear } = looking(1, FIVE)
     hear(3, { state: 'leading', electionEpoch: 2, peerEpoch: 4 })
     hear(2, { state: 'following', electionEpoch: 2, peerEpoch: 4 })
@@ -170,7 +170,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(elected(hear(4, old))).toBeDefined()
   })
 
-  test('975, 1514: a returning server does not lead because others followed it before', () => {
+  test('ZOOKEEPER-975, 1514: a restarted server does not lead just because others followed it before', () => {
     const { core, hear } = looking(3)
     for (const from of [1, 2]) {
       const before = { state: 'following', electionEpoch: 9, zxid: 5, peerEpoch: 1 } as const
@@ -181,7 +181,7 @@ describe('bugs that ZooKeeper had', () => {
     }
   })
 
-  test('but it leads when they follow for the vote it cast in this round', () => {
+  test('a server leads when the others follow it because of its vote in this round', () => {
     const { core, hear } = looking(3)
     const now = {
       state: 'following',
@@ -192,7 +192,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(elected(hear(1, now))).toMatchObject({ state: 'leading', vote: { leader: 3 } })
   })
 
-  test("a leader of Java's names it by `reconfig`: it leads who follows it without an election", () => {
+  test('a successor that a Java leader named in a reconfig leads without an election', () => {
     const { core, hear } = looking(1, FIVE)
     const appointed = { state: 'following', leader: 1, electionEpoch: -1, peerEpoch: -1 } as const
     const { round } = core.state
@@ -201,7 +201,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(core.state.round).toBe(round)
   })
 
-  test('but not where it knows of a better vote, or once they have followed it', () => {
+  test('a named successor does not lead if it knows a better vote or was already followed', () => {
     const { hear } = looking(1)
     const appointed = { state: 'following', leader: 1, electionEpoch: -1, peerEpoch: -1 } as const
     expect(elected(hear(2, { ...appointed, peerEpoch: 1 }))).toBeUndefined()
@@ -209,7 +209,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(elected(hear(2, appointed))).toBeUndefined()
   })
 
-  test('3537: the leader of this round is believed by what it said in this round', () => {
+  test('ZOOKEEPER-3537: a server accepts the leader that was confirmed in the current round', () => {
     const { core, hear } = looking(1)
     const round = core.state.round
     const joined = elected(hear(3, { state: 'leading', zxid: 5, electionEpoch: round }))
@@ -217,7 +217,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(elected(hear(2, { state: 'following', zxid: 5, electionEpoch: round }))).toBeDefined()
   })
 
-  test('3769: a state and a vote that do not belong together are passed over', () => {
+  test('ZOOKEEPER-3769: a notification whose state contradicts its vote is ignored', () => {
     const { hear } = looking(1, FIVE)
     hear(3, { state: 'leading', electionEpoch: 7 })
     hear(2, { state: 'following', electionEpoch: 7 })
@@ -226,7 +226,7 @@ describe('bugs that ZooKeeper had', () => {
     expect(elected(hear(5, { state: 'following', electionEpoch: 7 }))).toBeDefined()
   })
 
-  test('3109: the last moment brings a better vote, and nobody leads by the worse one', () => {
+  test('ZOOKEEPER-3109: a better vote at the last moment keeps the worse vote from winning', () => {
     const world = new ElectionWorld(THREE)
     for (const sid of [1, 2]) world.start(sid, { peerEpoch: 1, zxid: 5 })
     world.run(FIRST, 199)

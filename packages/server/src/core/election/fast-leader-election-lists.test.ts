@@ -25,7 +25,7 @@ function threeServe(): ChangingWorld {
   return world
 }
 
-test('a new server finds the leader of the others, also before most of the new list is there', () => {
+test('a new server finds the leader before most servers of the new configuration run', () => {
   const world = threeServe()
   world.stop(1)
   world.startWith(ensemble([1, 2, 3, 4, 5, 6, 7]), 4, { blank: true })
@@ -33,14 +33,14 @@ test('a new server finds the leader of the others, also before most of the new l
   expect(world.leader()).toBe(3)
 })
 
-test('new servers that may vote found no ensemble beside the one that is there', () => {
+test('new servers that may vote do not found a second ensemble beside the existing one', () => {
   const world = threeServe()
   for (const sid of [4, 5]) world.startWith(ensemble([3, 4, 5]), sid, {})
   world.run()
   expect(world.leader()).toBe(3)
 })
 
-test('nor beside one that looks for a leader who is not in the new list', () => {
+test('new servers do not found a second ensemble while the existing one is electing', () => {
   const core = newCore(5, ensemble([1, 4, 5]))
   core.step({ kind: 'look', zxid: 0, peerEpoch: 0, blank: false }, 0)
   const says = (from: number, vote: Vote) => {
@@ -52,7 +52,7 @@ test('nor beside one that looks for a leader who is not in the new list', () => 
   expect(core.step({ kind: 'tick' }, 1_000).filter(({ kind }) => kind === 'elected')).toEqual([])
 })
 
-test('with the new list alone no majority elects; both lists have to have one', () => {
+test('an election needs a majority of both the old and the new configuration', () => {
   const world = new ChangingWorld(NEW)
   for (const sid of [1, 4, 5]) world.startWith(jointly(NEW, [OLD]), sid)
   world.run()
@@ -62,7 +62,7 @@ test('with the new list alone no majority elects; both lists have to have one', 
   expect(world.elected.size).toBe(4)
 })
 
-test('who never voted under the old list votes for others, though it has more in its log', () => {
+test('a server that was no voter in the old configuration votes for others, even with a longer log', () => {
   const world = new ChangingWorld(NEW)
   const longer = { zxid: 9, peerEpoch: 1, mayLead: false }
   for (const sid of [1, 2]) world.startWith(jointly(NEW, [OLD]), sid)
@@ -71,7 +71,7 @@ test('who never voted under the old list votes for others, though it has more in
   expect(world.leader()).toBe(2)
 })
 
-test('when its time to look again has come it asks whether it may lead now, and elects nobody before', () => {
+test('when its period ends, the election asks the driver to start again before it elects a leader', () => {
   const core = newCore(1, OLD)
   core.step({ kind: 'look', ...LED, blank: false, mayLead: true, lookAgainAt: 100 }, 0)
   const message = { leader: 1, ...LED, state: 'looking', electionEpoch: 1, version: 2, config: '' }

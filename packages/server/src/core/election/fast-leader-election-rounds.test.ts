@@ -29,7 +29,7 @@ function vote(leader: number, electionEpoch: number, zxid = 5): Notification {
 }
 
 describe('rounds', () => {
-  test('a larger one is taken over, its votes counted anew, and all are told', () => {
+  test('a server adopts a higher round, counts its votes afresh and notifies all voters', () => {
     const core = newCore(2, THREE)
     core.step(LOOK, 0)
     core.step({ kind: 'notification', from: 3, message: vote(3, 1) }, 0)
@@ -44,7 +44,7 @@ describe('rounds', () => {
     ])
   })
 
-  test('a smaller one is answered and not counted', () => {
+  test('a vote from a lower round is answered but not counted', () => {
     const core = newCore(2, THREE)
     core.step(LOOK, 0)
     core.step(LOOK, 0)
@@ -53,7 +53,7 @@ describe('rounds', () => {
     expect(core.state.ballots.has(3)).toBe(false)
   })
 
-  test('one that cannot be is garbage', () => {
+  test('a notification with an impossibly high round is ignored', () => {
     const core = newCore(2, THREE)
     core.step(LOOK, 0)
     const message = vote(3, Number.MAX_SAFE_INTEGER)
@@ -61,7 +61,7 @@ describe('rounds', () => {
     expect(core.state.round).toBe(1)
   })
 
-  test('catch up in every order, wherever the servers begin', () => {
+  test('servers that start in different rounds reach the same round, in any message order', () => {
     for (let seed = 0; seed < 100; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
@@ -75,8 +75,8 @@ describe('rounds', () => {
   })
 })
 
-describe('an unchanged vote is repeated', () => {
-  test('after 200 ms, then at intervals that double up to a minute', () => {
+describe('repeating an unchanged vote', () => {
+  test('a vote is repeated after 200 ms, then at intervals that double up to a minute', () => {
     const world = new ElectionWorld(THREE)
     world.start(1)
     const times: number[] = []
@@ -92,7 +92,7 @@ describe('an unchanged vote is repeated', () => {
     expect(gaps.at(-1)).toBe(60_000)
   })
 
-  test('at short intervals again once an ensemble that runs is heard of', () => {
+  test('the interval becomes short again when the server hears of a running ensemble', () => {
     const core = newCore(1, THREE)
     core.step(LOOK, 0)
     for (let now = 0; now < 100_000; now = core.wakeAt ?? now) core.step({ kind: 'tick' }, now)
@@ -102,8 +102,8 @@ describe('an unchanged vote is repeated', () => {
   })
 })
 
-describe('who is gone', () => {
-  test('is not waited for, and does not count', () => {
+describe('a server whose port refuses connections', () => {
+  test('is not waited for, and its vote does not count', () => {
     const core = newCore(1, ensemble([1, 2, 3, 4, 5]))
     core.step({ kind: 'look', zxid: 9, peerEpoch: 1, blank: false }, 0)
     for (const from of [2, 3]) {
@@ -125,7 +125,7 @@ describe('who is gone', () => {
     ])
   })
 
-  test('and is back is waited for again', () => {
+  test('is waited for again when it returns', () => {
     for (const back of [
       { kind: 'present', sid: 3 },
       { kind: 'notification', from: 3, message: vote(3, 0) },
@@ -140,7 +140,7 @@ describe('who is gone', () => {
     }
   })
 
-  test('is not voted for: the survivors begin a round without it', () => {
+  test('gets no votes, and the other servers start a new round without it', () => {
     for (let seed = 0; seed < 50; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
@@ -160,8 +160,8 @@ describe('who is gone', () => {
   })
 })
 
-describe('what is said to whom', () => {
-  test('who looks hears the leader there is', () => {
+describe('replies to notifications', () => {
+  test('a looking server is told the current leader', () => {
     const core = newCore(2, THREE)
     core.step(LOOK, 0)
     const decided = { leader: 3, zxid: 5, peerEpoch: 1 }
@@ -172,7 +172,7 @@ describe('what is said to whom', () => {
     expect(told(effects)).toMatchObject([[1, { ...expected, config: THREE.text }]])
   })
 
-  test('and hears it again when its epoch is settled, until it looks no more', () => {
+  test('a looking server is told again when the epoch is established, until it stops looking', () => {
     const core = newCore(2, THREE)
     const decided = { leader: 2, zxid: 5, peerEpoch: 1 }
     core.step({ kind: 'settled', state: 'leading', vote: decided }, 0)
@@ -186,14 +186,14 @@ describe('what is said to whom', () => {
     expect(settle(3)).toEqual([])
   })
 
-  test('who follows or leads is not answered: two of them would go on for ever', () => {
+  test('a follower or leader gets no reply, which would start an endless exchange', () => {
     const core = newCore(2, THREE)
     core.step({ kind: 'settled', state: 'leading', vote: { leader: 2, zxid: 5, peerEpoch: 1 } }, 0)
     const message: Notification = { ...vote(2, 1), state: 'following' }
     expect(core.step({ kind: 'notification', from: 1, message }, 0)).toEqual([])
   })
 
-  test('an observer that asks is answered at once, also while we look', () => {
+  test('an observer is answered at once, even during an election', () => {
     const core = newCore(2, ensemble([1, 2, 3], [4]))
     core.step(LOOK, 0)
     const message: Notification = { ...vote(0, 1), ...NO_VOTE }
@@ -202,7 +202,7 @@ describe('what is said to whom', () => {
     expect(core.state.ballots.has(4)).toBe(false)
   })
 
-  test('an observer in a larger round is not answered before there is a leader', () => {
+  test('an observer in a higher round is not answered until there is a leader', () => {
     const core = newCore(2, ensemble([1, 2, 3], [4]))
     core.step(LOOK, 0)
     const message: Notification = { ...vote(0, 2), ...NO_VOTE }
@@ -212,7 +212,7 @@ describe('what is said to whom', () => {
     expect(told(effects)).toMatchObject([[4, { state: 'leading', leader: 2 }]])
   })
 
-  test('an observer asks voters only, and votes for nobody', () => {
+  test('an observer asks only voters, and casts no vote', () => {
     const core = newCore(4, ensemble([1, 2, 3], [4, 5]))
     const first = told(core.step(LOOK, 0))
     expect(first.map(([to]) => to)).toEqual([1, 2, 3])
@@ -221,7 +221,7 @@ describe('what is said to whom', () => {
     expect(core.step({ kind: 'notification', from: 3, message: vote(3, 1) }, 0)).toEqual([])
   })
 
-  test('a new link is begun with what is true now', () => {
+  test('the current state is sent first on a new connection', () => {
     const core = newCore(2, THREE)
     expect(core.step({ kind: 'present', sid: 1 }, 0)).toEqual([])
     core.step(LOOK, 0)
@@ -234,7 +234,7 @@ describe('what is said to whom', () => {
     expect(told(core.step({ kind: 'present', sid: 1 }, 0))).toMatchObject([[1, state]])
   })
 
-  test('a worse vote of this round is answered once', () => {
+  test('a worse vote in the current round is answered only once', () => {
     const core = newCore(3, THREE)
     core.step(LOOK, 0)
     const worse: ElectionInput = { kind: 'notification', from: 1, message: vote(1, 1) }
@@ -242,7 +242,7 @@ describe('what is said to whom', () => {
     expect(core.step(worse, 0)).toEqual([])
   })
 
-  test('votes that came before we looked are used, while they are fresh', () => {
+  test('recent votes that arrived before the election began are counted', () => {
     for (const [age, leader] of [
       [900, 3],
       [1_100, 2],
@@ -255,8 +255,8 @@ describe('what is said to whom', () => {
   })
 })
 
-describe('talk ends', () => {
-  test('between servers of all kinds, wherever their rounds are', () => {
+describe('the exchange of notifications', () => {
+  test('ends between servers of all kinds, in any rounds', () => {
     const verifier = ensemble([1, 2, 3, 4], [5, 6])
     for (let seed = 0; seed < 100; seed++) {
       const pick = picker(seed)
@@ -273,7 +273,7 @@ describe('talk ends', () => {
     }
   })
 
-  test('between servers that disagree on weights', () => {
+  test('ends between servers that disagree on weights', () => {
     const [a, b] = [
       [1, 0],
       [0, 1],
@@ -294,7 +294,7 @@ describe('talk ends', () => {
   })
 })
 
-test('no message from a peer makes it throw, and equal inputs have equal effects', () => {
+test('no message from a peer makes the election throw, and equal inputs have equal effects', () => {
   const small = fc.integer({ min: -1, max: 6 })
   const message = fc.record<Notification>({
     state: fc.constantFrom('looking', 'following', 'leading', 'observing'),

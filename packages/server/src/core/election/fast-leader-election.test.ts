@@ -17,7 +17,7 @@ function startAll(world: ElectionWorld, sids: readonly number[]): void {
 
 describe('a fresh ensemble elects one leader, whatever the order of starts and messages', () => {
   for (const voters of [[1], [1, 2], [1, 2, 3], [1, 2, 3, 4, 5]]) {
-    test(`${voters.length} servers, all orders of starting`, () => {
+    test(`${voters.length} servers elect one leader in every start order`, () => {
       for (const order of permutations(voters)) {
         const world = new ElectionWorld(ensemble(voters))
         startAll(world, order)
@@ -27,7 +27,7 @@ describe('a fresh ensemble elects one leader, whatever the order of starts and m
       }
     })
 
-    test(`${voters.length} servers, 200 orders of messages`, () => {
+    test(`${voters.length} servers elect one leader in 200 message orders`, () => {
       for (let seed = 0; seed < 200; seed++) {
         const pick = picker(seed)
         const world = new ElectionWorld(ensemble(voters))
@@ -41,7 +41,7 @@ describe('a fresh ensemble elects one leader, whatever the order of starts and m
     })
   }
 
-  test('one after the other: the first quorum elects, the rest join it', () => {
+  test('when servers start one by one, the first quorum elects and the rest join its leader', () => {
     for (const order of permutations([1, 2, 3, 4, 5])) {
       const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
       for (const sid of order) {
@@ -118,7 +118,7 @@ describe('the better vote wins', () => {
   })
 })
 
-test('with groups, a majority of the groups elects, each by its majority', () => {
+test('with groups, a leader needs a majority within a majority of the groups', () => {
   const sids = [1, 2, 3, 4, 5, 6, 7, 8, 9]
   const groups = new Map([
     [1, [1, 2, 3]],
@@ -143,8 +143,8 @@ test('with groups, a majority of the groups elects, each by its majority', () =>
   }
 })
 
-describe('no quorum, no leader', () => {
-  test('two halves of four', () => {
+describe('without a quorum', () => {
+  test('neither half of four servers elects a leader', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3, 4]))
     for (const a of [1, 2]) for (const b of [3, 4]) world.cut(a, b)
     startAll(world, [1, 2, 3, 4])
@@ -155,7 +155,7 @@ describe('no quorum, no leader', () => {
     expect(world.leader()).toBe(4)
   })
 
-  test('one of two', () => {
+  test('one of two servers elects no leader', () => {
     const world = new ElectionWorld(ensemble([1, 2]))
     world.start(2)
     world.run()
@@ -164,7 +164,7 @@ describe('no quorum, no leader', () => {
 })
 
 describe('the wait for better votes', () => {
-  test('is kept while a voter is silent', () => {
+  test('lasts its full time while a voter is silent', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3]))
     startAll(world, [1, 2])
     world.run()
@@ -172,7 +172,7 @@ describe('the wait for better votes', () => {
     expect(world.now).toBe(FINALIZE_WAIT_MS)
   })
 
-  test('is skipped where the silent voter is gone', () => {
+  test('is skipped if the silent voter is gone', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3]))
     startAll(world, [1, 2])
     world.gone(3)
@@ -181,7 +181,7 @@ describe('the wait for better votes', () => {
     expect(world.now).toBe(0)
   })
 
-  test('lets a better vote in that comes within it', () => {
+  test('lets a better vote win that arrives in time', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3]))
     startAll(world, [1, 2])
     world.run(FIRST, FINALIZE_WAIT_MS - 1)

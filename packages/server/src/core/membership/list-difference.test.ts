@@ -63,7 +63,7 @@ for (const [name, theirs, difference] of rows) {
   })
 }
 
-test('of many lines that differ the first three are told', () => {
+test('only the first three differing lines are reported', () => {
   const lines = (port: number): string =>
     [1, 2, 3, 4, 5].map(sid => `server.${sid}=h${sid}:2888:${port}:participant`).join('\n')
   expect(configDifference(lines(1), lines(2))).toBe(
@@ -72,7 +72,7 @@ test('of many lines that differ the first three are told', () => {
   )
 })
 
-test('two places are the same where the ports are and the hosts may be', () => {
+test('two addresses match if their ports are equal and their hosts may be the same', () => {
   const at = (host: string, port = 1): { host: string; port: number } => ({ host, port })
   expect(isSamePlace(at('a'), at('a'))).toBe(true)
   expect(isSamePlace(at('a'), at('0.0.0.0'))).toBe(true)

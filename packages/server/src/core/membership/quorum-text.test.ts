@@ -10,12 +10,12 @@ test.each([
     'groups and weights',
     'server.1=a:1:2:participant\nserver.2=b:1:2:participant\ngroup.5=1:2\nweight.1=1\nweight.2=0',
   ],
-])('what Java prints for %s is read as it was meant', (_, lines) => {
+])('the text that Java prints for %s is parsed correctly', (_, lines) => {
   const text = `${lines}\nversion=100000000`
   expect(readQuorumText(text)?.text).toBe(text)
 })
 
-test('a port for TLS, which ZooKeeper names from 3.10 on, is passed over', () => {
+test('the TLS port that ZooKeeper 3.10 adds to a server line is ignored', () => {
   const read = readQuorumText('server.1=a:1:2:participant;0.0.0.0:2181;0.0.0.0:2281\nversion=0')
   expect(read?.text).toBe('server.1=a:1:2:participant;0.0.0.0:2181\nversion=0')
 })
@@ -26,6 +26,6 @@ test.each([
   ['half a line', 'server.1=a:1'],
   ['one server twice', 'server.1=a:1:2\nserver.1=b:1:2'],
   ['a voter in no group', 'server.1=a:1:2\nserver.2=b:1:2\ngroup.1=1'],
-])('%s is no list', (_, text) => {
+])('%s is not accepted as a configuration', (_, text) => {
   expect(readQuorumText(text)).toBeUndefined()
 })

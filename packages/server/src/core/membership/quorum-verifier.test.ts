@@ -79,11 +79,11 @@ const JAVA_ANSWERS = [
   ],
 ] as const
 
-test.each(JAVA_ANSWERS)('a quorum of %s is what Java takes for one', (_, verifier, expected) => {
+test.each(JAVA_ANSWERS)('the quorums of %s are the same as in Java', (_, verifier, expected) => {
   expect(answers(verifier)).toBe(expected)
 })
 
-test('observers and servers outside the list add nothing to a majority', () => {
+test('observers and unknown servers do not count towards a majority', () => {
   const verifier = majority([server(1), server(2), server(3, { observer: true }), server(4)], 0)
   expect(verifier.containsQuorum(new Set([1, 3]))).toBe(false)
   expect(verifier.containsQuorum(new Set([1, 9, 10]))).toBe(false)
@@ -92,12 +92,12 @@ test('observers and servers outside the list add nothing to a majority', () => {
   expect([1, 3, 9].map(sid => verifier.weightOf(sid))).toEqual([1, 0, 0])
 })
 
-test('no set is a quorum where nobody votes', () => {
+test('a configuration without voters has no quorum', () => {
   const verifier = majority([server(1, { observer: true })], 0)
   expect(verifier.containsQuorum(new Set([1]))).toBe(false)
 })
 
-test('a voter without a weight weighs 1, a server outside the list and an observer nothing', () => {
+test('the default weight of a voter is 1, and observers and unknown servers have weight 0', () => {
   const servers = [...SIX, server(7, { observer: true })]
   const groups = groupsOf({ 1: [1, 2, 3], 2: [4, 5, 6] }, { 1: 2, 4: 0, 7: 4 })
   const verifier = hierarchical(servers, groups, 0)
@@ -130,7 +130,7 @@ test('any two quorums have a voter in common, whatever the groups and weights', 
   )
 })
 
-test('the text is what Java prints for a majority', () => {
+test('a majority configuration is printed as Java prints it', () => {
   const clients = majority(
     [at(1, '127.0.0.1'), at(2, 'localhost'), { ...at(3, 'a.invalid', '0.0.0.0'), observer: true }],
     0x1a0000000f,
@@ -143,7 +143,7 @@ test('the text is what Java prints for a majority', () => {
   )
 })
 
-test('the text is what Java prints for IPv6 literals and for ids that share a bucket', () => {
+test('IPv6 literals and ids in the same hash bucket are printed as Java prints them', () => {
   const verifier = majority(
     [
       at(1, '::1', '::1'),
@@ -165,7 +165,7 @@ test('the text is what Java prints for IPv6 literals and for ids that share a bu
   ])
 })
 
-test('the text is what Java prints for groups and weights', () => {
+test('groups and weights are printed as Java prints them', () => {
   const servers = [server(7, { observer: true }), ...SIX]
   const groups = groupsOf({ 20: [3, 2, 1], 3: [6, 5, 4] }, { 1: 0, 2: 2, 7: 4 })
   expect(hierarchical(servers, groups, 0x10).text.split('\n')).toEqual([

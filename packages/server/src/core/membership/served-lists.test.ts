@@ -6,7 +6,7 @@ import { listsOfHistory, jointLists, readLists, textOfLists } from './served-lis
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 
-test('two lists count until the log reaches into the epoch that was led under the second', () => {
+test('both configurations count until the log has a txn of the epoch of the new one', () => {
   const kept = { epoch: 4, lists: [THREE, FIVE] }
   const after = (lastLoggedZxid: number) =>
     listsOfHistory(kept, { lastLoggedZxid, currentEpoch: 4 })
@@ -14,25 +14,25 @@ test('two lists count until the log reaches into the epoch that was led under th
   expect(after(zxidOf(4, 1))).toEqual([FIVE])
 })
 
-test('lists of an epoch before the last are those of nobody who led since', () => {
+test('stored configurations no longer count once the server has a later epoch', () => {
   const kept = { epoch: 4, lists: [THREE] }
   expect(listsOfHistory(kept, { lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })).toEqual([])
   expect(listsOfHistory(kept, { lastLoggedZxid: zxidOf(4, 1), currentEpoch: 5 })).toEqual([])
 })
 
-test('a leader counts its own list once, and last', () => {
+test('a leader counts its own configuration only once, as the last one', () => {
   expect(jointLists(FIVE, [])).toEqual([FIVE])
   expect(jointLists(FIVE, [FIVE])).toEqual([FIVE])
   expect(jointLists(FIVE, [FIVE, THREE])).toEqual([THREE, FIVE])
 })
 
-test('a quorum of several lists is one of each', () => {
+test('a joint quorum needs a quorum of each configuration', () => {
   const both = jointly(FIVE, [THREE])
   const isQuorum = (...sids: number[]): boolean => both.containsQuorum(new Set(sids))
   expect([isQuorum(1, 4, 5), isQuorum(1, 2), isQuorum(1, 2, 4)]).toEqual([false, false, true])
 })
 
-test('lists survive their text', () => {
+test('configurations are unchanged after formatting and parsing', () => {
   const read = readLists(textOfLists([THREE, FIVE])) ?? []
   expect(read.map(({ text }) => text)).toEqual([THREE.text, FIVE.text])
   expect(read.every((list, at) => sameQuorums(list, [THREE, FIVE][at] ?? THREE))).toBe(true)

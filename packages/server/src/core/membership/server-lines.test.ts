@@ -23,7 +23,7 @@ const FORMS = [
   ['[::1]:2888:3888;[2001:db8::1]:2181', ['::1', 2888, 3888], false, at('2001:db8::1', 2181)],
 ] as const
 
-test.each(FORMS)('server.1=%s is read', (text, [host, port, electionPort], observer, client) => {
+test.each(FORMS)('server.1=%s is accepted', (text, [host, port, electionPort], observer, client) => {
   const { servers, problems } = read(`server.1=${text}`)
   expect(problems).toEqual([])
   expect(servers.get(1)).toEqual({
@@ -62,25 +62,25 @@ test.each(REFUSED)('%s is refused: %s', (line, reason) => {
   expect(read(line).problems).toEqual([`line 1: ${line}: ${reason}`])
 })
 
-test('a server that is named twice is refused, with both lines', () => {
+test('a duplicate server id is refused, and the message names both lines', () => {
   expect(read('server.1=a:1:2', 'server.01=b:1:2').problems).toEqual([
     'line 2: server.01=b:1:2: line 1 says it already; keep one',
   ])
 })
 
-test('two servers at one address are refused, as the port of one is taken by the other', () => {
+test('two servers with the same address are refused', () => {
   expect(read('server.1=a:1:2', 'server.2=a:3:2', 'server.3=b:1:2').problems).toEqual([
     'line 2: server.2: a:2 is also of server.1',
   ])
 })
 
-test('groups and weights are read as they stand', () => {
+test('group and weight lines are parsed', () => {
   const { groups } = read('server.1=a:1:2', 'group.7=1:2', 'weight.1=3')
   expect(groups).toEqual({ groups: new Map([[7, [1, 2]]]), weights: new Map([[1, 3]]) })
   expect(read('server.1=a:1:2').groups).toBeUndefined()
 })
 
-test('no line, however wrong, ends in anything but a problem that names it', () => {
+test('any invalid line is reported as a problem and never throws', () => {
   const piece = fc.constantFrom(
     'a',
     '::1',

@@ -26,7 +26,7 @@ async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } =
 
 const votersOf = list => [...list.voters]
 
-test('until a change is known to be committed, the list before it counts, too', async () => {
+test('the previous configuration also counts until a reconfig is known to be committed', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 4 })
@@ -38,7 +38,7 @@ test('until a change is known to be committed, the list before it counts, too', 
   expect(lists.all.containsQuorum(new Set([3, 4, 5]))).toBe(true)
 })
 
-test('who is taken out votes under the old list until a leader counted the new one alone', async () => {
+test('a removed server votes in the old configuration until a leader has counted only the new one', async () => {
   const lists = await listsOf(3)
   const without = ensemble(1).text.replace('version=0', `version=${CHANGED_AT.toString(16)}`)
   lists.onLogged(Buffer.from(without))
@@ -51,7 +51,7 @@ test('who is taken out votes under the old list until a leader counted the new o
   expect(later.historyLists.map(votersOf)).toEqual([[1]])
 })
 
-test('a server that joined and left in one epoch votes under that list after a restart, too', async () => {
+test('a server that was added and removed in one epoch still votes after a restart', async () => {
   const disk = new MemoryDisk()
   const before = await listsOf(3, { disk, led: 1 })
   for (const [at, voters] of [4, 1].entries()) {
@@ -65,7 +65,7 @@ test('a server that joined and left in one epoch votes under that list after a r
   expect(lists.historyLists.map(votersOf)).toEqual([[1, 2, 3, 4], [1]])
 })
 
-test('a change that is cut off is none', async () => {
+test('a reconfig that is truncated from the log no longer counts', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
   lists.onTruncated(CHANGED_AT - 1)
@@ -73,7 +73,7 @@ test('a change that is cut off is none', async () => {
   expect(votersOf(lists.all)).toEqual([1, 2, 3])
 })
 
-test('a restarted server goes by the changed list, until somebody edits its zoo.cfg', async () => {
+test('a restarted server uses the result of a reconfig until its zoo.cfg is edited', async () => {
   const disk = new MemoryDisk()
   const before = await listsOf(3, { disk })
   before.onLogged(changed(4))
@@ -83,7 +83,7 @@ test('a restarted server goes by the changed list, until somebody edits its zoo.
   expect(votersOf((await listsOf(5, { disk })).own)).toEqual([1, 2, 3, 4, 5])
 })
 
-test('a zoo.cfg that still names the file of the change before the last is no edit', async () => {
+test('a zoo.cfg that names the dynamic file of an earlier reconfig does not count as edited', async () => {
   const disk = new MemoryDisk()
   const file = await ChangedListFile.open(disk, '/data', ensemble(3))
   const [first, second] = [changed(4), changed(5, CHANGED_AT + 1)].map(String).map(readQuorumText)
@@ -94,14 +94,14 @@ test('a zoo.cfg that still names the file of the change before the last is no ed
   expect((await ChangedListFile.open(disk, '/data', edited)).isInForce).toBe(false)
 })
 
-test('a later leader that had another list made an end of the change', async () => {
+test('a logged reconfig is discarded if a later leader used another configuration', async () => {
   const lists = await listsOf(3, { epoch: 5 })
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })
   expect(votersOf(lists.all)).toEqual([1, 2, 3])
 })
 
-test('a list is taken from a server of the own one alone, and only where it is at its place', async () => {
+test('a configuration is adopted only from a known member at its known address', async () => {
   const lists = await listsOf(3)
   const foreign = changed(4).toString().replace('s1:2888:3888', 'x:2888:3888')
   expect(lists.adoptFrom(4, changed(4).toString())).toBe(false)
@@ -111,14 +111,14 @@ test('a list is taken from a server of the own one alone, and only where it is a
   expect(votersOf(lists.own)).toEqual([1, 2, 3, 4])
 })
 
-test('a change that its leader had for its own list counts, though the file of it was written late', async () => {
+test('a logged reconfig counts if the last leader used it, even before its file is written', async () => {
   const lists = await listsOf(3, { epoch: 6, led: 5 })
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: zxidOf(6, 1), currentEpoch: 6 })
   expect(votersOf(lists.current)).toEqual([1, 2, 3, 4, 5])
 })
 
-test('what was changed in an earlier epoch is over where the leader has another list', async () => {
+test('a reconfig of an earlier epoch is discarded when the leader serves with another configuration', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
   expect(lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: CHANGED_AT })).toBe(false)
@@ -126,14 +126,14 @@ test('what was changed in an earlier epoch is over where the leader has another 
   expect(votersOf(lists.own)).toEqual([1, 2, 3])
 })
 
-test("a list that Java's leader has only proposed is not in force", async () => {
+test('a configuration that a Java leader has only proposed is not adopted', async () => {
   const lists = await listsOf(3)
   const list = readQuorumText(changed(4).toString())
   expect(lists.onLeaderServes(list, { epoch: 4, zxid: CHANGED_AT - 1 })).toBe(false)
   expect(lists.onLeaderServes(list, { epoch: 4, zxid: CHANGED_AT })).toBe(true)
 })
 
-test('a new server keeps the list of its zoo.cfg where an older one does not have it', async () => {
+test('a joining server keeps the configuration of its zoo.cfg if the leader does not list it yet', async () => {
   const disk = new MemoryDisk()
   const led = readQuorumText(changed(1).toString())
   const lists = await listsOf(3, { disk, led: 1 })
@@ -143,7 +143,7 @@ test('a new server keeps the list of its zoo.cfg where an older one does not hav
   expect(votersOf((await listsOf(3, { disk })).own)).toEqual([1, 2, 3])
 })
 
-test('a server goes back to its zoo.cfg once the others were restarted with that', async () => {
+test('a server returns to its zoo.cfg once the other servers were restarted with that configuration', async () => {
   const lists = await listsOf(3)
   const before = readQuorumText(changed(4).toString())
   expect(lists.onLeaderServes(before, { epoch: 4, zxid: CHANGED_AT })).toBe(true)

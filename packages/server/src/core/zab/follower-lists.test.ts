@@ -41,7 +41,7 @@ test.each([
   ['TRUNC', PacketType.trunc, ['truncate 4:7']],
   ['SNAP', PacketType.snap, ['receiveSnapshot 4:7']],
   ['DIFF', PacketType.diff, []],
-])('a new list is on disk before %s is begun', (_, type, next) => {
+])('a new configuration is saved before %s is carried out', (_, type, next) => {
   const step = agreed()
   const data = Buffer.from(textOfLists([THREE, FIVE]))
   expect(step({ kind: 'packet', packet: packet(type, E4, data) })).toEqual([
@@ -50,12 +50,12 @@ test.each([
   expect(step({ kind: 'listsSaved' })).toEqual(next)
 })
 
-test('beside the list of a Java leader, which its notifications have, the old one still counts', () => {
+test('under a Java leader, the old configuration counts beside the one in its notifications', () => {
   const snap = packet(PacketType.snap, E4)
   expect(agreed(FIVE)({ kind: 'packet', packet: snap })).toEqual(['saveLists 5 123 and 12345'])
 })
 
-test('a leader whose lists cannot be read is left', () => {
+test('a learner leaves a leader that sends an invalid configuration', () => {
   const diff = packet(PacketType.diff, E4, Buffer.from('x'))
   expect(agreed()({ kind: 'packet', packet: diff })).toEqual([
     'end DIFF with a list of servers that cannot be read',
@@ -65,7 +65,7 @@ test('a leader whose lists cannot be read is left', () => {
 test.each([
   ['a follower', false, 'deliver 5:1'],
   ['an observer', true, 'deliver 5:1'],
-])('%s takes over a list that a Java leader changed, and leaves whom it replaced', (_, ...rest) => {
+])('%s applies the reconfig of a Java leader, and leaves a leader that was replaced', (_, ...rest) => {
   const [observer, delivered] = rest
   for (const next of [1, 3]) {
     const step = agreed(THREE, observer)
@@ -86,7 +86,7 @@ test.each([
   }
 })
 
-test('one epoch has one list, but for a change that either of the two may not have heard of', () => {
+test('a different configuration in the same epoch means a foreign ensemble, except after a reconfig', () => {
   const history = { lastLoggedZxid: E4, newEpoch: 4, leaderHistoryEpoch: 3 }
   const isBeside = (before: typeof THREE, now: typeof THREE): boolean =>
     hasForeignHistory(history as FollowerState, { historyLists: [before] } as FollowerOptions, [

@@ -70,14 +70,14 @@ class FollowerWorld {
   }
 }
 
-test('ACKEPOCH is said only after the accepted epoch is on disk, with the end of the log', () => {
+test('ACKEPOCH is sent with the last zxid, and only after the accepted epoch is on disk', () => {
   const world = new FollowerWorld()
   expect(world.in({ kind: 'connected' })).toEqual(['send followerInfo 4:0'])
   expect(world.leaderInfo(5)).toEqual(['saveEpoch accepted 5'])
   expect(world.saved('accepted')).toEqual(['send ackEpoch 4:7'])
 })
 
-test('an epoch below the accepted one is refused; the same one again does not count', () => {
+test('an epoch below the accepted one is refused, and an equal one is acknowledged without counting', () => {
   const below = new FollowerWorld(6)
   below.in({ kind: 'connected' })
   expect(below.leaderInfo(5)[0]).toMatch(/^end the leader's epoch 5 is below 6/)
@@ -93,7 +93,7 @@ test('an epoch below the accepted one is refused; the same one again does not co
   expect(effects).toMatchObject([{ packet: { data } }])
 })
 
-test('NEWLEADER is acknowledged only after all before it and the epoch are durable', () => {
+test('NEWLEADER is acknowledged only after all earlier txns and the epoch are durable', () => {
   const world = new FollowerWorld().untilAgreed()
   expect(world.from(PacketType.diff, zxidOf(4, 9))).toEqual([])
   expect(world.proposal(zxidOf(4, 8))).toEqual(['append 4:8'])
@@ -105,7 +105,7 @@ test('NEWLEADER is acknowledged only after all before it and the epoch are durab
   expect(world.saved('current')).toEqual(['send ack 5:0', 'send ack 4:9'])
 })
 
-test('with TRUNC and SNAP the history is replaced first', () => {
+test('TRUNC and SNAP replace the history before any later packet is handled', () => {
   const truncated = new FollowerWorld().untilAgreed()
   expect(truncated.from(PacketType.trunc, zxidOf(4, 5))).toEqual(['truncate 4:5'])
   expect(truncated.in({ kind: 'logTruncated', zxid: zxidOf(4, 5) })).toEqual([])
@@ -116,8 +116,8 @@ test('with TRUNC and SNAP the history is replaced first', () => {
   expect(replaced.from(PacketType.newLeader, zxidOf(5, 0))).toEqual(['saveEpoch current 5'])
 })
 
-describe("a leader of Java's", () => {
-  test('may say again what its snapshot holds: the learner stays', () => {
+describe('with a Java leader', () => {
+  test('the learner ignores repeated txns that the snapshot already contains', () => {
     const world = new FollowerWorld().untilAgreed()
     world.from(PacketType.snap, zxidOf(4, 99))
     world.in({ kind: 'snapshotInstalled', zxid: zxidOf(4, 99) })
@@ -133,7 +133,7 @@ describe("a leader of Java's", () => {
     expect(world.from(PacketType.upToDate, -1)).toEqual(['send ack 5:0', 'serve 4:100'])
   })
 
-  test('gives the txn of a malformed write the zxid of the one before: the first one stands', () => {
+  test('the learner keeps the first of two txns with the same zxid', () => {
     const world = new FollowerWorld().untilServing()
     world.proposal(zxidOf(5, 1))
     expect(world.synced(zxidOf(5, 1))).toEqual(['send ack 5:1'])
@@ -144,7 +144,7 @@ describe("a leader of Java's", () => {
   })
 })
 
-test('nothing is served before UPTODATE, and then only what is committed', () => {
+test('clients are not served before UPTODATE, and then see only committed txns', () => {
   const world = new FollowerWorld().untilAgreed()
   world.from(PacketType.diff, E4)
   world.proposal(zxidOf(5, 1))
@@ -166,7 +166,7 @@ test('a proposal is acknowledged once it is in the log, and delivered once it is
   expect(world.synced(zxidOf(5, 2))).toEqual(['send ack 5:2'])
 })
 
-test('a commit may come before the own log has it', () => {
+test('a COMMIT may arrive before the proposal is synced', () => {
   const world = new FollowerWorld().untilServing()
   world.proposal(zxidOf(5, 1))
   expect(world.from(PacketType.commit, zxidOf(5, 1))).toEqual(['deliver 5:1'])
@@ -187,26 +187,26 @@ test.each<[string, QuorumPacket]>([
   expect(world.in({ kind: 'packet', packet: given })[0]).toMatch(/^end ./)
 })
 
-test('a new epoch begins with its first zxid', () => {
+test('the first proposal of a new epoch must have counter 1', () => {
   const world = new FollowerWorld().untilServing()
   expect(world.proposal(zxidOf(5, 1))).toEqual(['append 5:1'])
   expect(world.proposal(zxidOf(6, 2))[0]).toMatch(/^end proposal .* does not follow/)
 })
 
-test('pings are answered once it serves', () => {
+test('pings are answered only while the learner serves', () => {
   const early = new FollowerWorld().untilAgreed()
   expect(early.from(PacketType.ping, 0)).toEqual([])
   const world = new FollowerWorld().untilServing()
   expect(world.from(PacketType.ping, E4)).toEqual(['pong 4:7'])
 })
 
-test('an observer delivers what it is informed of, and acknowledges no proposal', () => {
+test('an observer delivers the txns in INFORM and acknowledges no proposal', () => {
   const world = new FollowerWorld(4, true).untilServing()
   expect(world.from(PacketType.inform, zxidOf(5, 1), TXN)).toEqual(['append 5:1', 'deliver 5:1'])
   expect(world.synced(zxidOf(5, 1))).toEqual([])
 })
 
-test('a silent leader is left after syncLimit, before it serves after initLimit', () => {
+test('a silent leader is left after initLimit during synchronization, and after syncLimit later', () => {
   const serving = new FollowerWorld().untilServing()
   serving.now = 5 * TICK_MS - 1
   expect(serving.in({ kind: 'tick' })).toEqual([])
@@ -217,7 +217,7 @@ test('a silent leader is left after syncLimit, before it serves after initLimit'
   expect(early.in({ kind: 'tick' })[0]).toMatch(/^end the leader said nothing for 1000 ms/)
 })
 
-test('a leader of ours says since when none served, a Java server does not', () => {
+test('the learner gets the previous epoch from a Baton leader, but not from a Java leader', () => {
   const told = (...behind: readonly number[]): number => {
     const world = new FollowerWorld()
     world.in({ kind: 'connected' })

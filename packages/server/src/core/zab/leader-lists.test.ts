@@ -54,7 +54,7 @@ class GrowingLeader {
   }
 }
 
-test('it needs a quorum of both lists for the promise and for its acknowledgement', () => {
+test('the leader needs a quorum of both configurations for FOLLOWERINFO and for ACKEPOCH', () => {
   const world = new GrowingLeader()
   expect(world.connect(4, 5)).toEqual([])
   expect(world.connect(2)).toEqual(['saveEpoch accepted 5'])
@@ -64,7 +64,7 @@ test('it needs a quorum of both lists for the promise and for its acknowledgemen
   expect(world.from(2, ackEpoch(4, E4))).toEqual(['saveLists 5 123 and 12345'])
 })
 
-test('both lists are on disk before the epoch, and told with the history', () => {
+test('both configurations are saved before the current epoch, and sent with the history', () => {
   const world = new GrowingLeader()
   world.connect(2, 3)
   world.epochSaved('accepted')
@@ -74,7 +74,7 @@ test('both lists are on disk before the epoch, and told with the history', () =>
   expect(world.epochSaved('current')).toContain('synchronize 2 4:7 0:0 4:7 123 and 12345')
 })
 
-test('it serves once a quorum of both has its history; then its own list alone counts', () => {
+test('the leader serves once a quorum of both configurations is synchronized, and then needs only its own', () => {
   const world = new GrowingLeader().untilNewLeader(2, 4, 5)
   expect(world.from(4, ack(zxidOf(5, 0)))).toEqual([])
   expect(world.from(5, ack(zxidOf(5, 0)))).toEqual([])
@@ -88,7 +88,7 @@ test('it serves once a quorum of both has its history; then its own list alone c
   expect(world.from(3, ackEpoch(4, E4))[0]).toBe('synchronize 3 4:7 0:0 5:1')
 })
 
-test('a newer history ends it where the old list counted its server, and nowhere else', () => {
+test('a newer history ends the leadership only if its server was a voter in the old configuration', () => {
   const world = new GrowingLeader()
   world.connect(2, 3, 4)
   world.epochSaved('accepted')
@@ -96,7 +96,7 @@ test('a newer history ends it where the old list counted its server, and nowhere
   expect(world.from(3, ackEpoch(4, zxidOf(4, 8)))[0]).toMatch(/^end server 3 has a newer history/)
 })
 
-test('a server of no list may follow, and counts for nothing', () => {
+test('a server that is in no configuration may follow, but does not count', () => {
   const world = new GrowingLeader().untilNewLeader(2, 3)
   for (const sid of [2, 3]) world.from(sid, ack(zxidOf(5, 0)))
   expect(world.connect(9)).toEqual(['send 9 leaderInfo 5:0'])

@@ -69,7 +69,7 @@ class LeaderWorld {
   }
 }
 
-test('LEADERINFO is said only after a quorum of FOLLOWERINFO and our own epoch on disk', () => {
+test('LEADERINFO is sent only after a quorum of FOLLOWERINFO, and after the accepted epoch is saved', () => {
   const world = new LeaderWorld(5)
   expect(world.connect(2, hello(2, 6))).toEqual([])
   expect(world.connect(3, hello(3, 4))).toEqual(['saveEpoch accepted 7'])
@@ -82,7 +82,7 @@ test('LEADERINFO is said only after a quorum of FOLLOWERINFO and our own epoch o
   expect(world.connect(5, hello(5, 4))).toEqual(['send 5 leaderInfo 7:0'])
 })
 
-test('NEWLEADER is said only after a quorum of ACKEPOCH and our own current epoch on disk', () => {
+test('NEWLEADER is sent only after a quorum of ACKEPOCH, and after the current epoch is saved', () => {
   const world = new LeaderWorld()
   world.connect(2, hello(2, 4))
   world.saved('accepted')
@@ -90,7 +90,7 @@ test('NEWLEADER is said only after a quorum of ACKEPOCH and our own current epoc
   expect(world.saved('current')).toEqual(['synchronize 2 4:3 4:2 4:7', 'send 2 newLeader 5:0'])
 })
 
-test('UPTODATE is said, and clients served, only after a quorum of ACKs of NEWLEADER', () => {
+test('UPTODATE is sent and clients are served only after a quorum has acknowledged NEWLEADER', () => {
   const world = new LeaderWorld(5)
   for (const learner of [2, 3]) world.connect(learner, hello(learner, 4))
   world.saved('accepted')
@@ -104,7 +104,7 @@ test('UPTODATE is said, and clients served, only after a quorum of ACKs of NEWLE
   ])
 })
 
-test('a proposal is committed by a quorum of logs, our own only once it is synced', () => {
+test('a proposal is committed by a quorum, and the leader counts itself only after its log is synced', () => {
   const world = new LeaderWorld(3).untilBroadcast()
   expect(world.propose(1)).toEqual(['send 2 proposal 5:1'])
   expect(world.propose(2)).toEqual(['send 2 proposal 5:2'])
@@ -119,7 +119,7 @@ test('a proposal is committed by a quorum of logs, our own only once it is synce
   ])
 })
 
-test('two followers commit without our own log', () => {
+test('the ACKs of two followers commit a proposal before the leader has synced it', () => {
   const world = new LeaderWorld(3).untilBroadcast()
   world.connect(3, hello(3, 4))
   world.from(3, ackEpoch(4, E4))
@@ -129,7 +129,7 @@ test('two followers commit without our own log', () => {
   expect(world.from(3, ack(zxidOf(5, 1)))).toEqual(['send 2,3 commit 5:1', 'deliver 5:1'])
 })
 
-test('a learner that joins later is brought up to what is committed, then sent what is not', () => {
+test('a late learner gets the committed txns first, and then the outstanding proposals', () => {
   const world = new LeaderWorld(3).untilBroadcast()
   world.propose(1)
   world.from(2, ack(zxidOf(5, 1)))
@@ -155,7 +155,7 @@ test('a follower with a newer history ends the leadership', () => {
   }
 })
 
-test('a newer history of a server without weight does not matter', () => {
+test('a newer history on a server with weight 0 does not end the leadership', () => {
   const groups = { groups: new Map([[1, [1, 2, 3]]]), weights: new Map([[3, 0]]) }
   const verifier = hierarchical(ensemble(3).servers.values(), groups, 0)
   const world = new LeaderWorld(3, undefined, undefined, verifier)
@@ -166,7 +166,7 @@ test('a newer history of a server without weight does not matter', () => {
   expect(world.from(2, ackEpoch(4, E4))).toEqual(['saveEpoch current 5'])
 })
 
-test('a promise made to another leader of this epoch does not count', () => {
+test('a learner that already accepted this epoch from another leader does not count', () => {
   const world = new LeaderWorld(5)
   for (const learner of [2, 3]) world.connect(learner, hello(learner, 4))
   world.saved('accepted')
@@ -178,7 +178,7 @@ test('a promise made to another leader of this epoch does not count', () => {
 test.each([
   ['a standalone server had', 5, ['saveEpoch accepted 1']],
   ['an ensemble had', zxidOf(1, 5), []],
-])('blank servers are enough, and only together, for a history that %s', (_, zxid, expected) => {
+])('blank servers count only if all are present, and only for a history that %s', (_, zxid, expected) => {
   const history = { acceptedEpoch: 0, currentEpoch: 0, lastLoggedZxid: zxid }
   const verifier = ensemble(3)
   const historyLists = [verifier]
@@ -192,7 +192,7 @@ test.each([
   expect(world.from(3, ackEpoch(0, 0))).toEqual(['saveEpoch current 1'])
 })
 
-test('a blank server counts for nothing before it was synchronized, and then for NEWLEADER', () => {
+test('a blank server does not count in discovery, but its ACK of NEWLEADER counts', () => {
   const world = new LeaderWorld(5)
   world.connect(2, hello(2, 0))
   expect(world.connect(3, hello(3, 4))).toEqual([])
@@ -206,14 +206,14 @@ test('a blank server counts for nothing before it was synchronized, and then for
   expect(world.from(3, ack(zxidOf(5, 0)))[0]).toBe('serve 5')
 })
 
-test('one that began to be synchronized and has no epoch of its own speaks for no history', () => {
+test('a partly synchronized server without a current epoch does not count in discovery', () => {
   const world = new LeaderWorld(3)
   expect(world.connect(2, hello(2, 4))).toEqual(['saveEpoch accepted 5'])
   world.saved('accepted')
   expect(world.from(2, ackEpoch(0, zxidOf(4, 3)))).toEqual([])
 })
 
-test('one that was founded with an empty history says so, and counts', () => {
+test('a founding member with an empty history counts in discovery', () => {
   const world = new LeaderWorld(3)
   const founded = {
     ...hello(2, 0),
@@ -224,12 +224,12 @@ test('one that was founded with an empty history says so, and counts', () => {
   expect(world.from(2, ackEpoch(0, 0))).toEqual(['saveEpoch current 5'])
 })
 
-test('in a fresh ensemble any majority counts', () => {
+test('in a new ensemble, any majority of blank servers counts', () => {
   const world = new LeaderWorld(3, { acceptedEpoch: 0, currentEpoch: 0, lastLoggedZxid: 0 })
   expect(world.connect(2, hello(2, 0))).toEqual(['saveEpoch accepted 1'])
 })
 
-test('observers are told what is committed and count for nothing', () => {
+test('observers receive committed txns and do not count towards a quorum', () => {
   const world = new LeaderWorld(3)
   world.connect(4, hello(4, 4, true))
   expect(world.leader.state.phase).toBe('discovery')
@@ -248,7 +248,7 @@ test('observers are told what is committed and count for nothing', () => {
   ])
 })
 
-test('one server id has one connection while it is alive', () => {
+test('a second connection with the same server id is refused while the first is alive', () => {
   const world = new LeaderWorld(3).untilBroadcast()
   expect(world.connect(7, hello(2, 5))).toEqual(['close 7 server 2 is here already'])
   world.now = TICK_MS
@@ -262,7 +262,7 @@ test.each([
   ['our own id', hello(1, 4), /it says it is server 1/],
   ['another packet first', packet(PacketType.ack, 1), /it began with ACK/],
   ['no data', packet(PacketType.followerInfo, 0), /does not say who it is/],
-])('%s is sent away and disturbs nobody', (_, first, reason) => {
+])('%s is disconnected without affecting the other learners', (_, first, reason) => {
   const world = new LeaderWorld(3).untilBroadcast()
   world.now = TICK_MS
   expect(world.connect(7, first)[0]).toMatch(reason)
@@ -273,7 +273,7 @@ test.each([
   ['an ACK of what nobody proposed', ack(zxidOf(5, 3))],
   ['a second ACKEPOCH', ackEpoch(4, E4)],
   ['a leader of its own', packet(PacketType.proposal, zxidOf(5, 1), TXN)],
-])('%s ends the connection alone', (_, given) => {
+])('%s closes only that connection', (_, given) => {
   const world = new LeaderWorld(3).untilBroadcast()
   expect(world.from(2, given)[0]).toMatch(/^close 2/)
   expect(world.leader.state.phase).toBe('broadcast')
@@ -286,7 +286,7 @@ test('without a quorum of followers the leader steps down at the next check', ()
   expect(world.in({ kind: 'tick' })).toEqual(['end it lost its quorum'])
 })
 
-test('a follower that says nothing, or logs nothing, within syncLimit is sent away', () => {
+test('a follower that sends nothing or logs nothing within syncLimit is disconnected', () => {
   const silent = new LeaderWorld(3).untilBroadcast()
   silent.now = 5 * TICK_MS + 1
   expect(silent.in({ kind: 'tick' })[0]).toMatch(/^close 2 server 2 said nothing for 500 ms/)
@@ -308,7 +308,7 @@ test('a leader that finds no quorum within initLimit gives up', () => {
   expect(world.in({ kind: 'tick' })[0]).toMatch(/^end no quorum came through 'discovery'/)
 })
 
-test('a snapshot may take longer than initLimit, but no piece of it, and only to a voter', () => {
+test('a snapshot to a voter may take longer than initLimit, as long as each chunk arrives within it', () => {
   const world = new LeaderWorld().untilNewLeader()
   world.connect(4, hello(4, 4, true))
   world.now = 9 * TICK_MS
@@ -320,7 +320,7 @@ test('a snapshot may take longer than initLimit, but no piece of it, and only to
   expect(world.in({ kind: 'tick' })[0]).toMatch(/^end no quorum came through 'synchronization'/)
 })
 
-test('a shorter silence brings more pings and an earlier look at the quorum', () => {
+test('a shorter syncLimit makes the leader ping more often and check its quorum sooner', () => {
   const options = {
     sid: 1,
     verifier: ensemble(3),

@@ -65,7 +65,7 @@ function words(made: SyncPlan): string {
 
 const HISTORY = ['1:8', '1:9', '3:1', '3:2', '3:3', '5:1', '5:2']
 
-describe('rows of the reference', () => {
+describe('the basic cases of synchronization', () => {
   test.each([
     ['equal', '5:2', 'DIFF 5:2, txns after 5:2'],
     ['beyond, in the same epoch', '5:4', 'TRUNC 5:2, txns after 5:2'],
@@ -85,7 +85,7 @@ describe('rows of the reference', () => {
     expect(plan({ window: HISTORY, peer })).toBe(expected)
   })
 
-  test('an unknown zxid within an epoch is cut off', () => {
+  test('a learner with an unknown zxid within an epoch gets TRUNC', () => {
     const window = ['1:1', '1:2', '1:5']
     expect(plan({ window, peer: '1:3' })).toBe('TRUNC 1:2, txns after 1:2')
     expect(plan({ window: ['1:6'], log: window, peer: '1:3', last: '1:6' })).toBe(
@@ -93,7 +93,7 @@ describe('rows of the reference', () => {
     )
   })
 
-  test('what a snapshot brought cannot be cut off: another one takes its place', () => {
+  test('a learner that cannot truncate below its snapshot gets a new snapshot', () => {
     const unknown = { window: ['1:1', '1:2', '1:5'], peer: '1:3' }
     const older = { window: ['1:6'], log: ['1:1', '1:2', '1:5'], peer: '1:3', last: '1:6' }
     for (const one of [{ window: ['1:1', '1:2'], peer: '1:3' }, unknown, older]) {
@@ -102,14 +102,14 @@ describe('rows of the reference', () => {
     }
   })
 
-  test('what is in memory beyond the end of the committed history is not looked at', () => {
+  test('uncommitted txns in memory do not affect the plan', () => {
     const window = [...HISTORY, '5:3', '5:4']
     expect(plan({ window, last: '5:2', peer: '5:3' })).toBe('TRUNC 5:2, txns after 5:2')
     expect(plan({ window, last: '5:2', peer: '3:1' })).toBe('DIFF 5:2, txns after 3:1')
     expect(plan({ window: ['5:3', '5:4'], last: '5:2', peer: '5:1' })).toBe('SNAP')
   })
 
-  test('with nothing in memory only the log helps', () => {
+  test('with no txns in memory, a DIFF can only come from the log files', () => {
     expect(plan({ window: [], last: '5:2', peer: '5:2' })).toBe('DIFF 5:2, txns after 5:2')
     expect(plan({ window: [], last: '5:2', peer: '5:1' })).toBe('SNAP')
     const log = ['5:1', '5:2']
@@ -119,7 +119,7 @@ describe('rows of the reference', () => {
   })
 })
 
-describe('a learner older than what is in memory', () => {
+describe('a learner whose last zxid is older than the txns in memory', () => {
   const log = ['1:2', '1:3', '1:4', ...HISTORY]
   const window = HISTORY
 
@@ -138,12 +138,12 @@ describe('a learner older than what is in memory', () => {
     ['not to be used', { snapshotSizeFactor: -1 }],
     ['no more', { log: undefined }],
     ['of unknown size', { logBytes: undefined }],
-  ])('gets a snapshot where the log is %s', (_, rules) => {
+  ])('gets a snapshot if the log is %s', (_, rules) => {
     expect(plan({ window, log, peer: '1:3', rules })).toBe('SNAP')
     expect(plan({ window, log, peer: '1:3', rules: { logBytes: 330 } })).not.toBe('SNAP')
   })
 
-  test('is the only one the log is asked about', () => {
+  test('is the only kind of learner for which the log files are read', () => {
     const asks = (peer: string, rules: Partial<SyncView> = {}): boolean =>
       needsLog(at(peer), viewOf({ window, log, peer, rules }))
     expect(['1:3', '1:6', '0:0'].map(peer => asks(peer))).toEqual([true, true, true])
@@ -153,7 +153,7 @@ describe('a learner older than what is in memory', () => {
   })
 })
 
-test('where it is told so, a snapshot is all that is sent', () => {
+test('with forceSnapshotSync, every learner gets a snapshot', () => {
   for (const peer of ['5:2', '7:1', '3:2', '1:1']) {
     expect(plan({ window: HISTORY, peer, rules: { forceSnapshotSync: true } })).toBe('SNAP')
   }
@@ -203,7 +203,7 @@ describe('Apache ZooKeeper 3.9.5', () => {
     return first !== undefined && at(first) === at(peer) + 1
   }
 
-  test(`does the same in ${cases.length} cases, but for snapshots it need not send`, () => {
+  test(`chooses the same plan in ${cases.length} cases, except for unnecessary snapshots`, () => {
     let spared = 0
     for (const java of cases) {
       const { answer, txns } = ours(java)

@@ -11,7 +11,7 @@ function committedByCounting(zxids: readonly number[], sizes: readonly number[])
   return Math.max(0, ...zxids.filter(isCommitted))
 }
 
-test('what is committed is what more than half of each list has logged', () => {
+test('a txn is committed exactly when a majority of each configuration has logged it', () => {
   const logs = fc.array(fc.nat(5), { maxLength: 8 })
   const lists = fc.array(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 2 })
   fc.assert(
