@@ -44,7 +44,7 @@ const FAULTS = {
 }
 const BACK_MS = 400
 const CUT_MS = 3_000
-/** From the request on, as long as it takes where nothing fails. */
+/** Faults are injected for this long after the request, which is how long a reconfig takes. */
 const WATCHED_MS = 12
 
 export class EnsembleStory {

@@ -1,4 +1,4 @@
-/** One link between two servers: who opens it, what goes over it, what is told of its end. */
+/** The connection between two servers: which one opens it, what it carries, and how it ends. */
 import type { Connection, Runtime } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import { describe, expect, test } from 'vitest'
@@ -136,7 +136,7 @@ describe('only the newest message is sent', () => {
     world.sim.network.reset('s1', 's2')
     await world.sim.runUntil(() => one.rounds.length === 2, { limitMs: 1_000 })
     await world.sim.runFor(1_000)
-    // Perhaps twice: the knock of the other side may cross.
+    // The message may arrive twice if the other side's knock crosses our dial.
     expect(one.rounds.slice(1)).not.toContain(4)
   })
 
@@ -175,7 +175,7 @@ describe('the end of a connection', () => {
       world.ports.delete(dead)
       await world.sim.runFor(20)
       expect(port.events).toEqual([`down ${dead}`, `down ${dead} refused`])
-      // Nothing waits for it: no further dial.
+      // No message is queued, so there is no further attempt.
       await world.sim.runFor(60_000)
       expect(port.events).toHaveLength(2)
       await world.start(dead)
@@ -293,7 +293,7 @@ test('the server with the smaller id closes its connection after the header', as
   await world.sim.runUntil(() => ends > 0, { limitMs: 1_000 })
   expect(Buffer.concat(heard).subarray(0, 27)).toEqual(encodeElectionHeader(1, addressOf(1)))
   await world.sim.runFor(60_000)
-  // 10 ms, doubling up to 5 s, for as long as a message waits.
+  // The delay starts at 10 ms and doubles up to 5 s, as long as a message is queued.
   expect(ends).toBeGreaterThan(15)
   expect(ends).toBeLessThan(25)
   expect(new Set(one.events)).toEqual(new Set(['down 2']))

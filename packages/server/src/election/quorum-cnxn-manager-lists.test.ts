@@ -1,4 +1,4 @@
-/** Lists of servers that differ in an address: told on both sides, and once. */
+/** If two configurations differ in an address, both servers warn about it once. */
 import type { Address } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import { expect, test } from 'vitest'
@@ -6,7 +6,7 @@ import { QuorumCnxnManager } from './quorum-cnxn-manager.ts'
 import type { Notification } from '../core/election/vote.ts'
 import { hostOf } from '../../test/election/election-ensemble.ts'
 
-/** What one of the two servers has in its zoo.cfg. */
+/** The configuration in the zoo.cfg of one of the two servers. */
 interface List {
   readonly 1: Address
   readonly 2: Address
@@ -35,7 +35,7 @@ class Pair {
     }
   }
 
-  /** Says its vote every second. */
+  /** Runs a server that sends its vote every second. */
   async start(sid: 1 | 2): Promise<SimProcess> {
     const list = this.#lists[sid]
     const other = sid === 1 ? 2 : 1
@@ -84,7 +84,7 @@ test('both servers warn once about a differing server line, even across reconnec
       /\(server 2\) has server\.2=s2:2889:3888, here it is s2:2888:3888: one of the two is wrong/,
     ),
   ])
-  // Its own memory is as long as its process.
+  // A restarted process warns again.
   expect(said('s2: ')).toHaveLength(3)
   for (const text of said('s2: ')) {
     expect(text).toContain('(server 1) has server.2=s2:2888:3888, here it is s2:2889:3888: one')

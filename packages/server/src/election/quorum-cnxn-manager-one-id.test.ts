@@ -1,4 +1,4 @@
-/** Two servers with one id: both sides of every link learn of it, the second server included. */
+/** If two servers have the same id, both of them and their peers log the conflict. */
 import { expect, test } from 'vitest'
 import {
   decodeNotification,
@@ -21,7 +21,7 @@ const VOTE: Notification = {
   config: undefined,
 }
 
-/** Three run; then a second server `sid` starts on a host of its own and wants votes. */
+/** Starts three servers, and then a second server with the id `sid` on another host. */
 async function withTwin(sid: number): Promise<ElectionEnsemble> {
   const verifier = ensemble([1, 2, 3])
   const others = [1, 2, 3].filter(other => other !== sid)
@@ -59,7 +59,7 @@ test.each([1, 2, 3])(
       [first, twin, 'its file myid'],
     ] as const) {
       const said = world.warnings.filter(text => text.startsWith(`${host?.name}: `))
-      // Where all others have larger ids, the first one's links are never in question.
+      // If all peers have larger ids, they dial the first server, which then sees no conflict.
       if (sid === 1 && host === first) continue
       expect(said.length).toBeGreaterThan(0)
       for (const text of said) {

@@ -1,4 +1,4 @@
-/** What unidentified connections, false ids and broken peers do to the election port. */
+/** How the election port handles unidentified connections, wrong ids and faulty peers. */
 import type { Connection, Runtime } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
 import { encodeElectionHeader, encodeNotification } from './election-message.ts'
@@ -16,7 +16,7 @@ const VOTE: Notification = {
   config: undefined,
 }
 
-/** A connection of a host that runs no server. */
+/** Opens a connection from a host that runs no server. */
 class Caller {
   readonly connection: Connection
   readonly received: Buffer[] = []
@@ -45,7 +45,7 @@ function i32(value: number): Buffer {
   return bytes
 }
 
-/** 1 and 2 of three elect 2; then `body` runs on a host that is none of them. */
+/** Lets servers 1 and 2 of three elect server 2, and then runs `body` on another host. */
 async function besideTwo(
   body: (connect: (sid: number) => Promise<Caller>, world: ElectionEnsemble) => Promise<void>,
 ): Promise<ElectionEnsemble> {
@@ -63,7 +63,7 @@ async function besideTwo(
   return world
 }
 
-/** Nothing was disturbed: the same leader, and a new election ends as quickly as ever. */
+/** Expects that the leader is unchanged, and that a new election is as fast as usual. */
 async function expectUndisturbed(world: ElectionEnsemble): Promise<void> {
   expect(world.leader()).toBe(2)
   const before = world.sim.now

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ADLER32_START, adler32 } from './adler32.ts'
 
-/** A zlib stream ends with the Adler-32 of what went in. */
+/** A zlib stream ends with the Adler-32 of its input. */
 function reference(input: Uint8Array): number {
   return deflateSync(input).subarray(-4).readUInt32BE(0)
 }

@@ -20,7 +20,7 @@ const config = {
 }
 const EPOCH = 0x1_0000_0000
 
-/** What a server has, with the trees that it had on the way, by zxid. */
+/** Creates a server's files, and remembers the tree at each zxid. */
 async function served(): Promise<{
   disk: MemoryDisk
   trees: Map<number, string>

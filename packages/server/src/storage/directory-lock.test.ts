@@ -23,7 +23,7 @@ interface Taken {
   readonly error: unknown
 }
 
-/** A process of a world of one host tries to take the locks, and keeps them. */
+/** Starts a simulated process that tries to take the locks, and keeps them. */
 async function take(sim: Simulation, locking: Locking): Promise<Taken> {
   let taken: { error: unknown } | undefined
   const process = sim.host('zk1').spawn('server', async ({ disk }: Runtime) => {

@@ -19,7 +19,7 @@ function open(disk: MemoryDisk, lastZxid: number, blank = false): Promise<EpochF
   return EpochFiles.open(disk, '/data', lastZxid, { blank })
 }
 
-/** The files that say something. */
+/** Returns the files, without the temporary ones. */
 const saved = (disk: MemoryDisk): string[] =>
   [...disk.files.keys()]
     .map(path => path.slice(DIRECTORY.length + 1))
@@ -238,7 +238,7 @@ test.each(['the process is killed', 'the power goes'] as const)(
           const isThere = accepted >= savedAccepted && current >= savedCurrent
           const wasAsked = [3, 12, 13].includes(accepted) && [3, 12].includes(current)
           if (!isThere || !wasAsked) throw new Error(`${accepted} ${current}, not ${String(told)}`)
-          // A take-over of what was promised may have logged anything by now.
+          // By now, a synchronization in the accepted epoch may have logged any of its txns.
           const later = await EpochFiles.open(disk, '/data', accepted * EPOCH + 1)
           if (later.current !== accepted) throw new Error('the take-over is not known')
         },

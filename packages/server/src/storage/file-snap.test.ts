@@ -68,7 +68,7 @@ describe('a fuzzy snapshot', () => {
         const disk = new MemoryDisk()
         const { store, tree, sessions } = await open(disk)
         const maker = new TxnMaker(tree)
-        // Large enough for several pieces, so that the walk really pauses.
+        // The tree spans several chunks, so that writing it really pauses.
         for (let i = 0; i < 24; i++) maker.create(`/n${i}`, Buffer.alloc(50_000, i))
         await log(store, maker.made)
         let logged = maker.made.length
@@ -175,7 +175,7 @@ describe('damaged snapshots', () => {
     const whole = disk.get((await store.takeSnapshot(tree, new Map([[1n, 5]]))).path)
     expect(dump(decodeSnapshot(whole).tree)).toBe(dump(tree))
     expect(sessions.size).toBe(0)
-    // Behind the first seal the older formats end, which had fewer trailers.
+    // Older formats have fewer trailers, so a file may validly end after the first seal.
     const olderEnds = [whole.length - 54, whole.length - 21]
     fc.assert(
       fc.property(fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 8 }), (at, junk) => {

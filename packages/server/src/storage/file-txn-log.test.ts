@@ -20,7 +20,7 @@ async function made(count: number): Promise<{ disk: MemoryDisk; maker: TxnMaker 
   return { disk, maker }
 }
 
-/** Where each record ends, by its own length field. */
+/** Returns the end offset of each record, according to its length field. */
 function recordEnds(file: Buffer): number[] {
   const ends: number[] = []
   for (let at = 16; at + 12 <= file.length;) {
@@ -142,7 +142,8 @@ describe('a crash at any byte', () => {
         file.copy(torn, 0, 0, cut)
         disk.files.clear()
         disk.files.set(LOG, torn)
-        // Between records all is replayed; inside them from a snapshot near by, to save time.
+        // At record boundaries, replay the whole log. Elsewhere use a nearby snapshot, to save
+        // time.
         const near = cut === start ? 0 : whole - (whole % 10)
         disk.files.set(
           `${DIRECTORY}/snapshot.${near.toString(16)}`,
@@ -154,7 +155,7 @@ describe('a crash at any byte', () => {
         if (digest !== undefined && tree.digest.toBigInt() !== digest) {
           expect.fail(`the tree after ${cut} bytes is not the one of zxid ${whole}`)
         }
-        // Written on and read again between records, and once inside each.
+        // Append and reopen at each record boundary, and once inside each record.
         const isInside = cut > start + (whole % 50) && triedInside !== whole
         if (isInside) triedInside = whole
         if (cut === start || isInside) await mustGoOn(disk, store, lastZxid)
@@ -165,7 +166,7 @@ describe('a crash at any byte', () => {
     240_000,
   )
 
-  /** Snapshots of what `maker` went through, one for every `step` txns. */
+  /** Returns a snapshot for every `step` txns of `maker`. */
   async function snapshotsOf(maker: TxnMaker, step: number): Promise<Buffer[]> {
     const disk = new MemoryDisk()
     const tree = new DataTree()
@@ -240,7 +241,7 @@ describe('damage to acknowledged txns', () => {
   test('a record that was overwritten with zeros is refused', async () => {
     const { disk } = await made(20)
     const ends = recordEnds(disk.get(LOG))
-    // Within one sector: what was lost with the rest of its sector would be a torn tail.
+    // Stay within one sector, since a whole sector of zeros would look like a torn tail.
     expect(ends[3]).toBeLessThan(512)
     disk.get(LOG).fill(0, ends[2], ends[3])
     await expect(open(disk)).rejects.toThrow(`offset ${ends[2]}: a bad record`)

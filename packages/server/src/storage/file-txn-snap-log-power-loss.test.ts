@@ -8,13 +8,13 @@ const SEEDS = import.meta.env.MODE === 'full' ? 25 : 4
 const ROUNDS = 6
 const OPTIONS = { dataDir: '/data', dataLogDir: '/log', snapCount: 30, preAllocBytes: 16_384 }
 
-/** Txns the store said are durable, and those it was merely given. */
+/** The txns that the store reported as durable, and those that were only appended. */
 interface Expectation {
   maker: TxnMaker
   ackedZxid: number
 }
 
-/** Opens, checks, then writes, syncs and snapshots until the power goes. */
+/** Opens and checks the store, then writes, syncs and takes snapshots until the power fails. */
 async function live(
   runtime: Parameters<typeof FileTxnSnapLog.open>[0],
   expectation: Expectation,

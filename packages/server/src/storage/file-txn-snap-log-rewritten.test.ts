@@ -15,12 +15,12 @@ const SEEDS = import.meta.env.MODE === 'full' ? 20 : 3
 const ROUNDS = 7
 const OPTIONS = { dataDir: '/data', dataLogDir: '/log', snapCount: 40, preAllocBytes: 16_384 }
 
-/** What a server may hold: a tree it was given at a zxid, and the txns logged after it. */
+/** A possible state of a server: a tree at some zxid, and the txns logged after it. */
 interface History {
   readonly given: readonly MadeTxn[]
   readonly givenZxid: number
   readonly txns: readonly MadeTxn[]
-  /** Up to here it must be there. */
+  /** The txns up to this zxid must survive. */
   readonly ackedZxid: number
 }
 
@@ -36,11 +36,11 @@ const lastOf = ({ givenZxid, txns }: History): number => txns.at(-1)?.header.zxi
 
 class Life {
   readonly counts = { recovered: 0, truncated: 0, refused: 0, installed: 0, snapshots: 0 }
-  /** The first is what was; the second, if any, what it is being turned into. */
+  /** The first entry is the old history. A second one is the history that is replacing it. */
   mayBe: History[] = [{ given: [], givenZxid: 0, txns: [], ackedZxid: 0 }]
   #epoch = 1
 
-  /** Opens, checks, then appends, snapshots, cuts and replaces until the power goes. */
+  /** Opens and checks the store, then changes it at random until the power fails. */
   async live(runtime: Runtime): Promise<void> {
     const { store, tree, lastZxid } = await FileTxnSnapLog.open(runtime, OPTIONS)
     let history = this.#recognize(lastZxid, dump(tree))
@@ -104,7 +104,7 @@ class Life {
     try {
       await store.truncate(zxid)
     } catch (error) {
-      // The purge took the snapshot that this would need.
+      // A purge has deleted the snapshot that this truncation would need.
       if (!(error instanceof PersistenceError) || !error.message.includes('as old')) throw error
       this.mayBe = [history]
       this.counts.refused++
@@ -120,7 +120,7 @@ class Life {
     const maker = new TxnMaker()
     fill(maker, 5 + random.int(20))
     maker.create(`/installed-${random.int(1_000_000)}`)
-    // Sometimes before what was logged: nothing of that may come back.
+    // The snapshot is sometimes older than the log. None of the logged txns may reappear.
     this.#epoch += random.int(2)
     const givenZxid = this.#epoch * EPOCH + random.int(30)
     const installed = { given: maker.made, givenZxid, txns: [], ackedZxid: givenZxid }

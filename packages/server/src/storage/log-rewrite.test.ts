@@ -46,7 +46,7 @@ class History {
 const OPTIONS = { dataDir: '/data', dataLogDir: '/data', preAllocBytes: 4096 }
 const APART = { ...OPTIONS, dataLogDir: '/log' }
 
-/** What is logged next must follow, and be there at the next start. */
+/** Checks that the next txn can be logged, and is still there after a restart. */
 async function mustGoOn(
   runtime: PersistenceRuntime,
   options: typeof OPTIONS,
@@ -68,7 +68,7 @@ const WAYS: readonly CrashRules[] = [
   { how: 'the power goes', seedsPerStep: 1, twoDisks: true },
 ]
 
-/** Each zxid in each way; `npm test` has one way for each. */
+/** Combines each zxid with each kind of crash. `npm test` uses only one kind per zxid. */
 function inSomeWays(
   zxids: readonly number[],
 ): readonly (CrashRules & { zxid: number; name: string })[] {
@@ -109,7 +109,7 @@ describe('truncating the log', () => {
         if (dump(tree) !== history.dumpAt(lastZxid)) throw new Error('another tree')
         await mustGoOn(runtime, options, lastZxid)
       },
-      /** Java knows no intent: it must find a beginning of the old history. */
+      /** A Java server ignores the intent file, so it must find a prefix of the old history. */
       async onLeft(left) {
         left.files.delete('/data/version-2/rewrite.intent')
         const { tree, lastZxid } = await open(left, options)
@@ -342,7 +342,7 @@ describe('concurrent snapshots and purges', () => {
     const [next] = history.maker.made.slice(-1)
     if (next === undefined) throw new Error('a txn was made')
     store.append(next.header, next.txn)
-    // A follower applies what a quorum has logged, whether or not it has logged it itself.
+    // A follower applies committed txns even before it has synced them itself.
     tree.processTxn(next.header, next.txn)
     expect(store.syncedZxid).toBe(LAST)
     await store.takeSnapshot(tree, new Map())

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { withEnsemble } from '../../test/support/ensemble-world.ts'
 
-/** What server 3 says that finds this file damaged. */
+/** Returns the error message of server 3 when this file is damaged. */
 async function refusal(name: string, text: string): Promise<string> {
   let said = ''
   await withEnsemble(async world => {

@@ -32,7 +32,7 @@ test('deferred txns give the same tree and sessions once they are applied', asyn
   expect([replay.isBehind, tree.lastProcessedZxid, sessions.size]).toEqual([true, 0, 0])
   expect([found.lastZxid, found.replayedCount]).toEqual([maker.zxid, maker.made.length])
   expect(onReplayed).toEqual(maker.made.map(({ header }) => header.zxid))
-  // The log goes on where it ends, not where the tree is.
+  // The log continues after its last txn, and not after the last applied one.
   expect(store.appendedZxid).toBe(maker.zxid)
   replay.catchUp()
   expect([replay.isBehind, tree.lastProcessedZxid]).toEqual([false, maker.zxid])

@@ -4,7 +4,7 @@ import type { FileTxnSnapLog } from './file-txn-snap-log.ts'
 import { ReplicatedLog } from './replicated-log.ts'
 import type { CommittedLog } from './committed-log.ts'
 
-/** As much of a store as the log asks for; what is appended is synced when the test says so. */
+/** A minimal fake store. Appended txns are synced only when the test says so. */
 class FakeStore {
   appendedZxid = 0
   syncedZxid = 0

@@ -32,7 +32,7 @@ async function streamOf(tree: DataTree, sessions = new Map<bigint, number>()): P
   return Buffer.concat(pieces)
 }
 
-/** In pieces that end at `cuts`. */
+/** Feeds the bytes to a reader in chunks that end at the offsets in `cuts`. */
 function read(
   stream: Buffer,
   cuts: readonly number[],
@@ -42,7 +42,7 @@ function read(
   const ends = [...new Set(cuts.filter(cut => cut < stream.length))].sort((a, b) => a - b)
   let from = 0
   for (const end of [...ends, stream.length]) {
-    // A socket's buffer is used again.
+    // A socket reuses its buffer.
     const piece = Buffer.from(stream.subarray(from, end))
     const result = reader.push(piece)
     piece.fill(0xee)
@@ -71,7 +71,7 @@ describe('the stream of Apache ZooKeeper 3.9.5', () => {
     expect(rest.length).toBe(0)
   })
 
-  /** The same bytes but for the order of nodes, which Java's hash decides. */
+  /** The bytes are equal except for the order of the znodes, which follows Java's hash. */
   test('has the same size and content when Baton writes it again', async () => {
     const stream = fixture('stream.21')
     const { tree, sessions } = read(stream, [])
@@ -275,7 +275,7 @@ describe('a received snapshot', () => {
     const received = disk.files.get(path)
     await writeSnapshot(disk, DIRECTORY, tree, sessions)
     expect(received?.length).toBeGreaterThan(3_000_000)
-    // Behind the first seal come digest, zxid and a seal for each.
+    // After the first seal come the digest and the zxid, each with its own seal.
     const bodies = [disk.files.get(path), received].map(file => (file ?? NONE).subarray(0, -54))
     expect(Buffer.compare(bodies[0] ?? NONE, bodies[1] ?? NONE)).toBe(0)
     expect(decodeSnapshot(received ?? NONE).digest).toBeUndefined()

@@ -1,6 +1,6 @@
 /**
- * A torn group must never keep the server down, damage must never be taken for a torn group. Disks
- * tear by sectors: of an unsynced group any sectors may have reached the disk.
+ * A torn group must never keep the server from starting, and damage must never be mistaken for a
+ * torn group. Any subset of the sectors of an unsynced group may have reached the disk.
  */
 import { Simulation } from '@baton/simulation'
 import type { SimRandom } from '@baton/simulation'
@@ -13,7 +13,7 @@ const LOG = `${DIRECTORY}/log.1`
 const SECTOR_BYTES = 512
 const PRE_ALLOC_BYTES = 64 * 1024
 
-/** Data as users have it: some short, some with stretches of zeros, some of zeros only. */
+/** Returns realistic data: short values, values with runs of zeros, and values of only zeros. */
 function someData(random: SimRandom): Uint8Array {
   const bytes = Buffer.from(random.bytes(random.int(random.chance(0.3) ? 6000 : 200)))
   if (random.chance(0.4)) {
@@ -25,7 +25,7 @@ function someData(random: SimRandom): Uint8Array {
 
 interface Made {
   readonly disk: MemoryDisk
-  /** Where the file's records ended after each sync. */
+  /** The end offset of the records after each sync. */
   readonly ends: number[]
   /** The newest zxid after each sync. */
   readonly zxids: number[]
@@ -46,7 +46,7 @@ async function make(random: SimRandom, groups: number): Promise<Made> {
   return { disk, ends, zxids }
 }
 
-/** Of what was written behind `durableEnd` some sectors were not. */
+/** Zeroes some of the sectors that were written after `durableEnd`. */
 function tear(disk: MemoryDisk, durableEnd: number, random: SimRandom): void {
   const file = disk.get(LOG)
   const lost = random.float()
@@ -74,7 +74,7 @@ test(`a group with unwritten sectors does not keep the server from starting, ${W
     if (found.lastZxid < (zxids[3] ?? 0)) cutInside++
   }
   expect(cutInside).toBeGreaterThan(WORLDS / 3)
-  // A lost sector among zeros of the record's own cannot be told from damage: then it is refused.
+  // A lost sector within a record's own zeros looks like damage, so the log is refused.
   expect(refused).toBeLessThanOrEqual(WORLDS / 50)
 })
 

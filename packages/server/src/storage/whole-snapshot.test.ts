@@ -26,7 +26,7 @@ test('a downloaded snapshot includes the changes that were made while the snapsh
   const alone = await readSnapshotAlone(disk, taken.path)
   expect(alone.tree.get('/new')).toBeUndefined()
   const removed: string[] = []
-  // Here, what is open is gone with its name.
+  // In MemoryDisk, an open file can no longer be read once it is deleted.
   disk.remove = async path => void removed.push(path)
   const { file, zxid } = await openWholeSnapshot(disk, config, taken)
   const whole = await readSnapshotAlone(disk, file.path)

@@ -14,7 +14,7 @@ async function create(world: EnsembleWorld, path: string): Promise<void> {
   expect((await client.call(OpCode.create, body)).err).toBe(0)
 }
 
-/** Changes a znode on the disk of a server, behind the back of everybody. */
+/** Changes a znode directly in a server's files. */
 function tamper(world: EnsembleWorld, sid: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const change = async ({ disk }: Parameters<Parameters<typeof host.spawn>[1]>[0]) => {

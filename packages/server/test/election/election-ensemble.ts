@@ -1,4 +1,4 @@
-/** Servers that only elect: the real election port and core, on simulated hosts. */
+/** Simulated servers that only hold elections, with the real election port and core. */
 import type { Address, Runtime } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import { QuorumCnxnManager } from '../../src/election/quorum-cnxn-manager.ts'
@@ -22,7 +22,7 @@ export function peersOf(verifier: QuorumVerifier): Map<number, Address> {
   return new Map([...verifier.servers.keys()].map(sid => [sid, addressOf(sid)]))
 }
 
-/** One process: core, election port, a timer. */
+/** One server process, with its core, its election port and a timer. */
 export class Elector {
   readonly sid: number
   readonly core: FastLeaderElection
@@ -104,7 +104,7 @@ export class ElectionEnsemble {
     this.electors.delete(sid)
   }
 
-  /** What Zab does with a guess that was wrong: who has no quorum or no leader looks again. */
+  /** Imitates Zab after a wrong result: a server without a quorum or a leader looks again. */
   supervise(everyMs: number, untilMs: number): void {
     for (let at = everyMs; at < untilMs; at += everyMs) {
       this.sim.schedule(at, () => {
@@ -123,7 +123,7 @@ export class ElectionEnsemble {
     return this.verifier.containsQuorum(new Set(named.map(one => one.sid)))
   }
 
-  /** All that run have elected the same leader, who runs. */
+  /** True if all running servers have elected the same leader, and that leader is running. */
   agreed(): boolean {
     if (this.electors.size < this.processes.size) return false
     const named = new Set([...this.electors.values()].map(one => one.elected?.vote.leader))

@@ -1,6 +1,6 @@
 /**
- * Stops a process, or the power, after each single disk operation of what is under test, and once
- * more somewhere in the recovery that follows.
+ * Kills the process or cuts the power after each disk operation of the code under test, and once
+ * more during the recovery that follows.
  */
 import { silentLogger } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
@@ -9,26 +9,26 @@ import type { PersistenceRuntime } from '../../src/storage/file-txn-snap-log.ts'
 import { MemoryDisk } from './memory-disk.ts'
 
 export interface CrashCase {
-  /** What lies there before. */
+  /** Prepares the initial files. */
   readonly files: ReadonlyMap<string, Buffer>
-  /** What is interrupted, after any of the operations that follow `begin`. */
+  /** The code under test. It is interrupted after each disk operation that follows `begin`. */
   readonly act: (runtime: PersistenceRuntime, begin: () => void) => Promise<void>
-  /** Opens what is there after the crash, as a start does; interrupted as well now and then. */
+  /** Recovers after the crash, as a start does. This is sometimes interrupted too. */
   readonly recover: (runtime: PersistenceRuntime) => Promise<void>
-  /** Opens it and throws where it is not as it may be. */
+  /** Opens the files, and throws if their state is not allowed. */
   readonly check: (runtime: PersistenceRuntime, finished: boolean) => Promise<void>
-  /** Looks at what the crash left, before any recovery. */
+  /** Inspects the files after the crash, before any recovery. */
   readonly onLeft?: (disk: MemoryDisk) => Promise<void>
 }
 
 export interface CrashRules {
   readonly how: 'the process is killed' | 'the power goes'
   readonly seedsPerStep: number
-  /** Logs get a disk of their own, below /log. */
+  /** Puts the logs on their own disk, below /log. */
   readonly twoDisks?: boolean
 }
 
-/** How many operations were interrupted; the run after the last was whole. */
+/** Returns the number of operations that were interrupted. The last run completes. */
 export async function crashEverywhere(crashCase: CrashCase, rules: CrashRules): Promise<number> {
   for (let step = 1; ; step++) {
     let interrupted = false
@@ -83,7 +83,7 @@ class Run {
     return !finished
   }
 
-  /** Whether `main` came to its end, which is before the operation `crashAt`. */
+  /** Resolves to true if `main` finished before the disk operation number `crashAt`. */
   async #life(
     main: (runtime: PersistenceRuntime, begin: () => void) => Promise<void>,
     crashAt: number | undefined,

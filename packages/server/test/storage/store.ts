@@ -24,7 +24,7 @@ export function open(
   return FileTxnSnapLog.open({ disk, random, logger }, all)
 }
 
-/** Remembers what was warned of. */
+/** A logger that records warnings and errors. */
 export class RecordingLogger implements Logger {
   readonly lines: string[] = []
   debug(): void {}
@@ -40,13 +40,13 @@ export class RecordingLogger implements Logger {
   }
 }
 
-/** With their digests, so that the next start compares them. */
+/** Appends and syncs txns with their digests, so that the next start compares them. */
 export async function log(store: FileTxnSnapLog, txns: readonly MadeTxn[]): Promise<void> {
   for (const made of txns) store.appendEncoded(made.header.zxid, encodeTxn(made))
   await store.sync()
 }
 
-/** A clock that knows no time, only turns. */
+/** A clock that only supports `afterTurn`. */
 export const turns = { afterTurn: (run: () => void) => void setImmediate(run) }
 
 /** Installs `tree` as a leader sends it, in one stream. */
@@ -68,7 +68,7 @@ export async function install(
       if (result.done) received = result
       await room
     }
-    // A simulated process knows no turns of ours.
+    // Do not use real event loop turns, because this may run in a simulated process.
     const clock = { afterTurn: (run: () => void) => run() }
     await writeSnapshotStream(tree, sessions, { clock, send })
     return received
@@ -77,7 +77,7 @@ export async function install(
   return state
 }
 
-/** A mix of `count` txns with small records; the tree stays small, so that recovery is quick. */
+/** Makes `count` small txns of mixed kinds. The tree stays small, so recovery is quick. */
 export function fill(maker: TxnMaker, count: number): void {
   const end = maker.zxid + count
   for (let i = 0; maker.zxid < end; i++) {
@@ -92,7 +92,7 @@ export function fill(maker: TxnMaker, count: number): void {
   }
 }
 
-/** Of a whole file in memory. Throws on anything that is not a snapshot to its last byte. */
+/** Decodes a whole snapshot file in memory. Throws unless every byte is valid. */
 export function decodeSnapshot(bytes: Buffer): LoadedSnapshot {
   const decoder = new SnapshotDecoder({})
   decoder.push(bytes)

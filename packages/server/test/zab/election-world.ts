@@ -1,4 +1,4 @@
-/** Election cores on a network of arrays: every order of delivery is one choice of the test. */
+/** Election cores that are connected by in-memory queues. The test chooses the delivery order. */
 import { FastLeaderElection } from '../../src/core/election/fast-leader-election.ts'
 import type { ElectionEffect, ElectionInput } from '../../src/core/election/fast-leader-election.ts'
 import {
@@ -22,11 +22,11 @@ export interface History {
   readonly mayLead?: boolean
 }
 
-/** Picks one of `count`. */
+/** Returns an index below `count`. */
 export type Pick = (count: number) => number
 
 export const FINALIZE_WAIT_MS = 200
-/** Of one world: more are an answer to an answer to an answer. */
+/** More messages than this in one run mean that the servers reply to each other forever. */
 const MESSAGES_MAX = 5_000
 export const LIMIT_MS = 30_000
 export const FIRST: Pick = () => 0
@@ -79,7 +79,7 @@ export class ElectionWorld {
     return core
   }
 
-  /** A new process that looks. */
+  /** Starts a new process that looks for a leader. */
   start(sid: number, history: History = {}): void {
     this.stop(sid)
     this.cores.set(sid, newCore(sid, this.verifier))
@@ -91,14 +91,14 @@ export class ElectionWorld {
     this.step(sid, { kind: 'look', zxid: 0, peerEpoch: 0, blank: false, ...history })
   }
 
-  /** The process ends; what it sent is on its way. */
+  /** Kills the process. Messages that it has already sent are still delivered. */
   stop(sid: number): void {
     this.cores.delete(sid)
     this.elected.delete(sid)
     for (const other of this.verifier.servers.keys()) this.links.delete(`${other} ${sid}`)
   }
 
-  /** The others learn that its connections closed and that it refuses. */
+  /** Tells the other servers that this server's port refuses connections. */
   gone(sid: number): void {
     for (const other of this.cores.keys()) this.step(other, { kind: 'gone', sid })
   }
@@ -107,7 +107,7 @@ export class ElectionWorld {
     this.cuts.add(`${a} ${b}`).add(`${b} ${a}`)
   }
 
-  /** It took its role in a new epoch. */
+  /** Tells a server that its role is established in a new epoch. */
   settle(sid: number, peerEpoch: number): void {
     const elected = this.elected.get(sid)
     if (elected === undefined) throw new Error(`server ${sid} has no role`)
@@ -132,7 +132,7 @@ export class ElectionWorld {
     this.links.set(key, [...(this.links.get(key) ?? []), message])
   }
 
-  /** Delivers one message of a link chosen by `pick`; false when none is on its way. */
+  /** Delivers one message on the link that `pick` chooses. Returns false if none is pending. */
   deliver(pick: Pick = FIRST): boolean {
     const busy = [...this.links].filter(([, queue]) => queue.length > 0)
     const chosen = busy[busy.length === 0 ? 0 : pick(busy.length)]
@@ -144,7 +144,7 @@ export class ElectionWorld {
     return true
   }
 
-  /** Delivers everything, lets time pass, and so on, until the time is up or all are done. */
+  /** Alternately delivers all messages and advances time, until the limit or until all are done. */
   run(pick: Pick = FIRST, limitMs = LIMIT_MS, isDone = () => this.allElected()): void {
     const until = this.now + limitMs
     for (;;) {
@@ -164,7 +164,7 @@ export class ElectionWorld {
     return [...this.cores.keys()].every(sid => this.elected.has(sid))
   }
 
-  /** The leader all name who run; throws where they differ or one leads that is not named. */
+  /** Returns the leader that all running servers agree on, and throws if they do not. */
   leader(): number {
     const named = new Set<number>()
     for (const sid of this.cores.keys()) {
@@ -180,7 +180,7 @@ export class ElectionWorld {
   }
 }
 
-/** A small generator of our own for orders: the seed is in the test's name. */
+/** A small seeded random generator for delivery orders. */
 export function picker(seed: number): Pick {
   let state = (seed * 2_654_435_761 + 1) >>> 0
   return count => {

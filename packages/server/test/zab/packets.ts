@@ -15,7 +15,7 @@ export function hello(sid: number, acceptedEpoch: number, observer = false): Quo
   return packet(type, zxidOf(acceptedEpoch, 0), encode(LearnerInfo, info))
 }
 
-/** Of a learner of Java's, where there is no `baseZxid`. */
+/** Builds ACKEPOCH. Without `baseZxid`, it is the packet of a Java learner. */
 export function ackEpoch(currentEpoch: number, lastZxid: number, baseZxid?: number): QuorumPacket {
   return packet(PacketType.ackEpoch, lastZxid, encode(AckEpoch, { currentEpoch, baseZxid }))
 }
@@ -26,7 +26,7 @@ export function ack(zxid: number): QuorumPacket {
 
 export const TXN = Buffer.from('a txn')
 
-/** `voters` servers 1, 2, … and observers behind them. */
+/** Returns a configuration with the voters 1, 2, … followed by the observers. */
 export function ensemble(voters: number, observers = 0): ReturnType<typeof majority> {
   return majority(
     Array.from({ length: voters + observers }, (_, at) => ({
@@ -44,7 +44,7 @@ const names = new Map<number, string>(
   Object.entries(PacketType).map(([name, type]) => [type, name]),
 )
 
-/** Effects in words: `send 1,2 proposal 1:3`. */
+/** Formats effects as text, such as `send 1,2 proposal 1:3`. */
 export function words(effects: readonly (LeaderEffect | FollowerEffect)[]): string[] {
   return effects.map(effect => {
     if (effect.kind === 'send') {
@@ -61,7 +61,7 @@ export function words(effects: readonly (LeaderEffect | FollowerEffect)[]): stri
   })
 }
 
-/** `123 and 12345`: who votes in each of them. */
+/** Formats the voters of each configuration, such as `123 and 12345`. */
 function votersOf(lists: readonly QuorumVerifier[]): string {
   return lists.map(({ voters }) => [...voters].join('')).join(' and ')
 }

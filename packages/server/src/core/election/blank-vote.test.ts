@@ -1,4 +1,4 @@
-/** A server whose data directory is empty does not vote committed writes away (ZOOKEEPER-261). */
+/** A server with an empty data directory must not help to lose committed writes (ZOOKEEPER-261). */
 import { describe, expect, test } from 'vitest'
 import { zxidOf } from '../tree/zxid.ts'
 import { ElectionWorld, ensemble, FIRST, picker } from '../../../test/zab/election-world.ts'
@@ -29,7 +29,7 @@ describe('a blank server', () => {
       world.start(3, WIPED)
       world.run(picker(seed), 10_000)
       expect(world.elected.size, `seed ${seed}`).toBe(0)
-      // The third makes it one; the blank one joins what they elected.
+      // The third server completes the majority, and the blank server joins their leader.
       world.start(2, { peerEpoch: 2, zxid: zxidOf(2, 6) })
       world.run(picker(seed))
       expect(world.leader(), `seed ${seed}`).toBe(1)

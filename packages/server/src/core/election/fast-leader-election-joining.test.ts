@@ -18,7 +18,7 @@ function message(fields: Partial<Notification>): Notification {
   return { state: 'looking', ...vote, electionEpoch: 1, version: 2, config: undefined, ...fields }
 }
 
-/** A core that looks, and what it is told, one message at a time. */
+/** Creates a looking core that the test feeds one message at a time. */
 function looking(sid: number, verifier = THREE) {
   const core = newCore(sid, verifier)
   core.step({ kind: 'look', zxid: 5, peerEpoch: 1, blank: false }, 0)
@@ -175,7 +175,7 @@ describe('known ZooKeeper bugs', () => {
     for (const from of [1, 2]) {
       const before = { state: 'following', electionEpoch: 9, zxid: 5, peerEpoch: 1 } as const
       expect(elected(hear(from, before))).toBeUndefined()
-      // The same, where the rounds happen to be equal after the restart.
+      // The same case, but the rounds happen to be equal after the restart.
       const sameRound = { ...before, electionEpoch: core.state.round, zxid: 4 }
       expect(elected(hear(from, sameRound))).toBeUndefined()
     }

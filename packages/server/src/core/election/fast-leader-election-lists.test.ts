@@ -1,4 +1,4 @@
-/** Elections while some servers have the new list of servers and others the old one. */
+/** Elections while some servers have the new quorum configuration and others the old one. */
 import { expect, test } from 'vitest'
 import { ElectionWorld, ensemble, newCore, type History } from '../../../test/zab/election-world.ts'
 import { jointly } from '../membership/quorum-verifier.ts'
@@ -8,7 +8,7 @@ import type { Vote } from './vote.ts'
 const [OLD, NEW] = [ensemble([1, 2, 3]), ensemble([1, 2, 3, 4, 5])]
 const LED: History = { zxid: 7, peerEpoch: 1 }
 
-/** Each with its own list. */
+/** Gives each server its own configuration. */
 class ChangingWorld extends ElectionWorld {
   startWith(verifier: QuorumVerifier, sid: number, history: History = LED): void {
     this.stop(sid)

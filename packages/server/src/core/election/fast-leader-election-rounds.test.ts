@@ -1,4 +1,4 @@
-/** Rounds, repetition, who is gone, and what is said to whom. */
+/** Election rounds, repeated votes, servers that are gone, and replies. */
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { ElectionEffect, ElectionInput } from './fast-leader-election.ts'
@@ -151,7 +151,7 @@ describe('a server whose port refuses connections', () => {
       world.gone(5)
       world.run(pick)
       for (const [sid, { vote: decided }] of world.elected) {
-        // Who had decided before it went is for the driver to begin again.
+        // The driver must restart the election on a server that had already decided.
         if (decided.leader === 5) world.look(sid)
       }
       world.run(pick)
@@ -217,7 +217,7 @@ describe('replies to notifications', () => {
     const first = told(core.step(LOOK, 0))
     expect(first.map(([to]) => to)).toEqual([1, 2, 3])
     for (const [, message] of first) expect(message).toMatchObject(NO_VOTE)
-    // A vote taken over for counting is not passed on.
+    // An observer adopts a vote only to count it, and does not pass it on.
     expect(core.step({ kind: 'notification', from: 3, message: vote(3, 1) }, 0)).toEqual([])
   })
 

@@ -37,7 +37,9 @@ const groupsOf = (
   weights: new Map(Object.entries(weights).map(([id, weight]) => [Number(id), weight])),
 })
 
-/** '1' for each quorum among all sets of servers 1 to 7; set number m holds sid i + 1 for bit i. */
+/**
+ * Returns '1' or '0' for each subset of servers 1 to 7. Bit i of the index stands for sid i + 1.
+ */
 function answers(verifier: QuorumVerifier): string {
   let text = ''
   for (let set = 0; set < 128; set++) {
@@ -53,7 +55,7 @@ const JAVA_ANSWERS = [
     'a majority of four',
     majority(SIX.slice(0, 4), 0),
     '0000000100010111'.repeat(8),
-    // Java counts servers 5 to 7 too, which are not there; nobody asks it.
+    // Java also counts the unknown servers 5 to 7, but its callers never pass them.
   ],
   [
     'two groups of three',

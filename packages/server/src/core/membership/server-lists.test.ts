@@ -1,4 +1,4 @@
-/** Lists of servers that `reconfig` made, beside that of zoo.cfg. */
+/** Configurations that come from a `reconfig`, and how they interact with zoo.cfg. */
 import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../../test/storage/memory-disk.ts'
 import { ensemble } from '../../../test/zab/packets.ts'
@@ -14,7 +14,9 @@ function changed(voters, version = CHANGED_AT) {
   return Buffer.from(ensemble(voters).text.replace('version=0', `version=${version.toString(16)}`))
 }
 
-/** Of server 2, whose zoo.cfg has `voters` servers; the leader of epoch `epoch` had three. */
+/**
+ * Creates server 2 with `voters` servers in its zoo.cfg. The leader of `epoch` had `led` servers.
+ */
 async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } = {}) {
   const served = await ServedListsFile.open(disk, '/data')
   await served.save({ epoch, lists: [ensemble(led)] })

@@ -11,7 +11,7 @@ const bytesOf = (log: CommittedLog): number =>
 
 const EVERYTHING = Number.MAX_SAFE_INTEGER
 
-/** The same, with one array. */
+/** A simple reference implementation with one array. */
 class Twin {
   entries: CommittedTxn[] = []
   readonly countMax: number

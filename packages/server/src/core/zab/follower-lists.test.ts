@@ -1,4 +1,4 @@
-/** A learner keeps the lists of servers that its leader counts, before it has anything of it. */
+/** A learner saves its leader's quorum configurations before it accepts any of the history. */
 import { PacketType } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { zxidOf } from '../tree/zxid.ts'
@@ -12,7 +12,7 @@ import { textOfLists } from '../membership/served-lists.ts'
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 const E4 = zxidOf(4, 7)
 
-/** Of epoch 4, led under 1 to 3; its new leader has agreed on epoch 5. */
+/** A learner from epoch 4 with servers 1 to 3, which has accepted epoch 5 from its new leader. */
 function agreed(leaderList = THREE, observer = false): (input: FollowerInput) => string[] {
   const follower = Follower.begin(
     {

@@ -88,7 +88,7 @@ test('an epoch below the accepted one is refused, and an equal one is acknowledg
     0,
   )
   expect(words(effects)).toEqual(['send ackEpoch 4:7'])
-  // Behind what Java reads: the zxid that its log begins with.
+  // The extra bytes, which Java ignores, hold the zxid at which the log begins.
   const data = Buffer.from('ffffffff0000000300000005', 'hex')
   expect(effects).toMatchObject([{ packet: { data } }])
 })
@@ -170,7 +170,7 @@ test('a COMMIT may arrive before the proposal is synced', () => {
   const world = new FollowerWorld().untilServing()
   world.proposal(zxidOf(5, 1))
   expect(world.from(PacketType.commit, zxidOf(5, 1))).toEqual(['deliver 5:1'])
-  // Java's leader times every proposal it sent, and cuts off whoever leaves one unacknowledged.
+  // A Java leader disconnects a follower that leaves any proposal unacknowledged.
   expect(world.synced(zxidOf(5, 1))).toEqual(['send ack 5:1'])
 })
 

@@ -1,4 +1,4 @@
-/** A leader whose zoo.cfg has another list of servers than its history was led under. */
+/** A leader whose zoo.cfg has another configuration than the one its history was written under. */
 import { PacketType } from '@baton/jute'
 import type { QuorumPacket } from '@baton/jute'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import { Leader } from './leader.ts'
 
 const E4 = zxidOf(4, 7)
 
-/** Server 1, whose list was 1 to 3 and is 1 to 5 now. */
+/** Server 1, whose configuration has grown from servers 1 to 3 to servers 1 to 5. */
 class GrowingLeader {
   readonly leader = Leader.begin(
     {
@@ -28,7 +28,7 @@ class GrowingLeader {
     return words(this.leader.step(input, 0))
   }
 
-  /** The id of a learner is that of its server. */
+  /** Each learner's number is its server id. */
   from(sid: number, given: QuorumPacket): string[] {
     return this.step({ kind: 'packet', learner: sid, packet: given })
   }

@@ -30,7 +30,7 @@ class LeaderWorld {
     this.leader = leader ?? Leader.begin(options, history, 0)
   }
 
-  /** The lists of servers are on disk at once; leader-lists.test.ts has what they are. */
+  /** Configurations are saved at once here. `leader-lists.test.ts` tests their content. */
   in(input: LeaderInput): string[] {
     const said = words(this.leader.step(input, this.now))
     const at = said.findIndex(text => text.startsWith('saveLists'))
@@ -49,7 +49,7 @@ class LeaderWorld {
     return this.in({ kind: 'epochSaved', which, epoch })
   }
 
-  /** Learner 2 (server 2) has agreed to epoch 5 and NEWLEADER is out. */
+  /** Server 2 has accepted epoch 5, and the leader has sent NEWLEADER. */
   untilNewLeader(): this {
     this.connect(2, hello(2, 4))
     this.saved('accepted')
@@ -294,7 +294,7 @@ test('a follower that sends nothing or logs nothing within syncLimit is disconne
   stuck.propose(1)
   stuck.now = 5 * TICK_MS + 1
   stuck.from(2, packet(PacketType.ping, 0, Buffer.alloc(0)))
-  // This server has not logged it either.
+  // The leader has not synced the proposal either.
   expect(stuck.in({ kind: 'tick' }).join()).not.toMatch(/close/)
   stuck.in({ kind: 'logSynced', zxid: zxidOf(5, 1) })
   expect(stuck.in({ kind: 'tick' })[0]).toMatch(/^close 2 server 2 did not log 0x500000001/)

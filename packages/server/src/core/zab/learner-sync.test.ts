@@ -18,7 +18,7 @@ function memory(zxids: readonly string[]): CommittedLog {
   return log
 }
 
-/** What `locate` says where the log holds these. */
+/** Returns what `locate` would return for a log with these zxids. */
 function placeIn(zxids: readonly string[], peerZxid: number): LogPlace | undefined {
   const all = zxids.map(at)
   const floorZxid = all.findLast(zxid => zxid <= peerZxid)
@@ -178,7 +178,7 @@ describe('Apache ZooKeeper 3.9.5', () => {
     ),
   ) as readonly JavaCase[]
 
-  /** Its leader says the zero of its epoch until it has committed; ours the last that is. */
+  /** Until its first commit, a Java leader reports counter 0. Baton reports its last real zxid. */
   const lastTxn = ({ window, last }: JavaCase): string => window.at(-1) ?? last
 
   function ours(java: JavaCase): { answer: string; txns: readonly string[] } {
@@ -195,7 +195,7 @@ describe('Apache ZooKeeper 3.9.5', () => {
     }
   }
 
-  /** Where a snapshot is not needed: the head of the file says why. */
+  /** The cases in which Java sends an unnecessary snapshot (see `learner-sync.ts`). */
   function sparesSnapshot({ window, peer, answer, last }: JavaCase): boolean {
     if (answer !== 'SNAP') return false
     const first = window[0]

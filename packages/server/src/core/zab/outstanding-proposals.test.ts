@@ -4,7 +4,9 @@ import { ensemble } from '../../../test/zab/packets.ts'
 import { jointly } from '../membership/quorum-verifier.ts'
 import { loggedByQuorum } from './outstanding-proposals.ts'
 
-/** The dumb twin: tries every zxid, and counts the voters 1 to N of each list that have it. */
+/**
+ * A naive reference: it tries every zxid, and counts the voters of each configuration that have it.
+ */
 function committedByCounting(zxids: readonly number[], sizes: readonly number[]): number {
   const isCommitted = (zxid: number): boolean =>
     sizes.every(size => zxids.slice(0, size).filter(own => own >= zxid).length > size / 2)
