@@ -59,14 +59,18 @@ describe('bad input on the quorum port closes only that connection, with one war
     ['a negative number of identities', head(type, -1, -5), 'identities: -5'],
     ['a huge identity', head(type, -1, 1, 0x7fffffff), 'an identity: 2147483647 bytes'],
     ['an identity of negative length', head(type, -1, 1, -5), 'an identity: -5 bytes'],
-    ['a packet that says nothing', head(type, -1, -1), 'does not say who it is'],
-    ['a PROPOSAL', head(PacketType.proposal, -1, -1), 'is sent away: it began with PROPOSAL'],
+    ['a packet that says nothing', head(type, -1, -1), 'has no server id'],
+    [
+      'a PROPOSAL',
+      head(PacketType.proposal, -1, -1),
+      'is disconnected: its first packet was PROPOSAL',
+    ],
     [
       'half a packet and then nothing',
       whole.subarray(0, 20),
-      'it did not say who it is within 10000 ms',
+      'it did not send its server id within 10000 ms',
     ],
-    ['nothing at all', Buffer.alloc(0), 'it did not say who it is within 10000 ms'],
+    ['nothing at all', Buffer.alloc(0), 'it did not send its server id within 10000 ms'],
   ]
   test.each(rows)('the input is %s', async (_, bytes, warning) => {
     await withEnsemble(async world => {

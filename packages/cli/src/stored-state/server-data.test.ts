@@ -168,7 +168,7 @@ test.each([
   [['server', 'backup'], /missing required argument/],
   [['server', 'backup', '/none', '/b'], /\/none: there is no such file/],
   [['server', 'backup', '/none', '/b', '--at', 'noon'], /Expected a zxid such as 0x/],
-  [['server', 'check', '/usr'], /\/usr: there is no snapshot of ZooKeeper here/],
+  [['server', 'check', '/usr'], /\/usr: this directory has no ZooKeeper snapshot/],
 ])('%j is refused with a readable error', async (argv, message) => {
   const { rc, stderr } = await run(argv)
   expect(rc).toBeGreaterThan(0)

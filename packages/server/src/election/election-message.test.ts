@@ -88,7 +88,7 @@ describe('a notification', () => {
     const bytes = Buffer.from(whole)
     for (const value of [2n ** 53n, -(2n ** 63n) + 1n, 2n ** 63n - 1n]) {
       bytes.writeBigInt64BE(value, 4)
-      expect(() => decodeNotification(bytes), `${value}`).toThrow('is no id, zxid, round or epoch')
+      expect(() => decodeNotification(bytes), `${value}`).toThrow('is out of range for a server id')
     }
   })
 })

@@ -159,7 +159,7 @@ function readLong(reader: Reader): number {
   const value = reader.long64()
   const number = Number(value)
   if (Number.isSafeInteger(number) || value === BigInt(LONG_MIN)) return number
-  throw new JuteError(`${value} is no id, zxid, round or epoch of a server`)
+  throw new JuteError(`${value} is out of range for a server id, zxid, round or epoch`)
 }
 
 function readText(reader: Reader, length: number, what: string): string {

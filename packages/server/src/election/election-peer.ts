@@ -255,8 +255,8 @@ export class ElectionPeer {
 
   #reportRival(second: Connection, first: Connection): void {
     const where = formatAddress(first.remote)
-    const fault = `says it is server ${this.sid}, and so does one at ${where}`
-    const remedy = 'stop the wrong one and correct its file myid'
+    const fault = `claims to be server ${this.sid}, and so does the server at ${where}`
+    const remedy = 'stop the wrong server and correct its file myid'
     const text = `${fault}: two servers have one id; ${remedy}`
     this.#host.warn(second.remote, `id ${this.sid}`, text)
     second.send(encodeRival(first.remote))
@@ -311,7 +311,7 @@ export class ElectionPeer {
       this.#decoder.push(bytes, payload => this.#onFrame(connection, payload))
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
-      const fault = `(server ${this.sid}) sent no notification: ${error.message}`
+      const fault = `(server ${this.sid}) sent an invalid notification: ${error.message}`
       this.#host.warn(connection.remote, 'garbage', fault)
       this.#drop(connection, error.message)
     }

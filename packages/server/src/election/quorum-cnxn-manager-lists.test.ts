@@ -99,7 +99,7 @@ test('a peer that connects from another address than the configured one causes o
   expect(world.managers.get(2)?.isConnected(1)).toBe(false)
   expect(world.warnings).toEqual([
     expect.stringMatching(
-      /^s2: .*\(server 1\) says its election port is s1:3999; by our line server\.1 it is s1:3888,/,
+      /^s2: .*\(server 1\) says its election port is s1:3999, but the line server\.1 here has s1:3888,/,
     ),
   ])
 })

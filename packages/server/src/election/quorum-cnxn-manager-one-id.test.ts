@@ -53,7 +53,7 @@ test.each([1, 2, 3])(
   async sid => {
     const world = await withTwin(sid)
     const [first, twin] = [`s${sid}`, 'twin'].map(name => world.sim.host(name))
-    const remedy = 'Stop the wrong one, write the N of its own server.N line into its myid, and'
+    const remedy = 'Stop the wrong server, write the N of its own server.N line into its myid, and'
     for (const [host, other, file] of [
       [twin, first, '/data/myid'],
       [first, twin, 'its file myid'],
@@ -63,10 +63,12 @@ test.each([1, 2, 3])(
       if (sid === 1 && host === first) continue
       expect(said.length).toBeGreaterThan(0)
       for (const text of said) {
-        expect(text).toMatch(/: election port: s\d:3888 \(server \d\) has a link to another server/)
+        expect(text).toMatch(
+          /: election port: s\d:3888 \(server \d\) is connected to another server/,
+        )
         const where = [`at ${other?.name}:`, `at ${other?.ip}:`]
         expect(where.some(words => text.includes(words))).toBe(true)
-        expect(text).toContain(`This one is ${sid} because ${file} says so. ${remedy}`)
+        expect(text).toContain(`This server has the id ${sid} from ${file}. ${remedy}`)
       }
     }
   },
@@ -76,7 +78,9 @@ test('the other servers also log the duplicate id, and the ensemble keeps runnin
   const world = await withTwin(2)
   for (const sid of [1, 3]) {
     const said = world.warnings.filter(text => text.startsWith(`s${sid}: `))
-    expect(said).toEqual([expect.stringContaining('says it is server 2, and so does one at')])
+    expect(said).toEqual([
+      expect.stringContaining('claims to be server 2, and so does the server at'),
+    ])
   }
   expect(world.agreed()).toBe(true)
 })
@@ -85,15 +89,18 @@ test.each([
   [{ host: '10.1.2.3', port: 45_678 }, '10.1.2.3:45678'],
   [{ host: '255.255.255.255', port: 65_535 }, '255.255.255.255:65535'],
   [{ host: 'fd00:1:2:3:4:5:6:7', port: 45_678 }, ''],
-])('the frame that reports a duplicate at %j is too short to be mistaken for a notification', (address, text) => {
-  const frame = encodeRival(address)
-  const payload = frame.subarray(4)
-  expect(Buffer.from(frame).readInt32BE(0)).toBe(payload.length)
-  expect(payload.length).toBeLessThanOrEqual(RIVAL_FRAME_BYTES_MAX)
-  expect(RIVAL_FRAME_BYTES_MAX).toBeLessThan(28)
-  expect(decodeRival(payload)).toBe(text)
-  expect(() => decodeNotification(payload)).toThrow('the shortest has 28')
-})
+])(
+  'the frame that reports a duplicate at %j is too short to be mistaken for a notification',
+  (address, text) => {
+    const frame = encodeRival(address)
+    const payload = frame.subarray(4)
+    expect(Buffer.from(frame).readInt32BE(0)).toBe(payload.length)
+    expect(payload.length).toBeLessThanOrEqual(RIVAL_FRAME_BYTES_MAX)
+    expect(RIVAL_FRAME_BYTES_MAX).toBeLessThan(28)
+    expect(decodeRival(payload)).toBe(text)
+    expect(() => decodeNotification(payload)).toThrow('the shortest has 28')
+  },
+)
 
 test('a malformed duplicate-id frame is ignored, and escape codes in one are removed', () => {
   expect(decodeRival(Buffer.alloc(27, 1))).toBeUndefined()

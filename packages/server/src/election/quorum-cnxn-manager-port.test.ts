@@ -75,24 +75,32 @@ async function expectUndisturbed(world: ElectionEnsemble): Promise<void> {
 describe('a connection is closed with one warning that says why', () => {
   const whole = Buffer.from(encodeNotification(VOTE))
   const rows: readonly (readonly [string, Uint8Array[], string])[] = [
-    ['garbage', [Buffer.alloc(64, 0xff)], 'sent no election header: protocol version -1'],
+    ['garbage', [Buffer.alloc(64, 0xff)], 'sent an invalid election header: protocol version -1'],
     [
       'a request for a web page',
       [Buffer.from('GET / HTTP/1.1\r\n\r\n')],
-      'sent no election header',
+      'sent an invalid election header',
     ],
     ['a huge address', [header(3).subarray(0, 16), i32(0x7fffffff)], 'address of 2147483647 bytes'],
-    ['the id of the server itself', [header(1)], 'says it is server 1, which is this one'],
-    ['half a header and then nothing', [header(3).subarray(0, 22)], 'did not say who it is within'],
-    ['nothing at all', [], 'did not say who it is within 5000 ms'],
+    ['the id of the server itself', [header(1)], 'claims to be server 1, which is this server'],
+    [
+      'half a header and then nothing',
+      [header(3).subarray(0, 22)],
+      'did not send its server id within',
+    ],
+    ['nothing at all', [], 'did not send its server id within 5000 ms'],
     [
       'a huge frame',
       [header(3), i32(0x7fffffff)],
-      '(server 3) sent no notification: frame of 2147',
+      '(server 3) sent an invalid notification: frame of 2147',
     ],
     ['a frame of negative length', [header(3), i32(-5)], 'frame of -5 bytes'],
     ['an empty frame', [header(3), i32(0)], 'notification of 0 bytes'],
-    ['a torn notification', [header(3), i32(30), whole.subarray(4, 34)], 'sent no notification'],
+    [
+      'a torn notification',
+      [header(3), i32(30), whole.subarray(4, 34)],
+      'sent an invalid notification',
+    ],
     ['an unknown state', [header(3), i32(28), Buffer.alloc(28, 7)], 'state 117901063 of a server'],
   ]
   for (const [name, parts, warning] of rows) {
@@ -172,18 +180,21 @@ test('two servers with the same larger id cause a warning, and one keeps its con
 test.each([
   { rhythm: 'steadily', pausesMs: Array.from({ length: 30 }, () => 300) },
   { rhythm: 'ever less often, as Java does', pausesMs: [200, 400, 800, 1_600, 3_200, 6_400] },
-])('a second server with a smaller id that knocks $rhythm causes a warning', async ({ pausesMs }) => {
-  const world = await besideTwo(async (connect, { sim }) => {
-    for (const pauseMs of pausesMs) {
-      const caller = await connect(2)
-      caller.send(header(1))
-      await sim.sleep(pauseMs)
-      expect(caller.closed).toBe(true)
-    }
-  })
-  expect(world.warnings).toEqual([expect.stringContaining('two servers have one id')])
-  await expectUndisturbed(world)
-})
+])(
+  'a second server with a smaller id that knocks $rhythm causes a warning',
+  async ({ pausesMs }) => {
+    const world = await besideTwo(async (connect, { sim }) => {
+      for (const pauseMs of pausesMs) {
+        const caller = await connect(2)
+        caller.send(header(1))
+        await sim.sleep(pauseMs)
+        expect(caller.closed).toBe(true)
+      }
+    })
+    expect(world.warnings).toEqual([expect.stringContaining('two servers have one id')])
+    await expectUndisturbed(world)
+  },
+)
 
 test('a peer with a different configuration causes one warning, and its messages are still delivered', async () => {
   const config = 'server.3=c:2888:3888:participant\nversion=0'

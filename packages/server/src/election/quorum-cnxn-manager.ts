@@ -231,13 +231,17 @@ export class QuorumCnxnManager {
     if (this.#unidentified.size >= UNIDENTIFIED_MAX) {
       const [oldest] = this.#unidentified.keys()
       assert(oldest !== undefined, 'a full table has an oldest entry')
-      this.#refuse(oldest, 'tooMany', `did not say who it is; ${UNIDENTIFIED_MAX} others wait`)
+      this.#refuse(
+        oldest,
+        'tooMany',
+        `did not send its server id, and ${UNIDENTIFIED_MAX} other connections are waiting`,
+      )
     }
     const cancel = clock.after(this.#connectTimeoutMs, () => {
       this.#refuse(
         connection,
         'silent',
-        `did not say who it is within ${this.#connectTimeoutMs} ms`,
+        `did not send its server id within ${this.#connectTimeoutMs} ms`,
       )
     })
     this.#unidentified.set(connection, { cancel, bytes: new Uint8Array(0) })
@@ -255,14 +259,14 @@ export class QuorumCnxnManager {
       else this.#onHeader(connection, header, all.subarray(header.bytes))
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
-      this.#refuse(connection, 'garbage', `sent no election header: ${error.message}`)
+      this.#refuse(connection, 'garbage', `sent an invalid election header: ${error.message}`)
     }
   }
 
   #onHeader(connection: Connection, { sid, addresses }: ElectionHeader, rest: Uint8Array): void {
     const own = this.#options.sid
     if (sid === own) {
-      const fault = `says it is server ${sid}, which is this one: two servers have one id`
+      const fault = `claims to be server ${sid}, which is this server's id: two servers have one id`
       return this.#refuse(connection, 'own id', `${fault}. ${this.#remedyForSameId()}`)
     }
     const peer = this.#peers.get(sid) ?? this.#addUnlisted(connection, sid, addresses)
@@ -303,7 +307,7 @@ export class QuorumCnxnManager {
     if (told.some(address => isSamePlace(address, here))) return undefined
     const own = told.map(formatAddress).join(' or ')
     const fault =
-      `says its election port is ${own}; by our line server.${peer.sid} it is ` +
+      `says its election port is ${own}, but the line server.${peer.sid} here has ` +
       `${formatAddress(here)}, where it cannot be reached (check the server.N lines of both)`
     this.#warnings.warnOnce(remote, peer.sid, fault)
     return { host: remote.host, port: first.port }
@@ -313,16 +317,16 @@ export class QuorumCnxnManager {
   #warnOfRival(peer: number, rival: string, remote: Address): void {
     const where = rival === '' ? '' : ` at ${rival}`
     const fault =
-      `(server ${peer}) has a link to another server ${this.#options.sid}${where} in the place ` +
-      `of this one's: two servers have one id. ${this.#remedyForSameId()}`
+      `(server ${peer}) is connected to another server ${this.#options.sid}${where} instead of ` +
+      `this one: two servers have one id. ${this.#remedyForSameId()}`
     this.#warnings.warn(remote, 'rival', fault)
   }
 
   #remedyForSameId(): string {
     const { sid, myIdFile = 'its file myid' } = this.#options
     return (
-      `This one is ${sid} because ${myIdFile} says so. Stop the wrong one, write the N of its ` +
-      'own server.N line into its myid, and start it again'
+      `This server has the id ${sid} from ${myIdFile}. Stop the wrong server, write the N of ` +
+      'its own server.N line into its myid, and start it again'
     )
   }
 

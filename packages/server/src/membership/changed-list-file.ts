@@ -65,8 +65,8 @@ export class ChangedListFile {
     if (lists?.length !== 2 && lists?.length !== 3) {
       throw new DamageError(
         file.path,
-        'it does not say how the list of servers was changed. Write the present list into zoo.cfg and ' +
-          'remove this file',
+        'this file should hold the result of the last reconfig, but cannot be parsed. Write the ' +
+          'current list of servers into zoo.cfg and remove this file',
       )
     }
     ;[file.#before, file.#list, file.#previous] = lists

@@ -70,7 +70,7 @@ function listsOf(path: string, bytes: Uint8Array): ServedLists {
   if (epoch !== undefined && lists !== undefined) return { epoch: Number(epoch), lists }
   throw new DamageError(
     path,
-    'it does not say which servers this data was led under. Where the list of servers was not changed ' +
-      'lately, it is enough to remove this file',
+    'this file should hold the list of servers of the last leader, but cannot be parsed. If ' +
+      'the list was not changed recently, it is enough to remove this file',
   )
 }

@@ -56,7 +56,9 @@ describe('reading the files of a server', () => {
     expect([then.lastZxid, then.lastTimeMs]).toEqual([header?.zxid, header?.time])
     expect(disk.files).toEqual(before)
     await expect(readHistory(disk, FILES, { zxid: 6 * EPOCH })).rejects.toThrow(/it ends with/)
-    await expect(readHistory(disk, FILES, { timeMs: 5 })).rejects.toThrow(/was made later/)
+    await expect(readHistory(disk, FILES, { timeMs: 5 })).rejects.toThrow(
+      /is newer than the requested time/,
+    )
   })
 
   test('a partly written record is ignored until it is complete', async () => {

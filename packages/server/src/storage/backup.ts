@@ -70,7 +70,10 @@ export async function writeBackup(
   const beforeInPlace = async (): Promise<void> => {
     const found = await readSnapshotAlone(disk, asidePath(directory, lastZxid))
     if (found.lastZxid === lastZxid && found.tree.digest.toBigInt() === digest) return
-    throw new PersistenceError(directory, 'what was written is not what is read back')
+    throw new PersistenceError(
+      directory,
+      'the backup that was read back differs from the one that was written',
+    )
   }
   return writeSnapshot(disk, directory, tree, sessions, { compression, beforeInPlace })
 }
@@ -119,7 +122,11 @@ export async function restore(
     const isAlone = options.config.quorum === undefined
     const zxid = zxidToGoOnFrom(lastZxid, { ownZxid, accepted: epochs.accepted, isAlone })
     const epoch = epochOf(zxid)
-    if (epoch > EPOCH_MAX) throw new PersistenceError(dataDir, `there is no epoch ${epoch}`)
+    if (epoch > EPOCH_MAX)
+      throw new PersistenceError(
+        dataDir,
+        `the restore needs epoch ${epoch}, which is above the largest possible epoch`,
+      )
     const endedSessionsCount = endSessions(tree, sessions, zxid)
     // The stored configuration may be outdated or from another ensemble. Each start rewrites it.
     tree.initConfig('', 0, 0)

@@ -175,7 +175,7 @@ export class EpochFiles {
       throw new DamageError(
         this.#path(ACCEPTED),
         `the accepted epoch, ${this.#accepted}, is smaller than the current epoch, ` +
-          `${this.#current}: a promise was lost`,
+          `${this.#current}: this file is outdated`,
       )
     }
     const isNext = this.#accepted > this.#current

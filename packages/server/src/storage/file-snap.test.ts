@@ -134,7 +134,7 @@ describe('damaged snapshots', () => {
     const again = await open(disk, {}, logger)
     expect(again.snapshotPath).toBe(`${DIRECTORY}/snapshot.0`)
     expect(dump(again.tree)).toBe(dump(tree))
-    expect(logger.lines).toEqual(['snapshot left aside'])
+    expect(logger.lines).toEqual(['a snapshot cannot be loaded and is skipped'])
   })
 
   test('the start is refused if no snapshot is valid or the log does not reach back to one', async () => {

@@ -228,7 +228,7 @@ export class FileTxnLog {
     this.#failure ??= new PersistenceError(
       this.#file?.path ?? this.#directory,
       `the txn log cannot be written (${messageOf(error)}); nothing more is acknowledged. ` +
-        'Look at the disk, then start the server again',
+        'Check the disk, then start the server again',
       { cause: error },
     )
     return this.#failure

@@ -49,7 +49,8 @@ const SNAP_SIZE_LIMIT_BYTES = 4 * 1024 ** 3
 const PRE_ALLOC_BYTES = 64 * 1024 * 1024
 const RESOLVED = Promise.resolve()
 const UNKNOWN_HISTORY =
-  'the leader replaces data that it may never have had, as after it lost its disk and began anew'
+  "the leader's snapshot is unrelated to this server's data, as happens after the leader " +
+  'lost its disk'
 const RESTORED_HISTORY = 'the leader has data that was restored from a backup'
 
 export class FileTxnSnapLog {
@@ -315,7 +316,7 @@ export class FileTxnSnapLog {
       if (obstacle !== undefined) {
         throw new TruncationError(
           this.#directories.logs,
-          `the log cannot be cut back to zxid ${formatZxid(zxid)}, since ${obstacle}`,
+          `the log cannot be truncated to zxid ${formatZxid(zxid)}, since ${obstacle}`,
         )
       }
       this.#index.cut(zxid, await this.#replaceHistory({ kind: 'truncate', zxid }))
@@ -385,8 +386,8 @@ export class FileTxnSnapLog {
     const kept = await keepAside(disk, { dataDir, dataLogDir, lastZxid: this.syncedZxid })
     logger.warn(
       { kept },
-      `${why}. What this server had is kept in the directories of \`kept\`. Compare both; remove them ` +
-        'if nothing is missing',
+      `${why}. This server's previous files are kept in the directories that \`kept\` names. ` +
+        'Compare them with the current data, and remove them if nothing is missing',
     )
   }
 

@@ -30,7 +30,10 @@ export class FoundingFile {
     if (bytes === undefined) return new FoundingFile(disk, path, undefined)
     const [, text] = TEXT.exec(Buffer.from(bytes).toString()) ?? []
     if (text === undefined) {
-      throw new DamageError(path, 'it does not say when the ensemble of this data was founded')
+      throw new DamageError(
+        path,
+        'this file should hold the time at which the ensemble was founded, but cannot be parsed',
+      )
     }
     return new FoundingFile(disk, path, Number(text))
   }

@@ -14,7 +14,8 @@ const WORDS = {
   log: 'the disk of the txn log is full: writes wait until there is room, and reads go on',
   data: 'the disk of dataDir is full: this server cannot join a leader, or be one, until there is room',
 }
-const REMEDY = 'Make room on it; autopurge.purgeInterval has old snapshots and logs removed'
+const REMEDY =
+  'Free some space; set autopurge.purgeInterval to delete old snapshots and logs ' + 'automatically'
 
 type Written = keyof typeof WORDS
 
@@ -87,6 +88,6 @@ export class FullDisk {
     if (shortage === undefined) return
     this.#shortages.delete(what)
     const waitedMs = Math.round(this.#clock.now() - shortage.sinceMs)
-    this.#logger.warn({ waitedMs }, 'there is room again: writes go on')
+    this.#logger.warn({ waitedMs }, 'the disk has space again, and writes continue')
   }
 }

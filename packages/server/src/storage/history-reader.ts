@@ -23,8 +23,9 @@ import { readGrowingLog } from './txn-log-reader.ts'
 export type HistoryPoint = { readonly zxid: number } | { readonly timeMs: number }
 
 const TORN =
-  'the tree does not fit the digest in the file: it was written while data changed, and lacks a part of ' +
-  'that. Where its directory is still there, name that: the txn logs in it have the rest'
+  'the tree does not match the digest in the file: the snapshot was written while data ' +
+  'changed, and lacks some of those changes. If its data directory still exists, give that ' +
+  'directory instead, because its txn logs have the rest'
 
 export interface HistoryState {
   readonly tree: DataTree
@@ -72,7 +73,7 @@ async function readListedFiles(
 ): Promise<HistoryState> {
   const { snapshots, logs } = await findDataFiles(disk, directories)
   if (snapshots.length === 0) {
-    throw new PersistenceError(directories.snapshots, 'there is no snapshot of ZooKeeper here')
+    throw new PersistenceError(directories.snapshots, 'this directory has no ZooKeeper snapshot')
   }
   const zxid = until && (await lastZxidUntil(disk, { logs, directory: directories.logs }, until))
   const problems: string[] = []
@@ -96,13 +97,16 @@ async function readListedFiles(
       : `the txns between ${found} and ${formatZxid(nextZxid)} are missing`
   if (zxid !== undefined && lastZxid < zxid && (nextZxid === undefined || gap !== undefined)) {
     const why = gap ?? `it ends with ${found}`
-    throw new PersistenceError(directories.logs, `${formatZxid(zxid)} is not here: ${why}`)
+    throw new PersistenceError(
+      directories.logs,
+      `${formatZxid(zxid)} is not in the txn logs: ${why}`,
+    )
   }
   if (gap !== undefined && until !== undefined && 'timeMs' in until) {
     problems.push(`${gap}, and some of them may have been made before that time`)
   }
   if (replay.differs) {
-    problems.push('the tree is not the one that a digest in the files was taken of')
+    problems.push('the tree does not match a digest in the files')
   }
   const { tree, sessions } = snapshot
   return { tree, sessions, lastZxid, lastTimeMs, snapshotPath: file.path, replayedCount, problems }
@@ -145,8 +149,9 @@ async function newestBefore(
   const oldest = snapshots[0]
   const why =
     candidates.length === 0 && oldest !== undefined
-      ? `the oldest snapshot is of ${formatZxid(oldest.zxid)}, which is later`
-      : `none of ${candidates.length} snapshots will do${problems.map(text => `; ${text}`).join('')}`
+      ? `the oldest snapshot starts at ${formatZxid(oldest.zxid)}, which is after the requested ` +
+        'point'
+      : `none of ${candidates.length} snapshots can be used${problems.map(text => `; ${text}`).join('')}`
   throw new PersistenceError(snapshots.at(-1)?.path ?? '', why)
 }
 
@@ -177,8 +182,8 @@ async function lastZxidUntil(
   }
   const oldest = logs[0]
   if (oldest === undefined) {
-    const why = 'there are no txn logs, which would say what was when: name a snapshot or a zxid'
+    const why = 'there are no txn logs to look up a time in: give a snapshot or a zxid'
     throw new PersistenceError(directory, why)
   }
-  throw new PersistenceError(oldest.path, 'the oldest txn that is there was made later')
+  throw new PersistenceError(oldest.path, 'the oldest txn is newer than the requested time')
 }

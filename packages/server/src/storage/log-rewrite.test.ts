@@ -186,7 +186,7 @@ describe('truncating the log', () => {
     const { disk, store } = await written()
     await store.purge(1)
     const before = disk.copy().files
-    await expect(store.truncate(15)).rejects.toThrow(/no snapshot is as old/)
+    await expect(store.truncate(15)).rejects.toThrow(/no snapshot is that old/)
     expect(disk.files).toEqual(before)
   })
 
@@ -307,7 +307,7 @@ describe('a disk error during a rewrite', () => {
     const disk = new MemoryDisk()
     await open(disk)
     disk.files.set(`${DIRECTORY}/rewrite.intent`, Buffer.from('truncate'))
-    await expect(open(disk)).rejects.toThrow(/rewrite\.intent.*should say how/)
+    await expect(open(disk)).rejects.toThrow(/rewrite\.intent.*should describe/)
   })
 })
 

@@ -62,7 +62,11 @@ export async function finishRewrite(
   if (bytes === undefined) return undefined
   const [, kind, hex] = INTENT.exec(Buffer.from(bytes).toString()) ?? []
   if (hex === undefined) {
-    throw new DamageError(path, 'it should say how a change of the files goes on, and does not')
+    throw new DamageError(
+      path,
+      'this file should describe an unfinished truncation or snapshot installation, but cannot ' +
+        'be parsed',
+    )
   }
   const zxid = Number.parseInt(hex, 16)
   const intent: Intent = { kind: kind === 'install' ? 'install' : 'truncate', zxid }
@@ -82,13 +86,13 @@ export async function obstacleToTruncation(
     if (snapshot.zxid > zxid) break
     if (await looksComplete(disk, snapshot).catch(unlessMissing)) base = snapshot.zxid
   }
-  if (base === undefined) return 'no snapshot is as old'
+  if (base === undefined) return 'no snapshot is that old'
   if (base === zxid || isEpochStart(zxid)) return undefined
   const [first] = logsAfter(logs, base)
   if (first !== undefined && !mayFollow(base, first.zxid)) return 'an older log was deleted'
   const log = logs.findLast(candidate => candidate.zxid <= zxid)
   const cut = log && (await findCut(disk, log, zxid).catch(unlessMissing))
-  return cut?.lastZxid === zxid ? undefined : 'the log does not have it'
+  return cut?.lastZxid === zxid ? undefined : 'the log does not have that txn'
 }
 
 function intentPath({ snapshots }: DataDirectories): string {

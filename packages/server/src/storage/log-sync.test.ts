@@ -27,6 +27,6 @@ test('each sync is counted, and a slow sync and forceSync=no each cause a warnin
   expect(said).toEqual([])
   takesMs = 1_500
   await sync()
-  expect(said).toEqual(['the txn log took long to sync; look at its disk'])
+  expect(said).toEqual(['the txn log took long to sync; check its disk'])
   expect([metrics.fsyncTime.count, metrics.fsyncTime.max]).toEqual([2, 1_500])
 })

@@ -22,6 +22,6 @@ export function makeLogSync(
     metrics.onFsync(durationMs)
     if (durationMs < fsyncWarningMs) return
     const fields = { durationMs: Math.round(durationMs), thresholdMs: fsyncWarningMs }
-    logger.warn(fields, 'the txn log took long to sync; look at its disk')
+    logger.warn(fields, 'the txn log took long to sync; check its disk')
   }
 }

@@ -14,6 +14,6 @@ test('a server whose dataLogDir was lost refuses to start from its remaining sna
   const logs = [...disk.files.keys()].filter(path => path.startsWith('/log/'))
   for (const path of logs) await disk.remove(path)
   await expect(open(disk, options)).rejects.toThrow(
-    '/log/version-2: the txn logs that were there are gone. Is the disk of /log mounted?',
+    '/log/version-2: the txn logs of this directory are gone. Is the disk of /log mounted?',
   )
 })

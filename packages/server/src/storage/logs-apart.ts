@@ -24,8 +24,9 @@ export async function checkLogsApart(
   if (isMarked && !isThere && !hasLogs) {
     throw new DamageError(
       logs,
-      `the txn logs that were there are gone. Is the disk of ${parentDirectory(logs)} mounted? ` +
-        `(Where the logs never were there, as after a change of dataLogDir, remove ${mark})`,
+      `the txn logs of this directory are gone. Is the disk of ${parentDirectory(logs)} ` +
+        'mounted? (If this directory never had the logs, as after a change of dataLogDir, remove ' +
+        `${mark})`,
     )
   }
   if (!isThere) await replaceFile(disk, other, new Uint8Array())

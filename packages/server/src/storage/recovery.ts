@@ -115,7 +115,11 @@ async function lookAround(
   await makeDurableDirectory(disk, snapshotDirectory)
   await makeDurableDirectory(disk, logDirectory)
   const finished = await finishRewrite(disk, directories)
-  if (finished !== undefined) logger.warn({ ...finished }, 'a change of the files was finished')
+  if (finished !== undefined)
+    logger.warn(
+      { ...finished },
+      'finished a truncation or snapshot installation that a crash had interrupted',
+    )
   const inSnapshots = await listDataFiles(disk, snapshotDirectory)
   const inLogs = await listDataFiles(disk, logDirectory)
   if (snapshotDirectory !== logDirectory) {
@@ -171,7 +175,10 @@ async function loadNewest(
       return { snapshot: await readSnapshot(disk, file, options), path: file.path }
     } catch (error) {
       failures.push(messageOf(error))
-      logger.warn({ path: file.path, reason: messageOf(error) }, 'snapshot left aside')
+      logger.warn(
+        { path: file.path, reason: messageOf(error) },
+        'a snapshot cannot be loaded and is skipped',
+      )
     }
   }
   if (failures.length > 0) {

@@ -33,7 +33,7 @@ test.each([
   'if the %s of a member is damaged, the advice is to empty its directory and not to copy files',
   async (...file) => {
     const said = await refusal(...file)
-    expect(said).toMatch(/While a majority .* empty \/data but for myid, and start it/)
+    expect(said).toMatch(/If a majority .* empty \/data except for myid, and start it/)
     expect(said).not.toMatch(/copy|restore/i)
   },
 )

@@ -20,11 +20,14 @@ export function withRemedy(error: unknown, config: Directories): unknown {
 function remedyOf({ dataDir, dataLogDir, quorum }: Directories): string {
   const logs = dataLogDir === dataDir ? '' : `, and ${dataLogDir}`
   if (quorum === undefined) {
-    return `Restore ${dataDir}${logs} from a copy; without it acknowledged writes would be lost`
+    return (
+      `Restore ${dataDir}${logs} from a backup; starting without these files would lose ` +
+      'acknowledged writes'
+    )
   }
   return (
-    'While a majority of the servers serves without this one: stop it, empty ' +
-    `${dataDir} but for myid${logs}, and start it; the others send it everything. Until they serve, ` +
-    'leave its files as they are: nobody else may have what is in them'
+    `If a majority of the servers is serving without this one: stop it, empty ${dataDir} ` +
+    `except for myid${logs}, and start it; the leader sends it all data. Otherwise leave its ` +
+    'files unchanged, because they may hold the only copy of some writes'
   )
 }

@@ -56,5 +56,5 @@ test('a digest mismatch is reported after all txns are applied', async () => {
   const { replay } = await open(disk, { mayStayBehind: true }, logger)
   expect(logger.lines).toEqual([])
   replay.catchUp()
-  expect(logger.lines).toEqual([expect.stringContaining('not the one the digest was taken of')])
+  expect(logger.lines).toEqual([expect.stringContaining('does not match the digest')])
 })

@@ -184,7 +184,7 @@ export class Replay {
     if (mayFollow(lastZxid, zxid)) return
     throw new DamageError(
       log.path,
-      `begins with zxid ${formatZxid(zxid)}, but what comes before it ends with ` +
+      `begins with zxid ${formatZxid(zxid)}, but the previous snapshot or log ends with ` +
         `${formatZxid(lastZxid)}: txns in between are missing`,
       { offset },
     )
@@ -197,7 +197,7 @@ export class Replay {
     empty: readonly DataFile[],
   ): Promise<void> {
     for (const { path } of empty) {
-      this.#logger.warn({ path }, 'txn log without a whole record removed')
+      this.#logger.warn({ path }, 'removed a txn log that has no complete record')
       await disk.remove(path)
     }
     if (tail === undefined) return
@@ -233,7 +233,7 @@ export class Replay {
     if (this.#differs === undefined) return
     this.#logger.error(
       this.#differs,
-      'the tree is not the one the digest was taken of; compare it with another server',
+      'the tree does not match the digest in the data files; compare it with another server',
     )
   }
 }

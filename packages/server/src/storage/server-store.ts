@@ -58,8 +58,12 @@ export async function openServerStore(
 /** Throws if the directory is missing, since an unmounted disk would look like a new server. */
 async function mustBeThere(disk: Disk, path: string): Promise<void> {
   if ((await disk.stat(path)) !== undefined) return
-  const remedy = 'make it, or remove datadir.autocreate=false'
-  throw new DiskError('ENODATA', path, `it is missing, and is not made: ${remedy}`)
+  const remedy = 'create it, or remove datadir.autocreate=false'
+  throw new DiskError(
+    'ENODATA',
+    path,
+    `${path} is missing and is not created automatically: ${remedy}`,
+  )
 }
 
 function storeOptions(config: ServerConfig): FileTxnSnapLogOptions {

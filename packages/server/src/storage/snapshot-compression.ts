@@ -150,7 +150,8 @@ async function* unsnap(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8A
       at = end
     }
   }
-  if (!hasHeader || at < held.length) throw new Error('it ends inside of a block of snappy')
+  if (!hasHeader || at < held.length)
+    throw new Error('the file ends in the middle of a snappy block')
 }
 
 /** Returns the end of the block at `at`, or undefined if the block is incomplete. */
@@ -158,7 +159,7 @@ function blockEnd(bytes: Buffer, at: number): number | undefined {
   if (at + INT_BYTES > bytes.length) return undefined
   const length = bytes.readInt32BE(at)
   if (length < 0 || length > SNAPPY_BLOCK_BYTES_MAX) {
-    throw new Error(`a block of snappy with a length of ${length}`)
+    throw new Error(`a snappy block has the invalid length ${length}`)
   }
   const end = at + INT_BYTES + length
   return end > bytes.length ? undefined : end

@@ -74,7 +74,7 @@ export class SnapshotKeeper {
   async take(): Promise<SnapshotInfo> {
     while (this.#snapshot !== undefined) await this.#snapshot
     const isServing = this.#options.serving.role !== undefined && !this.#stopped
-    if (!isServing) throw new Error('this server does not serve')
+    if (!isServing) throw new Error('this server is not serving clients')
     return this.#write()
   }
 

@@ -135,7 +135,11 @@ export class SnapshotWriter {
   async #append(bytes: Uint8Array): Promise<void> {
     const { goesOn } = this.#rules
     const { path } = this.#file
-    if (goesOn?.() === false) throw new PersistenceError(path, 'the snapshot was given up')
+    if (goesOn?.() === false)
+      throw new PersistenceError(
+        path,
+        'the snapshot was aborted, because the leader replaces the history',
+      )
     await this.#file.append(bytes)
     this.#writtenBytes += bytes.length
     this.#unsyncedBytes += bytes.length

@@ -112,6 +112,6 @@ test.each([
   written.copy(file)
   file.fill(0, synced, synced + 4096)
   disk.files.set(LOG, file)
-  if (what.startsWith('is damage')) await expect(open(disk)).rejects.toThrow(/is damaged/)
+  if (what.startsWith('is damage')) await expect(open(disk)).rejects.toThrow(/are damaged/)
   else expect((await open(disk)).lastZxid).toBe(1)
 })

@@ -54,7 +54,7 @@ export async function judgeEnd(
   const next = await log.findRecord(at + 1)
   const reason = await damageAt(log, at, { next, lastZxid })
   if (reason === undefined) return true
-  const found = `a bad record, ${reason}: what was acknowledged is damaged`
+  const found = `a bad record, ${reason}: acknowledged txns are damaged`
   throw new DamageError(path, found, { offset: at })
 }
 
@@ -65,7 +65,8 @@ async function damageAt(
   { next, lastZxid }: { readonly next: number | undefined; readonly lastZxid: number | undefined },
 ): Promise<string | undefined> {
   if (next === undefined) {
-    if (await isWholeButItsHead(log, at)) return 'but its content is whole and only its head is not'
+    if (await isWholeButItsHead(log, at))
+      return 'whose content is complete but whose header is wrong'
     if (await isUnwritten(log, at, log.size)) return undefined
     return 'but no part of it is missing'
   }

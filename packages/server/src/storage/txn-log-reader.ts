@@ -131,7 +131,7 @@ export function decodeRecord(bytes: Uint8Array, path: string, offset: number): L
     if (!(error instanceof JuteError)) throw error
     throw new PersistenceError(
       path,
-      `the checksum of this record is right, but it is no txn this server knows ` +
+      'the checksum of this record is correct, but its txn is unknown to this server ' +
         `(${messageOf(error)}). Was it written by a newer version?`,
       { offset, cause: error },
     )

@@ -192,7 +192,7 @@ export class Following implements PeerRole {
         if (error.code !== 'EACCES') this.#warnOfClosedPort(error.code)
         return
       }
-      const reason = `${formatAddress(this.#leader.address)} did not take a connection (${error.code})`
+      const reason = `${formatAddress(this.#leader.address)} did not accept a connection (${error.code})`
       this.#run.step({ kind: 'closed', reason })
     }
   }
@@ -208,8 +208,8 @@ export class Following implements PeerRole {
     const leader = formatAddress(this.#leader.address)
     logger.warn(
       { leader, code },
-      'the elected leader does not take connections at its quorum port as our server.N line has ' +
-        'it; compare that line with those of the other servers',
+      "the elected leader does not accept connections at the quorum port in this server's " +
+        'server.N line; compare that line with those of the other servers',
     )
   }
 
@@ -230,7 +230,7 @@ export class Following implements PeerRole {
         }
       },
       onGarbage: fault =>
-        logger.warn({ leader: this.#leader.address }, `the leader sent garbage: ${fault}`),
+        logger.warn({ leader: this.#leader.address }, `the leader sent invalid data: ${fault}`),
       onClosed: reason =>
         this.#run.step({ kind: 'closed', reason: `the leader is gone: ${reason}` }),
       onTurnEnd: endTurn,
@@ -257,7 +257,8 @@ export class Following implements PeerRole {
         return this.#cnxn?.send(type, zxid, data)
       }
       case 'syncDone':
-        if (this.#proposer?.onSync() === false) this.#onEnd('SYNC for a sync nobody asked')
+        if (this.#proposer?.onSync() === false)
+          this.#onEnd('the leader sent SYNC, but no sync was pending')
         return
       case 'pong':
         return this.#pong(effect.zxid)
@@ -332,12 +333,12 @@ export class Following implements PeerRole {
     this.#cnxn?.pause()
     const { log, serving, logger } = this.#context
     if (!this.#leaderSaysFounding && serving.tree.lastProcessedZxid > zxid) {
-      return this.#askForWholeTree('it would have txns cut off that were applied here')
+      return this.#askForWholeTree('the leader would truncate txns that this server has applied')
     }
     const from = formatZxid(log.lastLoggedZxid)
     logger.warn(
       { from, to: formatZxid(zxid) },
-      'the leader has the log cut off: what was logged behind it was never committed there',
+      'truncating the txn log, because the leader never committed its last txns',
     )
     try {
       await log.truncate(zxid)
@@ -361,9 +362,9 @@ export class Following implements PeerRole {
     this.#needsWholeTree = !this.#core.state.hasAskedForTree
     this.#onEnd(
       this.#needsWholeTree
-        ? `${why}: it is asked for its whole tree`
-        : `${why}, and it does not send its whole tree. Stop this server, move its files but for ` +
-            'myid to another place, and start it while that leader runs',
+        ? `${why}, so this server requests a snapshot`
+        : `${why}, and the leader does not send a snapshot. Stop this server, move all its files ` +
+            'except myid to another directory, and start it while that leader runs',
     )
   }
 

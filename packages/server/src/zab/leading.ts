@@ -159,9 +159,9 @@ export class Leading implements PeerRole {
     const { lists, endTurn, runtime } = this.#context
     this.#run.step({ kind: 'tick' })
     if (this.#isBehindWithFullDisk)
-      return this.#onEnd('its disk is full; the others go on without it')
+      return this.#onEnd('its disk is full, so another server should lead')
     if (lists.shouldStepDown(this.syncedSids, runtime.clock.now())) {
-      this.#onEnd('the servers of the new list all have it, and this one is not in it')
+      this.#onEnd('all servers of the new list have that list, and this server is not in it')
     }
     endTurn()
   }
@@ -201,7 +201,7 @@ export class Leading implements PeerRole {
       onClosed: reason => {
         if (!this.#learners.delete(id)) return
         const fields = { peer: formatAddress(connection.remote), reason }
-        logger.info(fields, 'a learner is gone')
+        logger.info(fields, 'a learner disconnected')
         this.#run.step({ kind: 'closed', learner: id })
       },
       onTurnEnd: () => {
@@ -220,7 +220,10 @@ export class Leading implements PeerRole {
     const [oldest] = unidentified
     if (oldest === undefined || unidentified.length < UNIDENTIFIED_MAX) return
     const [id] = oldest
-    this.#closeLearner(id, `did not say who it is; ${UNIDENTIFIED_MAX} others wait`)
+    this.#closeLearner(
+      id,
+      `it did not send its server id, and ${UNIDENTIFIED_MAX} other connections are waiting`,
+    )
     this.#run.step({ kind: 'closed', learner: id })
   }
 
@@ -310,7 +313,7 @@ export class Leading implements PeerRole {
     if (learner === undefined) return
     this.#learners.delete(id)
     const kind = reason.replace(/\d+/g, '')
-    this.#context.warnings.warn(learner.cnxn.remote, kind, `is sent away: ${reason}`)
+    this.#context.warnings.warn(learner.cnxn.remote, kind, `is disconnected: ${reason}`)
     learner.cnxn.close(reason)
   }
 

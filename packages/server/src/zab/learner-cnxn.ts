@@ -142,7 +142,7 @@ export class LearnerCnxn {
     this.#output ??= new Writer(this.#outputSizeHint)
     writeQuorumPacket(this.#output, type, zxid, data, authinfo)
     if (this.#streaming && this.#output.offset > this.#options.queuedBytesMax) {
-      this.close('too much gathered behind its snapshot')
+      this.close('too many packets were queued while its snapshot was sent')
     }
   }
 

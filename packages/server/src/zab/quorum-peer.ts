@@ -170,7 +170,7 @@ export class QuorumPeer {
   onListChanged(): void {
     const { logger } = this.#context
     const { own } = this.#lists
-    logger.info({ servers: own.text }, 'the list of servers was changed while they run')
+    logger.info({ servers: own.text }, 'the list of servers was changed by reconfig')
     this.#countLists()
     this.#manager.connectAll()
     if (this.#role === undefined) this.#startElection()
@@ -290,7 +290,7 @@ export class QuorumPeer {
     if (!(role instanceof Leading) || role.epoch > 0) return
     if (!this.#election.isOutvoted(this.#lists.all)) return
     this.#metrics.disloyalVoterCount++
-    this.#endRole('the others elect another', role)
+    this.#endRole('the other servers are electing another leader', role)
   }
 
   #onElectionEffect(effect: ElectionEffect): void {
@@ -443,7 +443,10 @@ export class QuorumPeer {
     this.#context.runtime.clock.after(waitMs, () => {
       if (this.#earlyLearners.delete(link)) discard(link, 'no leader was elected here')
     })
-    this.#context.logger.debug({ peer: formatAddress(link.remote) }, 'a learner came early')
+    this.#context.logger.debug(
+      { peer: formatAddress(link.remote) },
+      'a learner connected before the election had ended',
+    )
   }
 
   #refuseEarlyLearners(reason: string): void {
@@ -459,7 +462,7 @@ function ownElectionAddresses(
   list: QuorumVerifier,
 ): readonly Address[] {
   const own = list.servers.get(myId) ?? verifier.servers.get(myId)
-  if (own === undefined) throw new RangeError(`server.${myId} is none of the ensemble`)
+  if (own === undefined) throw new RangeError(`server.${myId} is not a member of the ensemble`)
   return addressesOf(own).map(({ electionAddress }) => electionAddress)
 }
 

@@ -51,18 +51,16 @@ test('a member without a quorum logs the reasons after 5 s and then every minute
   expect(at(204_000)).toEqual([])
   abstaining = [1, 3]
   expect(at(205_000)).toEqual([
-    expect.stringMatching(/; servers 1 and 3 began without data .* `initialize` into dataDir/),
+    expect.stringMatching(/; servers 1 and 3 started without data .* `initialize` in dataDir/),
   ])
   knowsHistory = true
   expect(at(265_000)).toEqual([
     expect.stringMatching(
-      /; servers 1 and 3 began without data [^`]* follow as soon as one of the others/,
+      /; servers 1 and 3 cannot vote, [^`]* follows as soon as there is a leader/,
     ),
   ])
   absent = []
   expect(at(325_000)).toEqual([
-    expect.stringMatching(
-      /servers 1 and 3 .* too few to elect a leader.* `initialize` into dataDir/,
-    ),
+    expect.stringMatching(/servers 1 and 3 .* too few to elect a leader.* `initialize` in dataDir/),
   ])
 })

@@ -35,18 +35,19 @@ const WORDS: Readonly<Record<string, string>> = {
 }
 
 const NEW =
-  'began without data beside servers that have some, or are new in the list, and have no vote ' +
-  '(start all servers; these follow as soon as one of the others leads)'
+  'cannot vote, being new in the list or without data while other servers have data (start ' +
+  'all servers; a server without a vote follows as soon as there is a leader)'
 /** For when all servers are connected, but those with data are not a majority. */
 const LOST =
-  'began without data, and the servers that have some are too few to elect a leader: their logs say ' +
-  'whether they miss servers of an earlier list. Where the data of the others is lost for good, put an ' +
-  'empty file `initialize` into dataDir of as many as make a majority with those that have some, and ' +
-  'start these again while those run'
+  'started without data, and the servers with data are too few to elect a leader. Their ' +
+  'logs say whether they need servers of an earlier list. If the missing data is lost for ' +
+  'good, create an empty file `initialize` in dataDir on enough empty servers to form a ' +
+  'majority with the others, and restart those empty servers while the others run'
 /** For when no server has data and `db.autocreate=false` is set. */
 const EMPTY =
-  'began without data and without a vote, since disks may be lost (start all servers; where there ' +
-  'never was any data, put an empty file `initialize` into dataDir of each and start them again)'
+  'started without data and cannot vote, because a disk may have been lost (start all ' +
+  'servers; if the ensemble is new, create an empty file `initialize` in dataDir on each ' +
+  'server and restart them)'
 
 export class QuorumWatch {
   readonly #options: QuorumWatchOptions

@@ -128,7 +128,8 @@ async function throttled(
   run: () => Promise<void>,
 ): Promise<void> {
   const sync = syncs[kind]
-  if (sync.count >= sync.max) throw new Error(`${sync.max} learners are sent a ${kind} already`)
+  if (sync.count >= sync.max)
+    throw new Error(`${sync.max} learners are already receiving a ${kind}`)
   sync.count++
   const { snapsInFlight, diffsInFlight } = serving.metrics
   const inFlight = kind === 'snap' ? snapsInFlight : diffsInFlight

@@ -81,7 +81,8 @@ export class TreeComparison {
     this.#differs = differs
     const { logger } = this.#options
     if (differs) logger.error({ zxid: formatZxid(zxid) }, DIFFERS)
-    else logger.info({ zxid: formatZxid(zxid) }, "the tree of this server is the leader's again")
+    else
+      logger.info({ zxid: formatZxid(zxid) }, "the tree of this server matches the leader's again")
   }
 
   get #isTime(): boolean {
@@ -135,6 +136,7 @@ export class TreeComparison {
 const nodesOf = (tree: DataTree) => tree.nodes()[Symbol.iterator]()
 
 const DIFFERS =
-  "the tree of this server is not the leader's, though both have applied the same txns: one of them " +
-  'has lost or changed something. `baton snapshot compare` says in which znodes. To take over the ' +
-  "leader's tree: stop this server, empty its data directory but for myid, and start it"
+  "the tree of this server is not the leader's, although both have applied the same txns: " +
+  'one of them has lost or changed data. `baton snapshot compare` shows which znodes ' +
+  "differ. To get the leader's tree: stop this server, empty its data directory except for " +
+  'myid, and start it'

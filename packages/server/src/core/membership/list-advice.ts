@@ -43,17 +43,19 @@ export function adviceToLearner(view: ListView, leader: number): Advice | undefi
   const now = `server ${leader} leads with the list of servers ${votersOf(list)}`
   if (historyLists.some(before => sameQuorums(before, own))) {
     const next = list.servers.has(sid)
-      ? 'restart it with that one'
-      : 'it is not in that one: stop it'
+      ? "restart this server with the leader's list"
+      : "this server is not in the leader's list, so stop it"
     return { text: `${now}; this server still has ${votersOf(own)}: ${next}`, isDue: true }
   }
   const obstacle = own.servers.has(leader) ? undefined : obstacleOf(view, list)
   if (obstacle !== undefined) {
     const both = votersOf({ voters: new Set([...list.voters, ...own.voters]) })
-    const next = `restart all with the list ${both}, and once that is served with ${votersOf(own)}`
+    const next =
+      `restart all servers with the list ${both}, and once that list has a leader, with ` +
+      `${votersOf(own)}`
     return { text: `${now}; ${obstacle}${next}`, isDue: true }
   }
-  const next = `to have ${votersOf(own)} ${stepsTo(view, leader)}`
+  const next = `to change the list to ${votersOf(own)}, ${stepsTo(view, leader)}`
   const voteless = list.voters.has(sid) ? '' : '; until then this server follows without a vote'
   return { text: `${now}; ${next}${voteless}`, isDue: true }
 }
@@ -68,7 +70,10 @@ function obstacleOf(
 ): string | undefined {
   const lost = [...own.voters].filter(voter => blank.has(voter))
   if (lost.length > 0) {
-    return `${serversText(lost)} cannot find it, for it is not in their list, and have no data: `
+    return (
+      `${serversText(lost)} have no data, and cannot find that leader because it is not in ` +
+      'their list: '
+    )
   }
   // Servers with the old configuration can only vote for servers that are in it.
   const inBoth = [...own.voters].filter(voter => list.voters.has(voter))
@@ -76,13 +81,13 @@ function obstacleOf(
   if (inBoth.length === 0) return 'no server is in both lists: '
   const who = votersOf({ voters: new Set(inBoth) })
   return (
-    `none of the servers in both lists (${who}) is heard here: start one, or mend the network. Where ` +
-    'that cannot be, '
+    `none of the servers in both lists (${who}) is reachable from here: start one of them, ` +
+    'or repair the network. If that is not possible, '
   )
 }
 
 /** The old servers must keep running until then, because their majority is needed. */
-const ONCE_SERVED = ' once a log says that this is the list from now on'
+const ONCE_SERVED = ' once a server logs that the new list applies from now on'
 
 /** Lists the steps that remain until all servers have our configuration. The leader comes last. */
 function stepsTo({ own, others }: ListView, leader = -1): string {
@@ -94,7 +99,7 @@ function stepsTo({ own, others }: ListView, leader = -1): string {
   const leaving = old.filter(sid => !own.servers.has(sid))
   const order = staying.length > 1 ? ' one after another' : ''
   return [
-    ...(staying.length > 0 ? [`restart ${serversText(staying)} with it${order}`] : []),
+    ...(staying.length > 0 ? [`restart ${serversText(staying)} with the new list${order}`] : []),
     ...(leaving.length > 0 ? [`stop ${serversText(leaving)}${leader < 0 ? '' : ONCE_SERVED}`] : []),
   ].join(', then ')
 }
@@ -111,8 +116,8 @@ export function adviceToLooker(
   if (unknownLeader !== undefined) {
     const { leader, told } = unknownLeader
     const text =
-      `server ${told} has server ${leader} for a leader, which is not in the list of servers here: ` +
-      'restart this one with a list that has the old and the new servers'
+      `server ${told} follows server ${leader}, which is not in this server's list of servers: ` +
+      'restart this server with a list that has the old and the new servers'
     return { text, isDue: true }
   }
   const heard = new Set([sid, ...others.keys()])
@@ -122,10 +127,11 @@ export function adviceToLooker(
   if (lacking === undefined) return undefined
   const missing = [...lacking.voters].filter(voter => !heard.has(voter))
   const text =
-    `this data was last served with the list of servers ${votersOf(lacking)}: until the new one has ` +
-    `had a leader, a majority of both is needed. Start ${serversText(missing)}. Only where too many ` +
-    `of them are lost for good, and with them what they alone had: remove ${file} from every server ` +
-    'that is left, and restart those'
+    `this data was last served with the list of servers ${votersOf(lacking)}: until the new ` +
+    'list has had a leader, a majority of both lists is needed. Start ' +
+    `${serversText(missing)}. Only if too many of them are lost for good, remove ${file} on ` +
+    'every remaining server and restart those servers. Writes that only the lost servers had ' +
+    'are then lost'
   return { text, isDue: true }
 }
 
@@ -138,37 +144,38 @@ export function adviceBesideOtherEnsemble(
   { own, historyLists }: ListView,
   { stranger, leader }: { readonly stranger: number; readonly leader: number | undefined },
 ): Advice {
-  const giveUp = 'empty its data directory but for myid, and start it'
+  const giveUp = 'empty its data directory except for myid, and start it'
   const isListChanged = historyLists.some(list => !sameQuorums(list, own))
   if (isListChanged) {
     const text =
-      `server ${stranger} is of an ensemble that began without the data of this server, which keeps it. ` +
-      `To go on with that: stop server ${stranger} and those that follow it, empty their data ` +
-      'directories but for myid, and start them with a list that has the old and the new servers. To ' +
-      `give it up: stop this one, ${giveUp}`
+      `server ${stranger} belongs to an ensemble that was formed without this server's data. ` +
+      `This server keeps its data. To continue with that data: stop server ${stranger} and its ` +
+      'followers, empty their data directories except for myid, and start them with a list ' +
+      `that has the old and the new servers. To discard the data: stop this server, ${giveUp}`
     return { text, isDue: true }
   }
   if (leader !== undefined) {
     const text =
-      `server ${stranger} has the data of another ensemble than this one, which it keeps: the two do not ` +
-      `mix. Where that data is not needed, stop server ${stranger}, ${giveUp}`
+      `server ${stranger} has the data of a different ensemble, so it does not join this one. ` +
+      `If its data is not needed, stop server ${stranger}, ${giveUp}`
     return { text, isDue: true }
   }
   const text =
-    `server ${stranger} is of an ensemble that began without the data of this server, as servers do ` +
-    'that lost their disks. This one stays out, and keeps its data. If a backup was just restored here: stop ' +
-    'all servers, and start this one first. To go on with this data otherwise: let this one run, ' +
-    `stop server ${stranger} and those that follow it, empty their data directories but for myid, put ` +
-    'an empty file `initialize` beside myid on as many of them as make a majority with this one, and ' +
-    `start those first. To give it up: stop this one, ${giveUp}`
+    `server ${stranger} belongs to an ensemble that was formed without this server's data, ` +
+    'as happens when servers lose their disks. This server does not join it, and keeps its ' +
+    'data. If a backup was just restored here: stop all servers, and start this one first. ' +
+    'Otherwise, to continue with this data: leave this server running, stop server ' +
+    `${stranger} and its followers, and empty their data directories except for myid. Create ` +
+    'an empty file `initialize` beside myid on enough of them to form a majority with this ' +
+    `server, and start those first. To discard the data: stop this server, ${giveUp}`
   return { text, isDue: true }
 }
 
 /** Returns advice for a server that a `reconfig` has removed. */
 export function adviceToRemoved({ own }: ListView): Advice {
   const text =
-    `the list of servers was changed while they ran (reconfig): it is ${votersOf(own)} now. This ` +
-    'server is not in it any more: stop it'
+    `the list of servers was changed by reconfig to ${votersOf(own)}. This server is no ` +
+    'longer in the list and has no vote: stop it, or add it again'
   return { text, isDue: true }
 }
 

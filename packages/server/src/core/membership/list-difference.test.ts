@@ -15,7 +15,7 @@ const rows: readonly (readonly [string, string, string | undefined])[] = [
     'another host, which may be right',
     OURS.replace('a:2888', '10.0.0.1:2888'),
     'has server.1=10.0.0.1:2888:3888, here it is a:2888:3888: ' +
-      'right only where both hosts are the same machine',
+      'this is correct only if both hosts are the same machine',
   ],
   ['a wildcard, as a server may list itself', OURS.replace('a:2888', '0.0.0.0:2888'), undefined],
   ['a host in capitals', OURS.replace('a:2888', 'A:2888'), undefined],

@@ -22,7 +22,8 @@ const LINES_TOLD_MAX = 3
 export function configDifference(ours: string, theirs: string): string | undefined {
   if (ours === theirs) return undefined
   const [here, there] = [parseListText(ours), parseListText(theirs)]
-  if (here === undefined || there === undefined) return 'has a list that cannot be read'
+  if (here === undefined || there === undefined)
+    return 'sent a list of servers that cannot be parsed'
   if (describe(here) !== describe(there)) {
     return `lists ${describe(there)}; here the list is ${describe(here)}`
   }
@@ -66,7 +67,7 @@ function lineDifference(here: ListText, there: ListText): string | undefined {
   const lines = found.slice(0, LINES_TOLD_MAX).join('; ') + (more > 0 ? `; and ${more} more` : '')
   const judgement = isOfPorts
     ? 'one of the two is wrong'
-    : 'right only where both hosts are the same machine'
+    : 'this is correct only if both hosts are the same machine'
   return `has ${lines}: ${judgement}`
 }
 

@@ -71,7 +71,10 @@ export function changedList(
 ): QuorumVerifier | string {
   // Servers would ignore a configuration with an older version, while the leader counted it.
   if (version > 0 && version <= present.version) {
-    return `the list has version ${present.version.toString(16)}, which this data has not reached`
+    return (
+      `the list has version ${present.version.toString(16)}, which is newer than the last zxid ` +
+      'of the data'
+    )
   }
   const problems: string[] = []
   const read = (text: string): ReturnType<typeof readServerLines> => {
@@ -86,7 +89,10 @@ export function changedList(
   let lines = members === undefined ? undefined : read(members)
   if (lines === undefined) {
     if (/^(group|weight)\./m.test(present.text)) {
-      return 'servers join and leave only where majorities count: name the whole list'
+      return (
+        'the list has groups or weights, so servers cannot be added or removed one by one: give ' +
+        'the whole list'
+      )
     }
     const leavingIds = splitAtCommas(leaving)
     for (const id of leavingIds) {
@@ -94,7 +100,8 @@ export function changedList(
     }
     const gone = new Set(leavingIds.map(Number))
     const joined = read(splitAtCommas(joining).map(withServerKey).join('\n'))
-    if (joined.groups !== undefined) problems.push('groups and weights need the whole list')
+    if (joined.groups !== undefined)
+      problems.push('groups and weights can be changed only by giving the whole list')
     for (const { sid, clientAddress } of joined.servers.values()) {
       if (clientAddress === undefined) problems.push(`server.${sid} has no port for clients`)
     }
@@ -109,7 +116,7 @@ export function changedList(
   if (several && rules.multiAddressEnabled === false)
     return 'several addresses need multiAddress.enabled=true'
   const least = rules.standaloneEnabled ? 2 : 1
-  if (made.voters.size < least) return `at least ${least} servers have to vote`
+  if (made.voters.size < least) return `the list needs at least ${least} voting server(s)`
   return made
 }
 

@@ -23,17 +23,20 @@ const FORMS = [
   ['[::1]:2888:3888;[2001:db8::1]:2181', ['::1', 2888, 3888], false, at('2001:db8::1', 2181)],
 ] as const
 
-test.each(FORMS)('server.1=%s is accepted', (text, [host, port, electionPort], observer, client) => {
-  const { servers, problems } = read(`server.1=${text}`)
-  expect(problems).toEqual([])
-  expect(servers.get(1)).toEqual({
-    sid: 1,
-    quorumAddress: { host, port },
-    electionAddress: { host, port: electionPort },
-    clientAddress: client,
-    observer,
-  })
-})
+test.each(FORMS)(
+  'server.1=%s is accepted',
+  (text, [host, port, electionPort], observer, client) => {
+    const { servers, problems } = read(`server.1=${text}`)
+    expect(problems).toEqual([])
+    expect(servers.get(1)).toEqual({
+      sid: 1,
+      quorumAddress: { host, port },
+      electionAddress: { host, port: electionPort },
+      clientAddress: client,
+      observer,
+    })
+  },
+)
 
 const FORM = 'expected host:quorumPort:electionPort[:participant|observer][;[host:]clientPort]'
 
@@ -43,17 +46,14 @@ const REFUSED = [
   ['server.1=::1:2888:3888', FORM],
   ['server.1=a:b:3888', FORM],
   ['server.1=a:2888:3888:boss', '"boss" is neither participant nor observer'],
-  [
-    'server.1=a:2888:3888;1;2',
-    'expected at most one ";": the port for TLS is that of secureClientPort',
-  ],
+  ['server.1=a:2888:3888;1;2', 'expected at most one ";": set the TLS port with secureClientPort'],
   ['server.1=a:2888:3888;b:c', '"b:c" is not host:port'],
   ['server.1=a:2888:3888;70000', 'port 70000 is not from 1 to 65535'],
   ['server.1=a:0:3888', 'port 0 is not from 1 to 65535'],
   ['server.1=a:2888:2888', 'the quorum port and the election port must differ'],
   ['server.1=a:1:2|b:3:3', 'the quorum port and the election port must differ'],
   [`server.${2 ** 53}=a:2888:3888`, `expected server.N with N from 0 to ${2 ** 53 - 1}`],
-  ['server.x=a:2888:3888', 'expected a number behind the dot'],
+  ['server.x=a:2888:3888', 'expected a number after the dot'],
   ['group.1=1,2', 'expected server ids with ":" between them'],
   ['weight.1=-1', 'expected a whole number from 0 to 1000000'],
 ] as const
@@ -64,13 +64,13 @@ test.each(REFUSED)('%s is refused: %s', (line, reason) => {
 
 test('a duplicate server id is refused, and the message names both lines', () => {
   expect(read('server.1=a:1:2', 'server.01=b:1:2').problems).toEqual([
-    'line 2: server.01=b:1:2: line 1 says it already; keep one',
+    'line 2: server.01=b:1:2: line 1 has the same key; remove one of the two lines',
   ])
 })
 
 test('two servers with the same address are refused', () => {
   expect(read('server.1=a:1:2', 'server.2=a:3:2', 'server.3=b:1:2').problems).toEqual([
-    'line 2: server.2: a:2 is also of server.1',
+    'line 2: server.2: a:2 is also an address of server.1',
   ])
 })
 

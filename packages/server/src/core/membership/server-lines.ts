@@ -45,8 +45,9 @@ export function readServerLines(properties: readonly Property[], report: Report)
     const name = `${kind}.${Number(digits)}`
     const before = seen.get(name)
     try {
-      if (digits === '') throw new RangeError('expected a number behind the dot')
-      if (before !== undefined) throw new RangeError(`line ${before} says it already; keep one`)
+      if (digits === '') throw new RangeError('expected a number after the dot')
+      if (before !== undefined)
+        throw new RangeError(`line ${before} has the same key; remove one of the two lines`)
       seen.set(name, line)
       READERS[kind]?.(read, Number(digits), property)
     } catch (error) {
@@ -75,7 +76,7 @@ const READERS: Readonly<Record<string, (draft: Draft, id: number, line: Property
     const { addresses, observer, clientAddress } = read
     const [first, ...others] = addresses
     if (read.isSecurePortNamed) {
-      throw new RangeError('expected at most one ";": the port for TLS is that of secureClientPort')
+      throw new RangeError('expected at most one ";": set the TLS port with secureClientPort')
     }
     if (addresses.some(way => sameAddress(way.quorumAddress, way.electionAddress))) {
       throw new RangeError('the quorum port and the election port must differ')
@@ -157,7 +158,10 @@ function reportSharedAddresses(draft: Draft, report: Report): void {
       const owner = owners.get(text)
       owners.set(text, sid)
       if (owner === undefined || owner === sid) continue
-      report(draft.lines.get(sid) ?? 0, `server.${sid}: ${text} is also of server.${owner}`)
+      report(
+        draft.lines.get(sid) ?? 0,
+        `server.${sid}: ${text} is also an address of server.${owner}`,
+      )
     }
   }
 }

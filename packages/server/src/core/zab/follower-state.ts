@@ -121,9 +121,10 @@ export function initialFollowerState(
 
 /** The message for a leader that would delete the writes of a former standalone server. */
 export const OWN_WRITES_STAY =
-  'the ensemble began without the data of this server, which stood alone before, and would ' +
-  'delete it. To keep it: stop the other servers, empty their data directories but for myid, and ' +
-  'start all. To give it up: do so with this one alone'
+  'the ensemble was formed without the data of this former standalone server, and joining ' +
+  'would delete that data. To keep the data: stop the other servers, empty their data ' +
+  'directories except for myid, and start all servers. To discard it: do the same on this ' +
+  'server only'
 
 /**
  * True if TRUNC or SNAP would drop txns of epoch 0. Only a standalone server writes such txns, and

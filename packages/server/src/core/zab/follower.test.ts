@@ -248,6 +248,7 @@ describe('txns of epoch 0, which a standalone server acknowledged', () => {
     const world = new FollowerWorld(0, false, Follower.begin(options, history, 0)).untilAgreed()
     const said = world.from(type, zxid)
     if (taken) expect(said.join()).not.toMatch(/^end/)
-    else expect(said).toEqual([expect.stringMatching(/^end the ensemble began without the data/)])
+    else
+      expect(said).toEqual([expect.stringMatching(/^end the ensemble was formed without the data/)])
   })
 })

@@ -181,7 +181,10 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (epoch < state.acceptedEpoch) {
       const isForeign = hasForeignFounding(state, this.#options)
       state.isOfOtherEnsemble = isForeign || epoch < epochOf(state.lastLoggedZxid)
-      return this.#end(`the leader's epoch ${epoch} is below ${state.acceptedEpoch}, accepted here`)
+      return this.#end(
+        `the leader's epoch ${epoch} is below ${state.acceptedEpoch}, which this server has ` +
+          'accepted',
+      )
     }
     state.leaderHistoryEpoch = info.ours?.isOurs === true ? info.ours.historyEpoch : JAVA_LEADER
     if (epoch === state.acceptedEpoch) return this.#ackEpoch(PROMISED_BEFORE)
@@ -221,7 +224,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     const { historyLists, leaderList } = this.#options
     if (state.phase !== 'agreed') return this.#end(`${packetTypeName(type)} out of order`)
     if (type === PacketType.diff && state.hasAskedForTree) {
-      return this.#end('DIFF, though its tree was asked for')
+      return this.#end('the leader sent DIFF, although a snapshot was requested')
     }
     if (zxid < 0) return this.#end(`${packetTypeName(type)} without a zxid`)
     const isTrunc = type === PacketType.trunc
@@ -240,7 +243,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     const isForeign = hasForeignFounding(state, this.#options)
     if (isForeign || hasForeignHistory(state, this.#options, lists ?? [])) {
       state.isOfOtherEnsemble = true
-      return this.#end('its ensemble began without the data of this server')
+      return this.#end("the leader's ensemble was formed without this server's data")
     }
     state.syncPacket = { type, zxid }
     if (lists === undefined) return this.#beginSync()
@@ -338,7 +341,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
    */
   #onReconfigured({ type, zxid, data }: QuorumPacket): void {
     const said = decodeIfValid(ConfigActivation, data)
-    if (said === undefined) return this.#end(`${packetTypeName(type)} does not say who leads`)
+    if (said === undefined)
+      return this.#end(`${packetTypeName(type)} does not name the next leader`)
     if (type === PacketType.commitAndActivate) this.#onCommit(zxid)
     else this.#onInform(zxid, said.txn)
     const leader = Number(said.leader)
@@ -419,7 +423,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
         this.#effects.emit({ kind: 'revalidated', data: packet.data })
         return
       default:
-        this.#end(`${packetTypeName(packet.type)} is not for a learner, or not offered here`)
+        this.#end(`${packetTypeName(packet.type)} is not a packet that this learner supports`)
     }
   }
 

@@ -172,25 +172,28 @@ test('a learner that already accepted this epoch from another leader does not co
   world.saved('accepted')
   expect(world.from(2, ackEpoch(-1, E4))).toEqual([])
   world.connect(4, hello(4, 4))
-  expect(world.from(4, ackEpoch(4, E4))[0]).toMatch(/^end a quorum is here, but/)
+  expect(world.from(4, ackEpoch(4, E4))[0]).toMatch(/^end a quorum is connected, but/)
 })
 
 test.each([
   ['a standalone server had', 5, ['saveEpoch accepted 1']],
   ['an ensemble had', zxidOf(1, 5), []],
-])('blank servers count only if all are present, and only for a history that %s', (_, zxid, expected) => {
-  const history = { acceptedEpoch: 0, currentEpoch: 0, lastLoggedZxid: zxid }
-  const verifier = ensemble(3)
-  const historyLists = [verifier]
-  const options = { sid: 1, verifier, historyLists, tickMs: 1, initLimitMs: 9, syncLimitMs: 9 }
-  const world = new LeaderWorld(3, history, Leader.begin(options, history, 0))
-  expect(world.connect(2, hello(2, 0))).toEqual([])
-  expect(world.connect(3, hello(3, 0))).toEqual(expected)
-  if (expected.length === 0) return
-  world.saved('accepted', 1)
-  expect(world.from(2, ackEpoch(0, 0))).toEqual([])
-  expect(world.from(3, ackEpoch(0, 0))).toEqual(['saveEpoch current 1'])
-})
+])(
+  'blank servers count only if all are present, and only for a history that %s',
+  (_, zxid, expected) => {
+    const history = { acceptedEpoch: 0, currentEpoch: 0, lastLoggedZxid: zxid }
+    const verifier = ensemble(3)
+    const historyLists = [verifier]
+    const options = { sid: 1, verifier, historyLists, tickMs: 1, initLimitMs: 9, syncLimitMs: 9 }
+    const world = new LeaderWorld(3, history, Leader.begin(options, history, 0))
+    expect(world.connect(2, hello(2, 0))).toEqual([])
+    expect(world.connect(3, hello(3, 0))).toEqual(expected)
+    if (expected.length === 0) return
+    world.saved('accepted', 1)
+    expect(world.from(2, ackEpoch(0, 0))).toEqual([])
+    expect(world.from(3, ackEpoch(0, 0))).toEqual(['saveEpoch current 1'])
+  },
+)
 
 test('a blank server does not count in discovery, but its ACK of NEWLEADER counts', () => {
   const world = new LeaderWorld(5)
@@ -250,7 +253,7 @@ test('observers receive committed txns and do not count towards a quorum', () =>
 
 test('a second connection with the same server id is refused while the first is alive', () => {
   const world = new LeaderWorld(3).untilBroadcast()
-  expect(world.connect(7, hello(2, 5))).toEqual(['close 7 server 2 is here already'])
+  expect(world.connect(7, hello(2, 5))).toEqual(['close 7 server 2 is already connected'])
   world.now = TICK_MS
   expect(world.connect(8, hello(2, 5))).toEqual([
     'close 2 server 2 came back on another connection',
@@ -259,9 +262,9 @@ test('a second connection with the same server id is refused while the first is 
 })
 
 test.each([
-  ['our own id', hello(1, 4), /it says it is server 1/],
-  ['another packet first', packet(PacketType.ack, 1), /it began with ACK/],
-  ['no data', packet(PacketType.followerInfo, 0), /does not say who it is/],
+  ['our own id', hello(1, 4), /it claims the id 1/],
+  ['another packet first', packet(PacketType.ack, 1), /its first packet was ACK/],
+  ['no data', packet(PacketType.followerInfo, 0), /has no server id/],
 ])('%s is disconnected without affecting the other learners', (_, first, reason) => {
   const world = new LeaderWorld(3).untilBroadcast()
   world.now = TICK_MS
@@ -305,7 +308,7 @@ test('a leader that finds no quorum within initLimit gives up', () => {
   world.now = 10 * TICK_MS
   expect(world.in({ kind: 'tick' })).toEqual([])
   world.now++
-  expect(world.in({ kind: 'tick' })[0]).toMatch(/^end no quorum came through 'discovery'/)
+  expect(world.in({ kind: 'tick' })[0]).toMatch(/^end no quorum completed the phase 'discovery'/)
 })
 
 test('a snapshot to a voter may take longer than initLimit, as long as each chunk arrives within it', () => {
@@ -317,7 +320,9 @@ test('a snapshot to a voter may take longer than initLimit, as long as each chun
   world.in({ kind: 'progress', learner: 4 })
   expect(world.in({ kind: 'tick' })).toEqual([])
   world.now++
-  expect(world.in({ kind: 'tick' })[0]).toMatch(/^end no quorum came through 'synchronization'/)
+  expect(world.in({ kind: 'tick' })[0]).toMatch(
+    /^end no quorum completed the phase 'synchronization'/,
+  )
 })
 
 test('a shorter syncLimit makes the leader ping more often and check its quorum sooner', () => {

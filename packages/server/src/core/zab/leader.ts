@@ -150,13 +150,13 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
         if (learner.phase === 'upToDate') {
           this.#effects.emit({ kind: 'fromLearner', learner: id, packet })
         } else if (packet.type !== PacketType.ping) {
-          this.#close(id, `${packetTypeName(packet.type)} before it was in sync`)
+          this.#close(id, `${packetTypeName(packet.type)} arrived before the learner was in sync`)
         }
         return
       case PacketType.ackEpoch:
         return this.#onAckEpoch(id, learner, packet)
       default:
-        this.#close(id, `${packetTypeName(packet.type)} is not for a leader`)
+        this.#close(id, `${packetTypeName(packet.type)} is not a packet that a leader accepts`)
     }
   }
 
@@ -172,10 +172,13 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   #onLearnerInfo(id: number, learner: LearnerState, packet: QuorumPacket): void {
     const { type, zxid, data } = packet
     if (type !== PacketType.followerInfo && type !== PacketType.observerInfo) {
-      return this.#close(id, `it began with ${packetTypeName(type)}`)
+      return this.#close(
+        id,
+        `its first packet was ${packetTypeName(type)}, not FOLLOWERINFO or OBSERVERINFO`,
+      )
     }
     const info = decodeIfValid(LearnerInfo, data)
-    if (info === undefined) return this.#close(id, 'its first packet does not say who it is')
+    if (info === undefined) return this.#close(id, 'its first packet has no server id')
     const sid = Number(info.serverId)
     const refusal = refusalOf({ sid, zxid }, this.#options, this.state, this.#now)
     if (refusal !== undefined) {
@@ -276,7 +279,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       return this.#close(id, 'ACK of a proposal before that of NEWLEADER')
     }
     if (zxid > this.state.lastLoggedZxid) {
-      return this.#close(id, `ACK of ${formatZxid(zxid)}, which nobody proposed`)
+      return this.#close(id, `ACK of ${formatZxid(zxid)}, which was never proposed`)
     }
     if (zxid <= learner.ackedZxid) return
     learner.ackedZxid = zxid
@@ -316,7 +319,9 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       this.#saveLists()
     }
     if (state.phase === 'waitingForEpochAcks' && this.#hasQuorumForNextEpoch()) {
-      return this.#end('a quorum is here, but some of it promised this epoch to another leader')
+      return this.#end(
+        'a quorum is connected, but some of its servers accepted this epoch from another leader',
+      )
     }
     if (state.phase === 'synchronization' && this.#ownLogSynced() && this.#hasReadyQuorum()) {
       this.#enter('broadcast')
@@ -386,7 +391,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     this.#deadlinesCheckedAt = this.#now
     const { initLimitMs } = this.#options
     if (state.phase !== 'broadcast' && this.#now - state.phaseSince > initLimitMs) {
-      return this.#end(`no quorum came through '${state.phase}' within initLimit`)
+      return this.#end(`no quorum completed the phase '${state.phase}' within initLimit`)
     }
     for (const [id, learner] of [...state.learners]) this.#checkLearner(id, learner)
     if (this.#now >= state.nextPingAt) {
@@ -459,13 +464,13 @@ function refusalOf(
   { learners, phase, newEpoch }: LeaderState,
   now: number,
 ): string | undefined {
-  if (sid === own) return `it says it is server ${sid}, as this one is`
+  if (sid === own) return `it claims the id ${sid}, which is this server's id`
   if (zxid < 0) return 'its first packet has no epoch'
   const epoch = epochOf(zxid)
-  if (epoch >= EPOCH_MAX) return `no epoch comes after ${epoch}, which it accepted`
+  if (epoch >= EPOCH_MAX) return `it accepted epoch ${epoch}, and no higher epoch is possible`
   for (const { sid: present, heardAt } of learners.values()) {
     // A server that really reconnects has lost its first connection, or has been silent on it.
-    if (present === sid && now - heardAt < tickMs) return `server ${sid} is here already`
+    if (present === sid && now - heardAt < tickMs) return `server ${sid} is already connected`
   }
   const late = phase !== 'discovery' && epoch > newEpoch
   return late ? `it accepted epoch ${epoch}, this leader has ${newEpoch}` : undefined
@@ -473,6 +478,6 @@ function refusalOf(
 
 /** Returns the reason for closing a learner that has been silent for `limitMs`. */
 function silenceOf({ phase, sid }: LearnerState, limitMs: number): string {
-  if (phase === 'unidentified') return `it did not say who it is within ${limitMs} ms`
+  if (phase === 'unidentified') return `it did not send its server id within ${limitMs} ms`
   return `server ${sid} said nothing for ${limitMs} ms`
 }

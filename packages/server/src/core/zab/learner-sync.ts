@@ -109,7 +109,7 @@ export function planSync(peerZxid: number, view: SyncView): SyncPlan {
   if (known) return { kind: 'diff', packetZxid: upToZxid, fromZxid: peerZxid }
   return isOfEpoch(nextZxid, peerZxid) && floorZxid !== undefined
     ? cutBack('trunc+diff', floorZxid, view)
-    : snap('it logged what was never committed, and later epochs followed')
+    : snap('the learner has uncommitted txns, and later epochs followed')
 }
 
 /** True if every txn after `peerZxid`, up to `upToZxid`, is in memory. */
@@ -124,17 +124,21 @@ function reachesBackTo(
 
 function planFromLog(peerZxid: number, view: SyncView, isEpochZero: boolean): SyncPlan {
   const { upToZxid, log, logBytes, snapshotBytes, snapshotSizeFactor } = view
-  if (snapshotSizeFactor < 0) return snap('the log is not to be used')
+  if (snapshotSizeFactor < 0)
+    return snap('snapshotSizeFactor turns off synchronization from the log')
   if (log === undefined || logBytes === undefined) return snap('the log does not reach back')
   if (logBytes > snapshotBytes * snapshotSizeFactor) {
-    return snap(`${logBytes} bytes of log are too many beside a snapshot of ${snapshotBytes}`)
+    return snap(
+      `${logBytes} bytes of log are too large compared with a snapshot of ${snapshotBytes} ` +
+        'bytes',
+    )
   }
   if (log.known || isEpochZero) {
     return { kind: 'diff-from-log', packetZxid: upToZxid, fromZxid: peerZxid }
   }
   return isOfEpoch(log.nextZxid, peerZxid)
     ? cutBack('trunc+diff-from-log', log.floorZxid, view)
-    : snap('it logged what was never committed, and later epochs followed')
+    : snap('the learner has uncommitted txns, and later epochs followed')
 }
 
 function cutBack(
@@ -142,7 +146,7 @@ function cutBack(
   zxid: number,
   { peerBaseZxid }: SyncView,
 ): SyncPlan {
-  if (zxid < peerBaseZxid) return snap('its snapshot holds what was never committed')
+  if (zxid < peerBaseZxid) return snap("the learner's snapshot has uncommitted txns")
   return { kind, packetZxid: zxid, fromZxid: zxid }
 }
 
