@@ -26,7 +26,7 @@ import { readQuorumText } from '../../../packages/server/src/core/membership/quo
 import type { QuorumVerifier } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
 import {
   jointLists,
-  textOfLists,
+  formatLists,
 } from '../../../packages/server/src/core/membership/served-lists.ts'
 import { epochOf } from '../../../packages/server/src/core/tree/zxid.ts'
 import type { ServerLists } from '../../../packages/server/src/core/membership/server-lists.ts'
@@ -366,7 +366,7 @@ class Driver implements ZabOutcome {
   /** Mirrors synchronize-learner.ts. */
   #synchronize(effect: LeaderEffect & { kind: 'synchronize' }): void {
     const { learner, peerZxid, peerBaseZxid, upToZxid } = effect
-    const data = Buffer.from(textOfLists(effect.lists))
+    const data = Buffer.from(formatLists(effect.lists))
     const log = this.#wholeLog
     const recent = log.slice(-this.#options.recentCount)
     const plan = planSync(peerZxid, {

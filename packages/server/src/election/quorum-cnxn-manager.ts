@@ -272,7 +272,7 @@ export class QuorumCnxnManager {
     const peer = this.#peers.get(sid) ?? this.#addUnlisted(connection, sid, addresses)
     this.#forget(connection)
     if (own > sid) {
-      const elsewhere = this.#otherPlaceOf(peer, addresses, connection.remote)
+      const elsewhere = this.#findOtherAddress(peer, addresses, connection.remote)
       return peer.onKnock(connection, this.#options.peersMayMove === true ? elsewhere : undefined)
     }
     peer.accept(connection)
@@ -297,7 +297,7 @@ export class QuorumCnxnManager {
    * Returns the address to try if a peer reaches us from an address other than the configured one,
    * which we cannot reach. One of the two configurations is then wrong or outdated.
    */
-  #otherPlaceOf(
+  #findOtherAddress(
     peer: ElectionPeer,
     told: readonly Address[],
     remote: Address,

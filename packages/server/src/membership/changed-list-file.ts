@@ -21,7 +21,7 @@ import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { configDifference } from '../core/membership/list-difference.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
-import { readLists, textOfLists } from '../core/membership/served-lists.ts'
+import { readLists, formatLists } from '../core/membership/served-lists.ts'
 import { VERSION_DIRECTORY } from '../storage/data-files.ts'
 import type { FullDisk } from '../storage/full-disk.ts'
 import { DamageError } from '../storage/persistence-error.ts'
@@ -102,11 +102,11 @@ export class ChangedListFile {
     this.#before = before
     this.#list = list
     const lists = [before, list, this.#previous].filter(one => one !== undefined)
-    const text = `${textOfLists(lists)}\n`
+    const text = `${formatLists(lists)}\n`
     const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
     // If the disk is full, the logged txn preserves the change meanwhile, as it does after a crash.
     this.#written = this.#written.then(
-      () => this.#fullDisk?.untilThereIsRoom('data', write) ?? write(),
+      () => this.#fullDisk?.retryWhileFull('data', write) ?? write(),
     )
     return this.#written
   }

@@ -15,7 +15,7 @@
  */
 import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
-import { NO_LISTS, readLists, textOfLists } from '../core/membership/served-lists.ts'
+import { NO_LISTS, readLists, formatLists } from '../core/membership/served-lists.ts'
 import type { ServedLists } from '../core/membership/served-lists.ts'
 import { removeDurably, VERSION_DIRECTORY } from '../storage/data-files.ts'
 import { DamageError } from '../storage/persistence-error.ts'
@@ -43,7 +43,7 @@ export class ServedListsFile {
   static async open(disk: Disk, dataDir: string): Promise<ServedListsFile> {
     const path = servedListsPath(dataDir)
     const bytes = await readFile(disk, path, TEXT_BYTES_MAX)
-    return new ServedListsFile(disk, path, bytes === undefined ? NO_LISTS : listsOf(path, bytes))
+    return new ServedListsFile(disk, path, bytes === undefined ? NO_LISTS : parseFile(path, bytes))
   }
 
   /** Deletes the file. A standalone server does this, because no quorum confirms its writes. */
@@ -58,13 +58,13 @@ export class ServedListsFile {
 
   /** Replaces the file. The new content is durable when this resolves. */
   async save(lists: ServedLists): Promise<void> {
-    const text = `epoch=${lists.epoch}\n${textOfLists(lists.lists)}\n`
+    const text = `epoch=${lists.epoch}\n${formatLists(lists.lists)}\n`
     await replaceFile(this.#disk, this.path, Buffer.from(text))
     this.#lists = lists
   }
 }
 
-function listsOf(path: string, bytes: Uint8Array): ServedLists {
+function parseFile(path: string, bytes: Uint8Array): ServedLists {
   const [, epoch, text = ''] = TEXT.exec(Buffer.from(bytes).toString()) ?? []
   const lists = readLists(text.trimEnd())
   if (epoch !== undefined && lists !== undefined) return { epoch: Number(epoch), lists }

@@ -120,7 +120,7 @@ export async function restore(
     const kept = hasData ? await keepAside(disk, { dataDir, dataLogDir, lastZxid: ownZxid }) : []
     const epochs = await EpochFiles.open(disk, dataDir, 0, { blank: true })
     const isAlone = options.config.quorum === undefined
-    const zxid = zxidToGoOnFrom(lastZxid, { ownZxid, accepted: epochs.accepted, isAlone })
+    const zxid = chooseRestoredZxid(lastZxid, { ownZxid, accepted: epochs.accepted, isAlone })
     const epoch = epochOf(zxid)
     if (epoch > EPOCH_MAX)
       throw new PersistenceError(
@@ -151,7 +151,7 @@ interface OwnPast {
   readonly isAlone: boolean
 }
 
-function zxidToGoOnFrom(lastZxid: number, { ownZxid, accepted, isAlone }: OwnPast): number {
+function chooseRestoredZxid(lastZxid: number, { ownZxid, accepted, isAlone }: OwnPast): number {
   const epoch = Math.max(epochOf(lastZxid), epochOf(ownZxid), accepted)
   const next = Math.max(lastZxid, ownZxid) + RESTORED_COUNTER_STEP
   if (isAlone && epoch === 0 && epochOf(next) === 0) return next

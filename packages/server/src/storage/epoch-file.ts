@@ -219,7 +219,7 @@ export class EpochFiles {
     const path = this.#path(name)
     try {
       const bytes = await readFile(this.#disk, path, TEXT_BYTES_MAX)
-      return bytes === undefined ? undefined : epochOfText(Buffer.from(bytes).toString())
+      return bytes === undefined ? undefined : parseEpoch(Buffer.from(bytes).toString())
     } catch (error) {
       throw new DamageError(path, `not an epoch: ${messageOf(error)}`, { cause: error })
     }
@@ -249,7 +249,7 @@ export class EpochFiles {
   async #writeAside(name: string, epoch: number): Promise<void> {
     await withFile(this.#disk, this.#asidePath(name), 'write', async file => {
       await file.truncate(0)
-      await file.write(0, textOf(epoch))
+      await file.write(0, encodeEpoch(epoch))
       await file.sync()
     })
   }
@@ -259,7 +259,7 @@ export class EpochFiles {
   }
 
   #write(name: string, epoch: number): Promise<void> {
-    return replaceFile(this.#disk, this.#path(name), textOf(epoch))
+    return replaceFile(this.#disk, this.#path(name), encodeEpoch(epoch))
   }
 
   #path(name: string): string {
@@ -267,13 +267,13 @@ export class EpochFiles {
   }
 }
 
-function textOf(epoch: number): Uint8Array {
+function encodeEpoch(epoch: number): Uint8Array {
   assert(Number.isInteger(epoch) && epoch >= 0 && epoch <= EPOCH_MAX, 'an epoch is below 2^21')
   return Buffer.from(String(epoch))
 }
 
 /** Parses the first line, as ZooKeeper does. */
-function epochOfText(text: string): number {
+function parseEpoch(text: string): number {
   const line = text.split(/\r?\n/, 1)[0] ?? ''
   const epoch = Number(line)
   if (!NUMBER.test(line) || epoch > EPOCH_MAX) {

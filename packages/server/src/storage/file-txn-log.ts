@@ -216,7 +216,7 @@ export class FileTxnLog {
   }
 
   /** Closes the current file before it is cut or deleted. Call it only inside `exclusively`. */
-  async letGo(): Promise<void> {
+  async closeFile(): Promise<void> {
     await this.#file?.close()
     this.#file = undefined
     this.#fileZxid = undefined
@@ -261,7 +261,7 @@ export class FileTxnLog {
     try {
       for (const group of groups) {
         const write = (): Promise<void> => this.#writeGroup(group)
-        await (this.#options.fullDisk?.untilThereIsRoom('log', write) ?? write())
+        await (this.#options.fullDisk?.retryWhileFull('log', write) ?? write())
         this.#syncedZxid = group.lastZxid
       }
     } catch (error) {

@@ -19,7 +19,7 @@ import { assert } from '@baton/runtime'
 import { DataTree } from '../core/tree/data-tree.ts'
 import type { Txn } from '../core/tree/txn.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
-import type { LogPlace } from '../core/zab/learner-sync.ts'
+import type { LogPosition } from '../core/zab/learner-sync.ts'
 import { isRestoredOver } from './backup.ts'
 import { dataDirectories, findDataFiles, listDataFiles, missingPath, sizeOf } from './data-files.ts'
 import type { DataDirectories } from './data-files.ts'
@@ -29,7 +29,7 @@ import { FileTxnLog, type RecentLog } from './file-txn-log.ts'
 import { keepAside } from './keep-aside.ts'
 import { LogIndex } from './log-index.ts'
 import type { LogCut } from './log-index.ts'
-import { obstacleToTruncation, rewrite } from './log-rewrite.ts'
+import { findTruncationObstacle, rewrite } from './log-rewrite.ts'
 import type { Intent } from './log-rewrite.ts'
 import { TruncationError } from './persistence-error.ts'
 import { removeSurplus } from './purge.ts'
@@ -146,7 +146,7 @@ export class FileTxnSnapLog {
   sync(): Promise<void> {
     if (!this.#blank) return this.#log.sync()
     const write = (): Promise<void> => this.initialize()
-    const initialized = this.#options.fullDisk?.untilThereIsRoom('data', write) ?? write()
+    const initialized = this.#options.fullDisk?.retryWhileFull('data', write) ?? write()
     return initialized.then(() => this.#log.sync())
   }
 
@@ -191,7 +191,7 @@ export class FileTxnSnapLog {
   }
 
   /** Finds the position of `zxid` in the log. Resolves to undefined if the log starts later. */
-  async locate(zxid: number): Promise<LogPlace | undefined> {
+  async locate(zxid: number): Promise<LogPosition | undefined> {
     if (zxid > this.syncedZxid) await this.sync()
     try {
       return await locateInLog(this.#runtime.disk, this.#index, zxid)
@@ -312,7 +312,7 @@ export class FileTxnSnapLog {
   async truncate(zxid: number): Promise<void> {
     await this.#rewrite(async () => {
       const { disk } = this.#runtime
-      const obstacle = await obstacleToTruncation(disk, this.#directories, zxid)
+      const obstacle = await findTruncationObstacle(disk, this.#directories, zxid)
       if (obstacle !== undefined) {
         throw new TruncationError(
           this.#directories.logs,
@@ -357,7 +357,7 @@ export class FileTxnSnapLog {
   /** Loads the tree from disk again, after `truncate`. Nothing may be appended meanwhile. */
   reload(): Promise<Loaded> {
     return this.#rewrite(async () => {
-      await this.#log.letGo()
+      await this.#log.closeFile()
       const found = await findDataFiles(this.#runtime.disk, this.#directories)
       const rules = { ...this.#options, mayStayBehind: false, onReplayed: () => {} }
       const loaded = await load(this.#runtime, this.#directories, found, rules)
@@ -396,7 +396,7 @@ export class FileTxnSnapLog {
    */
   async #replaceHistory(intent: Intent): Promise<LogCut | undefined> {
     try {
-      await this.#log.letGo()
+      await this.#log.closeFile()
       const cut = await rewrite(
         this.#runtime.disk,
         this.#directories,

@@ -6,20 +6,20 @@ import { DiskError, sleep } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
 
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
-const TRIED_AGAIN_MS = 1_000
-const TOLD_AGAIN_MS = 60_000
+const RETRY_INTERVAL_MS = 1_000
+const LOG_INTERVAL_MS = 60_000
 
 /** The log message for a full disk, for the txn log and for the server's other files. */
-const WORDS = {
+const MESSAGES = {
   log: 'the disk of the txn log is full: writes wait until there is room, and reads go on',
   data: 'the disk of dataDir is full: this server cannot join a leader, or be one, until there is room',
 }
 const REMEDY =
   'Free some space; set autopurge.purgeInterval to delete old snapshots and logs ' + 'automatically'
 
-type Written = keyof typeof WORDS
+type Written = keyof typeof MESSAGES
 
-export function isOutOfRoom(error: unknown): error is DiskError {
+export function isDiskFull(error: unknown): error is DiskError {
   return error instanceof DiskError && FULL.has(error.code)
 }
 
@@ -27,7 +27,7 @@ export class FullDisk {
   readonly #clock: Pick<Clock, 'now' | 'after'>
   readonly #logger: Logger
   /** Tracked separately, because the log and the other files may be on different disks. */
-  readonly #shortages = new Map<Written, { readonly sinceMs: number; toldMs: number }>()
+  readonly #shortages = new Map<Written, { readonly sinceMs: number; loggedMs: number }>()
   readonly #stopping = new AbortController()
 
   constructor({ clock, logger }: { clock: Pick<Clock, 'now' | 'after'>; logger: Logger }) {
@@ -45,7 +45,7 @@ export class FullDisk {
    * Retries `write` until the disk has space, and calls `onFull` after each failed attempt. Rejects
    * on any other error, and on a full disk after `giveUp`.
    */
-  async untilThereIsRoom(
+  async retryWhileFull(
     what: Written,
     write: () => Promise<void>,
     onFull?: () => void,
@@ -53,9 +53,9 @@ export class FullDisk {
     for (;;) {
       try {
         await write()
-        return this.#onRoom(what)
+        return this.#onSpaceAvailable(what)
       } catch (error) {
-        if (this.#stopping.signal.aborted || !isOutOfRoom(error)) throw error
+        if (this.#stopping.signal.aborted || !isDiskFull(error)) throw error
         onFull?.()
         await this.pause(what, error)
       }
@@ -65,8 +65,8 @@ export class FullDisk {
   /** Logs that the disk is full, and resolves when it is time to try again. */
   pause(what: Written, error: DiskError): Promise<void> {
     if (this.#stopping.signal.aborted) return Promise.resolve()
-    this.#tell(what, error)
-    return sleep(this.#clock, TRIED_AGAIN_MS, this.#stopping.signal)
+    this.#logFull(what, error)
+    return sleep(this.#clock, RETRY_INTERVAL_MS, this.#stopping.signal)
   }
 
   /** Stops the retries when the server shuts down. The next write to a full disk fails. */
@@ -74,16 +74,16 @@ export class FullDisk {
     this.#stopping.abort()
   }
 
-  #tell(what: Written, { path, code }: DiskError): void {
+  #logFull(what: Written, { path, code }: DiskError): void {
     const nowMs = this.#clock.now()
-    const shortage = this.#shortages.get(what) ?? { sinceMs: nowMs, toldMs: -Infinity }
+    const shortage = this.#shortages.get(what) ?? { sinceMs: nowMs, loggedMs: -Infinity }
     this.#shortages.set(what, shortage)
-    if (nowMs - shortage.toldMs < TOLD_AGAIN_MS) return
-    shortage.toldMs = nowMs
-    this.#logger.error({ path, code }, `${WORDS[what]}. ${REMEDY}`)
+    if (nowMs - shortage.loggedMs < LOG_INTERVAL_MS) return
+    shortage.loggedMs = nowMs
+    this.#logger.error({ path, code }, `${MESSAGES[what]}. ${REMEDY}`)
   }
 
-  #onRoom(what: Written): void {
+  #onSpaceAvailable(what: Written): void {
     const shortage = this.#shortages.get(what)
     if (shortage === undefined) return
     this.#shortages.delete(what)

@@ -48,7 +48,7 @@ export async function rewrite(
 ): Promise<LogCut | undefined> {
   const text = `${intent.kind} ${intent.zxid.toString(16)}\n`
   const write = (): Promise<void> => replaceFile(disk, intentPath(directories), Buffer.from(text))
-  await (fullDisk?.untilThereIsRoom('data', write) ?? write())
+  await (fullDisk?.retryWhileFull('data', write) ?? write())
   return carryOut(disk, directories, intent)
 }
 
@@ -75,7 +75,7 @@ export async function finishRewrite(
 }
 
 /** Returns the reason why the files cannot be truncated to `zxid`, or undefined if they can. */
-export async function obstacleToTruncation(
+export async function findTruncationObstacle(
   disk: Disk,
   directories: DataDirectories,
   zxid: number,

@@ -7,13 +7,13 @@ import { looksComplete } from './snapshot-reader.ts'
 
 /**
  * Keeps the newest `retainCount` complete snapshots and the logs that they need, and resolves to
- * the deleted paths. It calls `onLogsGo` with the logs before it deletes them.
+ * the deleted paths. It calls `beforeDeletingLogs` with the logs before it deletes them.
  */
 export async function removeSurplus(
   disk: Disk,
   directories: DataDirectories,
   retainCount: number,
-  onLogsGo: (logs: readonly DataFile[]) => void,
+  beforeDeletingLogs: (logs: readonly DataFile[]) => void,
 ): Promise<readonly string[]> {
   const { snapshots } = await listDataFiles(disk, directories.snapshots)
   let oldest: number | undefined
@@ -29,7 +29,7 @@ export async function removeSurplus(
   const needed = new Set(logsAfter(logs, oldest))
   const surplusLogs = logs.filter(log => !needed.has(log))
   const surplus = [...snapshots.filter(({ zxid }) => zxid < oldest), ...surplusLogs]
-  onLogsGo(surplusLogs)
+  beforeDeletingLogs(surplusLogs)
   for (const { path } of surplus) await removeIfThere(disk, path)
   return surplus.map(({ path }) => path)
 }

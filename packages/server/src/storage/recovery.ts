@@ -50,7 +50,7 @@ export async function recover(
 ): Promise<RecoveredState> {
   const { disk, logger } = runtime
   const directories = dataDirectories(options)
-  const found = await lookAround(runtime, directories)
+  const found = await prepareDirectories(runtime, directories)
   const trusted = await findInitialize(disk, options)
   const blank = found.snapshots.length === 0 && found.logs.length === 0
   const initialize = trusted.length > 0
@@ -107,7 +107,7 @@ export async function load(
   return { tree, sessions, lastZxid, replayedCount, snapshotPath: path, index, replay }
 }
 
-async function lookAround(
+async function prepareDirectories(
   { disk, logger }: PersistenceRuntime,
   directories: DataDirectories,
 ): Promise<FoundFiles> {

@@ -7,7 +7,7 @@ type Directories = Pick<ServerConfig, 'dataDir' | 'dataLogDir' | 'quorum'>
 /** Appends the advice to the message of a `DamageError`. Other errors are returned unchanged. */
 export function withRemedy(error: unknown, config: Directories): unknown {
   if (!(error instanceof DamageError)) return error
-  return new PersistenceError(error.path, `${error.found}. ${remedyOf(config)}`, {
+  return new PersistenceError(error.path, `${error.found}. ${describeRemedy(config)}`, {
     ...(error.offset === undefined ? {} : { offset: error.offset }),
     cause: error,
   })
@@ -17,7 +17,7 @@ export function withRemedy(error: unknown, config: Directories): unknown {
  * A member of an ensemble must never get older files or another server's files. It would then vote
  * without the txns that it has acknowledged since.
  */
-function remedyOf({ dataDir, dataLogDir, quorum }: Directories): string {
+function describeRemedy({ dataDir, dataLogDir, quorum }: Directories): string {
   const logs = dataLogDir === dataDir ? '' : `, and ${dataLogDir}`
   if (quorum === undefined) {
     return (

@@ -102,7 +102,7 @@ export class Replay {
   /** Applies the deferred txns. */
   catchUp(): void {
     this.#applyWaiting()
-    this.#tellDifference()
+    this.#logDigestMismatch()
   }
 
   async replayAll(
@@ -140,7 +140,7 @@ export class Replay {
       extents.push(extentOf(log, end, end.lastZxid))
     }
     if (takes === undefined) await this.#settleTail(disk, tail, empty)
-    if (!this.isBehind) this.#tellDifference()
+    if (!this.isBehind) this.#logDigestMismatch()
     return extents
   }
 
@@ -228,7 +228,7 @@ export class Replay {
     else this.#differs ??= { zxid: tree.lastProcessedZxid, expected, found }
   }
 
-  #tellDifference(): void {
+  #logDigestMismatch(): void {
     this.#snapshot.tree.followDigest(false)
     if (this.#differs === undefined) return
     this.#logger.error(

@@ -45,7 +45,7 @@ const CHANCE_ZEROS_MAX = 7
  * Examines the bytes from offset `at`, which follow the txn `lastZxid`. Resolves to true for a torn
  * tail, and to false if there are only zeros. Throws `DamageError` for damage.
  */
-export async function judgeEnd(
+export async function hasTornTail(
   log: LogFile,
   path: string,
   { at, lastZxid }: { readonly at: number; readonly lastZxid: number | undefined },
@@ -65,7 +65,7 @@ async function damageAt(
   { next, lastZxid }: { readonly next: number | undefined; readonly lastZxid: number | undefined },
 ): Promise<string | undefined> {
   if (next === undefined) {
-    if (await isWholeButItsHead(log, at))
+    if (await hasOnlyDamagedHeader(log, at))
       return 'whose content is complete but whose header is wrong'
     if (await isUnwritten(log, at, log.size)) return undefined
     return 'but no part of it is missing'
@@ -101,7 +101,7 @@ async function recordOfLaterGroupOfJava(
 }
 
 /** True if the checksum matches the bytes from the record header to the last nonzero byte. */
-async function isWholeButItsHead(log: LogFile, at: number): Promise<boolean> {
+async function hasOnlyDamagedHeader(log: LogFile, at: number): Promise<boolean> {
   const end = await log.endOfNonZero(at)
   const length = end - at
   if (length <= RECORD_HEAD_BYTES + 1 || !(await log.load(at, length))) return false

@@ -5,7 +5,7 @@
 import { withFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { formatZxid, isEpochStart } from '../core/tree/zxid.ts'
-import type { LogPlace } from '../core/zab/learner-sync.ts'
+import type { LogPosition } from '../core/zab/learner-sync.ts'
 import { mayFollow } from './data-files.ts'
 import { RECORD_HEAD_BYTES } from './file-txn-log.ts'
 import { LogFile } from './log-file.ts'
@@ -24,7 +24,7 @@ export async function locateInLog(
   disk: Disk,
   index: LogIndex,
   zxid: number,
-): Promise<LogPlace | undefined> {
+): Promise<LogPosition | undefined> {
   const stretches = index.stretchesFrom(zxid)
   if (stretches === undefined) return undefined
   let floorZxid = index.endBefore(zxid)

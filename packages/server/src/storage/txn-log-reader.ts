@@ -11,7 +11,7 @@ import { LogFile } from './log-file.ts'
 import { MARK_BYTES } from './log-index.ts'
 import type { LogMark } from './log-index.ts'
 import { DamageError, PersistenceError } from './persistence-error.ts'
-import { judgeEnd } from './torn-tail.ts'
+import { hasTornTail } from './torn-tail.ts'
 import { zxidOfTxn } from './txn-bytes.ts'
 
 export type LoggedTxn = ReturnType<typeof decodeTxn>
@@ -51,7 +51,7 @@ export function readTxnLog(
     const fileBytes = await file.size()
     const reader = new LogFile(file, fileBytes)
     if (!(await readHeader(reader, path))) {
-      const torn = await judgeEnd(reader, path, { at: 0, lastZxid: undefined })
+      const torn = await hasTornTail(reader, path, { at: 0, lastZxid: undefined })
       return { validEnd: 0, lastRecordAt: 0, fileBytes, torn, lastZxid: undefined, marks: [] }
     }
     let lastZxid: number | undefined
@@ -76,7 +76,7 @@ export function readTxnLog(
       lastRecordAt = at
       at += RECORD_HEAD_BYTES + length + 1
     }
-    const torn = await judgeEnd(reader, path, { at, lastZxid })
+    const torn = await hasTornTail(reader, path, { at, lastZxid })
     return { validEnd: at, lastRecordAt, fileBytes, torn, lastZxid, marks }
   })
 }

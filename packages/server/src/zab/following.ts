@@ -26,7 +26,7 @@ import type { DataTree } from '../core/tree/data-tree.ts'
 import { decodeTxn } from '../core/tree/txn.ts'
 import { JAVA_LEADER } from '../core/zab/follower-state.ts'
 import { Follower } from '../core/zab/follower.ts'
-import { hasOlderThan, haveOneZnode, isEmpty } from '../core/zab/founding.ts'
+import { hasOlderThan, haveCommonZnode, isEmpty } from '../core/zab/founding.ts'
 import type { FollowerEffect, FollowerInput, SaveLists } from '../core/zab/inputs-and-effects.ts'
 import { readQuorumText } from '../core/membership/quorum-text.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
@@ -66,7 +66,7 @@ export class Following implements PeerRole {
   #leaderList = ''
   #hasWarnedOfClosedPort = false
   #connectedMs = 0
-  #needsWholeTree = false
+  #needsSnapshot = false
   #replacing = false
   #receiver: SnapshotReceiver | undefined
   #cnxn: LearnerCnxn | undefined
@@ -106,7 +106,7 @@ export class Following implements PeerRole {
           return hasOlderThan(context.serving.tree, atMs)
         },
       },
-      wholeTreeOfEpoch: begin.wholeTreeOfEpoch,
+      snapshotRequestEpoch: begin.snapshotRequestEpoch,
       leader: leader.sid,
       leaderList: leader.list,
     }
@@ -138,8 +138,8 @@ export class Following implements PeerRole {
   }
 
   /** True if the leader cannot build on this server's history and must send a snapshot. */
-  get needsWholeTree(): boolean {
-    return this.#needsWholeTree
+  get needsSnapshot(): boolean {
+    return this.#needsSnapshot
   }
 
   /** True once the leader has accepted our connection. */
@@ -239,7 +239,7 @@ export class Following implements PeerRole {
     endTurn()
   }
 
-  get #leaderSaysFounding(): boolean {
+  get #leaderSentFoundingTime(): boolean {
     return this.#core.state.leaderFoundedAtMs !== undefined
   }
 
@@ -332,8 +332,8 @@ export class Following implements PeerRole {
   async #truncate(zxid: number): Promise<void> {
     this.#cnxn?.pause()
     const { log, serving, logger } = this.#context
-    if (!this.#leaderSaysFounding && serving.tree.lastProcessedZxid > zxid) {
-      return this.#askForWholeTree('the leader would truncate txns that this server has applied')
+    if (!this.#leaderSentFoundingTime && serving.tree.lastProcessedZxid > zxid) {
+      return this.#requestSnapshot('the leader would truncate txns that this server has applied')
     }
     const from = formatZxid(log.lastLoggedZxid)
     logger.warn(
@@ -344,7 +344,7 @@ export class Following implements PeerRole {
       await log.truncate(zxid)
     } catch (error) {
       if (!(error instanceof TruncationError)) throw error
-      return this.#askForWholeTree(error.message)
+      return this.#requestSnapshot(error.message)
     }
     // Txns that were already applied can only be undone by reloading the tree from disk.
     this.#context.lists.onTruncated(zxid)
@@ -358,10 +358,10 @@ export class Following implements PeerRole {
   }
 
   /** Ends the role, so that the next attempt forces the leader to send a snapshot. */
-  #askForWholeTree(why: string): void {
-    this.#needsWholeTree = !this.#core.state.hasAskedForTree
+  #requestSnapshot(why: string): void {
+    this.#needsSnapshot = !this.#core.state.hasRequestedSnapshot
     this.#onEnd(
-      this.#needsWholeTree
+      this.#needsSnapshot
         ? `${why}, so this server requests a snapshot`
         : `${why}, and the leader does not send a snapshot. Stop this server, move all its files ` +
             'except myid to another directory, and start it while that leader runs',
@@ -403,9 +403,9 @@ export class Following implements PeerRole {
   /** True if the leader's tree may be unrelated to ours, so our files are kept (`founding.ts`). */
   async #keepsOldFiles(next: DataTree): Promise<boolean> {
     const { serving, ownHistory, founding } = this.#context
-    if (this.#leaderSaysFounding || haveOneZnode(serving.tree, next)) return false
+    if (this.#leaderSentFoundingTime || haveCommonZnode(serving.tree, next)) return false
     ownHistory.catchUp()
-    if (isEmpty(serving.tree) || haveOneZnode(serving.tree, next)) return false
+    if (isEmpty(serving.tree) || haveCommonZnode(serving.tree, next)) return false
     await founding.save(undefined)
     return true
   }

@@ -69,7 +69,7 @@ export interface RoleBegin {
   /** True if this server and the quorum of the election have no data. */
   readonly founding: boolean
   /** The learner asks for a snapshot if the leader still has this epoch (see `founding.ts`). */
-  readonly wholeTreeOfEpoch?: number | undefined
+  readonly snapshotRequestEpoch?: number | undefined
   /** The delay before the learner connects, if the leader recently refused it. The default is 0. */
   readonly delayMs?: number
 }

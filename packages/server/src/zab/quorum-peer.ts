@@ -83,7 +83,7 @@ export class QuorumPeer {
   /** How many times in a row this server followed the same leader without getting to serve. */
   #attempts: { readonly leader: number; readonly count: number } | undefined
   /** The leader and epoch in which this server will ask for a snapshot. */
-  #wholeTree: { readonly leader: number; readonly epoch: number } | undefined
+  #snapshotRequest: { readonly leader: number; readonly epoch: number } | undefined
   #listener: Listener | undefined
   #cancelMinority: Cancel = () => {}
   #ending: Promise<void> | undefined
@@ -325,10 +325,10 @@ export class QuorumPeer {
       lastLoggedZxid: log.lastLoggedZxid,
     }
     const delayMs = this.#reconnectDelayMs(vote.leader)
-    const wholeTreeOfEpoch =
-      this.#wholeTree?.leader === vote.leader ? this.#wholeTree.epoch : undefined
+    const snapshotRequestEpoch =
+      this.#snapshotRequest?.leader === vote.leader ? this.#snapshotRequest.epoch : undefined
     const { historyLists } = this.#lists
-    const begin: RoleBegin = { history, historyLists, founding, delayMs, wholeTreeOfEpoch }
+    const begin: RoleBegin = { history, historyLists, founding, delayMs, snapshotRequestEpoch }
     logger.info({ state, leader: vote.leader, founding }, 'elected')
     if (state === 'leading') {
       const role = new Leading(this.#context, begin, reason => this.#endRole(reason, role))
@@ -370,8 +370,8 @@ export class QuorumPeer {
     const { logger, serving } = this.#context
     const leader = this.#leader
     this.#lists.onRoleEnded(this.#context.runtime.clock.now())
-    const needsWholeTree = role instanceof Following && role.needsWholeTree && leader !== undefined
-    this.#wholeTree = needsWholeTree ? { leader, epoch: role.epoch } : undefined
+    const needsSnapshot = role instanceof Following && role.needsSnapshot && leader !== undefined
+    this.#snapshotRequest = needsSnapshot ? { leader, epoch: role.epoch } : undefined
     if (role instanceof Following && role.isOfOtherEnsemble)
       this.#lists.onOtherEnsemble(leader, role.epoch)
     this.#role = undefined

@@ -5,7 +5,7 @@
  * The next election begins only after the epochs and configurations have been written.
  */
 import type { DiskCompletion, SaveEpoch, SaveLists } from '../core/zab/inputs-and-effects.ts'
-import { isOutOfRoom } from '../storage/full-disk.ts'
+import { isDiskFull } from '../storage/full-disk.ts'
 import type { PeerContext } from './peer-context.ts'
 
 export class RoleDisk {
@@ -39,7 +39,7 @@ export class RoleDisk {
   attempt(work: Promise<void>): Promise<void> {
     return this.run(
       work.catch((error: unknown) => {
-        if (!isOutOfRoom(error)) throw error
+        if (!isDiskFull(error)) throw error
         this.#onFull()
         return this.#context.fullDisk.pause('data', error)
       }),
@@ -77,7 +77,7 @@ export class RoleDisk {
 
   #save(done: DiskCompletion, write: () => Promise<void>): Promise<void> {
     const save = async (): Promise<void> => {
-      await this.#context.fullDisk.untilThereIsRoom('data', write, this.#onFull)
+      await this.#context.fullDisk.retryWhileFull('data', write, this.#onFull)
       this.#step(done)
       this.#context.endTurn()
     }

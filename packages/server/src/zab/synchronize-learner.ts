@@ -8,7 +8,7 @@ import { formatAddress } from '@baton/runtime'
 import type { LearnerCnxn } from './learner-cnxn.ts'
 import { writeSnapshotStream } from '../storage/snapshot-stream.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
-import { textOfLists } from '../core/membership/served-lists.ts'
+import { formatLists } from '../core/membership/served-lists.ts'
 import { needsLog, planSync, type SyncPlan, type SyncView } from '../core/zab/learner-sync.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import type { PeerContext } from './peer-context.ts'
@@ -31,7 +31,7 @@ const NO_DATA = null
 
 export function synchronizeLearner(context: PeerContext, learner: Synchronized): void {
   const { cnxn, peerZxid, peerBaseZxid, upToZxid } = learner
-  const lists = Buffer.from(textOfLists(learner.lists))
+  const lists = Buffer.from(formatLists(learner.lists))
   const { log, quorum } = context
   const view: SyncView = {
     upToZxid,
@@ -45,7 +45,7 @@ export function synchronizeLearner(context: PeerContext, learner: Synchronized):
   }
   if (!needsLog(peerZxid, view)) {
     const plan = planSync(peerZxid, view)
-    tell(context, cnxn, peerZxid, plan)
+    logPlan(context, cnxn, peerZxid, plan)
     if (plan.kind === 'diff' || plan.kind === 'trunc+diff') {
       cnxn.send(openingType(plan), plan.packetZxid, lists)
       return sendFromMemory(context, cnxn, plan.fromZxid, upToZxid)
@@ -62,7 +62,7 @@ export function synchronizeLearner(context: PeerContext, learner: Synchronized):
       log: located,
       logBytes: log.store.logBytesSince(peerZxid),
     })
-    tell(context, cnxn, peerZxid, plan)
+    logPlan(context, cnxn, peerZxid, plan)
     if (plan.kind === 'snap') {
       return throttled(context, 'snap', () => sendTree(context, send, { upToZxid, lists }))
     }
@@ -77,7 +77,7 @@ function openingType(plan: Exclude<SyncPlan, { kind: 'snap' }>): number {
   return plan.kind === 'diff' || plan.kind === 'diff-from-log' ? PacketType.diff : PacketType.trunc
 }
 
-function tell(context: PeerContext, cnxn: LearnerCnxn, peerZxid: number, plan: SyncPlan): void {
+function logPlan(context: PeerContext, cnxn: LearnerCnxn, peerZxid: number, plan: SyncPlan): void {
   const peer = formatAddress(cnxn.remote)
   const reason = plan.kind === 'snap' ? plan.reason : undefined
   const fields = { peer, peerZxid: formatZxid(peerZxid), kind: plan.kind, reason }

@@ -50,7 +50,7 @@ export class TreeComparison {
   #differs = false
   #beganMs: number | undefined
   /** When a PING last carried a digest. */
-  #toldMs = Number.NEGATIVE_INFINITY
+  #lastDigestMs = Number.NEGATIVE_INFINITY
 
   constructor(options: TreeComparisonOptions) {
     this.#options = options
@@ -58,7 +58,7 @@ export class TreeComparison {
 
   /** Returns the payload for the leader's next PING, or null if no digest is available now. */
   tell(): Buffer | null {
-    const tree = this.#isTime ? this.#keep() : this.#rest()
+    const tree = this.#isTime ? this.#maintain() : this.#stopMaintaining()
     if (tree === undefined) return null
     const digest = { version: DIGEST_VERSION, treeDigest: tree.digest.toBigInt() }
     return encode(TreeAt, { zxid: tree.lastProcessedZxid, digest })
@@ -67,10 +67,11 @@ export class TreeComparison {
   /** Compares this server's tree with the payload of a PING. */
   compare(data: Uint8Array | null): void {
     const nowMs = this.#options.clock.now()
-    if (data !== null) this.#toldMs = nowMs
+    if (data !== null) this.#lastDigestMs = nowMs
     // A leader that never sends a digest is a Java server.
-    const isSilent = nowMs - this.#toldMs > 2 * EACH_MS
-    const tree = data !== null || (isSilent && this.#isTime) ? this.#keep() : this.#rest()
+    const isSilent = nowMs - this.#lastDigestMs > 2 * EACH_MS
+    const tree =
+      data !== null || (isSilent && this.#isTime) ? this.#maintain() : this.#stopMaintaining()
     if (tree === undefined) return
     const { lastProcessedZxid: zxid } = tree
     const told = data === null ? this.#ofTxn(zxid) : decodeIfValid(TreeAt, data)
@@ -97,7 +98,7 @@ export class TreeComparison {
     return digest && { zxid, digest }
   }
 
-  #rest(): undefined {
+  #stopMaintaining(): undefined {
     const kept = this.#kept
     this.#kept = undefined
     // A running snapshot needs the digest, and stops maintaining it when it ends.
@@ -105,7 +106,7 @@ export class TreeComparison {
   }
 
   /** Starts or continues to maintain the digest. Returns the tree once its digest is complete. */
-  #keep(): DataTree | undefined {
+  #maintain(): DataTree | undefined {
     const { store } = this.#options
     const tree = this.#options.tree()
     if (!tree.digestEnabled || store.isSnapshotting) return undefined

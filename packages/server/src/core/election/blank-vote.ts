@@ -19,7 +19,7 @@ import { ABSTAINING_ZXID, isLaterVote } from './vote.ts'
 import type { Vote } from './vote.ts'
 
 /** Returns the vote of a blank server, or undefined if it must abstain. */
-export function voteOfBlank(
+export function chooseVoteWhenBlank(
   { own, round, heard }: ElectionState,
   voterCount: number,
 ): Vote | undefined {

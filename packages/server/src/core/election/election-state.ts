@@ -128,7 +128,7 @@ export function initialElectionState(): ElectionState {
   }
 }
 
-export function ballotOf({
+export function copyBallot({
   state,
   leader,
   zxid,

@@ -33,14 +33,14 @@
  */
 import { assert, Effects, unreachable } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
-import { ballotOf, initialElectionState, presentBallot } from './election-state.ts'
+import { copyBallot, initialElectionState, presentBallot } from './election-state.ts'
 import type {
   ElectionEffect,
   ElectionInput,
   ElectionOptions,
   ElectionState,
 } from './election-state.ts'
-import { voteOfBlank } from './blank-vote.ts'
+import { chooseVoteWhenBlank } from './blank-vote.ts'
 import { readQuorumText } from '../membership/quorum-text.ts'
 import { jointly } from '../membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
@@ -53,7 +53,7 @@ import {
   sameVote,
   sidsOf,
   supports,
-  voteOf,
+  copyVote,
 } from './vote.ts'
 import type { Ballot, Notification, PeerState, Vote } from './vote.ts'
 
@@ -73,7 +73,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   #now = 0
   readonly #effects = new Effects<ElectionEffect>()
   /** The servers to notify at the end of this step. Each gets only the latest state. */
-  #mail = new Set<number>()
+  #recipients = new Set<number>()
 
   constructor(options: ElectionOptions, state: ElectionState = initialElectionState()) {
     assert(
@@ -142,7 +142,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
         unreachable(input)
     }
     if (this.#isLooking) this.#decideIfDue()
-    this.#post()
+    this.#sendNotifications()
     return effects
   }
 
@@ -188,7 +188,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
 
   #propose(vote: Vote): void {
     const { state } = this
-    state.proposal = voteOf(vote)
+    state.proposal = copyVote(vote)
     state.decideAt = undefined
     if (!this.#options.observer && !state.abstaining) {
       state.ballots.set(this.#options.sid, presentBallot(state, this.#options.observer))
@@ -211,16 +211,16 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     }
     if (!looks) return this.#onEstablished(from, message)
     const isChoice = verifier.voters.has(from) && verifier.voters.has(message.leader)
-    if (isChoice) return this.#onLookingBallot(from, ballotOf(message))
+    if (isChoice) return this.#onLookingBallot(from, copyBallot(message))
     // The sender has data, so an ensemble already exists, even though it has no leader now.
     if (hasHistory(message)) {
-      state.established.set(from, ballotOf(message))
+      state.established.set(from, copyBallot(message))
       state.isBesideEnsemble ||= !verifier.voters.has(message.leader)
     }
     if (!verifier.voters.has(from)) {
       // A server in a higher round ignores our vote, and a Java server would reply to it forever.
       const takes = message.electionEpoch <= state.round
-      if (takes && !this.#options.observer) this.#mail.add(from)
+      if (takes && !this.#options.observer) this.#recipients.add(from)
     }
   }
 
@@ -229,8 +229,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const { state } = this
     const { voters } = this.#options.verifier
     const counts = voters.has(from) && voters.has(message.leader)
-    if (counts) state.early.set(from, { ballot: ballotOf(message), at: this.#now })
-    if (state.started) this.#mail.add(from)
+    if (counts) state.early.set(from, { ballot: copyBallot(message), at: this.#now })
+    if (state.started) this.#recipients.add(from)
   }
 
   #onLookingBallot(from: number, ballot: Ballot): void {
@@ -240,10 +240,10 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const isNewRound = ballot.electionEpoch > state.round && mayVote
     state.established.delete(from)
     if (isNewRound) this.#enterRound(ballot.electionEpoch)
-    this.#heedHistory(from, ballot)
+    this.#abstainIfBlank(from, ballot)
     if (ballot.electionEpoch < state.round) {
       // An observer does not reply. Voters answer it at once, so the exchange would never end.
-      if (!this.#options.observer) this.#mail.add(from)
+      if (!this.#options.observer) this.#recipients.add(from)
       return
     }
     if (abstains) state.ballots.delete(from)
@@ -286,18 +286,18 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     } else if (isNews && !observer) {
       // Reply only once per vote. If weights differ between configurations, both could reply
       // forever.
-      this.#mail.add(from)
+      this.#recipients.add(from)
     }
   }
 
   /** Makes a blank server abstain once another server has data (exception: `blank-vote.ts`). */
-  #heedHistory(from?: number, ballot?: Ballot): void {
+  #abstainIfBlank(from?: number, ballot?: Ballot): void {
     const { state } = this
     if (!state.blank || state.own.zxid === ABSTAINING_ZXID) return
     if (from !== undefined && ballot !== undefined) state.heard.set(from, ballot)
     state.knowsHistory ||= ballot !== undefined && hasHistory(ballot)
     if (!state.knowsHistory) return
-    const best = voteOfBlank(state, this.#options.verifier.voters.size)
+    const best = chooseVoteWhenBlank(state, this.#options.verifier.voters.size)
     const isBetter = best !== undefined && isLaterVote(best, state.proposal)
     if (state.abstaining === (best === undefined) && !isBetter) return
     state.abstaining = best === undefined
@@ -310,12 +310,12 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   #onEstablished(from: number, message: Notification): void {
     const { state } = this
     const { voters } = this.#options.verifier
-    const ballot = ballotOf(message)
+    const ballot = copyBallot(message)
     if (ballot.state === 'observing') return
     // Only a leader names itself. A Java server briefly breaks this rule between setting its state
     // and its vote, so ignore the message; it will be asked again.
     if ((ballot.state === 'leading') !== (ballot.leader === from)) return
-    this.#heedHistory(voters.has(from) ? from : undefined, ballot)
+    this.#abstainIfBlank(voters.has(from) ? from : undefined, ballot)
     if (!voters.has(ballot.leader)) {
       // We cannot follow an unknown leader, but we must not found a second ensemble beside it.
       state.established.set(from, ballot)
@@ -325,7 +325,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const before = state.established.get(from)
     if (before === undefined || !sameVote(before, ballot)) this.#askAgainSoon()
     state.established.set(from, ballot)
-    if (this.#isHeir(ballot)) return this.#decide(state.own, false)
+    if (this.#isNamedSuccessor(ballot)) return this.#decide(state.own, false)
     if (ballot.electionEpoch === state.round) state.ballots.set(from, ballot)
     else state.ballots.delete(from)
     const sameRound = ballot.electionEpoch === state.round && this.#names(state.ballots, ballot)
@@ -370,7 +370,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
    * follows us without an election (`QuorumPeer.updateVote`). Those servers ignore votes until they
    * time out.
    */
-  #isHeir(ballot: Ballot): boolean {
+  #isNamedSuccessor(ballot: Ballot): boolean {
     const { sid, verifier } = this.#options
     const { abstaining, blank, established, own, proposal } = this.state
     const follows = (one: Ballot): boolean => one.leader === sid && isAppointed(one)
@@ -398,7 +398,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     state.ballots.delete(sid)
     state.established.delete(sid)
     state.heard.delete(sid)
-    if (state.proposal.leader !== sid) return this.#heedHistory()
+    if (state.proposal.leader !== sid) return this.#abstainIfBlank()
     this.#enterRound(state.round + 1)
     this.#broadcast()
   }
@@ -412,7 +412,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     state.gone.delete(sid)
     const hears = this.#isLooking ? verifier.voters : verifier.servers
     if (!state.started || sid === this.#options.sid || !hears.has(sid)) return
-    if (this.#isLooking || !observer) this.#mail.add(sid)
+    if (this.#isLooking || !observer) this.#recipients.add(sid)
   }
 
   #onSettled(peerState: PeerState, vote: Vote): void {
@@ -472,18 +472,18 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const { state } = this
     const { sid, observer } = this.#options
     const elected = vote.leader === sid ? 'leading' : observer ? 'observing' : 'following'
-    this.#post()
+    this.#sendNotifications()
     for (const [from, ballot] of state.ballots) {
       if (sameVote(ballot, vote)) state.askers.delete(from)
     }
     state.state = elected
     this.#settle(vote)
-    this.#effects.emit({ kind: 'elected', state: elected, vote: voteOf(vote), founding })
+    this.#effects.emit({ kind: 'elected', state: elected, vote: copyVote(vote), founding })
   }
 
   #settle(vote: Vote): void {
     const { state } = this
-    state.proposal = voteOf(vote)
+    state.proposal = copyVote(vote)
     state.abstaining = false
     state.lookAgainAt = undefined
     state.decideAt = undefined
@@ -491,31 +491,31 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     state.ballots.clear()
     state.established.clear()
     if (this.#options.observer) return
-    for (const asker of state.askers) this.#mail.add(asker)
+    for (const asker of state.askers) this.#recipients.add(asker)
   }
 
-  get #tellsVote(): boolean {
+  get #sendsVote(): boolean {
     return !this.#options.observer || this.#options.lendsVote === true
   }
 
   /** Broadcasts a changed vote, unless this server only listens. */
   #announce(): void {
-    if (this.#tellsVote) this.#broadcast()
+    if (this.#sendsVote) this.#broadcast()
   }
 
   #broadcast(): void {
     for (const sid of this.#options.verifier.voters) {
-      if (sid !== this.#options.sid) this.#mail.add(sid)
+      if (sid !== this.#options.sid) this.#recipients.add(sid)
     }
   }
 
   /** Sends the current state to every server that is due a notification. */
-  #post(): void {
-    if (this.#mail.size === 0) return
+  #sendNotifications(): void {
+    if (this.#recipients.size === 0) return
     const { configText, verifier } = this.#options
-    const ballot = presentBallot(this.state, !this.#tellsVote)
+    const ballot = presentBallot(this.state, !this.#sendsVote)
     const message = { ...ballot, config: configText ?? verifier.text }
-    for (const to of this.#mail) this.#effects.emit({ kind: 'notify', to, message })
-    this.#mail = new Set()
+    for (const to of this.#recipients) this.#effects.emit({ kind: 'notify', to, message })
+    this.#recipients = new Set()
   }
 }

@@ -49,7 +49,7 @@ export function sameVote(a: Vote, b: Vote): boolean {
 }
 
 /** Copies only the fields of the vote from a ballot. */
-export function voteOf({ leader, zxid, peerEpoch }: Vote): Vote {
+export function copyVote({ leader, zxid, peerEpoch }: Vote): Vote {
   return { leader, zxid, peerEpoch }
 }
 

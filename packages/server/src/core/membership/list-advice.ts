@@ -31,7 +31,7 @@ export function adviceToLeader(view: ListView): Advice | undefined {
   const { own, historyLists } = view
   if (jointLists(own, historyLists).length === 1) return undefined
   const text = `the list of servers is ${votersOf(own)} from now on`
-  const next = stepsTo(view)
+  const next = describeRemainingSteps(view)
   return next === '' ? { text, isDue: false } : { text: `${text}: ${next}`, isDue: true }
 }
 
@@ -47,7 +47,7 @@ export function adviceToLearner(view: ListView, leader: number): Advice | undefi
       : "this server is not in the leader's list, so stop it"
     return { text: `${now}; this server still has ${votersOf(own)}: ${next}`, isDue: true }
   }
-  const obstacle = own.servers.has(leader) ? undefined : obstacleOf(view, list)
+  const obstacle = own.servers.has(leader) ? undefined : describeObstacle(view, list)
   if (obstacle !== undefined) {
     const both = votersOf({ voters: new Set([...list.voters, ...own.voters]) })
     const next =
@@ -55,7 +55,7 @@ export function adviceToLearner(view: ListView, leader: number): Advice | undefi
       `${votersOf(own)}`
     return { text: `${now}; ${obstacle}${next}`, isDue: true }
   }
-  const next = `to change the list to ${votersOf(own)}, ${stepsTo(view, leader)}`
+  const next = `to change the list to ${votersOf(own)}, ${describeRemainingSteps(view, leader)}`
   const voteless = list.voters.has(sid) ? '' : '; until then this server follows without a vote'
   return { text: `${now}; ${next}${voteless}`, isDue: true }
 }
@@ -64,7 +64,7 @@ export function adviceToLearner(view: ListView, leader: number): Advice | undefi
  * Explains why no server with our configuration can succeed a leader that uses `list`. The text
  * ends where the remedy is appended. Returns undefined if there is no obstacle.
  */
-function obstacleOf(
+function describeObstacle(
   { sid, own, others, blank }: ListView,
   list: QuorumVerifier,
 ): string | undefined {
@@ -90,7 +90,7 @@ function obstacleOf(
 const ONCE_SERVED = ' once a server logs that the new list applies from now on'
 
 /** Lists the steps that remain until all servers have our configuration. The leader comes last. */
-function stepsTo({ own, others }: ListView, leader = -1): string {
+function describeRemainingSteps({ own, others }: ListView, leader = -1): string {
   const old = [...others]
     .filter(([, list]) => !sameQuorums(list, own))
     .map(([sid]) => sid)
@@ -109,7 +109,7 @@ function stepsTo({ own, others }: ListView, leader = -1): string {
  * majority, or the leader is not in this server's configuration. `file` is the path of the file
  * that stores the old configurations.
  */
-export function adviceToLooker(
+export function adviceWithoutLeader(
   { sid, own, historyLists, others, unknownLeader }: ListView,
   file: string,
 ): Advice | undefined {

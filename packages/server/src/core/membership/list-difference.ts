@@ -16,7 +16,7 @@ import type { QuorumServer, QuorumVerifier } from './quorum-verifier.ts'
 import type { PeerAddresses } from './server-line.ts'
 
 const WILDCARDS: ReadonlySet<string> = new Set(['0.0.0.0', '::', '0:0:0:0:0:0:0:0'])
-const LINES_TOLD_MAX = 3
+const REPORTED_LINES_MAX = 3
 
 /** Describes how the other server's configuration differs from ours. Undefined if it does not. */
 export function configDifference(ours: string, theirs: string): string | undefined {
@@ -27,8 +27,8 @@ export function configDifference(ours: string, theirs: string): string | undefin
   if (describe(here) !== describe(there)) {
     return `lists ${describe(there)}; here the list is ${describe(here)}`
   }
-  const weights = weightsOf(there)
-  if (weightsOf(here) !== weights) return `has other groups or weights: ${weights || 'none'}`
+  const weights = formatWeights(there)
+  if (formatWeights(here) !== weights) return `has other groups or weights: ${weights || 'none'}`
   return lineDifference(here, there)
 }
 
@@ -57,14 +57,17 @@ function lineDifference(here: ListText, there: ListText): string | undefined {
   for (const server of here.servers) {
     const other = there.servers.find(({ sid }) => sid === server.sid)
     const [own, theirs] = [addressesOf(server), other === undefined ? [] : addressesOf(other)]
-    const kind = theirs.length === 0 ? undefined : differenceOf(own, theirs)
+    const kind = theirs.length === 0 ? undefined : compareAddresses(own, theirs)
     if (kind === undefined) continue
     if (kind === 'port') isOfPorts = true
-    found.push(`server.${server.sid}=${textOf(theirs)}, here it is ${textOf(own)}`)
+    found.push(
+      `server.${server.sid}=${formatAddresses(theirs)}, here it is ${formatAddresses(own)}`,
+    )
   }
   if (found.length === 0) return undefined
-  const more = found.length - LINES_TOLD_MAX
-  const lines = found.slice(0, LINES_TOLD_MAX).join('; ') + (more > 0 ? `; and ${more} more` : '')
+  const more = found.length - REPORTED_LINES_MAX
+  const lines =
+    found.slice(0, REPORTED_LINES_MAX).join('; ') + (more > 0 ? `; and ${more} more` : '')
   const judgement = isOfPorts
     ? 'one of the two is wrong'
     : 'this is correct only if both hosts are the same machine'
@@ -72,12 +75,12 @@ function lineDifference(here: ListText, there: ListText): string | undefined {
 }
 
 /** Compares two lines for the same server. They agree if they have one address in common. */
-function differenceOf(
+function compareAddresses(
   ours: readonly PeerAddresses[],
   theirs: readonly PeerAddresses[],
 ): 'host' | 'port' | undefined {
   const pairs = ours.flatMap(own => theirs.map(other => [own, other] as const))
-  const samePorts = pairs.filter(([own, other]) => portsOf(own) === portsOf(other))
+  const samePorts = pairs.filter(([own, other]) => formatPorts(own) === formatPorts(other))
   if (samePorts.length === 0) return 'port'
   const isSame = samePorts.some(([own, other]) =>
     isSameHost(own.quorumAddress.host, other.quorumAddress.host),
@@ -85,16 +88,16 @@ function differenceOf(
   return isSame ? undefined : 'host'
 }
 
-function portsOf({ quorumAddress, electionAddress }: PeerAddresses): string {
+function formatPorts({ quorumAddress, electionAddress }: PeerAddresses): string {
   return `${quorumAddress.port}:${electionAddress.port}`
 }
 
-function textOf(places: readonly PeerAddresses[]): string {
-  return places.map(place => `${place.quorumAddress.host}:${portsOf(place)}`).join('|')
+function formatAddresses(places: readonly PeerAddresses[]): string {
+  return places.map(place => `${place.quorumAddress.host}:${formatPorts(place)}`).join('|')
 }
 
 /** Formats groups and weights in a canonical form, so that they can be compared. */
-function weightsOf({ groups, weights }: ListText): string {
+function formatWeights({ groups, weights }: ListText): string {
   const lines = [
     ...[...groups].map(([group, sids]) => `group.${group}=${sids.join(':')}`),
     ...[...weights].map(([sid, weight]) => `weight.${sid}=${weight}`),

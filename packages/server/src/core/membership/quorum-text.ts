@@ -27,7 +27,7 @@ export function parseListText(text: string): ListText | undefined {
     else if (key === 'weight') weights.set(id, Number(value))
     else if (key === 'version') version = Number.parseInt(value, 16)
     else if (key === 'server') {
-      const server = serverOf(id, value)
+      const server = parseServer(id, value)
       if (server === undefined) return undefined
       servers.push(server)
     }
@@ -50,7 +50,7 @@ export function readQuorumText(text: string): QuorumVerifier | undefined {
   return isWhole ? hierarchical(servers, read, version) : undefined
 }
 
-function serverOf(sid: number, value: string): QuorumServer | undefined {
+function parseServer(sid: number, value: string): QuorumServer | undefined {
   try {
     const { addresses, observer, clientAddress } = readServerLine(value)
     const [first, ...others] = addresses

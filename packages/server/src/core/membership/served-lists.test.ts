@@ -2,22 +2,22 @@ import { expect, test } from 'vitest'
 import { zxidOf } from '../tree/zxid.ts'
 import { ensemble } from '../../../test/zab/packets.ts'
 import { jointly, sameQuorums } from './quorum-verifier.ts'
-import { listsOfHistory, jointLists, readLists, textOfLists } from './served-lists.ts'
+import { listsThatCount, jointLists, readLists, formatLists } from './served-lists.ts'
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 
 test('both configurations count until the log has a txn of the epoch of the new one', () => {
   const kept = { epoch: 4, lists: [THREE, FIVE] }
   const after = (lastLoggedZxid: number) =>
-    listsOfHistory(kept, { lastLoggedZxid, currentEpoch: 4 })
+    listsThatCount(kept, { lastLoggedZxid, currentEpoch: 4 })
   expect(after(zxidOf(3, 9))).toEqual([THREE, FIVE])
   expect(after(zxidOf(4, 1))).toEqual([FIVE])
 })
 
 test('stored configurations no longer count once the server has a later epoch', () => {
   const kept = { epoch: 4, lists: [THREE] }
-  expect(listsOfHistory(kept, { lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })).toEqual([])
-  expect(listsOfHistory(kept, { lastLoggedZxid: zxidOf(4, 1), currentEpoch: 5 })).toEqual([])
+  expect(listsThatCount(kept, { lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })).toEqual([])
+  expect(listsThatCount(kept, { lastLoggedZxid: zxidOf(4, 1), currentEpoch: 5 })).toEqual([])
 })
 
 test('a leader counts its own configuration only once, as the last one', () => {
@@ -33,7 +33,7 @@ test('a joint quorum needs a quorum of each configuration', () => {
 })
 
 test('configurations are unchanged after formatting and parsing', () => {
-  const read = readLists(textOfLists([THREE, FIVE])) ?? []
+  const read = readLists(formatLists([THREE, FIVE])) ?? []
   expect(read.map(({ text }) => text)).toEqual([THREE.text, FIVE.text])
   expect(read.every((list, at) => sameQuorums(list, [THREE, FIVE][at] ?? THREE))).toBe(true)
 })

@@ -32,7 +32,7 @@
  * server that votes in none of them does not matter, since its ACKs were never counted.
  *
  * A server that the new configuration leaves out stops leading once all new members have that
- * configuration (`successorOf`). So the new configuration is established while the old majority
+ * configuration (`findSuccessor`). So the new configuration is established while the old majority
  * still runs. After that, the old servers can be stopped in any order.
  *
  * Java servers count only their own configuration and store no earlier ones. The configuration of a
@@ -82,7 +82,7 @@ export const NO_LISTS: ServedLists = { epoch: 0, lists: [] }
  * new epoch. If the server has a later epoch, its leader stored no configurations (a Java server,
  * or Baton 0.1), so nothing is known and the result is empty.
  */
-export function listsOfHistory(
+export function listsThatCount(
   { epoch, lists }: ServedLists,
   { lastLoggedZxid, currentEpoch }: HistoryEnd,
 ): readonly QuorumVerifier[] {
@@ -108,7 +108,7 @@ export function jointLists(
  * Finds a configuration that is replacing `own`: all of its connected members already have it, and
  * server `sid` is not one of them. `others` has the configuration of each connected server.
  */
-export function successorOf(
+export function findSuccessor(
   { sid, own }: { readonly sid: number; readonly own: QuorumVerifier },
   others: ReadonlyMap<number, QuorumVerifier>,
 ): QuorumVerifier | undefined {
@@ -122,11 +122,11 @@ export function successorOf(
 
 const BETWEEN = '\n\n'
 
-export function textOfLists(lists: readonly QuorumVerifier[]): string {
+export function formatLists(lists: readonly QuorumVerifier[]): string {
   return lists.map(({ text }) => text).join(BETWEEN)
 }
 
-/** Parses the output of `textOfLists`. Returns undefined if any configuration is invalid. */
+/** Parses the output of `formatLists`. Returns undefined if any configuration is invalid. */
 export function readLists(text: string): readonly QuorumVerifier[] | undefined {
   const lists = text.split(BETWEEN).map(readQuorumText)
   return lists.every(list => list !== undefined) ? lists : undefined

@@ -36,7 +36,7 @@ export function readServerLine(value: string): ServerLine {
   const [where = '', client = '', ...more] = value.split(';').map(part => part.trim())
   // Each of several addresses may be followed by the role.
   const parts = where.split('|').map(part => KIND.exec(part) ?? [part, part])
-  const [first, ...others] = parts.map(([, place = '']) => readPlace(place))
+  const [first, ...others] = parts.map(([, place = '']) => readPeerAddresses(place))
   if (first === undefined) throw new RangeError(`expected ${FORM}`)
   const words = parts.flatMap(([, , word]) => word ?? [])
   const unknown = words.find(word => !KINDS.includes(word.toLowerCase()))
@@ -52,7 +52,7 @@ export function readServerLine(value: string): ServerLine {
   }
 }
 
-function readPlace(text: string): PeerAddresses {
+function readPeerAddresses(text: string): PeerAddresses {
   const [, name = '', quorumPort = '', electionPort = ''] = PLACE.exec(text) ?? []
   if (name === '') throw new RangeError(`expected ${FORM}`)
   const host = name.replace(/^\[|\]$/g, '')

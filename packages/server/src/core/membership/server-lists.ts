@@ -32,13 +32,13 @@ import { isSamePlace } from './list-difference.ts'
 import { readQuorumText } from './quorum-text.ts'
 import { jointly, sameQuorums } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
-import { jointLists, listsOfHistory, successorOf } from './served-lists.ts'
+import { jointLists, listsThatCount, findSuccessor } from './served-lists.ts'
 import type { HistoryEnd, ServedLists } from './served-lists.ts'
 import {
   adviceBesideOtherEnsemble,
   adviceToLeader,
   adviceToLearner,
-  adviceToLooker,
+  adviceWithoutLeader,
   adviceToRemoved,
 } from './list-advice.ts'
 import type { Advice, ListView } from './list-advice.ts'
@@ -306,7 +306,7 @@ export class ServerLists {
     const isLater = ({ version }: QuorumVerifier): boolean => epochOf(version) >= epoch
     const { list, previous } = changed
     const isNewest = last !== undefined && list !== undefined && isLater(list)
-    const established = isNewest ? [list] : listsOfHistory(served.lists, history)
+    const established = isNewest ? [list] : listsThatCount(served.lists, history)
     const votesIn = (one: QuorumVerifier): boolean => one.weightOf(quorum.myId) > 0
     // A server that became a voter in this epoch is in no configuration that the epoch began with.
     const votedInPrevious = previous !== undefined && isLater(previous) && votesIn(previous)
@@ -379,8 +379,9 @@ export class ServerLists {
     if (successor?.containsQuorum(synced) !== true || nowMs < this.#mayStepDownAtMs) return false
     // The next leader must vote in both configurations, or servers with the old one cannot find it.
     const own = this.#own
-    const isHeir = (sid: number): boolean => own.weightOf(sid) > 0 && successor.weightOf(sid) > 0
-    if (![...synced].some(isHeir)) return false
+    const votesInBoth = (sid: number): boolean =>
+      own.weightOf(sid) > 0 && successor.weightOf(sid) > 0
+    if (![...synced].some(votesInBoth)) return false
     this.#mayStepDownAtMs = nowMs + this.#stepDownAgainMs
     this.#stepDownAgainMs *= 2
     return true
@@ -391,7 +392,7 @@ export class ServerLists {
     const { myId: sid } = this.#options.quorum
     const own = this.#own
     if ([...this.#listTexts.values()].every(text => text === own.text)) return undefined
-    return successorOf({ sid, own }, this.#heard)
+    return findSuccessor({ sid, own }, this.#heard)
   }
 
   get #heard(): ReadonlyMap<number, QuorumVerifier> {
@@ -413,7 +414,7 @@ export class ServerLists {
     if (this.#own.version > 0 && !this.#own.servers.has(sid)) return adviceToRemoved(view)
     const stranger = [...this.#otherEnsembles.keys()].at(-1)
     if (stranger !== undefined) return adviceBesideOtherEnsemble(view, { stranger, leader })
-    if (leader === undefined) return adviceToLooker(view, served.path)
+    if (leader === undefined) return adviceWithoutLeader(view, served.path)
     // This leader will soon step down, and the next leader logs the remaining steps.
     if (leader === sid && this.successor !== undefined) return undefined
     return leader === sid ? adviceToLeader(view) : adviceToLearner(view, leader)

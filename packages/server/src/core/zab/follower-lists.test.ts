@@ -7,7 +7,7 @@ import { hasForeignHistory } from './follower-state.ts'
 import type { FollowerOptions, FollowerState } from './follower-state.ts'
 import { Follower } from './follower.ts'
 import type { FollowerInput } from './inputs-and-effects.ts'
-import { textOfLists } from '../membership/served-lists.ts'
+import { formatLists } from '../membership/served-lists.ts'
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 const E4 = zxidOf(4, 7)
@@ -43,7 +43,7 @@ test.each([
   ['DIFF', PacketType.diff, []],
 ])('a new configuration is saved before %s is carried out', (_, type, next) => {
   const step = agreed()
-  const data = Buffer.from(textOfLists([THREE, FIVE]))
+  const data = Buffer.from(formatLists([THREE, FIVE]))
   expect(step({ kind: 'packet', packet: packet(type, E4, data) })).toEqual([
     'saveLists 5 123 and 12345',
   ])
@@ -65,26 +65,29 @@ test('a learner leaves a leader that sends an invalid configuration', () => {
 test.each([
   ['a follower', false, 'deliver 5:1'],
   ['an observer', true, 'deliver 5:1'],
-])('%s applies the reconfig of a Java leader, and leaves a leader that was replaced', (_, ...rest) => {
-  const [observer, delivered] = rest
-  for (const next of [1, 3]) {
-    const step = agreed(THREE, observer)
-    const from = (type: number, zxid: number, data: Buffer | null = null): string[] =>
-      step({ kind: 'packet', packet: packet(type, zxid, data) })
-    from(PacketType.diff, E4)
-    step({ kind: 'listsSaved' })
-    from(PacketType.newLeader, zxidOf(5, 0))
-    step({ kind: 'epochSaved', which: 'current', epoch: 5 })
-    from(PacketType.upToDate, -1)
-    const leader = Buffer.from([0, 0, 0, 0, 0, 0, 0, next])
-    if (!observer) from(PacketType.proposal, zxidOf(5, 1), TXN)
-    const said = observer
-      ? from(PacketType.informAndActivate, zxidOf(5, 1), Buffer.concat([leader, TXN]))
-      : from(PacketType.commitAndActivate, zxidOf(5, 1), leader)
-    expect(said).toContain(delivered)
-    expect(said.some(text => /^end .* server 3 is to lead$/.test(text))).toBe(next === 3)
-  }
-})
+])(
+  '%s applies the reconfig of a Java leader, and leaves a leader that was replaced',
+  (_, ...rest) => {
+    const [observer, delivered] = rest
+    for (const next of [1, 3]) {
+      const step = agreed(THREE, observer)
+      const from = (type: number, zxid: number, data: Buffer | null = null): string[] =>
+        step({ kind: 'packet', packet: packet(type, zxid, data) })
+      from(PacketType.diff, E4)
+      step({ kind: 'listsSaved' })
+      from(PacketType.newLeader, zxidOf(5, 0))
+      step({ kind: 'epochSaved', which: 'current', epoch: 5 })
+      from(PacketType.upToDate, -1)
+      const leader = Buffer.from([0, 0, 0, 0, 0, 0, 0, next])
+      if (!observer) from(PacketType.proposal, zxidOf(5, 1), TXN)
+      const said = observer
+        ? from(PacketType.informAndActivate, zxidOf(5, 1), Buffer.concat([leader, TXN]))
+        : from(PacketType.commitAndActivate, zxidOf(5, 1), leader)
+      expect(said).toContain(delivered)
+      expect(said.some(text => /^end .* server 3 is to lead$/.test(text))).toBe(next === 3)
+    }
+  },
+)
 
 test('a different configuration in the same epoch means a foreign ensemble, except after a reconfig', () => {
   const history = { lastLoggedZxid: E4, newEpoch: 4, leaderHistoryEpoch: 3 }

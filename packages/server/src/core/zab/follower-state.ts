@@ -26,7 +26,7 @@ export interface FollowerOptions {
   /** If this is absent, the leader's founding time is not checked. */
   readonly founding?: Founding
   /** Ask for a snapshot if the leader has this epoch (see `RoleBegin`). */
-  readonly wholeTreeOfEpoch?: number | undefined
+  readonly snapshotRequestEpoch?: number | undefined
   readonly leader: number
   /** The configuration to use for a Java leader, which sends none with its history. */
   readonly leaderList?: QuorumVerifier | undefined
@@ -80,7 +80,7 @@ export interface FollowerState {
   committedZxid: number
   /** Proposals above `committedZxid`, in order. */
   proposals: number[]
-  hasAskedForTree: boolean
+  hasRequestedSnapshot: boolean
   /** Txns up to this zxid are ignored if a Java leader sends them again. */
   repeatedZxid: number
   /** The DIFF, TRUNC or SNAP packet, held while the configurations in it are saved. */
@@ -109,7 +109,7 @@ export function initialFollowerState(
     syncedZxid: lastLoggedZxid,
     committedZxid: 0,
     proposals: [],
-    hasAskedForTree: false,
+    hasRequestedSnapshot: false,
     repeatedZxid: 0,
     syncPacket: undefined,
     newLeaderZxid: 0,

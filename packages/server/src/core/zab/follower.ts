@@ -44,7 +44,7 @@ import { counterOf, epochOf, formatZxid, zxidOf } from '../tree/zxid.ts'
 export type { FollowerOptions, FollowerState } from './follower-state.ts'
 
 /** The last zxid of epoch 0. No leader has it in its log, so the leader must send a snapshot. */
-const NOBODYS_ZXID = zxidOf(1, 0) - 1
+const UNKNOWN_ZXID = zxidOf(1, 0) - 1
 
 export class Follower implements Core<FollowerInput, FollowerEffect> {
   readonly state: FollowerState
@@ -194,12 +194,13 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #ackEpoch(currentEpoch: number): void {
     this.#enter('agreed')
-    const { baseZxid, wholeTreeOfEpoch } = this.#options
+    const { baseZxid, snapshotRequestEpoch } = this.#options
     const data = encode(AckEpoch, { currentEpoch, baseZxid })
     // Report a false zxid only if this ACKEPOCH does not count towards the leader's quorum.
     const { state } = this
-    state.hasAskedForTree = currentEpoch === PROMISED_BEFORE && wholeTreeOfEpoch === this.epoch
-    const zxid = state.hasAskedForTree ? NOBODYS_ZXID : state.lastLoggedZxid
+    state.hasRequestedSnapshot =
+      currentEpoch === PROMISED_BEFORE && snapshotRequestEpoch === this.epoch
+    const zxid = state.hasRequestedSnapshot ? UNKNOWN_ZXID : state.lastLoggedZxid
     this.#send(PacketType.ackEpoch, zxid, data)
   }
 
@@ -223,7 +224,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     const { state } = this
     const { historyLists, leaderList } = this.#options
     if (state.phase !== 'agreed') return this.#end(`${packetTypeName(type)} out of order`)
-    if (type === PacketType.diff && state.hasAskedForTree) {
+    if (type === PacketType.diff && state.hasRequestedSnapshot) {
       return this.#end('the leader sent DIFF, although a snapshot was requested')
     }
     if (zxid < 0) return this.#end(`${packetTypeName(type)} without a zxid`)

@@ -60,7 +60,7 @@ export function hasOlderThan(tree: DataTree, atMs: number): boolean {
 }
 
 /** True if the same txn created a znode in both trees, which proves that they share a history. */
-export function haveOneZnode(tree: DataTree, other: DataTree): boolean {
+export function haveCommonZnode(tree: DataTree, other: DataTree): boolean {
   for (const { path, czxid, ctime } of znodesOf(tree)) {
     const same = other.get(path)
     if (same?.czxid === czxid && same.ctime === ctime) return true

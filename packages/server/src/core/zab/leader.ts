@@ -180,10 +180,10 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const info = decodeIfValid(LearnerInfo, data)
     if (info === undefined) return this.#close(id, 'its first packet has no server id')
     const sid = Number(info.serverId)
-    const refusal = refusalOf({ sid, zxid }, this.#options, this.state, this.#now)
+    const refusal = findRefusalReason({ sid, zxid }, this.#options, this.state, this.#now)
     if (refusal !== undefined) {
       // Our epoch tells the learner whether it should look for another leader.
-      if (this.#isEstablished() && epochOf(zxid) > this.state.newEpoch) this.#tellEpoch(id)
+      if (this.#isEstablished() && epochOf(zxid) > this.state.newEpoch) this.#sendEpoch(id)
       return this.#close(id, refusal)
     }
     for (const [other, { sid: present }] of this.state.learners) {
@@ -204,16 +204,16 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const answers: readonly LearnerPhase[] = LEADER_PHASES[this.state.phase].answers
     if (!answers.includes(learner.phase)) return
     if (learner.phase === 'agreed') return this.#synchronize(id, learner)
-    if (learner.phase === 'ready') return this.#tellUpToDate(id, learner)
+    if (learner.phase === 'ready') return this.#sendUpToDate(id, learner)
     enterPhase(LEARNER_PHASES, learner, 'acceptingEpoch')
-    this.#tellEpoch(id)
+    this.#sendEpoch(id)
   }
 
   #answerAll(): void {
     for (const [id, learner] of this.state.learners) this.#answer(id, learner)
   }
 
-  #tellEpoch(id: number): void {
+  #sendEpoch(id: number): void {
     const data = encode(LeaderInfo, {
       protocolVersion: ZAB_PROTOCOL_VERSION,
       ours: { isOurs: true, historyEpoch: this.state.historyEpoch },
@@ -296,7 +296,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     this.#answer(id, learner)
   }
 
-  #tellUpToDate(id: number, learner: LearnerState): void {
+  #sendUpToDate(id: number, learner: LearnerState): void {
     enterPhase(LEARNER_PHASES, learner, 'upToDate')
     this.#send([id], { type: PacketType.upToDate, zxid: NO_ZXID, data: null })
   }
@@ -415,7 +415,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const inSync = learner.phase === 'upToDate'
     const limitMs = inSync ? syncLimitMs : initLimitMs
     if (this.#now - learner.heardAt > limitMs) {
-      return this.#close(id, silenceOf(learner, limitMs))
+      return this.#close(id, describeSilence(learner, limitMs))
     }
     // Only proposals that the leader has synced count. If all disks are full, no learner is to
     // blame.
@@ -458,7 +458,7 @@ interface LearnerIdentity {
 }
 
 /** Returns the reason to refuse a learner's first packet, if any (Java's `LearnerHandler`). */
-function refusalOf(
+function findRefusalReason(
   { sid, zxid }: LearnerIdentity,
   { sid: own, tickMs }: LeaderOptions,
   { learners, phase, newEpoch }: LeaderState,
@@ -477,7 +477,7 @@ function refusalOf(
 }
 
 /** Returns the reason for closing a learner that has been silent for `limitMs`. */
-function silenceOf({ phase, sid }: LearnerState, limitMs: number): string {
+function describeSilence({ phase, sid }: LearnerState, limitMs: number): string {
   if (phase === 'unidentified') return `it did not send its server id within ${limitMs} ms`
   return `server ${sid} said nothing for ${limitMs} ms`
 }

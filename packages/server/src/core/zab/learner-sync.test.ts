@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { CommittedLog } from './committed-log.ts'
 import { needsLog, planSync } from './learner-sync.ts'
-import type { LogPlace, SyncPlan, SyncView } from './learner-sync.ts'
+import type { LogPosition, SyncPlan, SyncView } from './learner-sync.ts'
 import { counterOf, epochOf, zxidOf } from '../tree/zxid.ts'
 
 /** `2:9` is counter 9 of epoch 2. */
@@ -19,7 +19,7 @@ function memory(zxids: readonly string[]): CommittedLog {
 }
 
 /** Returns what `locate` would return for a log with these zxids. */
-function placeIn(zxids: readonly string[], peerZxid: number): LogPlace | undefined {
+function placeIn(zxids: readonly string[], peerZxid: number): LogPosition | undefined {
   const all = zxids.map(at)
   const floorZxid = all.findLast(zxid => zxid <= peerZxid)
   if (floorZxid === undefined) return undefined

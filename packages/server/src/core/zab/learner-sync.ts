@@ -44,7 +44,7 @@ export interface RecentTxns {
 }
 
 /** The position of a zxid in the txn log on disk (`FileTxnSnapLog.locate`). */
-export interface LogPlace {
+export interface LogPosition {
   /** True if the history contains exactly this zxid. */
   readonly known: boolean
   /** The largest zxid in the history that is at most this zxid. */
@@ -61,7 +61,7 @@ export interface SyncView {
   /** This may include uncommitted txns. Txns after U are ignored. */
   readonly recent: RecentTxns
   /** Set only if `needsLog` is true and the log reaches back to the learner's zxid. */
-  readonly log: LogPlace | undefined
+  readonly log: LogPosition | undefined
   /** The size of the log after the learner's zxid. */
   readonly logBytes: number | undefined
   /** The size of the newest snapshot. */

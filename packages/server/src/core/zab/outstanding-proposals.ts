@@ -89,7 +89,7 @@ export class OutstandingProposals {
       this.#send(observers, { type: PacketType.inform, zxid, data })
       return
     }
-    const leader = BigInt(this.#leaderOf(change))
+    const leader = BigInt(this.#chooseNextLeader(change))
     const toFollowers = encode(ConfigActivation, { leader, txn: NOTHING })
     const toObservers = encode(ConfigActivation, { leader, txn: Buffer.from(data) })
     this.#send(followers, { type: PacketType.commitAndActivate, zxid, data: toFollowers })
@@ -104,7 +104,7 @@ export class OutstandingProposals {
    * Picks the leader for the new configuration. This server stays if it still votes and keeps its
    * quorum address. Otherwise it picks the voter that has acknowledged the most proposals.
    */
-  #leaderOf({ list }: ListChange): number {
+  #chooseNextLeader({ list }: ListChange): number {
     const { sid } = this.#options
     const own = list.servers.get(sid)
     const before = currentList(this.#options, this.#state).servers.get(sid)
@@ -122,7 +122,7 @@ export class OutstandingProposals {
   /** Switches to the new configuration, and steps down if another server is to lead it. */
   #activate(change: ListChange): void {
     const state = this.#state
-    const leader = this.#leaderOf(change)
+    const leader = this.#chooseNextLeader(change)
     state.list = change.list
     state.change = null
     if (leader === this.#options.sid) return this.commit()
