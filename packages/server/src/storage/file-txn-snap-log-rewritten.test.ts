@@ -105,7 +105,7 @@ class Life {
       await store.truncate(zxid)
     } catch (error) {
       // A purge has deleted the snapshot that this truncation would need.
-      if (!(error instanceof PersistenceError) || !error.message.includes('as old')) throw error
+      if (!(error instanceof PersistenceError) || !error.message.includes('that old')) throw error
       this.mayBe = [history]
       this.counts.refused++
       return history

@@ -203,7 +203,7 @@ describe('truncating the log', () => {
     expect(() => first && store.append({ ...first.header, zxid: LAST + 1 }, first.txn)).toThrow(
       /nothing is appended/,
     )
-    await expect(snapshot).rejects.toThrow('given up')
+    await expect(snapshot).rejects.toThrow('aborted')
     await cut
     expect([...disk.files.keys()].some(path => path.includes('aside'))).toBe(false)
     expect((await open(disk)).lastZxid).toBe(EPOCH + 2)

@@ -28,6 +28,6 @@ function describeRemedy({ dataDir, dataLogDir, quorum }: Directories): string {
   return (
     `If a majority of the servers is serving without this one: stop it, empty ${dataDir} ` +
     `except for myid${logs}, and start it; the leader sends it all data. Otherwise leave its ` +
-    'files unchanged, because they may hold the only copy of some writes'
+    'files unchanged, because some writes may exist only there'
   )
 }
