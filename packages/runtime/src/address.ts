@@ -1,18 +1,18 @@
-/** A TCP end point. `host` is a name or an IP literal as configured; it is never canonicalised. */
+/** A TCP endpoint. `host` is a name or an IP address as configured; it is never canonicalized. */
 export interface Address {
   readonly host: string
   readonly port: number
 }
 
-/** `host:port`, with brackets around an IPv6 literal. */
+/** Formats an address as `host:port`, with brackets around an IPv6 address. */
 export function formatAddress(address: Address): string {
   const host = address.host.includes(':') ? `[${address.host}]` : address.host
   return `${host}:${address.port}`
 }
 
 /**
- * Parses `host:port`, `[v6]:port`, or `host` where `defaultPort` is given.
- * Throws `RangeError` with a plain-word message; the caller adds the key or option it came from.
+ * Parses `host:port` or `[v6]:port`. The port is optional if `defaultPort` is given. Throws a
+ * `RangeError`, to which the caller adds the key or option that the text came from.
  */
 export function parseAddress(text: string, defaultPort?: number): Address {
   const trimmed = text.trim()
@@ -33,7 +33,7 @@ export function sameAddress(a: Address, b: Address): boolean {
   return a.host === b.host && a.port === b.port
 }
 
-/** The one that Java takes of a host's addresses: IPv4 first. Undefined where there is none. */
+/** Picks one of a host's IP addresses as Java does: IPv4 first. Undefined if the list is empty. */
 export function preferredIp(ips: readonly string[]): string | undefined {
   return ips.find(ip => !ip.includes(':')) ?? ips[0]
 }

@@ -1,14 +1,14 @@
-/** Which Baton this is, for `baton --version` and for what the servers tell of themselves. */
+/** Identifies this build of Baton, for `baton --version` and the servers' status output. */
 export interface Build {
-  /** That of the root package.json. */
+  /** The version in the root package.json. */
   readonly version: string
-  /** In full; with `-dirty` where the sources had changes that are in no commit. */
+  /** The full commit hash, followed by `-dirty` if the sources had uncommitted changes. */
   readonly commit?: string
   /** When that commit was made, as `2025-03-10 12:53 UTC`. */
   readonly commitDate?: string
 }
 
-/** What `packages/cli/bundle.mjs` found out; neither is there where the sources themselves run. */
+/** Set by `packages/cli/bundle.mjs`. Undefined when Baton runs directly from its sources. */
 declare const BATON_COMMIT: Omit<Build, 'version'> | undefined
 
 export const BUILD: Build = {

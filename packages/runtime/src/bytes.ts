@@ -1,4 +1,4 @@
-/** One after the other, in one array. */
+/** Concatenates byte arrays into a new array. */
 export function joinBytes(
   parts: readonly Uint8Array[],
   length = parts.reduce((sum, part) => sum + part.length, 0),

@@ -1,20 +1,20 @@
 export type Cancel = () => void
 
 export interface Clock {
-  /** Monotonic milliseconds with a fraction; its origin means nothing. Deadlines use this one. */
+  /** Monotonic time in fractional milliseconds, from an arbitrary origin. Use it for deadlines. */
   now(): number
-  /** Milliseconds since 1970. May step; only for what people and files see. */
+  /** Milliseconds since 1970. This clock can jump, so use it only for displayed or stored times. */
   wallTime(): number
-  /** Runs once, not before `delayMs` have passed. Cancelling again, or too late, does nothing. */
+  /** Calls `run` once, after at least `delayMs`. Canceling twice or too late has no effect. */
   after(delayMs: number, run: () => void): Cancel
   /**
-   * Runs every `intervalMs`; a late run is not made up for. `inBackground`: the process does not
-   * live on for it.
+   * Calls `run` every `intervalMs`; missed runs are skipped. With `inBackground`, the timer does
+   * not keep the process alive.
    */
   every(intervalMs: number, run: () => void, options?: { readonly inBackground?: boolean }): Cancel
   /**
-   * Runs once, as soon as what has arrived by now was handed over: for work that many arrivals
-   * should share, as one write or one sync.
+   * Calls `run` once, after the I/O events of the current event loop turn. Use it to batch the work
+   * for many events into one write or one sync.
    */
   afterTurn(run: () => void): void
 }

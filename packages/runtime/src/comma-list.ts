@@ -1,4 +1,4 @@
-/** The entries between commas, trimmed; empty ones are left out. */
+/** Splits a comma-separated list, trims the entries and drops empty ones. */
 export function commaList(text: string): readonly string[] {
   return text
     .split(',')

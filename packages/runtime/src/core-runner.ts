@@ -1,7 +1,7 @@
 /**
- * Gives a core its inputs, has its effects carried out in the order they were decided, and wakes it
- * at its deadline. An effect may lead to new input before it returns, as when a delivery lets a
- * client's next request in: that input's effects wait until those under way are done.
+ * Runs a core: passes inputs to it, carries out its effects in order, and wakes it at its deadline.
+ * An effect may cause a new input synchronously, for example when a reply unblocks a client's next
+ * request. The effects of that input are queued behind the current ones.
  */
 import type { Cancel, Clock } from './clock.ts'
 import type { Core } from './core.ts'
@@ -10,7 +10,7 @@ export interface CoreRunnerOptions<Input, Effect> {
   readonly core: Core<Input, Effect>
   readonly clock: Pick<Clock, 'now' | 'after'>
   readonly carryOut: (effect: Effect) => void
-  /** The core's deadline is here: its driver gives it the input that says so. */
+  /** Called at the core's deadline. The driver should then pass its timer input to the core. */
   readonly wake: () => void
 }
 
@@ -51,15 +51,16 @@ export class CoreRunner<Input, Effect> {
     this.arm()
   }
 
-  /** No input is taken any more, and no effect carried out, also of those under way. */
+  /** Stops accepting inputs and drops all effects that have not been carried out yet. */
   close(): void {
     this.#closed = true
     this.#cancelTimer()
   }
 
   /**
-   * Sets the timer; a step does so by itself. A timer that is set for an earlier time stays and
-   * then only looks again: setting it anew for each request would cost more.
+   * Sets the timer for the core's deadline; `step` calls this automatically. A timer that is due
+   * earlier is kept and rechecks the deadline when it fires, which is cheaper than resetting it for
+   * every request.
    */
   arm(): void {
     const { core, clock } = this.#options

@@ -1,19 +1,19 @@
 /**
- * A decider: synchronous and deterministic. It is given an input and the monotonic time, changes
- * its own fields, and returns effects that the driver carries out in order. What an effect led to
- * comes back as an input.
+ * A synchronous, deterministic state machine without I/O. `step` takes an input and the monotonic
+ * time, updates the state, and returns effects that the driver carries out in order. The result of
+ * an effect comes back as another input.
  */
 export interface Core<Input, Effect> {
   step(input: Input, now: number): readonly Effect[]
-  /** When it wants to be woken, by the same clock; Infinity: nothing to wait for. */
+  /** The monotonic time of the core's next deadline, or Infinity if it has none. */
   readonly wakeAt: number
 }
 
-/** What a core decides while it handles one input. All parts of the core write into the same one. */
+/** Collects the effects of one input. All components of a core share one instance. */
 export class Effects<Effect> {
   #list: Effect[] = []
 
-  /** The list that `step` returns: it fills until the next input comes. */
+  /** Starts a new list for `step` to return. `emit` appends to it until the next `begin`. */
   begin(): readonly Effect[] {
     this.#list = []
     return this.#list

@@ -1,56 +1,61 @@
-/** Paths are absolute or relative to the working directory, with `/`. Errors are `DiskError`. */
+/** File system access. Paths use `/` and may be relative. Methods reject with a `DiskError`. */
 export interface Disk {
   open(path: string, mode: OpenMode): Promise<DiskFile>
   /** Atomic within a file system; durable after `syncDirectory` of the parent. Replaces `to`. */
   rename(from: string, to: string): Promise<void>
-  /** A second name of a file (hard link), which must be new (`EEXIST`); no copy is made. */
+  /** Creates a hard link. Fails with `EEXIST` if `to` exists. */
   link(from: string, to: string): Promise<void>
   remove(path: string): Promise<void>
-  /** An empty directory (`ENOTEMPTY`, `ENOTDIR`); durable after `syncDirectory` of the parent. */
+  /**
+   * Removes an empty directory (else `ENOTEMPTY` or `ENOTDIR`). The removal is durable after
+   * `syncDirectory` of the parent.
+   */
   removeDirectory(path: string): Promise<void>
-  /** Names (not paths) in a directory, sorted. */
+  /** Returns the sorted names (not paths) of a directory's entries. */
   list(path: string): Promise<readonly string[]>
-  /** Makes it and every missing parent; nothing happens where it exists. */
+  /** Creates a directory and its missing parents. Does nothing if the directory exists. */
   makeDirectory(path: string): Promise<void>
   syncDirectory(path: string): Promise<void>
-  /** undefined where nothing is there. */
+  /** Returns undefined if the path does not exist. */
   stat(path: string): Promise<{ readonly size: number; readonly isDirectory: boolean } | undefined>
-  /** The path of what is there, without symbolic links. */
+  /** Resolves the symbolic links in an existing path. */
   realPath(path: string): Promise<string>
-  /** Gives `to` the permission bits of `from`, and its owner and group as far as the process may. */
+  /** Copies the permission bits of `from` to `to`, and also the owner and group if permitted. */
   copyAccess(from: string, to: string): Promise<void>
   /**
-   * Takes the operating system's exclusive lock on a file (made if missing), released when the
-   * process ends however it ends. Rejects with code `ELOCKED` where another process holds it.
+   * Takes the operating system's exclusive lock on a file, which is created if missing. The lock is
+   * released when the process exits or is killed. Rejects with `ELOCKED` if it is already held.
    */
   lock(path: string): Promise<DiskLock>
 }
 
 /**
- * `read`: must exist. `write`: made if missing, kept as it is. `create`: must not exist (`EEXIST`),
- * made exclusively.
+ * `read` opens an existing file. `write` creates the file if it is missing and does not truncate
+ * it. `create` creates a new file and fails with `EEXIST` if it exists.
  */
 export type OpenMode = 'read' | 'write' | 'create'
 
 export interface DiskFile {
   readonly path: string
   size(): Promise<number>
-  /** Fewer bytes than `length` only at the end of the file. */
+  /** Returns fewer than `length` bytes only at the end of the file. */
   read(at: number, length: number): Promise<Uint8Array>
-  /** Writes all of it at the end as this handle knows it; not durable before `sync`. */
+  /**
+   * Writes all bytes at the end of the file, as tracked by this handle. Not durable until `sync`.
+   */
   append(bytes: Uint8Array): Promise<void>
-  /** Writes in place; the file grows where needed. Not durable before `sync`. */
+  /** Writes at an offset and extends the file if needed. Not durable until `sync`. */
   write(at: number, bytes: Uint8Array): Promise<void>
   /** `fdatasync`: every earlier append and write of this handle is durable once it resolves. */
   sync(): Promise<void>
   /**
-   * A write and its sync, which a real disk takes in one trip. Ends once both have; rejects with
-   * what the write said, else with what the sync said.
+   * Writes and syncs, in a single operation where possible. Rejects with the error of the write if
+   * that failed, otherwise with the error of the sync.
    */
   writeDurably(at: number, bytes: Uint8Array): Promise<void>
   /**
-   * Does its path still lead to this file? It may have been removed, moved or replaced. Answered at
-   * once, from the names that the system has in memory while the file is open.
+   * Returns false if the file was removed, moved or replaced since it was opened. The call is
+   * synchronous because the kernel caches the directory entries of an open file.
    */
   isAtPath(): boolean
   truncate(size: number): Promise<void>
@@ -61,7 +66,7 @@ export interface DiskLock {
   release(): Promise<void>
 }
 
-/** `code` is the system's: ENOENT, EEXIST, ENOSPC, EROFS, EACCES, EIO, ELOCKED, … */
+/** `code` is the system error code: ENOENT, EEXIST, ENOSPC, EROFS, EACCES, EIO, ELOCKED, … */
 export class DiskError extends Error {
   override readonly name = 'DiskError'
   readonly code: string
@@ -73,7 +78,7 @@ export class DiskError extends Error {
   }
 }
 
-/** The file is closed when `use` has ended, however it did. */
+/** Opens a file, passes it to `use`, and closes it afterwards even if `use` fails. */
 export async function withFile<T>(
   disk: Pick<Disk, 'open'>,
   path: string,
@@ -88,12 +93,12 @@ export async function withFile<T>(
   }
 }
 
-/** For `catch`: undefined where the file or directory is missing. */
+/** A `catch` handler that turns `ENOENT` into undefined and rethrows every other error. */
 export function unlessMissing(error: unknown): undefined {
   if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
 }
 
-/** The whole file, or undefined where it is missing. Refuses more than `bytesMax` with `EFBIG`. */
+/** Reads a whole file. Returns undefined if it is missing; `EFBIG` if it exceeds `bytesMax`. */
 export async function readFile(
   disk: Disk,
   path: string,
@@ -106,8 +111,9 @@ export async function readFile(
 }
 
 /**
- * Replaces a file so that a crash at any moment leaves the old content or the new, whole:
- * write aside, sync, rename, sync the directory. `accessOf`: a file whose mode and owner it gets.
+ * Replaces a file atomically, so that a crash leaves either the old or the new content: writes a
+ * temporary file, syncs it, renames it and syncs the directory. The new file gets the mode and
+ * owner of the file `accessOf`, if given.
  */
 export async function replaceFile(
   disk: Disk,
@@ -116,7 +122,7 @@ export async function replaceFile(
   { accessOf }: { readonly accessOf?: string } = {},
 ): Promise<void> {
   const aside = `${path}.tmp`
-  // What a crash left there may have a mode that lets nobody write it.
+  // A temporary file left by a crash may be read-only.
   if (accessOf !== undefined && (await disk.stat(aside)) !== undefined) await disk.remove(aside)
   await withFile(disk, aside, 'write', async file => {
     if (accessOf !== undefined) await disk.copyAccess(accessOf, aside)

@@ -1,17 +1,17 @@
-/** How long, in words: the same on the page, in logs and on a terminal. */
+/** Formats durations in the same way for the web page, the logs and the terminal. */
 const UNITS: readonly (readonly [unit: string, sizeMs: number])[] = [
   ['d', 86_400_000],
   ['h', 3_600_000],
   ['min', 60_000],
 ]
 
-/** `3 min`: in the largest unit that fits. */
+/** Formats an age in the largest unit that fits, such as `3 min`. */
 export function ageText(ms: number): string {
   const [unit, sizeMs] = UNITS.find(([, leastMs]) => ms >= leastMs) ?? ['s', 1_000]
   return `${Math.max(0, Math.floor(ms / sizeMs))} ${unit}`
 }
 
-/** `350 ms`, `4.2 s`, `3 min 20 s`, `2 h 5 min`. */
+/** Formats a duration, such as `350 ms`, `4.2 s`, `3 min 20 s` or `2 h 5 min`. */
 export function durationText(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`
   const seconds = Math.round(ms / 1_000)

@@ -1,9 +1,9 @@
 export interface Exec {
   /**
-   * Runs `command` (program, then its arguments; no shell is added) in a process group of its own.
-   * At `timeoutMs`, or when `signal` aborts, the whole group is killed; the promise resolves once
-   * the program has ended, or two seconds after a kill that did not end it. A missing program
-   * resolves with exit code 127. Never rejects.
+   * Runs `command` (a program and its arguments, without a shell) in its own process group. The
+   * whole group is killed after `timeoutMs` or when `signal` aborts. Resolves when the program
+   * exits, or two seconds after a kill that it survived. A missing program gives exit code 127.
+   * Never rejects.
    */
   run(command: readonly string[], options: ExecOptions): Promise<ExecResult>
 }
@@ -12,17 +12,17 @@ export interface ExecOptions {
   readonly timeoutMs: number
   /** The whole environment of the child; nothing is inherited. */
   readonly env: Readonly<Record<string, string>>
-  /** Given to the child, then closed; closed at once where absent. */
+  /** Text for the child's standard input, which is then closed. The default is no input. */
   readonly stdin?: string
   readonly signal?: AbortSignal
-  /** Called for each line as it comes. */
+  /** Called for each line of output as it arrives. */
   readonly onLine?: (line: string, stream: 'stdout' | 'stderr') => void
 }
 
 export interface ExecResult {
-  /** 128 + signal number for a child ended by a signal. */
+  /** If a signal killed the child, this is 128 plus the signal number. */
   readonly exitCode: number
-  /** Output beyond 64 KiB a stream is dropped, its place marked. */
+  /** Each stream is truncated after 64 KiB, and a marker is appended if that happens. */
   readonly stdout: string
   readonly stderr: string
   readonly timedOut: boolean

@@ -1,6 +1,6 @@
 const COMPACT_AT = 1024
 
-/** First in, first out, without moving what is left on each take. */
+/** A first-in, first-out queue whose `shift` takes amortized constant time. */
 export class Fifo<T> {
   #items: (T | undefined)[] = []
   #head = 0
@@ -20,7 +20,7 @@ export class Fifo<T> {
   shift(): T | undefined {
     const item = this.#items[this.#head]
     if (item === undefined) return undefined
-    // What was taken is not kept alive from here.
+    // Clear the slot so that the item can be garbage collected.
     this.#items[this.#head++] = undefined
     if (this.#head === this.#items.length) {
       this.#items = []
@@ -32,7 +32,7 @@ export class Fifo<T> {
     return item
   }
 
-  /** Takes the newest back, if it is the one. */
+  /** Removes and returns the newest item if it matches the predicate. */
   popIf(isIt: (item: T) => boolean): T | undefined {
     const item = this.#items.at(-1)
     return item !== undefined && isIt(item) ? this.#items.pop() : undefined
@@ -46,14 +46,14 @@ export class Fifo<T> {
     return undefined
   }
 
-  /** Takes one out of the middle, which costs a pass over all, or off the front. */
+  /** Removes an item. This takes linear time unless the item is at the front. */
   remove(item: T): void {
     if (this.peek() === item) return void this.shift()
     this.#items = this.#items.slice(this.#head).filter(other => other !== item)
     this.#head = 0
   }
 
-  /** Everything, oldest first; nothing is left. */
+  /** Removes and returns all items, oldest first. */
   takeAll(): readonly T[] {
     const items = this.#items.slice(this.#head) as T[]
     this.#items = []

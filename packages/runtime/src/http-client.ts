@@ -1,29 +1,29 @@
 /**
- * HTTP/1.1 for whoever asks (RFC 9112): one request a connection, over `Network`, so that it works in
- * a simulation too. Who takes its time with a body is not flooded: its connection rests meanwhile.
+ * An HTTP/1.1 client (RFC 9112) with one request per connection. It uses `Network`, so it also
+ * works in simulations. The connection is paused while the caller is slow to read the body.
  */
 import { formatAddress, type Address } from './address.ts'
 import { joinBytes } from './bytes.ts'
 import type { Clock } from './clock.ts'
 import { NetworkError, type CloseCause, type Connection, type Network } from './network.ts'
 
-/** By what a program gets to web servers. */
+/** The parts of the runtime and the credentials that HTTP requests need. */
 export interface HttpAccess {
   readonly clock: Pick<Clock, 'after' | 'now'>
   readonly network: Pick<Network, 'connect'>
-  /** For https; absent: nobody is asked by that. */
+  /** The network for https URLs. Without it, such requests fail. */
   readonly httpsNetwork?: Pick<Network, 'connect'> | undefined
-  /** Absent: no server is told who asks. */
+  /** Provides the credentials for a host. Without it, only a login in the URL is sent. */
   readonly ticketFor?: GetWebTicket | undefined
 }
 
-/** How a request says who asks. */
+/** The credentials of a request. */
 export interface WebTicket {
-  /** The header `Authorization`; absent where no ticket was had. */
+  /** The value of the `Authorization` header. Absent if no ticket could be obtained. */
   readonly authorization?: string
-  /** Why there is none. */
+  /** The reason why no ticket could be obtained. */
   readonly problem?: string
-  /** What Hadoop's ports believe that ask for no ticket. */
+  /** Sent as `user.name`, which Hadoop's simple authentication accepts without a ticket. */
   readonly userName?: string
 }
 
@@ -31,9 +31,11 @@ export type GetWebTicket = (host: string) => Promise<WebTicket>
 
 export interface HttpQuestion {
   readonly method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE'
-  /** It is sent as such. */
+  /** The request body, which is sent as JSON. */
   readonly json?: object
-  /** It is given up after so long, or after so long without a byte. One of the two is due. */
+  /**
+   * `withinMs` limits the whole request, `silenceMs` the wait for the next byte. Set at least one.
+   */
   readonly withinMs?: number
   readonly silenceMs?: number
   readonly signal?: AbortSignal
@@ -44,21 +46,21 @@ export interface HttpHead {
   /** The status with its phrase: `404 Not Found`. */
   readonly statusText: string
   readonly header: (name: string) => string | undefined
-  /** Why nobody has logged in there. */
+  /** The reason why the request was sent without a Kerberos ticket. */
   readonly ticketProblem: string | undefined
 }
 
 export interface HttpReply extends HttpHead {
-  /** To be read once. It rejects with `HttpError` where it does not come to its end. */
+  /** Can be read only once. Rejects with an `HttpError` if the body is incomplete. */
   readonly body: AsyncIterable<Uint8Array>
 }
 
-/** There was no whole answer. */
+/** The request failed before a complete response was received. */
 export class HttpError extends Error {
   override readonly name = 'HttpError'
-  /** The system's, as in `NetworkError`, where there was no connection. */
+  /** The code of the `NetworkError` if connecting failed. */
   readonly code: string | undefined
-  /** Of TLS: what is wrong with one of the two sides. */
+  /** The reason for a TLS failure. */
   readonly fault: string | undefined
   constructor(
     message: string,
@@ -73,11 +75,14 @@ export class HttpError extends Error {
 const CONNECT_TIMEOUT_MS = 10_000
 const HEAD_BYTES_MAX = 64 * 1024
 const CHUNK_HEAD_BYTES_MAX = 1024
-/** How much is read ahead of a receiver that writes to a disk. */
+/** The connection is paused when this many bytes wait for a slow reader. */
 const AHEAD_BYTES_MAX = 1024 * 1024
 const PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 
-/** The connection ends with `read`. Rejects with `HttpError`, or with what `read` does. */
+/**
+ * Sends a request, passes the response to `read`, and closes the connection when `read` finishes.
+ * Rejects with an `HttpError` or with the error of `read`.
+ */
 export async function requestHttp<T>(
   access: HttpAccess,
   url: string,
@@ -114,7 +119,7 @@ export async function requestHttp<T>(
   }
 }
 
-/** The answer with its whole body as text. Rejects with `HttpError`. */
+/** Sends a request and returns the response with its body as text. Rejects with an `HttpError`. */
 export function askHttp(
   access: HttpAccess,
   url: string,
@@ -203,7 +208,7 @@ function headOf(text: string, ticketProblem: string | undefined): HttpHead {
   return { status: Number(status), statusText: statusText.trim(), header, ticketProblem }
 }
 
-/** Where it ends: RFC 9112, section 6.3. */
+/** Returns the response body, delimited as in RFC 9112, section 6.3. */
 function bodyOf(
   incoming: Incoming,
   { status, header }: HttpHead,
@@ -232,14 +237,14 @@ async function* chunksOf(incoming: Incoming): AsyncIterable<Uint8Array> {
   }
 }
 
-/** What a connection has brought, and nobody has taken yet. */
+/** Buffers the bytes that were received on a connection and have not been read yet. */
 class Incoming {
   readonly #clock: Pick<Clock, 'after'>
   readonly #connection: Connection
   readonly #question: HttpQuestion
   #parts: Uint8Array[] = []
   #length = 0
-  /** Nothing comes any more. */
+  /** Set when no more bytes will arrive. */
   #end: 'ended' | HttpError | undefined
   #wake: () => void = () => {}
 
@@ -263,12 +268,12 @@ class Incoming {
     this.#connection.destroy('answered')
   }
 
-  /** What has come can be taken still; then it is an error. */
+  /** Stops receiving. The buffered bytes can still be read; after them, reading fails. */
   stop(why: string): void {
     this.#finish(new HttpError(why))
   }
 
-  /** Up to `mark`, which is taken, too. */
+  /** Returns the text before `mark` and consumes the mark too. */
   async textUntil(mark: string, bytesMax: number): Promise<string> {
     let text = ''
     while (text.length < bytesMax) {
@@ -297,7 +302,7 @@ class Incoming {
     }
   }
 
-  /** All that has come, or so much of it; waits for some. undefined: that was all. */
+  /** Waits for data and returns up to `bytesMax` bytes, or undefined at the end of the stream. */
   async #take(bytesMax = Infinity): Promise<Uint8Array | undefined> {
     if (this.#length === 0 && this.#end === undefined) await this.#arrival()
     const [first] = this.#parts
@@ -329,7 +334,7 @@ class Incoming {
 
   #onData(bytes: Uint8Array): void {
     if (this.#end !== undefined) return
-    // The connection may use its buffer again.
+    // Copy the bytes, because the connection may reuse its buffer.
     this.#parts.push(bytes.slice())
     this.#length += bytes.length
     if (this.#length > AHEAD_BYTES_MAX) this.#connection.pause()

@@ -1,24 +1,24 @@
-/** A web port, told apart from what is answered on it: a handler is a function, easy to test. */
+/** Types for HTTP servers. A handler is a plain function, so it can be tested without a socket. */
 import type { Address } from './address.ts'
 import type { DiskFile } from './disk.ts'
 
 export interface HttpAnswer {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
-  /** The sender reads `sizeBytes` of the file piece by piece, and closes it. */
+  /** For a file, the server sends `sizeBytes` in chunks and then closes the file. */
   readonly body: Uint8Array | { readonly file: SentFile; readonly sizeBytes: number } | LiveBody
 }
 
-/** An answer that goes on until its reader leaves, which the function that it returns is told. */
+/** A streamed response body. The returned function is called when the client disconnects. */
 export type LiveBody = (reader: HttpReader) => () => void
 
 export interface HttpReader {
-  /** False: it has more than it takes now. Wait for `onDrain` before writing more. */
+  /** Returns false if the client's buffer is full. Wait for `onDrain` before writing more. */
   write(text: string): boolean
   onDrain: () => void
 }
 
-/** What is sent of a file. `read` may give fewer bytes than are there, but not none. */
+/** A file to send. `read` may return fewer bytes than requested, but must return at least one. */
 export type SentFile = Pick<DiskFile, 'path' | 'read' | 'close'>
 
 export interface HttpRequest {
@@ -26,27 +26,27 @@ export interface HttpRequest {
   header(name: string): string | undefined
   /** The host at the other end of the connection. */
   readonly remote?: string | undefined
-  /** What was sent behind the headers, as it comes. */
+  /** The request body, as a stream. */
   readonly body?: AsyncIterable<Uint8Array>
-  /** It came by HTTPS. */
+  /** True if the request arrived over HTTPS. */
   readonly isSecured?: boolean
-  /** Where the port asks who calls; absent: it does not, or anybody may. */
+  /** The authenticated user. Absent if the port or the path requires no authentication. */
   readonly caller?: HttpCaller
 }
 
 export interface HttpCaller {
-  /** The short name. */
+  /** The short user name. */
   readonly user: string
-  /** Full, as `nn/host@REALM`. */
+  /** The full principal, such as `nn/host@REALM`. */
   readonly principal: string
 }
 
-/** `target`: path and query. Must not reject for what a peer sent. */
+/** Handles a request. `target` is the path and query. Bad input must not cause a rejection. */
 export type AnswerHttp = (target: string, request: HttpRequest) => Promise<HttpAnswer>
 
 /**
- * Starts a web server and resolves with the address really bound. `methods` are those that `answer`
- * knows; default GET and HEAD.
+ * Starts a web server and resolves with the address that it bound. `methods` lists the HTTP methods
+ * that `answer` handles; the default is GET and HEAD.
  */
 export type StartHttp = (
   address: Address,
@@ -59,7 +59,7 @@ export interface HttpServer {
   close(): Promise<void>
 }
 
-/** Nobody may keep it: the next answer may be another one. */
+/** Builds a text response that must not be cached. */
 export function textAnswer(
   status: number,
   text: string,

@@ -1,4 +1,4 @@
-/** What a driver may do with logs: fields, which hold no secrets, then plain words. */
+/** A structured logger. Each call takes fields, which must not contain secrets, and a message. */
 export interface Logger {
   debug(fields: object, message: string): void
   info(fields: object, message: string): void

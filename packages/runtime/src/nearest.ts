@@ -1,6 +1,6 @@
-/** For a word nobody knows: the known one that was probably meant. */
+/** Suggests a correction for a misspelled word. */
 
-/** The known word with the fewest changed letters; undefined where all are too far. */
+/** Returns the known word with the smallest edit distance, or undefined if none is close. */
 export function nearest(word: string, known: Iterable<string>): string | undefined {
   const distanceMax = Math.max(1, Math.floor(word.length / 4))
   let best: string | undefined
@@ -15,7 +15,7 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
   return best
 }
 
-/** Letters to insert, remove, replace or swap with their neighbour (optimal string alignment). */
+/** Counts insertions, deletions, replacements and adjacent swaps (optimal string alignment). */
 export function editDistance(a: string, b: string): number {
   let before: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, at) => at)

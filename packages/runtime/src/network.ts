@@ -2,20 +2,20 @@ import type { Address } from './address.ts'
 import type { TlsSource } from './tls.ts'
 
 export interface Network {
-  /** Binds exactly `address.host` (port 0: any free one). Rejects with a `NetworkError`. */
+  /** Listens on `address`; port 0 picks a free port. Rejects with a `NetworkError`. */
   listen(address: Address, onConnection: (connection: Connection) => void): Promise<Listener>
   /** Rejects with a `NetworkError`; `ETIMEDOUT` after `timeoutMs`. */
   connect(address: Address, options: ConnectOptions): Promise<Connection>
-  /** IP literals of a host name, or the literal itself. Rejects with `ENOTFOUND`. */
+  /** Returns the IP addresses of a host, or the IP address given. Rejects with `ENOTFOUND`. */
   resolve(host: string): Promise<readonly string[]>
-  /** The name an IP literal has by reverse lookup, or the literal itself where it has none. */
+  /** Looks up the host name of an IP address. Returns the address if it has no name. */
   reverse(ip: string): Promise<string>
-  /** The same network, with TLS on every link made through it. Throws where its keys do not do. */
+  /** Returns a network that uses TLS on every connection. Throws if the keys are unusable. */
   secured(tls: TlsSource, options?: SecuredOptions): Network
 }
 
 export interface SecuredOptions {
-  /** Listeners take links without TLS as well: the first byte of a link tells. */
+  /** Listeners also accept plaintext connections, which they recognize by the first byte. */
   readonly acceptsPlain?: boolean
 }
 
@@ -25,60 +25,60 @@ export interface ConnectOptions {
 }
 
 export interface Listener {
-  /** With the port that was really bound. */
+  /** The address, with the port that was actually bound. */
   readonly address: Address
-  /** Accepts no more; connections already accepted live on. */
+  /** Stops accepting connections. Existing connections stay open. */
   close(): Promise<void>
 }
 
 /**
- * One TCP link. Set the three handlers in the same turn in which the connection is handed over;
- * data that came before is kept until then. After `onClose` no handler is called again.
+ * A TCP connection. Set the three handlers in the event loop turn in which you receive the
+ * connection; earlier data is buffered until then. No handler is called after `onClose`.
  */
 export interface Connection {
   readonly remote: Address
   readonly local: Address
-  /** What the other side proved to be: its certificate (DER). None without TLS. */
+  /** The peer's verified certificate (DER). Undefined without TLS. */
   readonly peerCertificate?: Uint8Array | undefined
   /**
-   * Queues all of `bytes`, in order; the buffer belongs to the connection from now on. False: the
-   * queue is above its mark, wait for `onDrain` before sending more. Bytes sent after the close
-   * are dropped.
+   * Queues `bytes` for sending and takes ownership of the buffer. Returns false if the queue is
+   * above its high-water mark; wait for `onDrain` before sending more. Bytes sent after the
+   * connection has closed are dropped.
    */
   send(bytes: Uint8Array): boolean
   /** Bytes queued and not yet handed to the system. */
   readonly queuedBytes: number
-  /** Stops and restarts `onData`; the peer feels it as a full window. */
+  /** Pauses or resumes `onData`. While paused, TCP flow control slows the peer down. */
   pause(): void
   resume(): void
   onData: (bytes: Uint8Array) => void
   onDrain: () => void
-  /** Exactly once, also after a local `close`. */
+  /** Called exactly once, also after a local `close`. */
   onClose: (cause: CloseCause) => void
   /** Sends what is queued, then FIN. `reason` is for the log only. */
   close(reason?: string): void
-  /** Drops what is queued and resets the link. */
+  /** Discards the queued bytes and resets the connection. */
   destroy(reason?: string): void
 }
 
-/** `end`: the peer's FIN. `reset`: RST or a broken link. `local`: our own close or destroy. */
+/** `end`: the peer sent FIN. `reset`: RST or a broken connection. `local`: this side closed it. */
 export interface CloseCause {
   readonly kind: 'end' | 'reset' | 'local'
   readonly reason?: string
-  /** Where TLS ended it: as in `NetworkError`. */
+  /** The reason, if a TLS failure closed the connection. See `NetworkError.fault`. */
   readonly fault?: string | undefined
 }
 
 /**
- * `code` is the system's: ECONNREFUSED, ECONNRESET, ETIMEDOUT, EHOSTUNREACH, ENETUNREACH,
- * ENOTFOUND, EADDRINUSE, EADDRNOTAVAIL, EACCES, ABORTED. ETLS: the two sides did not agree on TLS,
- * or one does not believe the other; the message says which.
+ * `code` is ECONNREFUSED, ECONNRESET, ETIMEDOUT, EHOSTUNREACH, ENETUNREACH, ENOTFOUND, EADDRINUSE,
+ * EADDRNOTAVAIL, EACCES, ABORTED or ETLS. ETLS means that the TLS negotiation failed or that a
+ * certificate was rejected; the message says which.
  */
 export class NetworkError extends Error {
   override readonly name = 'NetworkError'
   readonly code: string
   readonly address: Address
-  /** Of ETLS: what is wrong with the other side, without its address. */
+  /** For ETLS, the reason for the failure without the peer's address. */
   readonly fault: string | undefined
   constructor(code: string, address: Address, message: string, fault?: string) {
     super(message)

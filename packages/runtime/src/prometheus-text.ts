@@ -1,4 +1,4 @@
-/** Metrics as Prometheus reads them (text format 0.0.4). */
+/** Writes metrics in the Prometheus text format 0.0.4. */
 export interface Metric {
   readonly name: string
   readonly help?: string
@@ -9,13 +9,13 @@ export interface Metric {
 export interface Sample {
   readonly labels?: Readonly<Record<string, string>>
   readonly value: number
-  /** Of a summary: what the number is. */
+  /** For a summary, marks the sample as its `_sum` or its `_count`. */
   readonly part?: 'sum' | 'count'
 }
 
 export const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
-/** Those without samples are left out. */
+/** Formats the metrics. Metrics without samples are omitted. */
 export function prometheusText(metrics: readonly Metric[]): string {
   const lines = metrics.flatMap(({ name, help, type, samples }) => {
     if (samples.length === 0) return []
@@ -31,7 +31,7 @@ function sampleLine(name: string, { labels = {}, value, part }: Sample): string 
   return `${name}${suffix}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${value}`
 }
 
-/** People and peers choose some of these texts. */
+/** Escapes a label value, which may come from a user or a peer. */
 function escaped(text: string): string {
   return text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n')
 }

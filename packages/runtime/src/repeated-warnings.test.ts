@@ -3,7 +3,7 @@ import { RepeatedWarnings } from './repeated-warnings.ts'
 
 const MINUTE_MS = 60_000
 
-/** A clock that goes minute by minute, and what was logged. */
+/** Sets up a clock that advances in minutes and a logger that records its lines. */
 function world() {
   const lines: string[] = []
   let nowMs = 0

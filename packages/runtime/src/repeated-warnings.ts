@@ -1,7 +1,7 @@
 /**
- * Warnings of what others do to a port, over and over: a client that comes back every second, a
- * scanner, a thousand hosts at once. The first time of each host is told at once; what follows is
- * counted and told as one line, after a minute first, then after ever longer, up to an hour.
+ * Rate-limits warnings that remote hosts can trigger repeatedly, such as a port scanner or a client
+ * that reconnects every second. The first warning for each host is logged at once. Repetitions are
+ * counted and summarized after a minute, then at growing intervals of up to an hour.
  */
 import { formatAddress, type Address } from './address.ts'
 import type { Cancel, Clock } from './clock.ts'
@@ -9,14 +9,14 @@ import type { Logger } from './logger.ts'
 
 const PERIOD_MS_MIN = 60_000
 const PERIOD_MS_MAX = 60 * PERIOD_MS_MIN
-/** Of one message: further hosts are only counted. */
+/** The number of hosts that are logged individually per message. Further hosts are only counted. */
 const HOSTS_TOLD_MAX = 20
 const MESSAGES_MAX = 100
 
 interface Repeated {
-  /** Hosts that had a line of their own. */
+  /** The hosts that were logged individually. */
   readonly told: Set<string>
-  /** Since the last line that has a count. */
+  /** The number of repetitions since the last summary. */
   count: number
   remotes: Set<string>
   periodMs: number
@@ -34,7 +34,7 @@ export class RepeatedWarnings {
     this.#logger = logger
   }
 
-  /** `message` says what happened, always in the same words; what differs stands in `fields`. */
+  /** Logs or counts a warning. Keep `message` constant and put the details into `fields`. */
   warn(remote: Address, message: string, fields: object = {}): void {
     const known = this.#messages.get(message) ?? this.#begin(message)
     if (known === undefined) return
@@ -46,7 +46,7 @@ export class RepeatedWarnings {
     if (known.remotes.size < HOSTS_TOLD_MAX) known.remotes.add(remote.host)
   }
 
-  /** Tells what is counted and not told yet. */
+  /** Logs the outstanding counts and stops the timer. */
   stop(): void {
     for (const [message, repeated] of this.#messages) this.#tellCount(message, repeated)
     this.#messages.clear()

@@ -1,5 +1,5 @@
-/** `Connection.send` answers false above this; `onDrain` comes below half of it. */
+/** `Connection.send` returns false above this size. `onDrain` is called below half of it. */
 export const SEND_MARK_BYTES = 1024 * 1024
-/** A sender that ignores the mark loses its link here rather than the process its memory. */
+/** A connection whose queue exceeds this size is reset, so that memory use stays bounded. */
 export const SEND_QUEUE_BYTES_MAX = 256 * 1024 * 1024
 export const SEND_QUEUE_REASON = 'the send queue passed its bound'

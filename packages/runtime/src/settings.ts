@@ -1,29 +1,29 @@
 /**
- * Keys of configuration files, whichever file it is: one row a key. From the rows come the types of
- * the values, what is read and how it is judged, which keys are known, and the tables in
- * deploy/settings.md, which a test holds against them.
+ * Describes configuration keys as tables with one row per key. The rows define the types of the
+ * values, their parsing and validation, and the set of known keys. A test compares them with the
+ * tables in deploy/settings.md.
  */
 
-/** How the text of a value is read and judged. */
+/** Parses and validates the text of a value. */
 export interface ValueType<T> {
-  /** Throws `RangeError` that says what was expected; whoever called adds key, value and file. */
+  /** Throws a `RangeError` that says what was expected. The caller adds key, value and file. */
   read(text: string): T
-  /** What may be written, for people, where the row does not say it better. */
+  /** Describes the allowed values for the manual. A row can override it. */
   readonly unit: string
-  /** What cannot be read counts as the default, with a warning. */
+  /** If true, an invalid value causes a warning and the default is used. */
   readonly isLenient?: true
 }
 
 export interface Setting<T = unknown> {
   readonly key: string
   readonly type: ValueType<T>
-  /** As a file would have it; undefined: there is no value where nobody sets the key. */
+  /** The default as it would be written in a file, or undefined if the key has none. */
   readonly default: string | undefined
-  /** What may be written, for people. */
+  /** Describes the allowed values for the manual. */
   readonly unit: string
-  /** The release of Baton that was the first to read it. */
+  /** The first release of Baton that reads this key. */
   readonly since: string
-  /** Of ZooKeeper's keys: read in zoo.cfg alone, no flag of a JVM sets it. */
+  /** True for a ZooKeeper key that can be set only in zoo.cfg, not as a Java system property. */
   readonly fileOnly: boolean
 }
 
@@ -52,10 +52,10 @@ export function row(
   return { key, type, default: text, unit, since, fileOnly }
 }
 
-/** Rows by the name that the program has for each value. */
+/** A table of settings, indexed by the name that the code uses for each value. */
 export type Settings = Readonly<Record<string, Setting>>
 
-/** What holds for each of these rows, written once. */
+/** Applies the same attributes to all of the given rows. */
 export function each<Rows extends Settings>(more: More, rows: Rows): Rows {
   const all = Object.entries(rows).map(([name, one]) => [name, { ...one, ...more }])
   return Object.fromEntries(all) as Rows
@@ -65,22 +65,25 @@ export type ValuesOf<Rows extends Settings> = {
   -readonly [K in keyof Rows]: Rows[K] extends Setting<infer T> ? T : never
 }
 
-/** Where values stand. */
+/** A source of configuration values, such as a file. */
 export interface SettingSource {
-  /** undefined: nobody sets the key. */
+  /** Returns undefined if the key is not set. */
   getTrimmed(key: string): string | undefined
   /** An error that names key, value and file; `text` says what was expected. */
   problem(key: string, text: string): Error
-  /** Tells the operator that something else is done than the key asks for. */
+  /** Warns the operator that the configured value is not used as written. */
   warn?(key: string, text: string): void
 }
 
-/** Throws the source's own error where the value cannot be read. */
+/** Reads one setting. Throws the source's error if the value is invalid. */
 export function readSetting<T>(row: Setting<T>, source: SettingSource): T {
   return readOr(row, source, rethrow)
 }
 
-/** `tell` may gather the source's errors, and throws all others; the default is then gone on with. */
+/**
+ * Reads all settings of a table. `tell` may collect the source's errors, in which case the default
+ * is used; it must rethrow all other errors.
+ */
 export function readSettings<Rows extends Settings>(
   rows: Rows,
   source: SettingSource,
@@ -90,7 +93,7 @@ export function readSettings<Rows extends Settings>(
   return Object.fromEntries(values) as ValuesOf<Rows>
 }
 
-/** The values where nobody sets a key. */
+/** Returns the default value of each setting. */
 export function defaultsOf<Rows extends Settings>(rows: Rows): ValuesOf<Rows> {
   return readSettings(rows, { getTrimmed: () => undefined, problem: (_, text) => new Error(text) })
 }
@@ -108,7 +111,7 @@ function readOr<T>(
     else if (type.isLenient) source.warn?.(key, `${error.message}, so ${usual} is used`)
     else tell(source.problem(key, error.message))
   }
-  // Without a default `T` has undefined in it.
+  // If the row has no default, `T` includes undefined.
   return usual === undefined ? (undefined as T) : type.read(usual)
 }
 
@@ -118,7 +121,7 @@ function rethrow(error: unknown): never {
 
 const INT_MAX = 2 ** 31 - 1
 
-/** Java takes hexadecimal ones, too. */
+/** An integer within a range. Hexadecimal is accepted, as in Java. */
 export function whole(min = 0, max = INT_MAX, unit = ''): ValueType<number> {
   const bounds = max < INT_MAX ? `${min} to ${max}` : min > 1 ? `at least ${min}` : ''
   return {
@@ -140,7 +143,7 @@ export function bytes(min = 0, max = INT_MAX): ValueType<number> {
   return whole(min, max, 'bytes')
 }
 
-/** The program counts in bytes. */
+/** A size that is configured in KiB and returned in bytes. */
 export function kib(min = 0): ValueType<number> {
   const { unit, read } = whole(min, INT_MAX, 'KiB')
   return { unit, read: text => read(text) * 1024 }
@@ -154,10 +157,12 @@ export const decimal: ValueType<number> = {
   },
 }
 
-/** Java's `Boolean.parseBoolean` takes any typing error for false; this one refuses it. */
+/** A strict boolean. Java's `Boolean.parseBoolean` reads a typo as false; this type rejects it. */
 export const flag = trueOrFalse('expected true or false')
 
-/** As the getter of Hadoop's `Configuration`. */
+/**
+ * A boolean that falls back to its default if invalid, like Hadoop's `Configuration.getBoolean`.
+ */
 export const lenientFlag: ValueType<boolean> = {
   ...trueOrFalse('is neither true nor false'),
   isLenient: true,
@@ -176,7 +181,7 @@ function trueOrFalse(otherwise: string): ValueType<boolean> {
 
 export const text: ValueType<string> = { unit: '', read: value => value }
 
-/** One of some words, in any case. */
+/** One of the given words, ignoring case. */
 export function word<const T extends string>(...words: readonly T[]): ValueType<T> {
   return {
     unit: words.join(', '),

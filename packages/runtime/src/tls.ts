@@ -1,25 +1,28 @@
-/** How the links of a network are secured. All texts are PEM. */
+/** The TLS settings of a network. Keys and certificates are in PEM format. */
 export interface TlsOptions {
-  /** What this side shows of itself: its private key, and its certificate with those behind it. */
+  /** This side's private key and certificate chain. */
   readonly key?: string | undefined
   readonly certificates?: string | undefined
-  /** Whose signature is believed; absent: that of the authorities which Node brings. */
+  /** The trusted certificates. The default is Node's built-in certificate authorities. */
   readonly trusted?: readonly string[] | undefined
   readonly minVersion?: TlsVersion | undefined
   readonly maxVersion?: TlsVersion | undefined
-  /** As OpenSSL writes them, with ":" between; absent: Node's own. */
+  /** Cipher suites in OpenSSL's notation, separated by ":". The default is Node's list. */
   readonly ciphers?: string | undefined
-  /** Of those who connect here: a certificate is not asked for, may be shown, or must be. */
+  /** Whether a client certificate is not requested, optional or required. */
   readonly clientAuth?: 'none' | 'want' | 'need'
-  /** Whether the certificate of who is connected to must be one for its host name. Absent: yes. */
+  /** Whether a server's certificate must match its host name. The default is true. */
   readonly checksServerName?: boolean
-  /** Whether the one of who connects must be for its address. Absent: no. */
+  /** Whether a client's certificate must match its IP address. The default is false. */
   readonly checksClientName?: boolean
-  /** Then the name that its address has by reverse lookup will do as well. */
+  /** With `checksClientName`, also accepts the host name found by a reverse lookup. */
   readonly asksClientName?: boolean
 }
 
 export type TlsVersion = 'TLSv1.2' | 'TLSv1.3'
 
-/** Asked at each new link: a certificate may be renewed. The same value while nothing changed. */
+/**
+ * Called for each new connection, so that certificates can be renewed. Must return the same object
+ * as long as nothing has changed.
+ */
 export type TlsSource = () => TlsOptions

@@ -1,12 +1,12 @@
 /**
- * What others wrote, as it can be shown: on a terminal, on a page, in a log. Characters that steer a
- * terminal, that reverse the words beside them or that Unicode keeps for programs appear as
- * `\x1b` or `\u202e`. Line ends and tabs stay. Text in JSON stays the same value.
+ * Makes untrusted text safe to show on a terminal, on a web page or in a log. Control characters,
+ * bidirectional overrides and Unicode noncharacters are escaped, such as `\x1b` or `\u202e`. Line
+ * breaks and tabs are kept. JSON text still parses to the same value.
  */
 const STEERING =
   /\r(?!\n)|[^\P{Cc}\r\n\t]|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufdd0-\ufdef]/gu
 
-/** `own`: what the program itself put there stands for something else. */
+/** Escapes unsafe characters. `own` overrides the replacement of characters that Baton inserted. */
 export function visibleText(text: string, own?: ReadonlyMap<string, string>): string {
   return text.replaceAll(STEERING, character => own?.get(character) ?? escaped(character))
 }
@@ -22,7 +22,7 @@ function escaped(character: string): string {
   return code < 0x20 ? `\\x${hex.padStart(2, '0')}` : `\\u${hex.padStart(4, '0')}`
 }
 
-/** The same on one line, for a cell of a table or a sentence. */
+/** Like `visibleText`, but joins the lines, for use in a table cell or a sentence. */
 export function visibleLine(text: string): string {
   const line = text.replaceAll(/\s+/g, found => (/^ +$/.test(found) ? found : ' '))
   return visibleText(line)

@@ -1,4 +1,4 @@
-/** How drivers wait: for some time, for work within a limit, for each other. */
+/** Helpers for drivers: sleeping, waiting with a time limit, and running tasks one at a time. */
 import type { Clock } from './clock.ts'
 
 /** Resolves after `delayMs`, or as soon as `signal` has aborted. */
@@ -19,7 +19,10 @@ export function sleep(
   })
 }
 
-/** undefined: `work` takes longer, and goes on. It must not reject: that would end the process. */
+/**
+ * Waits for `work` for at most `limitMs`. On timeout, returns undefined and lets the work continue.
+ * `work` must not reject, because the rejection would be unhandled and end the process.
+ */
 export function within<T>(
   clock: Pick<Clock, 'after'>,
   limitMs: number,
@@ -34,7 +37,7 @@ export function within<T>(
   })
 }
 
-/** Runs one task at a time, in the order of the calls. A failure is told to its caller alone. */
+/** Returns a function that runs tasks one at a time in call order, even if some of them fail. */
 export function oneByOne(): <T>(task: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve()
   return task => {

@@ -1,7 +1,7 @@
 /**
- * Limits the connections to the web port. When all places are taken, the one that has been silent
- * longest is closed, so that connections without requests keep nobody out. Those that
- * wait for an answer stay.
+ * Limits the number of connections to the web port. At the limit, the connection that has been idle
+ * longest is closed, so that idle connections cannot lock clients out. Connections that are waiting
+ * for a response are kept.
  */
 import type { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -9,15 +9,15 @@ import type { Logger } from '../logger.ts'
 import { Refusals } from './refusals.ts'
 
 export const CONNECTIONS_MAX = 200
-/** Requests on one connection that may wait for an answer. No reader we know sends a second. */
+/** The limit of pipelined requests per connection. No known client pipelines at all. */
 export const ANSWERS_DUE_MAX = 16
 
 export class ConnectionPlaces {
   readonly #connectionsMax: number
   readonly #refusals: Refusals
-  /** The one that has been silent longest first. */
+  /** The idle connections, longest idle first. */
   readonly #silent = new Set<Socket>()
-  /** How many answers each still gets. */
+  /** The number of outstanding responses of each busy connection. */
   readonly #answersDue = new Map<Socket, number>()
 
   constructor(logger: Logger, connectionsMax = CONNECTIONS_MAX) {
@@ -37,14 +37,14 @@ export class ConnectionPlaces {
     if (this.#silent.size + this.#answersDue.size <= this.#connectionsMax) return
     const [longest] = this.#silent
     if (longest === undefined) return
-    // The close event comes later: until then it must not be chosen again.
+    // The close event comes later, and the socket must not be chosen again before then.
     this.#silent.delete(longest)
     longest.destroy()
-    // All others wait for an answer.
+    // The new socket is only chosen if all other connections are busy.
     if (longest === socket) this.#refusals.add()
   }
 
-  /** False: too many requests at once, the connection is closed. */
+  /** Registers a request. If too many are outstanding, closes the connection and returns false. */
   serve(socket: Socket, response: ServerResponse): boolean {
     if (socket.destroyed) return false
     const due = (this.#answersDue.get(socket) ?? 0) + 1

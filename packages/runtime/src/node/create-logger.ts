@@ -8,13 +8,13 @@ import { LogFile } from './log-file.ts'
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
 export interface LoggerOptions {
-  /** Lines below it are not made; `info` where absent. */
+  /** The lowest level that is logged. The default is `info`. */
   readonly level?: LogLevel
-  /** Colours and plain words instead of JSON; where absent, when stderr is a terminal. */
+  /** Writes readable text instead of JSON. The default is true if stderr is a terminal. */
   readonly pretty?: boolean
-  /** Stand in every line. */
+  /** Fields that are added to every line. */
   readonly fields?: object
-  /** Takes the lines instead of stderr. */
+  /** Receives the lines instead of stderr. */
   readonly destination?: DestinationStream
 }
 
@@ -26,7 +26,7 @@ const STDERR = 2
  */
 const BACKLOG_BYTES_MAX = 4 * 1024 * 1024
 
-/** A pino logger: one JSON object a line, or pino-pretty. pino itself is loaded on first use. */
+/** Creates a pino logger that writes JSON lines or readable text. Loads pino on first use. */
 export async function createLogger(options: LoggerOptions = {}): Promise<Logger> {
   const { pino } = (await import('pino')).default
   const isTerminal = options.destination === undefined && isatty(STDERR)
@@ -43,7 +43,9 @@ export async function createLogger(options: LoggerOptions = {}): Promise<Logger>
   return logger
 }
 
-/** Escapes are pino-pretty's colours alone: it takes out those of a message, as JSON does. */
+/**
+ * Lets ESC through for pino-pretty's colors. pino-pretty and JSON both sanitize ESC in messages.
+ */
 const COLOURS: ReadonlyMap<string, string> = new Map([['\x1b', '\x1b']])
 
 function visibleStream(target: DestinationStream): DestinationStream {

@@ -1,4 +1,4 @@
-/** Where a web server's connections come from: sockets that are plain, or have TLS behind them. */
+/** Accepts the plaintext or TLS connections of a web server. */
 import type { Server as HttpServer } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Address } from '../address.ts'
@@ -11,8 +11,8 @@ import { checkTls, plainAddress, TlsAcceptor } from './node-tls.ts'
 import { resolveHost } from './resolve-host.ts'
 
 /**
- * `server` itself listens nowhere; it is handed each connection. Rejects with a `NetworkError` where
- * the address cannot be had.
+ * Listens on `address` and hands each connection to `server`, which does not listen itself. Rejects
+ * with a `NetworkError` if the address cannot be bound.
  */
 export async function listenHttp(
   server: HttpServer,
@@ -21,7 +21,7 @@ export async function listenHttp(
 ): Promise<WebPort> {
   const onAccepted = (socket: Socket): void => void server.emit('connection', socket)
   const secure = tls === undefined ? undefined : behindTls(address, tls, { logger, onAccepted })
-  // With TLS those, too, that are no connections of the HTTP server yet.
+  // Includes sockets that are still in the TLS handshake and unknown to the HTTP server.
   const open = new Set<Socket>()
   const onConnection = (socket: Socket): void => {
     open.add(socket)
@@ -39,7 +39,7 @@ export async function listenHttp(
     },
     onConnection,
   })
-  // Only then does it watch the times that a request may take.
+  // Node enforces its request timeouts only after this event.
   server.emit('listening')
   return {
     address: { host: address.host, port },

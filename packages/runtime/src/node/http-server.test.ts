@@ -34,7 +34,7 @@ test('the file is closed where the client goes while it is read', async () => {
   await isRead
   client.destroy()
   await once(client, 'close')
-  // By the time it has answered others, it knows.
+  // After serving other requests, the server has noticed the disconnect.
   for (let times = 0; times < 3; times += 1) await ask(server.address.port)
   readOn()
   await expect.poll(() => closeCount, { timeout: 60_000 }).toBe(1)

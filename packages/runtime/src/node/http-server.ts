@@ -1,4 +1,4 @@
-/** The web port on Node's own HTTP server. */
+/** Implements `StartHttp` with Node's HTTP server. */
 import type { ServerResponse } from 'node:http'
 import type { HttpAnswer, HttpReader, StartHttp } from '../http.ts'
 import type { Logger } from '../logger.ts'
@@ -6,23 +6,23 @@ import type { TlsSource } from '../tls.ts'
 import { ConnectionPlaces } from './connection-places.ts'
 import { listenHttp } from './http-listener.ts'
 
-/** Read and sent in one piece. */
+/** Files are read and sent in chunks of this size. */
 const PIECE_BYTES = 256 * 1024
-/** For a whole request, which has no body. */
+/** The default time limit for receiving a whole request. */
 const REQUEST_TIMEOUT_MS = 10_000
 const TIMEOUT_CHECK_MS = 1_000
-/** A reader that takes nothing for so long is disconnected. */
+/** A client that reads nothing for this long is disconnected. */
 const IDLE_TIMEOUT_MS = 60_000
 
 export interface HttpLimits {
   readonly connectionsMax?: number
-  /** After so long without a byte a connection is ended. */
+  /** A connection is closed after this long without traffic. */
   readonly idleTimeoutMs?: number
-  /** For a whole request; 0: it may take any time, and so may its answer until it begins. */
+  /** The time limit for receiving a request. With 0, neither that nor the handler has a limit. */
   readonly requestTimeoutMs?: number
 }
 
-/** `tls`: HTTPS is served. */
+/** Returns a function that starts web servers. They serve HTTPS if `tls` is given. */
 export function nodeHttp(
   logger: Logger,
   tls?: TlsSource,
@@ -33,7 +33,7 @@ export function nodeHttp(
   }: HttpLimits = {},
 ): StartHttp {
   return async (address, answer, methods = ['GET', 'HEAD']) => {
-    // Most commands serve nothing, and loading it takes them longer than their work.
+    // Loaded lazily: most commands serve no HTTP, and the import takes longer than their work.
     const { createServer } = await import('node:http')
     const places = new ConnectionPlaces(logger, connectionsMax)
     const server = createServer({ ...TIMEOUTS, requestTimeout }, (request, response) => {
@@ -95,7 +95,7 @@ async function send(
     return
   }
   if (typeof body === 'function') {
-    // Whoever asks for the head alone may ask on over the same connection.
+    // End a HEAD response at once, so that the client can reuse the connection.
     if (isHead || response.destroyed) return void response.end()
     const reader: HttpReader = { write: text => response.write(text), onDrain: () => {} }
     response.on('drain', () => reader.onDrain())
@@ -108,7 +108,7 @@ async function send(
       const bytes = await file.read(at, Math.min(PIECE_BYTES, sizeBytes - at))
       if (bytes.length === 0) throw new Error(`${file.path} ended before its ${sizeBytes} bytes`)
       at += bytes.length
-      // A client that has gone causes no event any more.
+      // A destroyed response emits no more events, so do not wait for one.
       if (!response.write(bytes) && !response.destroyed) await drained(response)
     }
     response.end()

@@ -13,11 +13,11 @@ export { loadExec, nodeClock, nodeRandom, NodeDisk, NodeExec, NodeNetwork }
 export type { NodeDiskOptions, NodeNetworkOptions }
 
 export interface NodeRuntimeOptions extends NodeDiskOptions, NodeNetworkOptions {
-  /** Silent where absent. */
+  /** By default nothing is logged. */
   readonly logger?: Logger
 }
 
-/** The real world as one value. Loads neither pino nor execa. */
+/** Creates the runtime for production. Loads neither pino nor execa. */
 export function createNodeRuntime(options: NodeRuntimeOptions = {}): Runtime {
   return {
     clock: nodeClock,

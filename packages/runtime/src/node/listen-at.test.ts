@@ -5,7 +5,7 @@ import { NodeNetwork, nodeHttp } from './index.ts'
 
 const FAMILIES = ['127.0.0.1', '::1']
 
-/** Which addresses of this machine are answered at that port, and whom the listener sees there. */
+/** Connects to the port on each loopback address and returns the peer that the listener saw. */
 async function reached(
   network: NodeNetwork,
   port: number,

@@ -1,15 +1,12 @@
 /**
- * Which addresses of this machine a configured one stands for. Every port of every part is opened
- * here.
+ * Opens a listening port; all of Baton's servers use this. The configured host decides which
+ * addresses are bound:
+ * - `0.0.0.0` or `::`: every interface, over IPv6 and IPv4, as in Java.
+ * - `localhost`: both loopback addresses, because clients may try `::1` first.
+ * - Another name: its IPv4 address as in Hadoop, or its IPv6 address if it has no other.
+ * - Another IP address: that address.
  *
- * | configured          | bound                                                          |
- * | ------------------- | -------------------------------------------------------------- |
- * | `0.0.0.0` or `::`   | every interface, by IPv6 and IPv4, as Java does it              |
- * | `localhost`         | both addresses of loopback: clients may try `::1` first         |
- * | another name        | its IPv4 address, as Hadoop's programs; IPv6 where it has no other |
- * | another address     | that one                                                       |
- *
- * A machine without IPv6 is served by IPv4 alone.
+ * On a machine without IPv6, only IPv4 is used.
  */
 import { createServer, type Server, type ServerOpts, type Socket } from 'node:net'
 import { formatAddress, preferredIp, type Address } from '../address.ts'
@@ -20,9 +17,9 @@ import { Refusals } from './refusals.ts'
 
 const EVERY_INTERFACE: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 const LOOPBACK = ['127.0.0.1', '::1']
-/** The machine has no such address, or does not know its family. */
+/** Error codes that mean that the machine lacks the address or its address family. */
 const ABSENT: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])
-/** A free port of one address may be taken at the other. */
+/** A port that is free on one loopback address may be in use on the other, so retry. */
 const FREE_PORT_TRIES = 10
 
 interface Options {
@@ -34,11 +31,11 @@ interface Options {
 
 export interface Bound {
   readonly port: number
-  /** Accepts no more. What was accepted lives on. */
+  /** Stops accepting connections. Existing connections stay open. */
   close(): void
 }
 
-/** Rejects with a `NetworkError` where the address cannot be had. */
+/** Listens on `address`. Rejects with a `NetworkError` if the address cannot be bound. */
 export async function listenAt(address: Address, options: Options): Promise<Bound> {
   const hosts = await hostsOf(address.host, options)
   const accept = acceptor(address, options)
@@ -58,7 +55,7 @@ export async function listenAt(address: Address, options: Options): Promise<Boun
   }
 }
 
-/** Takes as many as come, but for the last files that the process needs for its work. */
+/** Accepts connections unless the process is close to its limit of open files. */
 function acceptor(address: Address, { logger, onConnection }: Options): (socket: Socket) => void {
   const refusals = new Refusals(refusedCount => {
     const fields = { address: formatAddress(address), refusedCount, openFilesMax: openFilesMax() }
@@ -68,12 +65,12 @@ function acceptor(address: Address, { logger, onConnection }: Options): (socket:
   return socket => {
     if (leavesFiles(socket)) return onConnection(socket)
     refusals.add()
-    socket.on('error', () => {}) // It has no other reader.
+    socket.on('error', () => {}) // Errors of a refused socket do not matter.
     socket.destroy()
   }
 }
 
-/** undefined is every interface: Node takes `::` for both families, or `0.0.0.0` without IPv6. */
+/** Returns the hosts to bind. Undefined makes Node bind `::`, or `0.0.0.0` without IPv6. */
 async function hostsOf(
   host: string,
   { resolve }: Options,
@@ -85,7 +82,7 @@ async function hostsOf(
 
 interface Listening {
   readonly accept: (socket: Socket) => void
-  /** Takes those that listen. */
+  /** Each server that starts listening is added to this array. */
   readonly servers: Server[]
 }
 
@@ -106,7 +103,7 @@ async function listenAtEach(
       continue
     }
     server.on('error', error => {
-      // Too many open files, most often; the listener itself lives on.
+      // Usually the cause is too many open files. The listener keeps working.
       const fields = { address: formatAddress(address), error: error.message }
       logger.error(fields, 'could not accept a connection')
     })

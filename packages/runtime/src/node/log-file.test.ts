@@ -9,7 +9,7 @@ const directory = mkdtempSync(join(tmpdir(), 'baton-log-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 const SOURCE = fileURLToPath(new URL('./log-file.ts', import.meta.url))
 
-/** A program that logs, in a process of its own. */
+/** Runs a script that uses `LogFile` in a child process. */
 function run(program: string) {
   const text = `import { LogFile } from ${JSON.stringify(SOURCE)}\n${program}`
   const args = ['--import', 'tsx', '--input-type=module', '-e', text]

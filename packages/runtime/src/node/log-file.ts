@@ -2,22 +2,22 @@ import { mkdirSync, openSync, write, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
 
 /*
- * Where log lines go: a descriptor of this process, or a file that is appended to.
+ * Writes log lines to a file descriptor or appends them to a file.
  *
- * The log is for people and decides nothing, so it may hold nothing up and end nothing. Lines wait
- * in memory and are written in the background, one write at a time. A write that fails, as on a
- * full disk, is tried again every second from where it stopped; meanwhile what finds no room in the
- * backlog is dropped, whole lines of it. A pipe whose reader is gone takes no line any more. At the
- * end of the process what waits is written for as long as somebody takes it.
+ * Logging must never block or crash the process. Lines are buffered in memory and written in the
+ * background, one write at a time. A failed write, for example on a full disk, is retried every
+ * second from where it stopped. Lines that do not fit into the buffer are dropped whole. After a
+ * pipe's reader has exited, all lines are dropped. At exit, the buffer is flushed for a limited
+ * time.
  *
- * (pino's own destination makes an uncaught exception of a full disk, and then, in its handler of
- * the process's end, waits without end for room.)
+ * pino's own destination is not used: on a full disk it throws an uncaught exception and then
+ * blocks forever in its exit handler.
  */
 const WRITE_BYTES_MAX = 64 * 1024
-/** A pipe is full: its reader is slow. */
+/** The delay before a retry when the pipe is full because its reader is slow. */
 const BUSY_PAUSE_MS = 100
 const FAILED_PAUSE_MS = 1_000
-/** A reader that has stopped reading holds the end of the process up by at most this. */
+/** A stalled reader delays the exit of the process by at most this long. */
 const LAST_FLUSH_MS = 1_000
 const LAST_FLUSH_PAUSE_MS = 10
 
@@ -31,7 +31,7 @@ export class LogFile {
   #pause: NodeJS.Timeout | undefined
   #droppedCount = 0
 
-  /** `target`: a descriptor, or a path, whose directory is made where it is missing. */
+  /** `target` is a file descriptor or a path. A missing parent directory is created. */
   constructor(target: number | string, backlogBytesMax: number) {
     this.#backlogBytesMax = backlogBytesMax
     if (typeof target === 'string') mkdirSync(dirname(target), { recursive: true })
@@ -39,7 +39,7 @@ export class LogFile {
     process.on('exit', () => this.#lastFlush())
   }
 
-  /** Lines that found no room. */
+  /** The number of lines that were dropped because the buffer was full. */
   get droppedCount(): number {
     return this.#droppedCount
   }
@@ -69,7 +69,7 @@ export class LogFile {
     })
   }
 
-  /** What the next write is given: some lines as one piece, which stays first until written. */
+  /** Merges the first buffered lines into one chunk, which stays queued until it is written. */
   #next(): Buffer {
     let count = 0
     let length = 0
@@ -102,11 +102,11 @@ export class LogFile {
       this.#pause = undefined
       this.#pump()
     }, pauseMs)
-    // Lines that cannot be written keep no program alive.
+    // Lines that cannot be written must not keep the process alive.
     this.#pause.unref()
   }
 
-  /** Nothing runs in the background any more; the write that was begun ends by itself. */
+  /** Flushes synchronously at exit. A write that is already in progress finishes by itself. */
   #lastFlush(): void {
     if (this.#writing) this.#waiting.shift()
     const endsAt = performance.now() + LAST_FLUSH_MS
@@ -114,7 +114,7 @@ export class LogFile {
       try {
         this.#written(writeSync(this.#descriptor, this.#next()))
       } catch (error) {
-        // Nobody is left to be told of lines that nobody takes.
+        // Give up silently: there is nowhere left to report the error.
         if (!isBusy((error as NodeJS.ErrnoException).code) || performance.now() > endsAt) return
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LAST_FLUSH_PAUSE_MS)
       }

@@ -1,12 +1,12 @@
 import { performance } from 'node:perf_hooks'
 import type { Cancel, Clock } from '../clock.ts'
 
-/** setTimeout takes a signed 32-bit number of milliseconds; longer delays are cut in pieces. */
+/** setTimeout takes a signed 32-bit number of milliseconds, so longer delays are split. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
 /**
- * libuv counts whole milliseconds and may fire up to one early; a deadline compared with `now()`
- * would then not be due, so a timer that is early waits for the rest.
+ * libuv counts whole milliseconds and may fire up to 1 ms early. The caller's deadline would then
+ * not be due according to `now()`, so an early timer is set again for the remaining time.
  */
 function after(delayMs: number, run: () => void): Cancel {
   const dueMs = performance.now() + Math.max(0, delayMs)

@@ -3,7 +3,7 @@ import { createServer } from 'node:net'
 import { NodeNetwork } from '@baton/runtime/node'
 import { expect, test } from 'vitest'
 
-/** Of the whole process: what earlier tests left open is there before and after. */
+/** Counts the sockets of the whole process, including any left open by earlier tests. */
 const openSockets = (): number =>
   process.getActiveResourcesInfo().filter(name => name === 'TCPSocketWrap').length
 

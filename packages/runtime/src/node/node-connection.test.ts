@@ -5,7 +5,7 @@ import { execa } from 'execa'
 import { expect, test } from 'vitest'
 import { Recorder, rejectionCode } from '../../../../test/acceptance/world.ts'
 
-/** A plain server of node's, so that the other end is not our own code. */
+/** Starts a plain Node server, so that the other end is not Baton's code. */
 async function plainServer(onSocket: (socket: Socket) => void): Promise<[Server, number]> {
   const server = createServer(socket => {
     socket.on('error', () => {}) // a reset is what some tests want
@@ -53,7 +53,7 @@ test('a batch too large to copy arrives whole and in order too', async () => {
   server.close()
 })
 
-/** Resolves once so many bytes have come. */
+/** Resolves once the given number of bytes has arrived. */
 async function partsHold(parts: readonly Buffer[], bytes: number): Promise<void> {
   while (parts.reduce((sum, part) => sum + part.length, 0) < bytes) {
     await new Promise(resolve => {
@@ -101,7 +101,7 @@ test('bytes the peer sends after our close do not turn our last bytes into a res
   server.close()
 })
 
-/** Listens with the shortest backlog, says its port, and is then stopped by the test. */
+/** A server that listens with the smallest backlog and reports its port. The test suspends it. */
 const MUTE = `
 const server = require('node:net').createServer()
 server.listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => process.send(server.address()))

@@ -1,11 +1,11 @@
 /**
- * One socket as a `Connection`.
+ * Implements `Connection` on a Node socket.
  *
- * Sends gather in an array and leave in one write at the end of the turn: a server that answers a
- * hundred requests in one turn makes one system call. Reading starts when `onData` is set, so no
- * byte is lost between accept and the handler. After a local close the socket lingers: what is
- * queued goes out, then FIN, and what the peer still sends is read and dropped, because closing a
- * socket with unread bytes makes the kernel send RST, which can destroy our last bytes at the peer.
+ * All sends of one event loop turn are combined into one write, so a hundred replies cost one
+ * system call. Reading starts when `onData` is set, so no data is lost after the accept. After a
+ * local close the socket lingers: it sends the queued bytes and FIN, and discards further input.
+ * Closing a socket with unread input would make the kernel send RST, and the peer could lose our
+ * last bytes.
  */
 import { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
@@ -14,9 +14,9 @@ import type { CloseCause, Connection } from '../network.ts'
 import { plainAddress, tlsFaultOf } from './node-tls.ts'
 import { SEND_MARK_BYTES, SEND_QUEUE_BYTES_MAX, SEND_QUEUE_REASON } from '../send-limits.ts'
 
-/** Batches up to this size are copied into one buffer; a larger one goes out as a vector. */
+/** Batches up to this size are copied into one buffer; larger ones use a vectored write. */
 const COALESCE_BYTES_MAX = 128 * 1024
-/** How long a closed link may take to flush and to see the peer's FIN. */
+/** How long a closed connection may take to flush and to receive the peer's FIN. */
 const LINGER_MS = 5_000
 
 export class NodeConnection implements Connection {
@@ -29,7 +29,7 @@ export class NodeConnection implements Connection {
   #flushDue = false
   #drainDue = false
   #paused = false
-  /** Set once nothing may be sent or handed over any more. */
+  /** True once no more data may be sent or delivered. */
   #closed = false
   #undelivered: CloseCause | undefined
   #data: ((bytes: Uint8Array) => void) | undefined
@@ -41,7 +41,7 @@ export class NodeConnection implements Connection {
     this.#socket = socket
     this.remote = remote
     this.local = { host: plainAddress(socket.localAddress), port: socket.localPort ?? 0 }
-    // An empty object where none was shown.
+    // Node returns an empty object if the peer presented no certificate.
     this.peerCertificate =
       socket instanceof TLSSocket ? socket.getPeerCertificate()?.raw : undefined
     socket.pause()
@@ -119,7 +119,7 @@ export class NodeConnection implements Connection {
     this.#abort(local(reason))
   }
 
-  /** Writes what gathered in this turn. */
+  /** Writes the bytes that were queued during this event loop turn. */
   flush(): void {
     this.#flushDue = false
     const chunks = this.#pending
@@ -158,8 +158,8 @@ export class NodeConnection implements Connection {
     this.#pending = []
     this.#pendingBytes = 0
     this.#settle(cause)
-    // While a FIN is on its way the kernel handle refuses a reset, and node then loses it: the
-    // descriptor stays open for ever, and the end of the process waits for it without end.
+    // While a FIN is being sent, a reset fails and Node leaks the handle. The descriptor would stay
+    // open forever and keep the process from exiting.
     if (this.#socket.writableEnded) this.#socket.destroy()
     else tcpOf(this.#socket).resetAndDestroy()
   }
@@ -182,7 +182,7 @@ export class NodeConnection implements Connection {
     if (this.#close !== undefined) this.#deliver(cause)
   }
 
-  /** Never inside the caller's own call: a handler that closes must not be re-entered. */
+  /** Calls `onClose` on the next tick, so that a handler that closes is not re-entered. */
   #deliver(cause: CloseCause): void {
     this.#undelivered = undefined
     process.nextTick(() => this.#close?.(cause))
@@ -197,7 +197,7 @@ function local(reason: string | undefined): CloseCause {
   return reason === undefined ? { kind: 'local' } : { kind: 'local', reason }
 }
 
-/** TLS has no reset of its own: the link below it is reset. */
+/** Returns the TCP socket underneath a TLS socket, because only TCP can be reset. */
 function tcpOf(socket: Socket): Socket {
   const { _parent: below } = socket as { readonly _parent?: unknown }
   return below instanceof Socket ? below : socket

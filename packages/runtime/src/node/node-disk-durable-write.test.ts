@@ -15,7 +15,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true })
 })
 
-/** Of this process's descriptors of that file: is each open for synchronized data? */
+/** Returns, for each descriptor that this process has for the file, whether it has `O_DSYNC`. */
 function synchronized(path: string): readonly boolean[] {
   const isOfPath = (fd: string): boolean => {
     try {

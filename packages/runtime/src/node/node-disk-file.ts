@@ -5,26 +5,23 @@ import type { FileHandle } from 'node:fs/promises'
 import { DiskError } from '../disk.ts'
 import type { DiskFile } from '../disk.ts'
 
-/** Reads above this size first ask how long the file is, so that a wrong length cannot allocate. */
+/** Larger reads check the file size first, so that a corrupt length cannot exhaust memory. */
 const READ_UNCHECKED_BYTES_MAX = 64 * 1024
 
-/** Without them, a write and its sync stay two operations. */
+/** Undefined on systems without `O_DSYNC`, where a write and its sync remain two operations. */
 const DURABLE_FLAGS =
   constants.O_DSYNC === undefined ? undefined : constants.O_RDWR | constants.O_DSYNC
 
 /**
- * One open file. Its writes, syncs and truncations run one after another in the order of the calls,
- * so none need be awaited before the next, and a sync covers every write called before it. The end
- * is tracked here.
+ * An open file. Writes, syncs and truncations run one at a time in call order, so callers need not
+ * await each one, and a sync covers every earlier write. This class tracks the end of the file.
  *
- * A durable write is one operation of the thread pool: it goes through a second descriptor of the
- * file, which is open for synchronized data (`O_DSYNC`, where the system has it). It is made durable
- * as fdatasync would, one trip of two saved.
+ * A durable write goes through a second descriptor that is opened with `O_DSYNC`, if available.
+ * That is as durable as fdatasync and needs one thread pool operation instead of two.
  *
- * After an append failed, what the file holds at its end is unknown: later appends are refused with
- * the same error until `truncate` says where the end is. After a sync failed, or a write that was
- * one with its sync, later syncs are refused for good: the kernel drops the dirty pages and would
- * call the next sync a success.
+ * After a failed append, the end of the file is unknown, so later appends fail with the same error
+ * until `truncate` is called. After a failed sync or durable write, all later syncs fail too,
+ * because the kernel drops the dirty pages and would report the next sync as successful.
  */
 export class NodeDiskFile implements DiskFile {
   readonly path: string
@@ -33,14 +30,14 @@ export class NodeDiskFile implements DiskFile {
   #appendError: DiskError | undefined
   #syncError: DiskError | undefined
   #closed = false
-  /** Something was written that only a sync of its own makes durable. */
+  /** True if there may be written data that still needs an explicit sync. */
   #isDirty = true
   #durableHandle: FileHandle | undefined
   #isDurableHandleSought = false
   readonly #identity: Pick<Stats, 'dev' | 'ino'>
-  /** Called and not yet ended. */
+  /** The number of operations that are queued or running. */
   #pendingCount = 0
-  /** The last of them: once it has settled, so have those before it. */
+  /** The most recently queued operation. It settles after all earlier ones. */
   #last: Promise<unknown> = Promise.resolve()
   readonly #onSyncError = (error: unknown): never => {
     this.#syncError = toDiskError(error, this.path)
@@ -139,11 +136,11 @@ export class NodeDiskFile implements DiskFile {
     }
   }
 
-  /** Not where the name now leads to another file. */
+  /** Opens the `O_DSYNC` descriptor, unless the path now refers to a different file. */
   async #openForDurableWrites(): Promise<void> {
     this.#isDurableHandleSought = true
     if (DURABLE_FLAGS === undefined) return
-    // Whatever is wrong with the name or with descriptors, the first one goes on serving.
+    // If the file cannot be opened again for any reason, keep using the first descriptor.
     const handle = await open(this.path, DURABLE_FLAGS).catch(() => undefined)
     if (handle === undefined) return
     if (this.#isMine(await handle.stat())) this.#durableHandle = handle
@@ -209,12 +206,12 @@ export class NodeDiskFile implements DiskFile {
   }
 }
 
-/** Whoever called it gets its error. */
+/** Waits for an operation and ignores its error, which the operation's own caller receives. */
 function settled(call: Promise<unknown>): Promise<unknown> {
   return call.catch(() => {})
 }
 
-/** Straight to the thread pool, at half the cost of `FileHandle.write`. */
+/** Uses the callback API, which costs half as much as `FileHandle.write`. */
 function writeAll({ fd }: FileHandle, at: number, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     const writeFrom = (done: number): void => {

@@ -18,13 +18,13 @@ import type { Disk, DiskFile, DiskLock, OpenMode } from '../disk.ts'
 import { NodeDiskFile, toDiskError } from './node-disk-file.ts'
 
 export interface NodeDiskOptions {
-  /** Permission bits of new files; 0600, since session passwords are kept in some. */
+  /** Permission bits of new files. The default is 0600, as some files hold session passwords. */
   readonly fileMode?: number
-  /** Permission bits of new directories; 0700. */
+  /** Permission bits of new directories. The default is 0700. */
   readonly directoryMode?: number
 }
 
-/** What is used of `fs-native-extensions`. */
+/** The part of `fs-native-extensions` that this file uses. */
 interface FsNative {
   tryLock(fd: number): boolean
 }
@@ -36,8 +36,8 @@ const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
 }
 
 /**
- * One level at a time. Node's own recursive mkdir never ends, and keeps a thread busy, where a
- * parent exists and says "no such file" to a new entry, as /proc does.
+ * Creates directories one level at a time. Node's recursive mkdir loops forever if an existing
+ * parent returns ENOENT for a new entry, as /proc does.
  */
 async function makeLevels(disk: Disk, path: string, mode: number): Promise<void> {
   const missing: string[] = []
@@ -52,13 +52,13 @@ async function makeLevels(disk: Disk, path: string, mode: number): Promise<void>
   }
   for (const directory of missing) {
     await guard(directory, () => mkdir(directory, { mode })).catch((error: unknown) => {
-      // Another process made it in between.
+      // Another process may have created the directory in the meantime.
       if (!(error instanceof DiskError && error.code === 'EEXIST')) throw error
     })
   }
 }
 
-/** Files of the operating system. */
+/** Implements `Disk` on the real file system. */
 export class NodeDisk implements Disk {
   readonly #fileMode: number
   readonly #directoryMode: number
@@ -132,7 +132,7 @@ export class NodeDisk implements Disk {
   async copyAccess(from: string, to: string): Promise<void> {
     const { mode, uid, gid } = await guard(from, () => stat(from))
     await guard(to, async () => {
-      // Apart, since a user may give a file to a group of its own, but not to another user.
+      // Set group and owner separately: an ordinary user may change the group but not the owner.
       await chownIfAllowed(to, UNCHANGED, gid)
       await chmod(to, mode & 0o777)
       await chownIfAllowed(to, uid, UNCHANGED)
@@ -140,9 +140,9 @@ export class NodeDisk implements Disk {
   }
 
   /**
-   * An open-file-description lock (`fcntl` F_OFD_SETLK), so a second take in the same process is
-   * refused too. A bare descriptor, not a FileHandle: a handle is closed, and its lock lost, when
-   * it is garbage collected.
+   * Takes an open file description lock (`fcntl` F_OFD_SETLK), which also refuses a second attempt
+   * in the same process. Uses a raw descriptor, because garbage collection would close a FileHandle
+   * and release the lock.
    */
   lock(path: string): Promise<DiskLock> {
     return guard(path, async () => {

@@ -12,7 +12,7 @@ function alive(pid: number): boolean {
   }
 }
 
-/** Init reaps a killed orphan in its own time. */
+/** Waits until a process is gone. init may take a while to reap a killed orphan. */
 async function gone(pid: number): Promise<void> {
   while (alive(pid)) {
     await new Promise(resolve => {

@@ -2,9 +2,13 @@ import { constants } from 'node:os'
 import type { Exec, ExecOptions, ExecResult } from '../exec.ts'
 import { OutputCapture } from './output-capture.ts'
 
-/** A background child may hold the pipes open after the program has ended; not longer than this. */
+/**
+ * How long to wait for output after the program exits. A background child may keep the pipes open.
+ */
 const OUTPUT_GRACE_MS = 200
-/** A program stuck in the kernel (a dead NFS server) or of another user outlives SIGKILL. */
+/**
+ * A program can survive SIGKILL if it is stuck in the kernel (dead NFS) or runs as another user.
+ */
 const KILL_GRACE_MS = 2_000
 const EXIT_NOT_EXECUTABLE = 126
 const EXIT_NOT_FOUND = 127
@@ -13,14 +17,14 @@ const EXIT_KILLED = EXIT_SIGNAL_BASE + constants.signals.SIGKILL
 const SURVIVED_MARK = '\n[killed, but it has not ended]\n'
 
 /**
- * For programs that go on for long: their package may be replaced meanwhile, and what was not loaded
- * until then is gone from the disk.
+ * Loads execa ahead of time. Daemons call this because an upgrade may replace their files on disk
+ * before they first run a program.
  */
 export async function loadExec(): Promise<void> {
   await import('execa')
 }
 
-/** Child processes through execa, loaded at the first run: most programs never need it. */
+/** Runs child processes with execa, which is loaded lazily because most commands never need it. */
 export class NodeExec implements Exec {
   async run(command: readonly string[], options: ExecOptions): Promise<ExecResult> {
     const [program, ...rest] = command
@@ -39,8 +43,8 @@ export class NodeExec implements Exec {
       stripFinalNewline: false,
       ...(options.stdin === undefined ? { stdin: 'ignore' as const } : { input: options.stdin }),
     })
-    // execa's own promise waits for the pipes, which a background child may hold; its verdict is
-    // taken only where the program did not start.
+    // execa's promise waits for the pipes, which a background child may keep open. Its result is
+    // therefore used only if the program failed to start.
     const verdict = Promise.resolve(child)
     const stdout = new OutputCapture(line => options.onLine?.(line, 'stdout'))
     const stderr = new OutputCapture(line => options.onLine?.(line, 'stderr'))
@@ -72,7 +76,7 @@ interface Pipe {
 interface Ended {
   readonly exitCode: number
   readonly timedOut: boolean
-  /** Killed, and yet it has not ended. */
+  /** True if the process was killed but has not exited. */
   readonly survived: boolean
 }
 
@@ -100,7 +104,7 @@ function superviseGroup(child: Child, pid: number, options: ExecOptions): Promis
     }, options.timeoutMs)
     options.signal?.addEventListener('abort', kill, { once: true })
     if (options.signal?.aborted === true) kill()
-    // A fencing script must not go on once nobody reads its verdict.
+    // A fencing script must not keep running after this process has exited.
     process.once('exit', kill)
     child.once('exit', (code, signal) => {
       clearTimeout(grace)
@@ -117,8 +121,8 @@ function killGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch (error) {
-    // ESRCH: the whole group has ended by itself, which is what the kill was for. EPERM: all of it
-    // runs as another user; the grace then ends and the result says that it has not ended.
+    // ESRCH: the group has already exited. EPERM: the group runs as another user, and after the
+    // grace period the result reports that it survived.
     const { code } = error as NodeJS.ErrnoException
     if (code !== 'ESRCH' && code !== 'EPERM') throw error
   }

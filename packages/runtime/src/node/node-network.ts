@@ -21,10 +21,10 @@ interface Secured {
   readonly acceptsPlain: boolean
 }
 
-/** Where a name has several addresses, the next is tried after this part of the time-out. */
+/** If a host has several addresses, each gets half of the timeout, but at least this long. */
 const ATTEMPT_MS_MIN = 250
 
-/** TCP through `node:net`, TCP_NODELAY on every link. */
+/** Implements `Network` with `node:net`. Every connection has TCP_NODELAY set. */
 export class NodeNetwork implements Network {
   readonly #logger: Logger
   readonly #options: NodeNetworkOptions
@@ -52,8 +52,8 @@ export class NodeNetwork implements Network {
     })
     return {
       address: { host: address.host, port },
-      // Resolves when the port is free; waiting for node's callback would wait for the accepted
-      // links too, which live on.
+      // Resolves when the port is free. Node's close callback would also wait for the accepted
+      // connections, which stay open.
       close: () => {
         close()
         return new Promise(resolve => setImmediate(resolve))
@@ -91,7 +91,7 @@ export class NodeNetwork implements Network {
         options.signal?.removeEventListener('abort', onAbort)
         socket.off('error', onError)
         if (error === undefined) return resolve(new NodeConnection(socket, address))
-        socket.on('error', () => {}) // a late error of a link already given up has no reader
+        socket.on('error', () => {}) // Ignore late errors of the abandoned socket.
         socket.destroy()
         reject(error)
       }
@@ -106,7 +106,7 @@ export class NodeNetwork implements Network {
       socket.once('connect', () => {
         if (this.#tls === undefined) return settle(undefined)
         socket.off('error', onError)
-        socket.on('error', () => {}) // Told by the one above it.
+        socket.on('error', () => {}) // The TLS socket reports the errors from now on.
         try {
           socket = connectSecurely(socket, address.host, this.#tls.tls())
         } catch (error) {
@@ -127,7 +127,7 @@ export class NodeNetwork implements Network {
     if (isIP(ip) === 0) return ip
     return lookupService(ip, 0).then(
       found => found.hostname,
-      () => ip, // no name: the contract says the literal itself
+      () => ip, // An address without a name is returned unchanged.
     )
   }
 }

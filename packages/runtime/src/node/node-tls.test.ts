@@ -24,7 +24,7 @@ describe('the real network with TLS', () => {
   }, ['reset', 'end'])
 })
 
-/** Both sides as they are asked to be, and what became of their link. */
+/** Connects a client and a server with the given TLS options and returns the outcome. */
 async function meet(listening, connecting, options = {}) {
   const said = []
   const logger = { warn: (_fields, text) => said.push(text), error() {}, info() {}, debug() {} }

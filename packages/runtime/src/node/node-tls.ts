@@ -1,8 +1,9 @@
 /**
- * TLS on sockets that are connected already, by `node:tls`.
+ * Adds TLS to connected sockets, using `node:tls`.
  *
- * What is believed is decided here: a peer's chain must lead to a trusted certificate and be valid
- * today, and its name must fit where that is asked. A link is handed over after all of this.
+ * This file verifies peers: the certificate chain must lead to a trusted certificate and be
+ * currently valid, and the host name must match if that check is enabled. A connection is handed to
+ * the caller only after these checks.
  */
 import { isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls'
@@ -10,7 +11,7 @@ import type { PeerCertificate, SecureContext, Server, TLSSocket } from 'node:tls
 import type { TlsOptions, TlsSource } from '../tls.ts'
 
 const HANDSHAKE_MS = 10_000
-/** The first byte of TLS. No protocol of ours begins with it. */
+/** The first byte of a TLS handshake. None of Baton's plaintext protocols starts with it. */
 const TLS_HANDSHAKE = 0x16
 
 const contexts = new WeakMap<TlsOptions, SecureContext>()
@@ -24,14 +25,14 @@ function contextOf(options: TlsOptions): SecureContext {
   const set = Object.entries(given).filter(([, value]) => value !== undefined)
   const context = createSecureContext({
     ...Object.fromEntries(set),
-    // As in Java, whoever is trusted need not be an authority that nobody signed.
+    // As in Java, a trusted certificate need not be a self-signed root.
     ...{ allowPartialTrustChain: true },
   })
   contexts.set(options, context)
   return context
 }
 
-/** Throws where a key does not belong to its certificate, or no cipher suite is known. */
+/** Throws if the key does not match its certificate or if no cipher suite is supported. */
 export function checkTls(options: TlsOptions): void {
   try {
     contextOf(options)
@@ -40,7 +41,7 @@ export function checkTls(options: TlsOptions): void {
   }
 }
 
-/** Begins TLS on a socket that has just connected to `host`: `secureConnect` comes, or `error`. */
+/** Starts TLS on a socket connected to `host`. The result emits `secureConnect` or `error`. */
 export function connectSecurely(socket: Socket, host: string, options: TlsOptions): TLSSocket {
   return connect({
     ...{ socket, host, servername: isIP(host) === 0 ? host : '' },
@@ -58,7 +59,7 @@ export interface TlsAcceptorHost {
   readonly onRefused: (remote: string, why: string) => void
 }
 
-/** The listening side. */
+/** Performs the server side of the TLS handshake on accepted sockets. */
 export class TlsAcceptor {
   readonly #host: TlsAcceptorHost
   #server: { readonly of: TlsOptions; readonly server: Server } | undefined
@@ -68,7 +69,7 @@ export class TlsAcceptor {
   }
 
   accept(socket: Socket): void {
-    socket.on('error', () => {}) // Who takes the link hears of it by its close.
+    socket.on('error', () => {}) // The owner of the connection sees an error as a close event.
     const options = this.#host.tls()
     if (!this.#host.acceptsPlain) return this.#secure(socket, options)
     const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS)
@@ -94,16 +95,16 @@ export class TlsAcceptor {
     }
   }
 
-  /** One for each state of the key stores: no session of an older one is taken up again. */
+  /** Returns the TLS server. New keys get a new server, so that old sessions are not resumed. */
   #serverOf(options: TlsOptions): Server {
     if (this.#server?.of === options) return this.#server.server
     const clientAuth = options.clientAuth ?? 'none'
     const server = createServer({
       requestCert: clientAuth !== 'none',
-      rejectUnauthorized: false, // Judged below, in words.
+      rejectUnauthorized: false, // Checked below, to give a readable reason.
       handshakeTimeout: HANDSHAKE_MS,
     })
-    // Its options have no place for a context that was made already, nor for partial chains.
+    // `createServer` has no option for an existing context or for partial chains.
     Object.assign(server, { _sharedCreds: contextOf(options) })
     server.on('secureConnection', socket => void this.#onSecured(socket, options))
     server.on('tlsClientError', (error, socket) => {
@@ -145,7 +146,7 @@ export class TlsAcceptor {
 const UNTRUSTED = 'its certificate is signed by nobody who is trusted here'
 const REFUSED = 'the other side does not take the certificate of this one'
 
-/** By the codes of OpenSSL and Node, and by what TLS says of the other side. */
+/** Readable messages for the error codes of OpenSSL and Node, including the peer's TLS alerts. */
 const FAULTS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'its certificate has expired',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet',
@@ -171,22 +172,22 @@ const FAULTS: Readonly<Record<string, string>> = {
   ERR_TLS_HANDSHAKE_TIMEOUT: 'it did not finish the TLS handshake in time',
 }
 
-/** In plain words; undefined where the error is none of TLS. */
+/** Describes a TLS error in plain words. Returns undefined for other errors. */
 export function tlsFaultOf(error: unknown): string | undefined {
   const { code = '', reason } = error as { readonly code?: string; readonly reason?: string }
-  // Node tells which names the certificate has.
+  // Node's reason lists the names in the certificate.
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `its certificate is for others: ${reason}`
   return FAULTS[code]
 }
 
-/** Of a handshake that did not come to its end. Later, or without TLS, a reset is only that. */
+/** Describes a failed handshake. Only during the handshake does a reset count as a TLS failure. */
 export function tlsFault(error: unknown): string {
   const { code, message } = error as { readonly code?: string; readonly message?: string }
   if (code === 'ECONNRESET') return 'it ended the link during the TLS handshake'
   return tlsFaultOf(error) ?? message ?? `its certificate is not valid: ${code}`
 }
 
-/** A dual-stack socket shows an IPv4 peer as `::ffff:a.b.c.d`. */
+/** Removes the `::ffff:` prefix that a dual-stack socket adds to the address of an IPv4 peer. */
 export function plainAddress(address: string | undefined): string {
   if (address === undefined) return ''
   return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address

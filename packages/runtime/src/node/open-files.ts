@@ -1,6 +1,6 @@
 /**
- * How many files this process may open, sockets among them. Connections leave some of them free: a
- * process without any can neither write its next log file nor start a program that fences.
+ * Keeps connections from using up the process's limit of open files. Without free descriptors, the
+ * process could neither open its next transaction log nor start a fencing command.
  */
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
@@ -10,7 +10,7 @@ const KEPT_SHARE = 0.1
 
 let found: number | undefined
 
-/** Infinity: without a limit, or not told. */
+/** Returns the limit of open files, or Infinity if there is none or it is unknown. */
 export function openFilesMax(): number {
   found ??= readMax()
   return found
@@ -26,7 +26,10 @@ function readMax(): number {
   }
 }
 
-/** The system gives the least number that is free, so it says how many are in use. */
+/**
+ * Returns true if enough descriptors remain free. The kernel assigns the lowest free number, so the
+ * socket's descriptor shows how many are in use.
+ */
 export function leavesFiles(socket: Socket, max = openFilesMax()): boolean {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } }
   return (handle?.fd ?? 0) < max - Math.min(KEPT_MAX, max * KEPT_SHARE)

@@ -1,10 +1,12 @@
 import { StringDecoder } from 'node:string_decoder'
 import { OUTPUT_BYTES_MAX, OUTPUT_DROPPED_MARK } from '../output-limit.ts'
 
-/** A line without an end is handed over in pieces of this many characters. */
+/** An unterminated line is delivered in pieces of this many characters. */
 const LINE_LENGTH_MAX = 8 * 1024
 
-/** Collects one output stream: its first 64 KiB as text, and each line as it comes. */
+/**
+ * Collects an output stream: keeps the first 64 KiB as text and reports each line as it arrives.
+ */
 export class OutputCapture {
   readonly #onLine: (line: string) => void
   readonly #decoder = new StringDecoder('utf8')
@@ -28,7 +30,7 @@ export class OutputCapture {
     this.#split(this.#decoder.write(bytes))
   }
 
-  /** Hands over the last line where it had no end; returns the text kept. */
+  /** Delivers an unterminated last line and returns the collected text. */
   end(): string {
     this.#split(this.#decoder.end())
     if (this.#line !== '') this.#onLine(this.#line)

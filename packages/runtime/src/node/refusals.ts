@@ -1,9 +1,9 @@
-/** Refusals of one kind: the first is told at once, those of the next minute in one line. */
+/** Rate-limits the log of refused connections: the first at once, then one count per minute. */
 const TELL_EVERY_MS = 60_000
 
 export class Refusals {
   readonly #tell: (refusedCount: number) => void
-  /** Since the last line about them. */
+  /** The number of refusals since the last log line. */
   #count = 0
   #isQuiet = false
 

@@ -2,7 +2,7 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { NetworkError } from '../network.ts'
 
-/** `Network.resolve`, by the system's files and name service. */
+/** Implements `Network.resolve` with the system's resolver. */
 export async function resolveHost(host: string): Promise<readonly string[]> {
   if (isIP(host) !== 0) return [host]
   try {

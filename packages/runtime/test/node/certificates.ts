@@ -1,4 +1,4 @@
-/** An authority, and those who show a certificate: valid until 2120, but for `expired`. */
+/** A test CA and test certificates. All are valid until 2120, except for `expired`. */
 export const authority = `-----BEGIN CERTIFICATE-----
 MIIBVTCB/KADAgECAgIQADAKBggqhkjOPQQDAjAZMRcwFQYDVQQDDA5UZXN0IGF1
 dGhvcml0eTAgFw0yMDAxMDEwMDAwMDBaGA8yMTIwMDEwMTAwMDAwMFowGTEXMBUG
