@@ -2,18 +2,18 @@ import { commaList, messageOf, parseAddress } from '@baton/runtime'
 import type { Address } from '@baton/runtime'
 import { pathProblem } from './paths.ts'
 
-/** The port a ZooKeeper server listens on where a connect string names none. */
+/** The port that is used if a connect string gives none. */
 export const DEFAULT_PORT = 2181
 
 export interface ConnectString {
   readonly servers: readonly Address[]
-  /** '' for none; else a path without a trailing slash. */
+  /** The chroot path without a trailing slash, or '' if there is none. */
   readonly chroot: string
 }
 
 /**
- * `h1:p1,h2:p2[/chroot]`; IPv6 literals in brackets (ZooKeeper `ConnectStringParser`).
- * Throws `RangeError` naming the part that is wrong.
+ * Parses `h1:p1,h2:p2[/chroot]`, with IPv6 addresses in brackets (ZooKeeper `ConnectStringParser`).
+ * Throws a `RangeError` that names the invalid part.
  */
 export function parseConnectString(text: string): ConnectString {
   const slash = text.indexOf('/')

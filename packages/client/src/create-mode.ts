@@ -1,6 +1,6 @@
 import { CreateMode as Modes } from '@baton/jute'
 
-/** What becomes of a znode; each has the name that it has in Java, too. */
+/** The types of znodes. Each mode is also available under its name in the Java API. */
 export const CreateMode = {
   ...Modes,
   PERSISTENT: Modes.persistent,
@@ -14,7 +14,7 @@ export const CreateMode = {
 export type CreateMode = Modes
 export type CreateModeName = keyof typeof CreateMode
 
-/** undefined: there is no such mode. */
+/** Converts a mode's name or number to a `CreateMode`. Returns undefined if it is invalid. */
 export function createModeOf(mode: unknown): CreateMode | undefined {
   if (typeof mode === 'string' && Object.hasOwn(CreateMode, mode)) {
     return CreateMode[mode as CreateModeName]

@@ -1,6 +1,6 @@
 /**
- * Deletes a znode and all below it (ZooKeeper `ZKUtil.deleteRecursive`), children first. Not
- * atomic: a znode that another client adds meanwhile is found on a further pass.
+ * Deletes a znode and its descendants, children first (ZooKeeper `ZKUtil.deleteRecursive`). This is
+ * not atomic: znodes that another client adds meanwhile are deleted in a further pass.
  */
 import { ErrorCode } from '@baton/jute'
 import { isCode, orAbsent, ZooKeeperError } from './zookeeper-error.ts'
@@ -8,12 +8,12 @@ import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
 import { CALL_OPTIONS, optionsProblem, sharedDeadline } from './options.ts'
 
-/** What a call takes, and how many requests may be under way at one time; absent: 1000. */
+/** `batchMax` limits the number of concurrent requests. The default is 1000. */
 export interface DeleteRecursiveOptions extends CallOptions {
   readonly batchMax?: number
 }
 
-/** What `deleteRecursive` needs of the client. */
+/** The client methods that `deleteRecursive` uses. */
 interface Znodes {
   readonly runtime: { readonly clock: Clock }
   getChildren(path: string, options: CallOptions): ReturnType<Tree['getChildren']>
@@ -26,11 +26,11 @@ interface Tree {
   delete(path: string): Promise<void>
 }
 
-/** Deletes at a time: a large tree cannot fill the client's queue. */
+/** Limits concurrent requests, so that a large tree cannot fill the client's queue. */
 const BATCH_MAX = 1000
 const PASS_MAX = 10
 
-/** Rejects with `noNode` only where `path` itself was not there at the start. */
+/** Rejects with `noNode` only if `path` itself did not exist at the start. */
 export async function deleteRecursive(
   zk: Znodes,
   path: string,
@@ -59,7 +59,7 @@ export async function deleteRecursive(
   }
 }
 
-/** Levels of paths, the root's first: each level can be deleted once the next one is gone. */
+/** Lists the paths of a subtree, grouped by depth and starting with the root. */
 async function listSubtree(tree: Tree, root: string): Promise<string[][]> {
   const levels: string[][] = []
   for (let level = [root]; level.length > 0;) {
@@ -81,7 +81,7 @@ async function childrenOf(tree: Tree, path: string): Promise<readonly string[]> 
   return (found?.children ?? []).map(name => prefix + name)
 }
 
-/** Where someone else deleted one first, what we want is so. */
+/** Deletes the paths, ignoring those that another client has already deleted. */
 async function deleteAll(tree: Tree, paths: readonly string[]): Promise<void> {
   for (const batch of batches(paths, tree.batchMax)) {
     await Promise.all(batch.map(path => orAbsent(tree.delete(path))))

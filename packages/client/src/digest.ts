@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 
 /**
- * The ACL id that the credentials `user:password` of scheme `digest` have at a server:
+ * Returns the ACL id for the `digest` credentials `user:password`, which is
  * `user:base64(sha1(user:password))` (ZooKeeper `DigestAuthenticationProvider.generateDigest`).
  */
 export function digestId(credentials: string): string {

@@ -17,7 +17,7 @@ export interface EventsOptions extends CallOptions {
 
 const EVENTS_OPTIONS: OptionNames<EventsOptions> = { ...CALL_OPTIONS, recursive: true }
 
-/** What `eventsOf` needs of the client. */
+/** The parts of the client that `eventsOf` uses. */
 interface Session {
   readonly runtime: { readonly clock: Clock }
   readonly state: SessionState
@@ -27,7 +27,7 @@ interface Session {
   unwatch(path: string, watch: Watch): void
 }
 
-/** A reader that is further behind is told to look at it all instead. */
+/** If more events are waiting, they are replaced by one `none` event: the reader must reread. */
 const WAITING_MAX = 10_000
 
 export async function* eventsOf(
@@ -72,7 +72,7 @@ export async function* eventsOf(
 
 const GONE = { expired: 'sessionExpired', authFailed: 'authFailed' } as const
 
-/** Through an outage, if need be. */
+/** Adds the watch, retrying after connection loss. */
 async function arm(
   zk: Session,
   path: string,

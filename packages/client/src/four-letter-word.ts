@@ -3,25 +3,25 @@ import { NetworkError, type Address, type Runtime } from '@baton/runtime'
 const ANSWER_WITHIN_MS = 1000
 const ANSWER_CHARS_MAX = 64 * 1024
 
-/** What a server made of a four-letter word, such as `srvr`. */
+/** The result of sending a four-letter word, such as `srvr`, to a server. */
 export type WordAnswer =
-  /** There was no connection; `code` is the system's. `fault`: of ETLS, what is wrong with it. */
+  /** Connecting failed. `code` and `fault` are those of the `NetworkError`. */
   | { readonly kind: 'unreached'; readonly code: string; readonly fault?: string | undefined }
-  /** The server took the connection and said nothing for a second. */
+  /** The server accepted the connection but did not answer within a second. */
   | { readonly kind: 'silent' }
-  /** The server closed the connection without a word. */
+  /** The server closed the connection without answering. */
   | { readonly kind: 'closed' }
   | { readonly kind: 'text'; readonly text: string }
 
-/** What the text says with which a server answers `srvr`; a line that it lacks is undefined. */
+/** The parsed answer to `srvr`. A field is undefined if its line is missing. */
 export interface Srvr {
   /** `leader`, `follower`, `observer`, `standalone` or `read-only`. */
   readonly mode: string | undefined
-  /** In hex, with `0x`. */
+  /** The server's last zxid in hexadecimal, starting with `0x`. */
   readonly zxid: string | undefined
-  /** It has no leader to serve with. */
+  /** True if the server is not serving requests because it has no leader. */
   readonly isNotServing: boolean
-  /** The word is not in its `4lw.commands.whitelist`. */
+  /** True if `srvr` is not in the server's `4lw.commands.whitelist`. */
   readonly isForbidden: boolean
 }
 
@@ -34,7 +34,7 @@ export function readSrvr(text: string): Srvr {
   }
 }
 
-/** Asks a word on the client port of a server; at most a second to connect and one to answer. */
+/** Sends a four-letter word to a client port. Connecting and answering may each take one second. */
 export async function askWord(
   { network, clock }: Pick<Runtime, 'network' | 'clock'>,
   address: Address,

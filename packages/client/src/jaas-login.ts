@@ -1,4 +1,4 @@
-/** The login that Java's client takes from its properties and the JAAS file that they name. */
+/** Configures the SASL login from system properties and a JAAS file, as the Java client does. */
 import type { JaasFile } from '@baton/security'
 import { digestMd5Login, kerberosLogin } from './sasl.ts'
 import type { BeginSaslLogin } from './sasl.ts'
@@ -6,8 +6,8 @@ import type { BeginSaslLogin } from './sasl.ts'
 const SECTION = 'Client'
 
 /**
- * `properties` are without the prefix `zookeeper.`. undefined where they switch it off, or where the
- * file has no section `Client`: it may be that of a server. Throws `JaasError`.
+ * The keys of `properties` omit the prefix `zookeeper.`. Returns undefined if SASL is disabled or
+ * if the file has no `Client` section, as in a server's JAAS file. Throws a `JaasError`.
  */
 export function jaasLogin(
   file: JaasFile,

@@ -3,8 +3,8 @@ import type { Cancel } from '@baton/runtime'
 const waiting = new WeakMap<AbortSignal, Set<() => void>>()
 
 /**
- * Runs when the signal speaks, or at once where it has spoken, unless cancelled. One listener serves
- * all who wait: node warns of a signal with more than ten, and a thousand calls may share one.
+ * Calls `run` when the signal aborts, or at once if it already has. All callers share one listener
+ * per signal, because Node warns about more than ten and many calls may use the same signal.
  */
 export function onAbort(signal: AbortSignal, run: () => void): Cancel {
   if (signal.aborted) {

@@ -1,6 +1,6 @@
 /**
- * Operations as rows: the opcode, how the request is written, how the reply is read, and which
- * watch table the reply fills. Chroot mapping happens here and nowhere else.
+ * A table with one row per operation: its opcode, how to encode the request and decode the reply,
+ * and which kind of watch it sets. The chroot is applied to requests and replies here.
  */
 import * as jute from '@baton/jute'
 import { AddWatchMode, ErrorCode, OpCode, WatcherType } from '@baton/jute'
@@ -29,14 +29,14 @@ export interface Registration {
 
 interface Row<K extends Kind> {
   readonly opCode: OpCode | ((op: OperationOf<K>) => OpCode)
-  /** What the call takes beside `CallOptions`; absent: nothing. */
+  /** The options that the call accepts in addition to `CallOptions`. */
   readonly options?: object
-  /** Why it cannot be sent, as a sentence's end; undefined where it can. */
+  /** Returns the reason why the operation is invalid, or undefined if it is valid. */
   problem?(op: OperationOf<K>): string | undefined
   write(writer: Writer, op: OperationOf<K>, chroot: Chroot): void
-  /** May throw `JuteError` (garbage) or `ZooKeeperError` (an error inside the body). */
+  /** Throws a `JuteError` for malformed data, or a `ZooKeeperError` for an error in the body. */
   read(reader: Reader, op: OperationOf<K>, chroot: Chroot): Results[K]
-  /** The table its watch goes to, given the reply's error code; undefined: none was left. */
+  /** Returns the table for the operation's watch, or undefined if this reply code sets no watch. */
   watchTable?(op: OperationOf<K>, code: number): WatchKind | undefined
 }
 
@@ -71,7 +71,7 @@ function createOpCode(op: AnyCreate): OpCode {
 function createProblem(op: AnyCreate): string | undefined {
   const wrongMode = modeProblem(op.mode)
   if (wrongMode !== undefined) return wrongMode
-  // A sequence number follows the name, so only there a trailing slash is a whole path.
+  // A sequential znode's path may end with a slash, because the sequence number follows it.
   const problem = pathProblem(sequentialModes.has(modeOf(op)) ? `${op.path}1` : op.path)
   if (problem !== undefined) return `the path ${problem}`
   const needsTtl = ttlModes.has(modeOf(op))
@@ -82,7 +82,7 @@ function createProblem(op: AnyCreate): string | undefined {
   return dataProblem(op.data)
 }
 
-/** Programs in plain JavaScript have no types to tell them. */
+/** Checks the type of the data at run time, for callers in plain JavaScript. */
 function dataProblem(data: unknown): string | undefined {
   if (data === null || ArrayBuffer.isView(data)) return undefined
   return `the data is of type ${typeof data}; give bytes, as Buffer.from('text') does, or null`
@@ -128,7 +128,7 @@ function readData(reader: Reader): Results['getData'] {
 
 const nothing = (): undefined => undefined
 
-/** Where servers keep their list; outside every chroot. */
+/** The znode that holds the ensemble's configuration. The chroot does not apply to it. */
 const CONFIG_NODE = '/zookeeper/config'
 
 function listed(servers: readonly (number | string)[] | undefined): Uint8Array | null {
@@ -145,7 +145,7 @@ const rows: { readonly [K in Kind]: Row<K> } = {
     options: CREATE_OPTIONS,
     problem: createProblem,
     write: writeCreate,
-    // A container's and a TTL node's reply has a Stat behind the path, which `create` leaves.
+    // For container and TTL znodes the reply also has a Stat, which `create` ignores.
     read: (reader, _op, chroot) => chroot.toClient(jute.CreateResponse.read(reader).path),
   },
   create2: {
@@ -287,7 +287,7 @@ const rows: { readonly [K in Kind]: Row<K> } = {
     write: (writer, op, chroot) => writePath(writer, { path: op.prefix }, chroot),
     read(reader, _op, chroot) {
       const found = jute.GetEphemeralsResponse.read(reader).ephemerals
-      // The server compares text, so `/app` also finds `/application`.
+      // The server matches a string prefix, so `/app` also matches `/application`.
       return found.filter(path => chroot.covers(path)).map(path => chroot.toClient(path))
     },
   },
@@ -333,7 +333,7 @@ function reconfigProblem(op: OperationOf<'reconfig'>): string | undefined {
   return 'either joining and leaving are given, or members'
 }
 
-/** A failed part's code; 0 for one that did what it says. */
+/** Returns the error code of one operation of a multi, or 0 if it succeeded. */
 function codeOf(result: MultiResult): number {
   return result.type === OpCode.error ? result.body.err : ErrorCode.ok
 }
@@ -362,7 +362,7 @@ function partProblem({ type, body }: MultiRequestOp): string | undefined {
   return 'data' in body ? dataProblem(body.data) : undefined
 }
 
-/** As it goes over the wire. */
+/** Returns a function that converts an operation of a multi to its wire form. */
 function wirePart(chroot: Chroot) {
   return (part: MultiRequestOp): MultiRequestOp => {
     const { body } = part
@@ -382,17 +382,17 @@ function outOfChroot(chroot: Chroot) {
   }
 }
 
-/** Why these options are refused, as `optionsProblem` says it. */
+/** Validates the options of a call. See `optionsProblem`. */
 export function callProblem(kind: Kind, options: unknown): string | undefined {
   return optionsProblem(options, { ...rows[kind].options, ...CALL_OPTIONS })
 }
 
-/** The row of any operation, its own type forgotten: `op` must be of the row's kind. */
+/** Returns the table row for an operation. Pass only that same operation to the row's methods. */
 function rowOf(op: Operation): Row<never> {
   return rows[op.kind] as unknown as Row<never>
 }
 
-/** Why it must not be sent at all, as the end of a sentence. */
+/** Returns the reason why an operation is invalid, or undefined if it may be sent. */
 export function problemOf(op: Operation): string | undefined {
   const watch: unknown = 'watch' in op ? op.watch : undefined
   if (watch !== undefined && typeof watch !== 'function') {
@@ -418,7 +418,7 @@ export function pathOf(op: Operation): string | undefined {
   return 'path' in op ? op.path : undefined
 }
 
-/** The watch that a reply with this error code has left at the server, if any. */
+/** Returns the watch that the server has set, given the reply's error code, if there is one. */
 export function registrationOf(
   op: Operation,
   code: number,

@@ -1,10 +1,10 @@
-/** What can be asked of a server, as data, and what each kind answers. */
+/** The types of all operations and their results. */
 import type { ACL, ClientInfo, MultiRequestOp, MultiResult, Stat } from '@baton/jute'
 import type { CreateMode, CreateModeName } from './create-mode.ts'
 import type { Watch } from './core/watch-manager.ts'
 import type { ZooKeeperError } from './zookeeper-error.ts'
 
-/** What any call takes: it rejects when the signal speaks or the time is over. */
+/** Options of every call. The call rejects when the signal aborts or the timeout expires. */
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined
   readonly timeoutMs?: number | undefined
@@ -12,7 +12,7 @@ export interface CallOptions {
 
 export type Data = Uint8Array | null
 
-/** Paths are the client's (below the chroot). `version` -1 or absent: any. */
+/** Paths are relative to the chroot. A `version` of -1, the default, matches any version. */
 export type Operation =
   | CreateOperation<'create'>
   | CreateOperation<'create2'>
@@ -56,41 +56,43 @@ interface CreateOperation<K extends string> extends CreateOptions {
 }
 
 export interface CreateOptions {
-  /** Absent: world:anyone with every permission. */
+  /** The default is world:anyone with all permissions. */
   readonly acl?: readonly ACL[]
-  /** Or its name, as `'ephemeral'` or `'EPHEMERAL'`. Absent: persistent. */
+  /** A mode or its name, such as `'ephemeral'` or `'EPHEMERAL'`. The default is persistent. */
   readonly mode?: CreateMode | CreateModeName
-  /** Only with the two TTL modes, which need it; 1 to 2^40 - 1 ms. */
+  /** Required for the two TTL modes and not allowed for others. From 1 to 2^40 - 1 ms. */
   readonly ttlMs?: number
 }
 
 /**
- * Servers as a zoo.cfg has them (`server.4=host:2888:3888;2181`), to leave by their number. Either
- * joining and leaving, or members: the whole new list.
+ * A membership change: either `joining` and `leaving`, or `members` for the whole new membership.
+ * Servers are written as in zoo.cfg (`server.4=host:2888:3888;2181`); `leaving` lists their ids.
  */
 export interface Reconfiguration {
   readonly joining?: readonly string[]
   readonly leaving?: readonly (number | string)[]
   readonly members?: readonly string[]
-  /** Only if this is the configuration's version at present; absent or -1: any. */
+  /**
+   * Applies the change only if the configuration has this version. The default, -1, matches any.
+   */
   readonly fromConfig?: number
 }
 
 export type WatchMode = 'persistent' | 'persistentRecursive'
 export type WatcherTypeName = 'children' | 'data' | 'any' | 'persistent' | 'persistentRecursive'
 
-/** One part of a multi: a write, or `check`, which only compares the version. */
+/** One operation of a multi: a write, or a `check` of a znode's version. */
 export type MultiOp = Extract<MultiRequestOp, { type: 1 | 2 | 5 | 13 | 15 | 19 | 21 }>
 export type MultiReadOp = Extract<MultiRequestOp, { type: 4 | 8 }>
 export type MultiOpResult = Exclude<MultiResult, { type: -1 | 4 | 8 }>
 export type MultiReadResult = Extract<MultiResult, { type: 4 | 8 }> | ZooKeeperError
 
-/** What each kind of operation answers with. */
+/** The result type of each operation. */
 export interface Results {
   readonly create: string
   readonly create2: { readonly path: string; readonly stat: Stat }
   readonly delete: undefined
-  /** undefined: no such znode; the watch then waits for its creation. */
+  /** Undefined if the znode does not exist. A watch then fires when it is created. */
   readonly exists: Stat | undefined
   readonly getData: { readonly data: Data; readonly stat: Stat }
   readonly getChildren: { readonly children: readonly string[]; readonly stat: Stat }
@@ -112,5 +114,5 @@ export interface Results {
 export type Kind = Operation['kind']
 export type OperationOf<K extends Kind> = Extract<Operation, { kind: K }>
 
-/** Exactly one call, never from inside `submit`; `value` is set where `error` is undefined. */
+/** A callback that is called exactly once, never from inside `submit`, with an error or a value. */
 export type Reply<T> = (error: ZooKeeperError | undefined, value: T | undefined) => void

@@ -1,6 +1,6 @@
 /**
- * Programs in plain JavaScript have no types to tell them of an option that does not exist. One that was
- * passed over would be believed: a lock made with `{ ephemeral: true }` would stay for ever.
+ * Rejects unknown options at run time, for callers in plain JavaScript. Ignoring them would be
+ * dangerous: a lock created with the invalid option `{ ephemeral: true }` would never be released.
  */
 import type { Clock } from '@baton/runtime'
 import type { CallOptions } from './operation.ts'
@@ -10,7 +10,7 @@ export type OptionNames<T> = Readonly<Record<keyof T, true>>
 
 export const CALL_OPTIONS: OptionNames<CallOptions> = { signal: true, timeoutMs: true }
 
-/** Why these options are refused, as a sentence; undefined where they are not. */
+/** Returns the reason why the options are invalid, or undefined if they are valid. */
 export function optionsProblem(options: unknown, known: object): string | undefined {
   const names = Object.keys(known).join(', ')
   if (options === undefined || options === null) return undefined
@@ -25,7 +25,7 @@ export function optionsProblem(options: unknown, known: object): string | undefi
     : `there is no option "${unknown[0]}"; those that there are: ${names}`
 }
 
-/** For constructors. Throws `RangeError`. */
+/** Validates the options of a constructor. Throws a `RangeError` if they are invalid. */
 export function checkOptions<T extends object>(
   subject: string,
   options: T | undefined,

@@ -1,4 +1,4 @@
-/** The small parts: paths, connect strings, server order, queues, hashes. */
+/** Tests the small helpers: paths, connect strings, server order, queues and digests. */
 import { errorRows } from '@baton/jute'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'

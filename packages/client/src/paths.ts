@@ -1,9 +1,9 @@
 /**
- * What a path may be (ZooKeeper `PathUtils.validatePath`, reference section 2.9), and how a chroot
- * maps a client's paths to the server's and back.
+ * Validates znode paths (ZooKeeper `PathUtils.validatePath`) and maps them between the client's
+ * view and the server's when a chroot is set.
  */
 
-/** Why `path` cannot name a znode, as the end of a sentence; undefined where it can. */
+/** Returns the reason why `path` is invalid, such as "is empty", or undefined if it is valid. */
 export function pathProblem(path: string): string | undefined {
   if (path === '') return 'is empty'
   if (!path.startsWith('/')) return 'does not begin with /'
@@ -19,7 +19,7 @@ export function pathProblem(path: string): string | undefined {
   return undefined
 }
 
-/** Control characters, surrogates with the private use area, and the specials. */
+/** ZooKeeper forbids control characters, surrogates, the private use area and U+FFF0 to U+FFFF. */
 function isForbidden(unit: number): boolean {
   if (unit <= 0x1f) return true
   if (unit >= 0x7f && unit <= 0x9f) return true
@@ -39,7 +39,7 @@ export class Chroot {
     return path === '/' ? this.prefix : this.prefix + path
   }
 
-  /** A server path outside the chroot comes back as it is; `covers` tells. */
+  /** Removes the chroot from a server path. A path outside the chroot is returned unchanged. */
   toClient(path: string): string {
     if (this.prefix === '' || !this.covers(path)) return path
     return path.length === this.prefix.length ? '/' : path.slice(this.prefix.length)

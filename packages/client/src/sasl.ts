@@ -1,17 +1,17 @@
-/** The two ways to log in by SASL that ZooKeeper's servers know. */
+/** The two SASL mechanisms that ZooKeeper supports: DIGEST-MD5 and Kerberos. */
 import { preferredIp } from '@baton/runtime'
 import type { Address, Network, Runtime } from '@baton/runtime'
 import { DigestMd5Login, GssapiLogin, inRealmOf, LibGssapi } from '@baton/security'
 import type { DigestIdentity, Gssapi, InitiatorCredential, SaslLogin } from '@baton/security'
 
-/** Begins the login at one server; asked for anew at each connect. */
+/** Starts a login at a server. It is called for every new connection. */
 export interface BeginSaslLogin {
   (server: Address, runtime: Pick<Runtime, 'network' | 'random'>): SaslLogin
-  /** By Kerberos: whose tickets it shows, and for whom, so that they can be fetched ahead. */
+  /** The Kerberos options, if any, so that tickets can be fetched in advance. */
   readonly kerberos?: KerberosLoginOptions
 }
 
-/** With a user and a password that the server's own JAAS file has (`DigestLoginModule`). */
+/** Logs in with a user name and password from the server's JAAS file (`DigestLoginModule`). */
 export function digestMd5Login(identity: DigestIdentity): BeginSaslLogin {
   return (_server, { random }) =>
     new DigestMd5Login(identity, {
@@ -22,17 +22,17 @@ export function digestMd5Login(identity: DigestIdentity): BeginSaslLogin {
 }
 
 export interface KerberosLoginOptions {
-  /** Absent: the tickets of whoever runs this (`kinit`). */
+  /** The default is the ticket cache of the current user (`kinit`). */
   readonly credential?: InitiatorCredential
-  /** Absent: the system's, loaded at the first login. */
+  /** The default is the system's GSSAPI library, which is loaded at the first login. */
   readonly gssapi?: Gssapi
-  /** The servers' principal, whatever they are called by (`zookeeper.server.principal`). */
+  /** A fixed principal for all servers, regardless of host name (`zookeeper.server.principal`). */
   readonly serverPrincipal?: string | undefined
-  /** The first part of that principal (`zookeeper.sasl.client.username`). Absent: zookeeper. */
+  /** The principal's service name (`zookeeper.sasl.client.username`), by default `zookeeper`. */
   readonly serviceName?: string | undefined
   /**
-   * The second part is the name that the server's address has, and not the one in the connect string
-   * (`zookeeper.sasl.client.canonicalize.hostname`). Absent: yes.
+   * Whether the principal uses the server's canonical host name instead of the name in the connect
+   * string (`zookeeper.sasl.client.canonicalize.hostname`). The default is true.
    */
   readonly canonicalizeHostName?: boolean | undefined
 }
@@ -60,7 +60,7 @@ class KerberosLogin implements SaslLogin {
     return this.#login?.evaluate(challenge)
   }
 
-  /** undefined: given up meanwhile. */
+  /** Starts the GSSAPI login. Returns undefined if the login was released in the meantime. */
   async #begin(): Promise<GssapiLogin | undefined> {
     const { gssapi = await LibGssapi.load(), credential = 'ticketCache' } = this.#options
     const principal = await saslServerPrincipal(this.#server, this.#network, this.#options)
@@ -74,7 +74,7 @@ class KerberosLogin implements SaslLogin {
   }
 }
 
-/** Whom a ticket is asked for to log in at this server. */
+/** Returns the Kerberos principal of a server, for which the client requests a ticket. */
 export async function saslServerPrincipal(
   { host }: Address,
   network: Network,
@@ -90,8 +90,8 @@ export async function saslServerPrincipal(
 }
 
 /**
- * The name that the host's own address has, if it leads back to that address (Java's
- * `getCanonicalHostName`); else the name as it is written.
+ * Returns the name found by a reverse lookup of the host's address, if it resolves back to that
+ * address (Java's `getCanonicalHostName`). Otherwise returns `host`.
  */
 async function canonicalName(host: string, network: Network): Promise<string> {
   const ip = preferredIp(await network.resolve(host))

@@ -1,4 +1,4 @@
-/** The driver's own duties, on a network and a clock moved by hand. */
+/** Tests the driver with a manually controlled network and clock. */
 import { ErrorCode } from '@baton/jute'
 import type { Clock, CloseCause, Connection, ConnectOptions } from '@baton/runtime'
 import { silentLogger } from '@baton/runtime'

@@ -1,9 +1,9 @@
 /**
  * Carries out the core's effects on a real or simulated network.
  *
- * Effects on the link are carried out at once. Calls of the user's functions wait in one queue, so
- * that they come in wire order also when such a function asks for something new; they run within
- * a turn that bytes or a timer began, and never inside a call that the user makes.
+ * Effects on the connection are carried out at once. The application's callbacks go through one
+ * queue, so they run in wire order even if a callback makes a new request. They never run inside a
+ * call that the application makes.
  */
 import { CoreRunner, Fifo, formatAddress, unreachable } from '@baton/runtime'
 import type { Address, CloseCause, Connection, NetworkError, Runtime } from '@baton/runtime'
@@ -41,7 +41,7 @@ const closeWords: Readonly<Record<CloseCause['kind'], string>> = {
 export interface SessionDriverOptions {
   readonly runtime: ClientRuntime
   readonly core: ClientCnxn
-  /** undefined where the core asks for no login. */
+  /** Undefined if the client does not use SASL. */
   readonly beginSaslLogin: BeginSaslLogin | undefined
   readonly onState: (state: SessionState) => void
 }
@@ -71,13 +71,13 @@ export class SessionDriver {
     })
   }
 
-  /** An input from the world: calls run before this returns. */
+  /** Handles an input from the network or a timer. Callbacks run before this returns. */
   #fromWorld(input: Input): void {
     this.#run.step(input)
     this.#drain()
   }
 
-  /** An input from the user: calls run after the present turn. */
+  /** Handles an input from the application. Callbacks run later, in a microtask. */
   fromUser(input: Input): void {
     this.#run.step(input)
     if (this.#calls.length === 0 || this.#calling || this.#drainDue) return
@@ -110,8 +110,8 @@ export class SessionDriver {
     }
   }
 
-  // A throwing user function is the user's own mistake: it surfaces where uncaught errors do, and
-  // the calls behind it still come.
+  // An exception from an application callback becomes an uncaught error. The remaining callbacks
+  // still run.
   #drain(): void {
     if (this.#calling) return
     this.#calling = true
@@ -170,7 +170,7 @@ export class SessionDriver {
     )
   }
 
-  /** The word `isro`, to which a server answers `rw` or `ro`. */
+  /** Sends the four-letter word `isro`, to which a server answers `rw` or `ro`. */
   #probe({ server, timeoutMs }: Extract<LinkEffect, { kind: 'probe' }>): void {
     const { network } = this.#runtime
     network.connect(server, { timeoutMs }).then(
@@ -183,7 +183,7 @@ export class SessionDriver {
         connection.onClose = () => {}
         connection.send(Buffer.from('isro'))
       },
-      () => {}, // The core asks the next one by its own time.
+      () => {}, // The core probes the next server on its own timer.
     )
   }
 
@@ -235,7 +235,7 @@ export class SessionDriver {
     else link.connection.destroy(effect.reason)
   }
 
-  /** An outage can last for hours: one line a minute says that it does, and why. */
+  /** Logs a disconnect. An outage can last for hours, so this warns at most once a minute. */
   #logLeaving(server: string, effect: Extract<LinkEffect, { kind: 'disconnect' }>): void {
     const { clock, logger } = this.#runtime
     const fields = { server, reason: effect.reason }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { trackEnsemble } from './track-ensemble.ts'
 
-/** A client that answers what `configs` has next. */
+/** A fake client that answers each `getConfig` with the next entry of `configs`. */
 function fakeClient(configs) {
   const fake = {
     state: 'connected',

@@ -1,7 +1,7 @@
 /**
- * Keeps the servers that a client may go to in step with the ensemble, whose list can be changed while it
- * serves (`reconfig`; Curator's `EnsembleTracker`). Those of the connect string stay among them: they may be
- * names for whichever server is there.
+ * Updates a client's server list when the ensemble is reconfigured, like Curator's
+ * `EnsembleTracker`. The servers of the connect string stay in the list, because their names may be
+ * aliases for whichever servers currently exist.
  */
 import { formatAddress } from '@baton/runtime'
 import type { Address, Cancel } from '@baton/runtime'
@@ -9,9 +9,9 @@ import { parseConnectString } from './connect-string.ts'
 import type { ZooKeeper } from './zookeeper.ts'
 
 export interface TrackEnsembleOptions {
-  /** With which the client began. */
+  /** The client's original connect string. */
   readonly connectString: string
-  /** Told of each new list, as a connect string. */
+  /** Called with each new server list, as a connect string. */
   readonly onServers?: (servers: string) => void
 }
 
@@ -27,7 +27,7 @@ export function trackEnsemble(
   let present = ''
   const read = (): void => {
     if (isOver || client.state !== 'connected') return
-    // What fails goes with the connection, and is asked for again on the next one.
+    // If the read fails, it is repeated on the next connection.
     client.submit({ kind: 'getConfig', watch: read }, (error, value) => {
       if (isOver || error !== undefined) return
       const found = changedServers(String(value?.data ?? ''))
@@ -50,8 +50,8 @@ export function trackEnsemble(
 }
 
 /**
- * Where clients reach the servers of `getConfig`. None where the list is that of the files: who changed
- * nothing keeps what is configured.
+ * Returns the client addresses in the result of `getConfig`. Returns none if the ensemble was never
+ * reconfigured (version 0), so that the client keeps its configured addresses.
  */
 export function changedServers(config: string): readonly Address[] {
   // Before the first `reconfig`, the version is 0 or the zxid at which epoch 1 begins.

@@ -1,6 +1,6 @@
 import type { Network, TlsOptions, TlsSource } from '@baton/runtime'
 
-/** The same runtime, with TLS on its links; without `tls` as it is. */
+/** Returns the runtime with TLS on its connections, or unchanged if `tls` is undefined. */
 export function withTls<R extends { readonly network: Network }>(
   runtime: R,
   tls: TlsOptions | TlsSource | undefined,

@@ -1,4 +1,4 @@
-/** What every call offers: an end by signal or time, and errors that tell what became of it. */
+/** Tests what all calls have in common: timeouts, abort signals and error details. */
 import { ErrorCode, EventType, GetDataResponse, OpCode, StatResponse } from '@baton/jute'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
@@ -9,7 +9,7 @@ import { event, reply, STAT } from '../test/wire.ts'
 const LIMIT = { limitMs: 120_000 }
 const data = [GetDataResponse, { data: Buffer.from('hi'), stat: STAT }]
 
-/** Runs `program` on a host of its own, beside one server that a test scripts. */
+/** Runs `program` on a simulated host against one scripted server. */
 async function run(server, program, options = {}) {
   const sim = new Simulation({ seed: 1 })
   sim.host('zk').spawn('server', async ({ network }) => {
@@ -167,7 +167,7 @@ test('every call refuses an option that it does not know, by name', async () => 
     }
     expect((await failure(zk.getData('/a', { watch: true }))).message).toContain('give a function')
     await new Promise(resolve => clock.after(100, resolve))
-    expect(server.log).toHaveLength(1) // the session's own beginning
+    expect(server.log).toHaveLength(1) // Only the handshake reached the server.
   })
 })
 

@@ -1,6 +1,6 @@
 /**
- * Any order of cuts, silences and slow answers, by seed: each operation is answered exactly once
- * and in order, reaches the servers at most once, and the session stays the one first granted.
+ * Injects random disconnects, stalls and slow replies. Each operation must be answered exactly once
+ * and in order, must reach the servers at most once, and the session must stay the same.
  */
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'

@@ -1,7 +1,7 @@
 import { ErrorCode, errorName, knownErrorName, mayRetry } from '@baton/jute'
 import type { ErrorName } from '@baton/jute'
 
-/** What each error means for the reader of a message; one that is missing speaks by its name. */
+/** A readable text for each error code. Codes without one are shown by name. */
 const texts: Partial<Record<ErrorName, string>> = {
   connectionLoss: 'the connection was lost, so whether it was carried out is unknown',
   sessionExpired: 'the session is gone',
@@ -30,25 +30,25 @@ export interface ErrorContext {
   readonly operation?: string
   readonly path?: string | undefined
   readonly server?: string | undefined
-  /** Replaces the table's text. */
+  /** Replaces the standard text for the error code. */
   readonly detail?: string | undefined
   /** The request was sent, and no reply has come. */
   readonly isUnanswered?: boolean
   readonly cause?: unknown
 }
 
-/** An operation that failed. `code` is the wire's (`KeeperException.Code`). */
+/** A failed operation. `code` is the error code of the protocol (`KeeperException.Code`). */
 export class ZooKeeperError extends Error {
   override readonly name: string = 'ZooKeeperError'
   readonly code: number
-  /** `systemError` for a code that no table knows; `code` then tells. */
+  /** The name of `code`, or `systemError` if the code is unknown. */
   readonly codeName: ErrorName
   readonly path: string | undefined
-  /** The same request may succeed when it is made again. */
+  /** True if the same request may succeed when it is retried. */
   readonly mayRetry: boolean
   /**
-   * The server may have carried it out, or may yet do so: look before you repeat what must not
-   * happen twice. False: it has not, and will not.
+   * True if the server may have carried out the request or may still do so. Check before repeating
+   * a request that must not run twice. If false, the request has had no effect and never will.
    */
   readonly mayHaveHappened: boolean
 
@@ -62,7 +62,7 @@ export class ZooKeeperError extends Error {
   }
 }
 
-/** The caller's `AbortSignal` spoke before the answer came; `cause` is the signal's reason. */
+/** The caller's `AbortSignal` aborted before the reply arrived. `cause` is the signal's reason. */
 export class AbortError extends ZooKeeperError {
   override readonly name = 'AbortError'
 }
@@ -82,12 +82,12 @@ export class MultiError extends ZooKeeperError {
   }
 }
 
-/** Whether it is a `ZooKeeperError` with one of these codes. */
+/** Returns true if `error` is a `ZooKeeperError` with one of the given codes. */
 export function isCode(error: unknown, ...names: readonly ErrorName[]): boolean {
   return error instanceof ZooKeeperError && names.includes(error.codeName)
 }
 
-/** undefined where there is no such znode. */
+/** Awaits a request and returns undefined if it fails with `noNode`. */
 export async function orAbsent<T>(asked: Promise<T>): Promise<T | undefined> {
   try {
     return await asked
@@ -97,7 +97,7 @@ export async function orAbsent<T>(asked: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** Of a create. False: the znode was there already. */
+/** Awaits a create request and returns false if the znode already existed. */
 export async function wasCreated(asked: Promise<unknown>): Promise<boolean> {
   try {
     await asked

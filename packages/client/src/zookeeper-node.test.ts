@@ -1,4 +1,4 @@
-/** The same driver on real sockets of the loopback. */
+/** Tests the client on real loopback sockets. */
 import { GetDataResponse } from '@baton/jute'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterEach, expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/** Which servers a client goes to: those of a changed list, those without a quorum, moved names. */
+/** Tests the choice of server: changed server lists, read-only servers and changed DNS names. */
 import { ErrorCode, EventType } from '@baton/jute'
 import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
@@ -6,7 +6,7 @@ import { FakeServer } from '../test/fake-server.ts'
 import { event, reply } from '../test/wire.ts'
 import { ZooKeeper } from './index.ts'
 
-/** Servers `zk1`, `zk2`, … that answer everything with ok, and a program beside them. */
+/** Runs `program` against the servers `zk1`, `zk2`, …, which answer every request with ok. */
 async function run(count, program, options = {}, seed = 1) {
   const sim = new Simulation({ seed, failOnCrash: true })
   const servers = Array.from({ length: count }, () => new FakeServer())

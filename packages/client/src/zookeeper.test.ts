@@ -1,4 +1,4 @@
-/** The driver and the promise API against a scripted server, on a simulated network. */
+/** Tests the driver and the promise API against a scripted server on a simulated network. */
 import { ErrorCode, EventType, GetDataResponse } from '@baton/jute'
 import { GetChildren2Response, OpCode, StatResponse } from '@baton/jute'
 import type { Runtime } from '@baton/runtime'
@@ -19,7 +19,7 @@ class Stage {
   readonly sim = new Simulation({ seed: 1 })
   readonly servers: FakeServer[] = []
   readonly states: SessionState[] = []
-  /** What the client's program noted, in order. */
+  /** The notes that the test program recorded, in order. */
   readonly notes: string[] = []
   zk!: ZooKeeper
   clock!: Runtime['clock']

@@ -42,44 +42,44 @@ import { withTls } from './with-tls.ts'
 import { ZooKeeperError } from './zookeeper-error.ts'
 
 export interface SessionOptions {
-  /** Asked for; the server grants what its limits allow (`negotiatedTimeoutMs`). Absent: 10 s. */
+  /** The requested timeout, by default 10 s. The server may adjust it (`negotiatedTimeoutMs`). */
   readonly sessionTimeoutMs?: number
-  /** To take up a session again; if it is gone the state becomes `expired`. */
+  /** A session to resume. If it no longer exists, the state becomes `expired`. */
   readonly session?: SessionCredentials
   /**
-   * After an expiry the client goes on with a new session, and with every watch; ephemeral znodes
-   * are gone. Absent: `expired` is final.
+   * After an expiry, continues with a new session and restores all watches. Ephemeral znodes are
+   * lost. By default, `expired` is final.
    */
   readonly renewSession?: boolean
-  /** Where no server has a quorum, one that answers reads alone will do; see `isReadOnly`. */
+  /** Allows connecting to a read-only server, which has no quorum. See `isReadOnly`. */
   readonly readOnly?: boolean
-  /** Sent right after every connect, before anything else. */
+  /** Credentials that are sent on every connection before any request. */
   readonly auth?: readonly AuthInfo[]
-  /** The login by SASL at each connect, before all else; where it fails the state is `authFailed`. */
+  /** A SASL login that runs first on every connection. If it fails, the state is `authFailed`. */
   readonly sasl?: BeginSaslLogin
   /**
-   * For one server: connection and session answer together. Absent: the session time-out divided
-   * by the number of servers, within 500 ms and 10 s.
+   * The time limit for connecting to one server, including the handshake. The default is the
+   * session timeout divided by the number of servers, but between 500 ms and 10 s.
    */
   readonly connectTimeoutMs?: number
-  /** How long `close` tries. Absent: a third of the session time-out, at most 5 s. */
+  /** The time limit of `close`. The default is a third of the session timeout, at most 5 s. */
   readonly closeTimeoutMs?: number
-  /** Operations without an answer, above which further ones fail with `throttledOp`. */
+  /** The limit of unanswered operations. Further operations fail with `throttledOp`. */
   readonly outstandingMax?: number
-  /** The same bound in bytes of their frames. */
+  /** The limit of the total size of unanswered operations. */
   readonly outstandingBytesMax?: number
-  /** Above it an operation fails with `marshallingError`; the server's `jute.maxbuffer`. */
+  /** Larger requests fail with `marshallingError`. Set it to the server's `jute.maxbuffer`. */
   readonly requestBytesMax?: number
   /** A call whose answer is longer fails with `marshallingError`. */
   readonly responseBytesMax?: number
   readonly onState?: (state: SessionState) => void
-  /** The servers' ports are such of TLS (`secureClientPort`). */
+  /** Connects with TLS. The connect string must then name each server's `secureClientPort`. */
   readonly tls?: TlsOptions | TlsSource | undefined
 }
 
 export interface ZooKeeperOptions extends SessionOptions {
   readonly runtime: ClientRuntime
-  /** `h1:p1,h2:p2[/chroot]`; tried in an order shuffled once. */
+  /** `h1:p1,h2:p2[/chroot]`. The servers are tried in random order. */
   readonly connectString: string
 }
 
@@ -87,7 +87,7 @@ export interface ReadOptions extends CallOptions {
   readonly watch?: Watch | undefined
 }
 export interface WriteOptions extends CallOptions {
-  /** The znode's present one, else `badVersion`. -1 or absent: any. */
+  /** The expected version; a mismatch fails with `badVersion`. The default, -1, matches any. */
   readonly version?: number | undefined
 }
 
@@ -121,12 +121,12 @@ const OUTSTANDING_BYTES_MAX = 64 * 1024 * 1024
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024
 
 /**
- * A ZooKeeper session in the words of the native Java API. Connects at once and goes on until
- * `close`, `detach` or a final state. Replies, watch events and state changes are called in wire
- * order; operations fail with `ZooKeeperError`. Throws `RangeError` on a wrong option.
+ * A ZooKeeper client with the method names of the Java API. It connects at once and runs until
+ * `close`, `detach` or a final state. Replies, watch events and state changes are delivered in wire
+ * order. Operations fail with a `ZooKeeperError`; invalid options throw a `RangeError`.
  */
 export class ZooKeeper {
-  /** Clock, random numbers and logger, which also serve what is built on this client. */
+  /** The client's clock, random source and logger, which recipes use too. */
   readonly runtime: ClientRuntime
   readonly #core: ClientCnxn
   readonly #driver: SessionDriver
@@ -171,7 +171,7 @@ export class ZooKeeper {
   }
 
   #tell(state: SessionState): void {
-    // A listener that throws surfaces as an uncaught error; the others are told all the same.
+    // An exception from a listener becomes an uncaught error. The other listeners still run.
     for (const listener of [...this.#listeners]) {
       try {
         listener(state)
@@ -183,71 +183,71 @@ export class ZooKeeper {
     }
   }
 
-  /** Is told every later change of the state, in wire order, until the returned function is called. */
+  /** Calls `listener` on every state change, in wire order. Returns a function that removes it. */
   onState(listener: (state: SessionState) => void): Cancel {
     const own = (state: SessionState): void => listener(state)
     this.#listeners.add(own)
     return () => void this.#listeners.delete(own)
   }
 
-  /** The client is closing, or in a final state: no call can succeed any more. */
+  /** True if the client is closing or in a final state, so that no call can succeed. */
   get isOver(): boolean {
     return this.#core.isOver
   }
 
-  /** The session's state as known now; `onState` tells each change in wire order. */
+  /** The current state of the session. Use `onState` to see every change. */
   get state(): SessionState {
     return this.#core.state
   }
 
-  /** What brought the present state about, for people; '' before the first change. */
+  /** A readable reason for the current state, or '' before the first change. */
   get stateReason(): string {
     return this.#core.stateReason
   }
 
-  /** Connected to a server without a quorum: reads may be old, writes fail with `notReadOnly`. */
+  /** True on a server without a quorum: reads may be stale, and writes fail with `notReadOnly`. */
   get isReadOnly(): boolean {
     return this.#core.isReadOnly
   }
 
-  /** Once granted, or as given. The password is a secret. */
+  /** The session's id and password, once known. The password is a secret. */
   get session(): SessionCredentials | undefined {
     return this.#core.session
   }
 
-  /** 0 before the first grant. */
+  /** The session timeout that the server granted, or 0 before the first handshake. */
   get negotiatedTimeoutMs(): number {
     return this.#core.negotiatedTimeoutMs
   }
 
-  /** `clock.now()` when the last bytes came for this session; -Infinity before the first. */
+  /** The `clock.now()` time at which data was last received, or -Infinity if never. */
   get lastHeardMs(): number {
     return this.#core.lastHeardMs
   }
 
   /**
-   * `clock.now()` when the newest request left that a server has answered; -Infinity before. The
-   * server has touched the session since, so it cannot expire before this plus the negotiated
-   * time-out; unlike `lastHeardMs` it errs on the safe side when this process was late to read.
+   * The `clock.now()` time at which the newest answered request was sent, or -Infinity if none. The
+   * session cannot expire before this time plus the negotiated timeout. Unlike `lastHeardMs`, this
+   * stays safe if the process was slow to read the reply.
    */
   get lastAcknowledgedSendMs(): number {
     return this.#core.conversation.lastAcknowledgedSendMs
   }
 
   /**
-   * While `expired`: the servers have lost what this session had seen, as after a loss of their disks.
-   * What is known of their tree may be wrong, not ephemeral znodes alone.
+   * True in the state `expired` if the ensemble has lost data that this session had seen, for
+   * example after losing its disks. Anything cached about the tree may then be wrong.
    */
   get hasLostData(): boolean {
     return this.#core.hasLostData
   }
 
-  /** The greatest zxid that any answer showed: no server this session goes to shows less. */
+  /** The highest zxid seen in a reply. The session never moves to a server that is behind it. */
   get lastZxidSeen(): number {
     return this.#core.conversation.lastZxidSeen
   }
 
-  /** host:port of the server connected to; '' where there is none. */
+  /** The connected server as host:port, or '' if the client is not connected. */
   get server(): string {
     return this.#core.server
   }
@@ -256,12 +256,12 @@ export class ZooKeeper {
     return this.#core.conversation.outstandingCount
   }
 
-  /** After `close`: whether a server has confirmed that the session is gone. */
+  /** True after `close` if a server has confirmed that the session has ended. */
   get closeAcknowledged(): boolean {
     return this.#core.closeAcknowledged
   }
 
-  /** The operation as data, the answer as a call; what all the methods below are made of. */
+  /** Submits an operation with a callback. The promise-based methods below are built on this. */
   submit<K extends Kind>(operation: OperationOf<K>, reply: Reply<Results[K]>): void {
     this.#driver.fromUser({ kind: 'submit', operation, reply: reply as Reply<unknown> })
   }
@@ -272,7 +272,7 @@ export class ZooKeeper {
     return this.#promise(reply => this.submit<K>(operation, reply), options)
   }
 
-  /** A mode alone will do as options: `create('/a', data, 'ephemeral')`. */
+  /** Creates a znode. A mode can replace the options: `create('/a', data, 'ephemeral')`. */
   create(path: string, data: Data, options?: CreateArgument): Promise<string> {
     const call = creating(options)
     return this.#ask<'create'>({ kind: 'create', path, data, ...call }, call)
@@ -289,7 +289,7 @@ export class ZooKeeper {
     return this.#ask<'delete'>({ kind: 'delete', path, version }, call)
   }
 
-  /** undefined where nothing is there; the watch then waits for its creation. */
+  /** Resolves with undefined if the znode does not exist. A watch then fires when it is created. */
   exists(path: string, options?: Watch | ReadOptions): Promise<Stat | undefined> {
     const call = reading(options)
     return this.#ask<'exists'>({ kind: 'exists', path, watch: call.watch }, call)
@@ -310,7 +310,7 @@ export class ZooKeeper {
     return this.#ask<'getACL'>({ kind: 'getACL', path }, options)
   }
 
-  /** `version` is the ACL's own (`Stat.aversion`). */
+  /** `version` is the version of the ACL (`Stat.aversion`). */
   setACL(path: string, acl: readonly ACL[], options?: number | WriteOptions): Promise<Stat> {
     const call = writing(options)
     const { version = -1 } = call
@@ -322,17 +322,17 @@ export class ZooKeeper {
     return this.#ask<'getChildren'>({ kind: 'getChildren', path, watch: call.watch }, call)
   }
 
-  /** After it, reads on this session show every change that was committed before it. */
+  /** Makes later reads in this session see every change that was committed before this call. */
   sync(path: string, options?: CallOptions): Promise<string> {
     return this.#ask<'sync'>({ kind: 'sync', path }, options)
   }
 
-  /** All or nothing. Rejects with `MultiError`, which has a code for each part. */
+  /** Runs the operations atomically. Rejects with a `MultiError` that has a code for each one. */
   multi(ops: readonly MultiOp[], options?: CallOptions): Promise<readonly MultiOpResult[]> {
     return this.#ask<'multi'>({ kind: 'multi', ops }, options)
   }
 
-  /** Reads in one request; each has a result or an error of its own. */
+  /** Runs several reads in one request. Each has its own result or error. */
   multiRead(
     ops: readonly MultiReadOp[],
     options?: CallOptions,
@@ -340,31 +340,34 @@ export class ZooKeeper {
     return this.#ask<'multiRead'>({ kind: 'multiRead', ops }, options)
   }
 
-  /** The watch fires at every change, until `unwatch` or `removeWatches`. Servers since 3.6 have it. */
+  /**
+   * Adds a watch that stays until `unwatch` or `removeWatches`. Requires ZooKeeper 3.6 or later.
+   */
   addWatch(path: string, mode: WatchMode, watch: Watch, options?: CallOptions): Promise<void> {
     return this.#ask<'addWatch'>({ kind: 'addWatch', path, mode, watch }, options)
   }
 
-  /** Each watch taken away is told by an event of its own (`dataWatchRemoved`, ...). */
+  /** Removes watches. Each of them receives a removal event, such as `dataWatchRemoved`. */
   removeWatches(path: string, type: WatcherTypeName, options?: CallOptions): Promise<void> {
     return this.#ask<'removeWatches'>({ kind: 'removeWatches', path, type }, options)
   }
 
-  /** Takes back one watch, of any kind, and no other; it is not called any more. */
+  /** Removes one watch function from a path. The function receives no further events for it. */
   unwatch(path: string, watch: Watch): void {
     this.#driver.fromUser({ kind: 'unwatch', path, watch })
   }
 
   /**
-   * Every change at a path, as it comes: `for await (const event of zk.events('/app'))`. The first
-   * event, and one after each outage, has the type `none`: something may have been missed, so look
-   * at it all. Ends with the client, or when the loop is left. Servers since 3.6 have it.
+   * Streams the changes of a path: `for await (const event of zk.events('/app'))`. The first event,
+   * and one after each outage, has the type `none`: changes may have been missed, so read the data
+   * again. The stream ends when the client closes or the loop exits. Requires ZooKeeper 3.6 or
+   * later.
    */
   events(path: string, options: EventsOptions = {}): AsyncGenerator<WatchedEvent, void, undefined> {
     return eventsOf(this, path, options)
   }
 
-  /** This session's own ephemerals whose path begins with `prefix`. */
+  /** Lists this session's ephemeral znodes whose path starts with `prefix`. */
   getEphemerals(prefix = '/', options?: CallOptions): Promise<readonly string[]> {
     return this.#ask<'getEphemerals'>({ kind: 'getEphemerals', prefix }, options)
   }
@@ -377,13 +380,13 @@ export class ZooKeeper {
     return this.#ask<'whoAmI'>({ kind: 'whoAmI' }, options)
   }
 
-  /** The ensemble's list of servers, as lines; `String(data)` reads them. */
+  /** Reads the ensemble's configuration. `String(data)` has one line per server. */
   getConfig(options?: Watch | ReadOptions): Promise<Results['getConfig']> {
     const call = reading(options)
     return this.#ask<'getConfig'>({ kind: 'getConfig', watch: call.watch }, call)
   }
 
-  /** Changes the ensemble's list of servers, where that is allowed; resolves with the new one. */
+  /** Changes the ensemble's membership, if permitted, and resolves with the new configuration. */
   reconfig(change: Reconfiguration, options?: CallOptions): Promise<Results['reconfig']> {
     const problem = optionsProblem(change, RECONFIGURATION)
     if (problem !== undefined) return refused(problem, 'reconfig')
@@ -391,8 +394,8 @@ export class ZooKeeper {
   }
 
   /**
-   * Other servers from now on, as in a connect string. The session goes on; the client moves where
-   * its server is listed no more, or where new ones should get their share.
+   * Replaces the server list with that of a connect string. The session continues. The client moves
+   * if its server was removed, or possibly to spread the load onto added servers.
    */
   updateServerList(servers: string): void {
     const { servers: list, chroot } = parseConnectString(servers)
@@ -406,7 +409,9 @@ export class ZooKeeper {
     return deleteRecursive(this, path, options)
   }
 
-  /** Resolves when the server has accepted; a refusal ends the session as `authFailed`. */
+  /**
+   * Adds credentials to the session. If the server rejects them, the state becomes `authFailed`.
+   */
   addAuth(scheme: string, auth: Uint8Array, options?: CallOptions): Promise<void> {
     const info = { scheme, auth }
     return this.#call(
@@ -435,13 +440,13 @@ export class ZooKeeper {
     return closed.finally(this.#onGiveUp(signal, timeoutMs, () => void this.detach()))
   }
 
-  /** Leaves the server without ending the session, and gives what takes it up again. */
+  /** Disconnects without ending the session and returns the credentials for resuming it. */
   detach(): SessionCredentials | undefined {
     this.#driver.fromUser({ kind: 'detach' })
     return this.#core.session
   }
 
-  /** For what is no operation on the tree. */
+  /** Runs a call that is not a znode operation, such as a ping. */
   #call(
     operation: string,
     run: (reply: Reply<undefined>) => void,

@@ -1,4 +1,4 @@
-/** Drives the core by hand: inputs in, its effects out as lines of text. */
+/** A test harness that feeds inputs to the core and returns its effects as lines of text. */
 import { formatAddress } from '@baton/runtime'
 import { ClientCnxn } from '../src/core/client-cnxn.ts'
 import type { ClientCnxnOptions } from '../src/core/client-cnxn.ts'
@@ -6,7 +6,7 @@ import type { Effect, Input, Operation, Reply, Watch, ZooKeeperError } from '../
 import { Chroot } from '../src/paths.ts'
 import { connectText, grant, requestText, text } from './wire.ts'
 
-/** Leaves the order of the servers as it is and makes every pause its longest. */
+/** A fake random source that keeps the order of the servers and picks the longest pause. */
 export const plainRandom = {
   int: (below: number): number => below - 1,
   bytes: (count: number): Uint8Array => new Uint8Array(count),
@@ -18,7 +18,7 @@ export interface BenchOptions extends Partial<ClientCnxnOptions> {
 
 export class CoreBench {
   readonly core: ClientCnxn
-  /** That calls failed with. */
+  /** The errors of all failed calls. */
   readonly errors: ZooKeeperError[] = []
   now = 0
   #generation = 0
@@ -51,7 +51,7 @@ export class CoreBench {
     return this.core.step(input, this.now).map(effect => this.#line(effect))
   }
 
-  /** Of the link that the core has asked for last. */
+  /** Reports that the core's latest connection attempt has succeeded. */
   connected(): string[] {
     return this.step({ kind: 'connected', generation: this.#generation })
   }
@@ -61,7 +61,7 @@ export class CoreBench {
     return this.step({ kind: 'data', generation: this.#generation, bytes })
   }
 
-  /** By SASL; undefined: satisfied. */
+  /** Supplies the next SASL token. Undefined completes the login. */
   say(words: string | undefined): string[] {
     const token = words === undefined ? undefined : Buffer.from(words)
     return this.step({ kind: 'saslToken', generation: this.#generation, token })
@@ -80,7 +80,7 @@ export class CoreBench {
     return this.step({ kind: 'tick' })
   }
 
-  /** Rings whenever the core asks for it, exactly on time, up to a moment. */
+  /** Advances the clock to `atMs` and delivers every tick exactly when the core wants it. */
   ticksUntil(atMs: number): string[] {
     const lines: string[] = []
     for (let at = this.core.wakeAt; at <= atMs; at = this.core.wakeAt) {
@@ -112,7 +112,7 @@ export class CoreBench {
     return this.step({ kind: 'detach' })
   }
 
-  /** Connects, and is granted a session. */
+  /** Connects and completes the session handshake. */
   goLive(bytes: Uint8Array = grant()): string[] {
     return [...this.step({ kind: 'start' }), ...this.connected(), ...this.data(bytes)]
   }

@@ -1,6 +1,6 @@
 /**
- * A server that says what a test tells it to, on any network. It grants sessions as asked for, and
- * answers pings and closeSession by itself; everything else is up to the script.
+ * A scripted ZooKeeper server for a real or simulated network. It grants sessions and answers pings
+ * and closeSession by itself. The test handles all other requests.
  */
 import * as jute from '@baton/jute'
 import { FrameDecoder, OpCode, Reader, Xid } from '@baton/jute'
@@ -78,7 +78,7 @@ export class FakeServer {
   answersPings = true
   answersClose = true
   knowsSession = true
-  /** It has no quorum: it answers those alone who allow that. */
+  /** If true, the server accepts only clients that allow read-only mode. */
   isReadOnly = false
   onRequest: (asked: Asked) => void = () => {}
   #listener: Listener | undefined
@@ -90,7 +90,7 @@ export class FakeServer {
     return this.#listener.address
   }
 
-  /** Cuts every link; the listener stays. */
+  /** Resets all connections but keeps listening. */
   cut(): void {
     for (const { connection } of this.links) connection.destroy('cut by the test')
   }

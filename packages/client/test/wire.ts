@@ -1,4 +1,4 @@
-/** What a server says, as bytes, and what a client said, as a line of text. */
+/** Encodes server responses and formats client requests as text, for tests. */
 import * as jute from '@baton/jute'
 import { encode, frame, OpCode, opCodeName, Reader, RequestHeader, Writer } from '@baton/jute'
 import type { AnyType } from '@baton/jute'
@@ -88,7 +88,7 @@ const bodies: Readonly<Record<number, AnyType>> = {
   [OpCode.getAllChildrenNumber]: jute.PathRequest,
 }
 
-/** One frame after the handshake. */
+/** Formats a request frame other than the handshake. */
 export function requestText(bytes: Uint8Array): string {
   const reader = new Reader(bytes, 4)
   const { xid, type } = RequestHeader.read(reader)
@@ -117,7 +117,7 @@ function isBytes(value: unknown): value is { data: number[] } {
   return typeof value === 'object' && value !== null && 'type' in value && value.type === 'Buffer'
 }
 
-/** What a writer wrote. */
+/** Returns the bytes that `write` produces. */
 export function bytesOf(write: (writer: Writer) => void): Buffer {
   const writer = new Writer()
   write(writer)

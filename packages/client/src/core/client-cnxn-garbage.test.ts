@@ -1,4 +1,4 @@
-/** A server that sends nonsense: the client leaves it, tells why, and goes on. */
+/** Tests that the client leaves a server that sends malformed data, reports why, and continues. */
 import { GetDataResponse } from '@baton/jute'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'

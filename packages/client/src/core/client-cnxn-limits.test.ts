@@ -1,4 +1,4 @@
-/** What is longer than one side takes: one error that names the limit, and no outage. */
+/** Tests that an oversized request or reply fails only its own call, and names the limit. */
 import { GetDataResponse } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { CoreBench } from '../../test/core-bench.ts'
@@ -38,7 +38,7 @@ function afterLongRequest(): CoreBench {
   const bench = new CoreBench({ serverCount: 2 })
   bench.goLive()
   bench.submit(LONG)
-  // Whether it was too long is asked of the next server, before anybody is told.
+  // The call does not fail yet: the client first tests the size on the next server.
   expect(bench.closed()).toEqual(['disconnect: cut', 'connect s2:1', 'state disconnected'])
   bench.connected()
   expect(bench.data(grant())).toEqual([isProbe, 'state connected'])

@@ -1,4 +1,4 @@
-/** The login by SASL: before all else on each link. */
+/** Tests the SASL login, which comes first on every connection. */
 import { ErrorCode, SaslToken } from '@baton/jute'
 import { expect, test } from 'vitest'
 import { CoreBench } from '../../test/core-bench.ts'

@@ -1,4 +1,4 @@
-/** The life of links and of the session: inputs in, effects out. */
+/** Tests the life cycle of connections and sessions through the core's inputs and effects. */
 import { describe, expect, test } from 'vitest'
 import { CoreBench } from '../../test/core-bench.ts'
 import { expired, grant, PASSWORD, reply, SESSION_ID, STAT } from '../../test/wire.ts'
@@ -254,7 +254,7 @@ describe('closing', () => {
 })
 
 describe('a service that lost its data', () => {
-  /** Servers take connections and end them, as those do that are behind, or do not serve. */
+  /** Makes the servers close each connection, as they do when they are behind or not serving. */
   function refused(bench: CoreBench): CoreBench {
     bench.goLive()
     bench.submit({ kind: 'getData', path: '/a' })

@@ -1,24 +1,23 @@
 /**
- * The core of a session (ZooKeeper 3.9 `ClientCnxn`): inputs and the time in, effects out; no
- * promise, timer or socket.
+ * The state machine of a session (ZooKeeper 3.9 `ClientCnxn`). It uses no timers or sockets.
  *
- * **One link at a time.** A link is `dialing -> handshake -> live`, with `login` before `live` where
- * SASL is used, and `pausing` between rounds, under
- * a generation that goes up with every attempt and every drop; an input of another generation is
- * ignored, so late bytes of an old link change nothing.
+ * **One connection at a time.** A connection goes through `dialing`, `handshake`, `login` (only
+ * with SASL) and `live`. The client is `pausing` between rounds of servers. Every attempt and every
+ * drop increments a generation number, and inputs from older generations are ignored.
  *
- * **The session outlives its links.** Each handshake names the session's id and password. A server
- * alone says that a session is gone (time-out 0 in its answer); an answer with another id means the
- * same, and is never taken for a new session. With every server away the state stays
- * `disconnected` however long it lasts (ZOOKEEPER-4508): `lastHeardMs` tells how long.
+ * **The session outlives its connections.** Each handshake sends the session id and password. Only
+ * a server can declare the session expired, by answering with timeout 0 or with another id. While
+ * no server is reachable, the state stays `disconnected` indefinitely (ZOOKEEPER-4508);
+ * `lastHeardMs` shows for how long.
  *
- * **A service can lose its data.** Its servers then refuse whoever has seen more than they have, and
- * say nothing: they look like servers that do not serve yet. So one that has refused for a whole session
- * time-out is asked for its newest zxid, in a new session that ends with the answer (`dataLossCheck`). Where
- * that is behind what was seen, a quorum is: it had to commit that session. Then ours is gone, too.
+ * **An ensemble can lose its data.** Its servers then close the connection of a client that has
+ * seen a newer zxid, which looks the same as a server that is not serving yet. After being refused
+ * for a whole session timeout, the client opens a temporary session to ask for the newest zxid
+ * (`dataLossCheck`). A quorum had to commit that session, so an older zxid proves that the ensemble
+ * has lost data, and the client's session with it.
  *
- * **Nothing is sent twice.** What was sent and not answered fails with `connectionLoss` when the
- * link drops. What was never sent waits, until it is sent or a whole round of servers has failed.
+ * **Nothing is sent twice.** Unanswered requests fail with `connectionLoss` when the connection
+ * drops. Unsent requests wait until they can be sent or until every server has failed once.
  */
 import { ErrorCode, JuteError } from '@baton/jute'
 import { assert, Effects, formatAddress, unreachable } from '@baton/runtime'
@@ -42,11 +41,11 @@ export interface ClientCnxnOptions extends ConversationOptions {
   readonly closeTimeoutMs: number
   readonly responseBytesMax: number
   readonly session: SessionCredentials | undefined
-  /** Where no server has a quorum, the client goes to a server that only reads. */
+  /** Allows connecting to a read-only server, which has no quorum. */
   readonly mayBeReadOnly: boolean
-  /** After an expiry a new session is asked for, and every watch is taken over into it. */
+  /** After an expiry, opens a new session and restores all watches in it. */
   readonly renewSession: boolean
-  /** Each link begins with a login by SASL. */
+  /** Each connection starts with a SASL login. */
   readonly logsIn: boolean
 }
 
@@ -61,46 +60,48 @@ type Phase =
   | 'live'
   | 'ended'
 
-/** While a server only reads, the others are asked, seldomer and seldomer, whether they write. */
+/** While connected to a read-only server, probe for a read-write server at growing intervals. */
 const PROBE_MS_MIN = 100
 const PROBE_MS_MAX = 60_000
 
-/** A link that held this long was good: after it the servers are tried again without a pause. */
+/** If a connection lasted this long, the client reconnects without a pause when it drops. */
 const STABLE_MS = 1_000
 
 export class ClientCnxn implements Core<Input, Effect> {
   readonly #options: ClientCnxnOptions
   readonly conversation: Conversation
-  /** After a close: a server has confirmed that the session is gone. */
+  /** True after `close` if a server has confirmed that the session has ended. */
   closeAcknowledged = false
   readonly #hosts: HostProvider
   readonly #liveness = new Liveness()
   readonly #connectDeadline = new ConfirmedDeadline()
   #phase: Phase = 'idle'
   #state: SessionState = 'connecting'
-  /** Why the session is in this state, in words. */
+  /** A readable reason for the current state. */
   stateReason = ''
   #session: SessionCredentials | undefined
   #negotiatedTimeoutMs = 0
   #generation = 0
   #server = ''
   #frames: ReplyFrames
-  /** The link, or the next one, only asks for the server's newest zxid: have the servers lost data? */
+  /**
+   * True if the current or next connection is only used to check whether the ensemble lost data.
+   */
   #checksForDataLoss = false
-  /** Since when each server that took a connection ended it without an answer to the handshake. */
+  /** The time since which servers have been closing connections without answering the handshake. */
   #refusedSince: number | undefined
-  /** The session was given up since the servers have lost what it saw. */
+  /** True if the session was abandoned because the ensemble lost data that the client had seen. */
   hasLostData = false
-  /** Of the pause, of dialing and handshake together, of the login, or of the check for data loss. */
+  /** The deadline of the current phase. Dialing and the handshake share one deadline. */
   #phaseEndsAt = 0
   #handshakeAt = 0
   #liveAt = 0
-  /** The next try for a server that writes, and the pause behind it. */
+  /** The time of the next probe for a read-write server, and the current probe interval. */
   #probeAt = Number.POSITIVE_INFINITY
   #probeMs = PROBE_MS_MIN
-  /** A read-only server made the session up: no other server knows it. */
+  /** True if a read-only server created the session, so that no other server knows it. */
   #isSessionFake = false
-  /** Another server is to take over as soon as nothing is under way. */
+  /** True if the client should move to another server once no requests are outstanding. */
   #isLeaving = false
   #address: Address | undefined
   #closeReplies: Reply<undefined>[] = []
@@ -142,27 +143,27 @@ export class ClientCnxn implements Core<Input, Effect> {
     return this.#session
   }
 
-  /** No call can succeed any more. */
+  /** True if the session has ended or is closing, so that no call can succeed. */
   get isOver(): boolean {
     return this.#phase === 'ended' || this.#closeReplies.length > 0
   }
 
-  /** What the server granted; 0 before the first answer. */
+  /** The session timeout that the server granted, or 0 before the first handshake. */
   get negotiatedTimeoutMs(): number {
     return this.#negotiatedTimeoutMs
   }
 
-  /** When the last bytes came for this session; -Infinity before the first. */
+  /** The time at which data was last received for this session, or -Infinity if never. */
   get lastHeardMs(): number {
     return this.#liveness.lastHeardMs
   }
 
-  /** Connected to a server without a quorum: reads alone are answered, and may be old. */
+  /** True if connected to a server without a quorum, which serves only reads that may be stale. */
   get isReadOnly(): boolean {
     return this.#phase === 'live' && this.conversation.isReadOnly
   }
 
-  /** The server of the present link, as host:port; '' where there is none. */
+  /** The connected server as host:port, or '' if the client is not connected. */
   get server(): string {
     return this.#phase === 'live' ? this.#server : ''
   }
@@ -200,7 +201,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     }
   }
 
-  // ---- the life of a link
+  // ---- Connection life cycle
 
   get #isLinked(): boolean {
     return !['idle', 'pausing', 'ended'].includes(this.#phase)
@@ -310,7 +311,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     }
   }
 
-  // ---- has the service lost its data?
+  // ---- Detecting that the ensemble has lost data
 
   get #sessionTimeoutMs(): number {
     return this.#negotiatedTimeoutMs || this.#options.sessionTimeoutMs
@@ -348,7 +349,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#onExpired(reason)
   }
 
-  // ---- the login by SASL; until it is done a server may refuse all else, pings too
+  // ---- SASL login. Until it completes, a server may refuse all other requests, even pings.
 
   #logIn(): void {
     this.#phase = 'login'
@@ -408,14 +409,14 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#drop(words, { isClosedByServer: true })
   }
 
-  /** The handshake has no answer yet. A server that is behind this client ends the link then. */
+  /** True during a handshake that a server would refuse if it were behind this client's zxid. */
   get #isUnanswered(): boolean {
     return (
       this.#phase === 'handshake' && !this.#checksForDataLoss && this.conversation.lastZxidSeen > 0
     )
   }
 
-  /** The link is of no use any more; the session may live on. */
+  /** Abandons the connection and tries the next server. The session may still be alive. */
   #drop(reason: string, { isClosedByServer = false, flush = false } = {}): void {
     const isRefused = isClosedByServer && this.#isUnanswered
     this.#disconnect(reason, flush)
@@ -442,13 +443,15 @@ export class ClientCnxn implements Core<Input, Effect> {
     }
   }
 
-  /** `flush`: what was queued still goes out; a broken link must not speak any more. */
+  /**
+   * Closes the connection. `flush` sends queued data first; never set it for a broken connection.
+   */
   #disconnect(reason: string, flush: boolean): void {
     this.#effects.emit({ kind: 'disconnect', generation: this.#generation, reason, flush })
     this.#generation++
   }
 
-  // ---- time
+  // ---- Timeouts
 
   #onTick(): void {
     if (this.#closeReplies.length > 0 && this.#now >= this.#closeDueAt) {
@@ -478,7 +481,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.conversation.ping(undefined, this.#link(), true)
   }
 
-  // ---- other servers
+  // ---- Moving to another server
 
   #probe(): void {
     const timeoutMs = this.#options.connectTimeoutMs
@@ -501,7 +504,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#leaveIfQuiet()
   }
 
-  /** Leaves the server once no answer is lost by that. */
+  /** Performs a pending move to another server once no reply is outstanding. */
   #leaveIfQuiet(): void {
     if (!this.#isLeaving || this.#closeReplies.length > 0) return
     if (this.#phase === 'live' && this.conversation.oldestSentAt !== undefined) return
@@ -513,7 +516,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#drop(reason)
   }
 
-  // ---- what the user asks
+  // ---- Calls from the application
 
   #onSubmit(input: InputOf<'submit'>): void {
     const error = this.#closedError(input.operation.kind)
@@ -553,7 +556,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     return new ZooKeeperError(ErrorCode.sessionExpired, { operation, detail })
   }
 
-  /** Without a link the servers are tried until the bound, because a lock may hang on it. */
+  /** If disconnected, keeps reconnecting until the close timeout: the session may hold a lock. */
   #onClose(reply: Reply<undefined>): void {
     if (this.#phase === 'ended') return this.#reply(reply, undefined)
     this.#closeReplies.push(reply)
@@ -583,7 +586,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#end('expired', ErrorCode.sessionExpired, reason)
   }
 
-  /** Calls for the old session fail; later ones go to the new session. */
+  /** Starts a new session after an expiry. Calls that were made for the old session fail. */
   #renew(reason: string): void {
     if (this.#session === undefined) return this.#drop(reason)
     this.#disconnect(reason, true)
@@ -596,7 +599,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#dial()
   }
 
-  /** Final: no server is tried any more, and every caller that waits is told. */
+  /** Enters a final state: stops reconnecting and fails all pending calls. */
   #end(state: 'expired' | 'authFailed' | 'closed', code: number, reason: string): void {
     assert(this.#phase !== 'ended', 'a session ends once')
     if (this.#isLinked) this.#disconnect(reason, true)

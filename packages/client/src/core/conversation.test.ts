@@ -1,4 +1,4 @@
-/** Requests, replies, events, credentials and bounds on a live link. */
+/** Tests requests, replies, events, credentials and limits on a live connection. */
 import { CreateResponse, ErrorCode, EventType, GetDataResponse, OpCode } from '@baton/jute'
 import { Create2Response, GetEphemeralsResponse, MultiResponse, StatResponse } from '@baton/jute'
 import { GetChildren2Response, SyncResponse } from '@baton/jute'

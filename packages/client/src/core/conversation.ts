@@ -1,10 +1,10 @@
 /**
- * What is said on a session's live link: requests out, replies and events in (ZooKeeper 3.9
- * `ClientCnxn.SendThread.readResponse`). A part of the core: it writes effects into the list of the
- * current step, and tells by an `Outcome` what the life cycle in `client-cnxn.ts` must do.
+ * Sends requests and handles replies and events on an established connection (ZooKeeper 3.9
+ * `ClientCnxn.SendThread.readResponse`). This is part of the core: it emits effects and returns an
+ * `Outcome` when `client-cnxn.ts` must drop the connection or end the session.
  *
- * Replies come in the order of the requests, with three kinds beside that order, told by their
- * xid: watch events (-1), pings (-2), auth (-4).
+ * Replies arrive in request order. Three kinds of frames are outside that order and have special
+ * xids: watch events (-1), pings (-2) and authentication (-4).
  */
 import { AuthPacket, ErrorCode, errorName, OpCode, PathAndWatchRequest } from '@baton/jute'
 import { PathRequest, Reader, SaslToken } from '@baton/jute'
@@ -33,7 +33,7 @@ export interface ConversationOptions {
   readonly responseBytesMax: number
 }
 
-/** The link to speak on, and where its effects go. */
+/** The current connection, and the list that collects the effects. */
 export interface Link {
   readonly generation: number
   readonly server: string
@@ -41,7 +41,7 @@ export interface Link {
   readonly now: number
 }
 
-/** What a frame means for the life of the session; undefined: it goes on. */
+/** The consequence of a frame for the connection or the session. Undefined means none. */
 export type Outcome =
   | { readonly kind: 'broken'; readonly reason: string }
   | { readonly kind: 'authFailed'; readonly reason: string }
@@ -53,11 +53,11 @@ interface Ping {
   readonly sentAt: number
 }
 
-/** `reply` is there until the server has first answered for it. */
+/** Credentials of the session. `reply` is cleared once a server has first accepted them. */
 interface AuthEntry {
   readonly info: AuthInfo
   reply: Reply<undefined> | undefined
-  /** 0: never yet. */
+  /** 0 if the credentials have never been sent. */
   sentAt: number
 }
 
@@ -65,20 +65,20 @@ const AUTH_MAX = 64
 
 export class Conversation {
   readonly watches = new WatchManager()
-  /** The newest zxid a reply has shown; the next server must not be behind it. */
+  /** The highest zxid seen in a reply. The next server must not be behind it. */
   lastZxidSeen = 0
-  /** The link's server has no quorum, so its answers say nothing of the session. */
+  /** True if the server has no quorum. Its replies then do not prove that the session is alive. */
   isReadOnly = false
-  /** When the newest request was sent that a server has answered: it touched the session since. */
+  /** The send time of the newest answered request. The server renewed the session after that. */
   lastAcknowledgedSendMs = Number.NEGATIVE_INFINITY
   readonly #options: ConversationOptions
   readonly #queue: RequestQueue
   readonly #pings = new Fifo<Ping>()
   readonly #auth: AuthEntry[]
   readonly #authSent = new Fifo<AuthEntry>()
-  /** The xid of a request that was sent before the link was live. */
+  /** The xid of a SASL or sync request that was sent before the connection became live. */
   #earlyXid: number | undefined
-  /** The longest request that a server had when it closed: was it too long? That is tested next. */
+  /** The largest outstanding request when a server closed the connection. It may be too large. */
   #suspect: Packet | undefined
 
   constructor(options: ConversationOptions) {
@@ -91,7 +91,7 @@ export class Conversation {
     return this.#queue.count
   }
 
-  /** When the oldest request without an answer was sent; undefined: the server owes nothing. */
+  /** The send time of the oldest unanswered request or ping, or undefined if there is none. */
   get oldestSentAt(): number | undefined {
     const request = this.#queue.oldestSent?.sentAt
     const ping = this.#pings.peek()?.sentAt
@@ -99,7 +99,7 @@ export class Conversation {
     return Math.min(request, ping)
   }
 
-  /** The first words on a new link: who we are, what we watch, then what has waited. */
+  /** Starts a new connection by sending the credentials, the watches and the queued requests. */
   open(link: Link): void {
     for (const entry of this.#auth) this.#sendAuth(entry, link)
     for (const request of this.watches.rearm(this.lastZxidSeen)) {
@@ -110,7 +110,7 @@ export class Conversation {
     for (const packet of this.#queue.sendWaiting(link.now)) sendBytes(packet.bytes, link)
   }
 
-  /** A read of a znode that cannot be there, as long as the request that may be too long. */
+  /** Tests the server's size limit with a harmless `exists` request of the given size. */
   #sendLengthTest(bytes: number, link: Link): void {
     const xid = this.#queue.nextXid()
     const frame = (length: number): Buffer =>
@@ -120,7 +120,7 @@ export class Conversation {
     this.#send(ownPacket('lengthTest', xid, frame(bytes - frame(0).length)), link)
   }
 
-  /** `live`: the link may be spoken on; else the operation waits for one. */
+  /** Sends an operation if the connection is `live`, and otherwise queues it. */
   submit(operation: Operation, reply: Reply<unknown>, link: Link, live: boolean): void {
     const refused = this.#refusal(operation)
     if (refused !== undefined) return answer(reply, refused, link)
@@ -148,7 +148,7 @@ export class Conversation {
     return errorOf(ErrorCode.noWatcher, operation, 'this client has no such watch')
   }
 
-  /** A frame above the server's limit would cost the whole connection, so it never leaves. */
+  /** Refuses a request if the queue is full or if its size would make the server disconnect. */
   #sizeRefusal(operation: Operation, bytes: number): ZooKeeperError | undefined {
     const most = this.#options.requestBytesMax
     if (bytes - 4 > most) {
@@ -159,7 +159,9 @@ export class Conversation {
     return full === undefined ? undefined : errorOf(ErrorCode.throttledOp, operation, full)
   }
 
-  /** The caller waits no longer. What was sent may still happen; what was not, never will. */
+  /**
+   * Fails a call after a timeout or abort. A request that was already sent may still take effect.
+   */
   giveUp(reply: Reply<unknown>, why: GiveUp, link: Link): void {
     const packet =
       this.#queue.withdraw(reply) ??
@@ -168,7 +170,7 @@ export class Conversation {
     const entry = this.#auth.find(each => each.reply === reply)
     const ping = this.#pings.find(each => each.reply === reply)
     const asked = packet ?? entry ?? ping
-    if (asked === undefined) return // answered meanwhile
+    if (asked === undefined) return // The call has already been answered.
     asked.reply = undefined
     const about = {
       operation: entry === undefined ? 'ping' : `addAuth ${entry.info.scheme}`,
@@ -180,7 +182,7 @@ export class Conversation {
     answer(reply as Reply<undefined>, givenUp(why, about), link)
   }
 
-  /** Takes back one watch; the server is told where it was the last of a persistent kind. */
+  /** Removes one watch. If it was the last persistent one of its mode, also tells the server. */
   unwatch(path: string, watch: Watch, link: Link, live: boolean): void {
     const at = this.#options.chroot.toServer(path)
     for (const kind of this.watches.drop(at, watch)) {
@@ -190,13 +192,13 @@ export class Conversation {
         if (typeof operation === 'string' || operation.kind !== 'addWatch') return false
         return operation.mode === mode && operation.path === path
       }
-      // Without a link there is nothing to take back: the next one is not told of it.
+      // While disconnected there is nothing to remove: the watch will just not be restored.
       if (!live || this.#queue.findSent(isWanted) !== undefined) continue
       this.#send(this.#packetOf({ kind: 'removeWatches', path, type: mode }, undefined), link)
     }
   }
 
-  /** A ping asks about the present link, so without one it fails at once. */
+  /** Sends a ping. A ping tests the current connection, so it fails at once if there is none. */
   ping(reply: Reply<undefined> | undefined, link: Link, live: boolean): void {
     if (!live) return failPing(reply, ErrorCode.connectionLoss, link, 'there is no connection')
     if (this.#pings.length >= this.#options.outstandingMax) {
@@ -207,7 +209,7 @@ export class Conversation {
     sendBytes(requestFrame(Xid.ping, OpCode.ping), link)
   }
 
-  /** Credentials are sent again on every later link. */
+  /** Adds credentials, which are sent again on every later connection. */
   addAuth(info: AuthInfo, reply: Reply<undefined>, link: Link, live: boolean): void {
     if (this.#auth.length >= AUTH_MAX) {
       const detail = `a session holds at most ${AUTH_MAX} credentials`
@@ -238,7 +240,7 @@ export class Conversation {
     sendBytes(packet.bytes, link)
   }
 
-  /** A request before all others of a link, which no queue knows. */
+  /** Builds a SASL request. It precedes all other requests and bypasses the queue. */
   saslFrame(token: Uint8Array): Buffer {
     const xid = this.#nextEarlyXid()
     return requestFrame(xid, OpCode.sasl, writer => SaslToken.write(writer, { token }))
@@ -250,7 +252,7 @@ export class Conversation {
     return xid
   }
 
-  /** `sync`, so that the server has what the leader has. */
+  /** Asks for the newest zxid with a `sync`, which makes the server catch up with the leader. */
   askNewestZxid(link: Link): void {
     const bytes = requestFrame(this.#nextEarlyXid(), OpCode.sync, writer => {
       PathRequest.write(writer, { path: '/' })
@@ -258,7 +260,7 @@ export class Conversation {
     sendBytes(bytes, link)
   }
 
-  /** The newest zxid that the server has. The session was only there to ask for it, and ends. */
+  /** Reads the server's newest zxid from the `sync` reply and closes the temporary session. */
   endDataLossCheck(payload: Buffer, link: Link): number | Outcome {
     const header = ReplyHeader.read(new Reader(payload))
     if (header.xid !== this.#earlyXid) return broken(`a reply to xid ${header.xid} to a sync`)
@@ -268,7 +270,7 @@ export class Conversation {
     return header.zxid
   }
 
-  /** The server's next challenge in a login by SASL, empty where it has nothing more to say. */
+  /** Reads the server's next SASL challenge, which is empty if the server has finished. */
   readChallenge(payload: Buffer): Uint8Array | Outcome {
     const reader = new Reader(payload)
     const header = ReplyHeader.read(reader)
@@ -283,7 +285,7 @@ export class Conversation {
     return Uint8Array.from(SaslToken.read(reader).token ?? [])
   }
 
-  /** One frame of a live link. Throws `JuteError` on bytes that no server sends. */
+  /** Handles a frame on a live connection. Throws a `JuteError` if the frame is malformed. */
   onFrame(payload: Buffer, link: Link): Outcome {
     const reader = new Reader(payload)
     const header = ReplyHeader.read(reader)
@@ -345,7 +347,7 @@ export class Conversation {
     if (header.zxid > this.lastZxidSeen) this.lastZxidSeen = header.zxid
     if (packet.operation === 'closeSession') return { kind: 'sessionClosed' }
     if (packet.operation === 'setWatches') return rearmed(header.err)
-    // The server takes as much: it had closed for another reason.
+    // The server accepts this size, so the connection was closed for another reason.
     if (packet.operation === 'lengthTest') return this.failSuspect(ErrorCode.connectionLoss, link)
     const { reply } = packet
     this.#afterReply(packet.operation, header.err, link, reply !== undefined)
@@ -353,7 +355,7 @@ export class Conversation {
     return undefined
   }
 
-  /** Of a reply above `responseBytesMax` only the header is there; whoever asked is told, once. */
+  /** Fails the call whose reply exceeds `responseBytesMax`. `payload` is only the reply header. */
   onTooLong(payload: Buffer, bytes: number, link: Link): Outcome {
     const header = ReplyHeader.read(new Reader(payload))
     const packet = this.#queue.oldestSent
@@ -365,7 +367,7 @@ export class Conversation {
     if (header.zxid > this.lastZxidSeen) this.lastZxidSeen = header.zxid
     const most = this.#options.responseBytesMax
     const detail = `the answer has ${bytes} bytes; the option responseBytesMax allows ${most}`
-    // The server has its watch, which tells of the change that makes it shorter.
+    // The server has set the watch anyway, and it will fire if the data shrinks.
     this.#afterReply(packet.operation, header.err, link, packet.reply !== undefined)
     // The request may have been carried out.
     failPacket(packet, ErrorCode.marshallingError, link, true, detail)
@@ -389,8 +391,8 @@ export class Conversation {
   }
 
   /**
-   * The reply brought a watch into being, or took some away. Who gave the call up waits for no event
-   * either: the server's own watch fires once and finds nobody.
+   * Updates the watch tables after a reply. No watch is added for a call that the caller abandoned;
+   * the server's watch then fires once and is ignored.
    */
   #afterReply(operation: Operation, code: number, link: Link, isAwaited: boolean): void {
     const { chroot } = this.#options
@@ -410,9 +412,10 @@ export class Conversation {
   }
 
   /**
-   * Everything that was sent and has no answer: its outcome is unknown. A server says nothing of a
-   * request above its `jute.maxbuffer`, it closes (`isClosedByServer`). So the longest one waits until the
-   * next server has taken as much, or has closed on that, too.
+   * Fails all requests that were sent but not answered; their outcome is unknown. A server silently
+   * closes the connection (`isClosedByServer`) if a request exceeds its `jute.maxbuffer`. The
+   * largest request is therefore held back until a test on the next connection shows whether its
+   * size was the cause.
    */
   failSent(code: number, link: Link, isClosedByServer = false): void {
     const sent = this.#queue.takeSent()
@@ -441,7 +444,7 @@ export class Conversation {
     this.failSuspect(ErrorCode.marshallingError, link, detail)
   }
 
-  /** Fails the requests that were never sent; the server knows nothing of them. */
+  /** Fails the requests that were never sent. */
   failWaiting(code: number, link: Link, detail?: string): void {
     for (const packet of this.#queue.takeWaiting()) failPacket(packet, code, link, false, detail)
     for (const entry of this.#auth) failAuth(entry, code, link, false)
@@ -455,7 +458,7 @@ interface Answer {
 
 const NOTHING: Answer = { error: undefined, value: undefined }
 
-/** No server refuses a shorter request. */
+/** Smaller requests are never suspected of exceeding the server's limit. */
 const TOO_LONG_BYTES_MIN = 4096
 
 function longestOf(sent: readonly Packet[]): Packet | undefined {
@@ -485,7 +488,9 @@ function broken(words: string): Outcome {
   return { kind: 'broken', reason: `the server sent ${words}` }
 }
 
-/** Watches that are not armed must never look armed, so the link is given up. */
+/**
+ * Drops the connection if restoring the watches failed, because events would be missed silently.
+ */
 function rearmed(code: number): Outcome {
   if (code === ErrorCode.ok) return undefined
   return { kind: 'broken', reason: `the watches could not be set again: ${errorName(code)}` }

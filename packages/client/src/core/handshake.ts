@@ -1,19 +1,19 @@
 /**
- * The first frame in each direction (ZooKeeper 3.9 `ConnectRequest`, `ConnectResponse`): a new
- * session where no id is known, else the one that is taken up again.
+ * Encodes and decodes the session handshake (ZooKeeper 3.9 `ConnectRequest`, `ConnectResponse`).
+ * The client resumes its session if it has one, and otherwise asks for a new session.
  */
 import { ConnectRequest, ConnectResponse, frame, Reader, Writer } from '@baton/jute'
 import type { SessionCredentials } from './inputs-and-effects.ts'
 
 const NO_PASSWORD = new Uint8Array(16)
-/** A stock password has 16 bytes; more than this is no password. */
+/** ZooKeeper's session passwords have 16 bytes. One that exceeds this limit is rejected. */
 const PASSWORD_BYTES_MAX = 1_024
 
 export interface HandshakeOptions {
   readonly session: SessionCredentials | undefined
   readonly lastZxidSeen: number
   readonly sessionTimeoutMs: number
-  /** A server without a quorum may answer. */
+  /** Allows a read-only server, which has no quorum, to accept the connection. */
   readonly mayBeReadOnly: boolean
 }
 
@@ -35,13 +35,13 @@ export type Granted =
       readonly kind: 'granted'
       readonly session: SessionCredentials
       readonly timeoutMs: number
-      /** The server has no quorum: it answers reads alone, and knows nothing of the session. */
+      /** True if the server has no quorum. It serves only reads and cannot validate the session. */
       readonly isReadOnly: boolean
     }
   | { readonly kind: 'expired'; readonly reason: string }
   | { readonly kind: 'broken'; readonly reason: string }
 
-/** Throws `JuteError` on bytes that are no answer. */
+/** Parses the server's `ConnectResponse`. Throws a `JuteError` if it is malformed. */
 export function readGrant(payload: Uint8Array, asked: SessionCredentials | undefined): Granted {
   const reader = new Reader(payload)
   const { timeOut, sessionId, passwd } = ConnectResponse.read(reader)

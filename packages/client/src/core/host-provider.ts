@@ -1,8 +1,8 @@
 /**
- * Which server next, and after what pause (ZooKeeper `StaticHostProvider`). The order is shuffled
- * once, so that clients spread; a drop goes on with the next one at once, because a failover waits
- * for it; only when a whole round has failed comes a jittered pause that doubles from round to
- * round, so that a thousand clients do not come back in the same millisecond.
+ * Chooses the next server and the pause before connecting (ZooKeeper `StaticHostProvider`). The
+ * list is shuffled once to spread clients over the servers. After a drop the next server is tried
+ * at once, because a failover may be waiting. Only after all servers have failed does the client
+ * pause, with exponential backoff and jitter, so that clients do not all return at the same moment.
  */
 import { assert, sameAddress } from '@baton/runtime'
 import type { Address, Random } from '@baton/runtime'
@@ -33,15 +33,15 @@ export class HostProvider {
     return server
   }
 
-  /** The next one will be this. */
+  /** Makes `next` return this server. */
   prefer(server: Address): void {
     const at = this.#servers.findIndex(other => sameAddress(other, server))
     if (at >= 0) this.#next = at
   }
 
   /**
-   * A new list (ZooKeeper `StaticHostProvider.updateServerList`). True: leave the server of the
-   * present link, since it is listed no more, or so that the new ones get their share of clients.
+   * Replaces the server list (ZooKeeper `StaticHostProvider.updateServerList`). Returns true if the
+   * client should leave its current server, because it was removed or to rebalance the clients.
    */
   update(servers: readonly Address[], present: Address | undefined): boolean {
     assert(servers.length > 0, 'a list names at least one server')
@@ -56,12 +56,14 @@ export class HostProvider {
     return this.#random.int(servers.length) < servers.length - before.length
   }
 
-  /** A connection that held: the next failure is the first of a new round. */
+  /** Resets the backoff after a stable connection. */
   succeeded(): void {
     this.#failures = 0
   }
 
-  /** The pause in ms before the next attempt: undefined inside a round, else its end. */
+  /**
+   * Records a failure. Returns the pause in ms if it completes a round of servers, else undefined.
+   */
   failed(): number | undefined {
     this.#failures++
     if (this.#failures % this.count !== 0) return undefined

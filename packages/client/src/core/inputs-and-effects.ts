@@ -1,19 +1,19 @@
-/** The border of the core `client-cnxn.ts`: what it is told and what it wants done. */
+/** The inputs and effects of the session state machine in `client-cnxn.ts`. */
 import type { Address } from '@baton/runtime'
 import type { Operation, Reply } from '../operation.ts'
 import type { Watch, WatchedEvent } from './watch-manager.ts'
 import type { ZooKeeperError } from '../zookeeper-error.ts'
 
-/** What a session can be taken up again with, by any process. The password is a secret. */
+/** The id and password with which any process can resume a session. The password is a secret. */
 export interface SessionCredentials {
   readonly id: bigint
   readonly password: Uint8Array
 }
 
 /**
- * `connecting`: never connected yet. `disconnected`: was connected, and tries again; the session
- * may live or not, only a server can tell. `authFailed` and `closed` are final, and so is `expired`
- * without `renewSession`.
+ * `connecting`: the client has never been connected. `disconnected`: it is reconnecting, and only a
+ * server knows whether the session is still alive. `authFailed` and `closed` are final, and so is
+ * `expired` without `renewSession`.
  */
 export type SessionState =
   | 'connecting'
@@ -23,7 +23,7 @@ export type SessionState =
   | 'authFailed'
   | 'closed'
 
-/** The reason of `closed` after `detach`: where a session stood, it was left standing. */
+/** The reason given for the state `closed` after `detach`, which leaves the session open. */
 export const DETACHED = 'detached; the session lives on at the server'
 
 export interface AuthInfo {
@@ -31,7 +31,7 @@ export interface AuthInfo {
   readonly auth: Uint8Array
 }
 
-/** Why a caller waits no longer: its time is over, or its signal spoke. */
+/** The reason why a caller stopped waiting: a timeout or its abort signal. */
 export type GiveUp =
   | { readonly kind: 'timeout'; readonly timeoutMs: number }
   | { readonly kind: 'aborted'; readonly reason: unknown }
@@ -43,7 +43,7 @@ export type Input =
   | { readonly kind: 'connected'; readonly generation: number }
   | { readonly kind: 'data'; readonly generation: number; readonly bytes: Uint8Array }
   | { readonly kind: 'closed'; readonly generation: number; readonly reason: string }
-  /** What the mechanism says to the server; undefined: it is satisfied. */
+  /** The SASL mechanism's next token for the server, or undefined if the login is complete. */
   | {
       readonly kind: 'saslToken'
       readonly generation: number
@@ -60,14 +60,14 @@ export type Input =
   | { readonly kind: 'ping'; readonly reply: Reply<undefined> }
   | { readonly kind: 'addAuth'; readonly auth: AuthInfo; readonly reply: Reply<undefined> }
   | { readonly kind: 'servers'; readonly servers: readonly Address[] }
-  /** A server was asked whether it has a quorum. */
+  /** The result of asking a server whether it accepts writes. */
   | { readonly kind: 'probed'; readonly server: Address; readonly isWritable: boolean }
   | { readonly kind: 'close'; readonly reply: Reply<undefined> }
   | { readonly kind: 'detach' }
 
 export type Effect = LinkEffect | CallEffect
 
-/** On the connection; carried out at once. */
+/** Effects on the connection, which the driver carries out at once. */
 export type LinkEffect =
   | {
       readonly kind: 'connect'
@@ -77,7 +77,7 @@ export type LinkEffect =
     }
   | { readonly kind: 'probe'; readonly server: Address; readonly timeoutMs: number }
   | { readonly kind: 'send'; readonly generation: number; readonly bytes: Uint8Array }
-  /** The mechanism is asked for its next token; undefined: for its first. */
+  /** Asks the SASL mechanism for its next token. The first request has no challenge. */
   | {
       readonly kind: 'evaluate'
       readonly generation: number
@@ -87,11 +87,11 @@ export type LinkEffect =
       readonly kind: 'disconnect'
       readonly generation: number
       readonly reason: string
-      /** What is queued still goes out. */
+      /** If true, queued data is sent before the connection closes. */
       readonly flush: boolean
     }
 
-/** Calls of the user's functions, in wire order. */
+/** Calls to the application's callbacks, in the order in which the frames arrived. */
 export type CallEffect =
   | {
       readonly kind: 'reply'

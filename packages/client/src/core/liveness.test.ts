@@ -1,4 +1,4 @@
-/** Pings, silence and time-outs, on a clock moved by hand. */
+/** Tests pings and timeouts with a manually controlled clock. */
 import { describe, expect, test } from 'vitest'
 import { CoreBench } from '../../test/core-bench.ts'
 import { grant, reply } from '../../test/wire.ts'

@@ -1,26 +1,27 @@
 /**
- * When a connection is due for a ping and when it counts as silent (ZooKeeper `ClientCnxn`, with
- * two differences).
+ * Decides when to send a ping and when a connection has timed out. This follows ZooKeeper's
+ * `ClientCnxn`, with two additions that tolerate pauses of this process.
  *
- * A ping goes out a third of the time-out after the last request, and at least every 10 s. A
- * connection is silent when nothing came for two thirds of the time-out **and** something sent has
- * gone without an answer for one third: after a pause of this process (a stopped container, a long
- * turn of the event loop) the server owes nothing, so silence proves nothing until it was asked.
+ * A ping is sent a third of the session timeout after the last request, and at least every 10 s. A
+ * connection times out when nothing was received for two thirds of the timeout **and** a request
+ * has been unanswered for one third. After a pause, such as a stopped container, the server may
+ * have been silent only because it received no requests.
  *
- * A late tick is no proof either: what the server sent may lie unread in the kernel. So a deadline
- * that passed must be confirmed by a second tick, one turn of the event loop later, that is itself
- * on time.
+ * After a pause, replies may also be waiting unread in the kernel. An expired deadline must
+ * therefore be confirmed by a second timer tick that fires on time.
  */
 
 const PING_MS_MAX = 10_000
-/** Long enough for the event loop to have read the sockets once. */
+/** The delay of the confirming tick: long enough for the event loop to read the sockets once. */
 export const CONFIRM_MS = 10
-/** A confirming tick later than this may itself come from a pause. */
+/** A confirming tick that is later than this may itself have been delayed by a pause. */
 const LATE_MS = 50
-/** A machine that is never on time must still give up at some point. */
+/**
+ * After this many late ticks the deadline expires anyway, so an overloaded client times out too.
+ */
 const CONFIRM_COUNT_MAX = 20
 
-/** A deadline that only counts as passed when a tick that is on time says so a second time. */
+/** A deadline that expires only after a second, punctual timer tick has confirmed it. */
 export class ConfirmedDeadline {
   #confirmAt: number | undefined
   #count = 0
@@ -30,7 +31,7 @@ export class ConfirmedDeadline {
     this.#count = 0
   }
 
-  /** When the next tick is wanted, for a deadline at `dueAt`. */
+  /** Returns the time of the next tick for a deadline at `dueAt`. */
   wakeAt(dueAt: number): number {
     return this.#confirmAt ?? dueAt
   }
@@ -81,7 +82,9 @@ export class Liveness {
     return this.#lastSentMs + Math.min(this.#timeoutMs / 3, PING_MS_MAX)
   }
 
-  /** `oldestSentAt`: of what has no answer yet; undefined where nothing is owed. */
+  /**
+   * Checks for a timeout. `oldestSentAt` is the send time of the oldest unanswered request, if any.
+   */
   isSilent(oldestSentAt: number | undefined, now: number): boolean {
     return this.#silence.passed(this.#silentAt(oldestSentAt), now)
   }

@@ -1,30 +1,32 @@
 import { FrameDecoder, JuteError } from '@baton/jute'
 
 const LENGTH_BYTES = 4
-/** Of `ReplyHeader`, by which a reply that is too long is told from the others. */
+/** The size of a `ReplyHeader`, which identifies the request that an oversized reply belongs to. */
 const HEADER_BYTES = 16
-/** No reply is as long. Text, as of a server of another kind, is above it when read as a length. */
+/**
+ * No real reply is this long. Text from a non-ZooKeeper server exceeds it when read as a length.
+ */
 const NONSENSE_BYTES = 0x2000_0000
 
 export interface FrameHandlers {
-  /** False: the rest is of no use any more. */
+  /** Handles a frame. Returns false to discard the remaining data. */
   onFrame(payload: Buffer): boolean
-  /** The frame is above the limit: only its first bytes are kept, and the rest is passed over. */
+  /** Handles a frame above the size limit. Only its header is kept; the rest is skipped. */
   onTooLong(header: Buffer, bytes: number): boolean
 }
 
 /**
- * Cuts what a server sends into frames. The connection outlives one above the limit, and memory never
- * holds it. Throws `JuteError` on a length that cannot be.
+ * Splits the server's data into frames. An oversized frame is skipped without being buffered and
+ * without closing the connection. Throws a `JuteError` for an impossible length.
  */
 export class ReplyFrames {
   readonly #bytesMax: number
   readonly #decoder: FrameDecoder
-  /** How many of the bytes to come belong to the present frame. */
+  /** The number of bytes of the current frame that have not arrived yet. */
   #aheadBytes = 0
-  /** Still to be passed over. */
+  /** The number of bytes of an oversized frame that remain to be skipped. */
   #surplusBytes = 0
-  /** The beginning of a frame, too short to judge it by. */
+  /** The start of a frame whose length or header is still incomplete. */
   #begun: Buffer = Buffer.alloc(0)
 
   constructor(bytesMax: number) {
@@ -55,7 +57,7 @@ export class ReplyFrames {
     }
   }
 
-  /** Where a frame begins that is no ordinary one, or whose length has not come yet; else the end. */
+  /** Returns the offset of the first frame with a bad or incomplete length, or the buffer's end. */
   #findOdd(bytes: Buffer): number {
     let at = this.#aheadBytes
     while (at + LENGTH_BYTES <= bytes.length) {

@@ -1,20 +1,20 @@
 /**
- * The operations of a session that have no answer yet: waiting (never sent) and sent, both in
- * order, bounded together by count and by bytes. A sent one is answered by its reply or failed when
- * its connection drops; it is never sent twice, because its outcome is unknown.
+ * Holds a session's unanswered requests in two ordered queues, unsent and sent, with a shared limit
+ * on count and bytes. A sent request fails if its connection drops. It is never sent again, because
+ * its outcome is unknown.
  */
 import { RequestHeader, Writer } from '@baton/jute'
 import { assert, Fifo } from '@baton/runtime'
 import type { Operation, Reply } from '../operation.ts'
 
-/** A word instead of an operation: what the session itself sends. */
+/** A queued request. `operation` is a string for the requests that the client sends by itself. */
 export interface Packet {
   readonly xid: number
   readonly operation: Operation | 'setWatches' | 'closeSession' | 'lengthTest'
-  /** undefined: nobody waits for the answer, or not any more. */
+  /** The caller's callback, or undefined if no caller is waiting for the reply. */
   reply: Reply<unknown> | undefined
   readonly bytes: Buffer
-  /** Monotonic ms of its sending; 0 while it waits. */
+  /** The monotonic send time in ms, or 0 if the request has not been sent. */
   sentAt: number
 }
 
@@ -38,13 +38,13 @@ export class RequestQueue {
     return this.#waiting.length + this.#sent.length
   }
 
-  /** Ids go up by one and start again at 1, so that they never meet the special negative ones. */
+  /** Returns the next xid. It wraps around to 1, because negative xids have special meanings. */
   nextXid(): number {
     this.#xid = this.#xid === XID_MAX ? 1 : this.#xid + 1
     return this.#xid
   }
 
-  /** Why one more request of this size is refused; undefined where it fits. */
+  /** Returns the reason why a request of this size does not fit, or undefined if it fits. */
   refusal(bytes: number): string | undefined {
     if (this.count >= this.countMax) {
       return `the queue is full: ${this.count} operations have no answer yet`
@@ -83,7 +83,7 @@ export class RequestQueue {
     this.#bytes -= packet.bytes.length
   }
 
-  /** Takes out a request that was never sent, and now never will be. */
+  /** Removes an unsent request from the queue. */
   withdraw(reply: Reply<unknown>): Packet | undefined {
     const packet = this.#waiting.find(each => each.reply === reply)
     if (packet === undefined) return undefined
@@ -110,7 +110,7 @@ export class RequestQueue {
   }
 }
 
-/** A whole frame: length, request header, body. */
+/** Encodes a request frame: length, request header and body. */
 export function requestFrame(xid: number, type: number, body?: (writer: Writer) => void): Buffer {
   const writer = new Writer()
   writer.int(0)

@@ -1,4 +1,4 @@
-/** Watches: which call leaves one, which event takes it, and how they survive a drop. */
+/** Tests which calls set watches, which events fire them, and how they survive a disconnect. */
 import { ErrorCode, ErrorResponse, EventType, GetDataResponse, StatResponse } from '@baton/jute'
 import { describe, expect, test } from 'vitest'
 import { SET_WATCHES_BYTES_MAX, WatchManager } from './watch-manager.ts'

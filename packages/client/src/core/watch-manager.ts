@@ -1,11 +1,11 @@
 /**
  * The client's watch tables (ZooKeeper 3.9 `ZKWatchManager`).
  *
- * A server forgets a connection's watches with the connection; the client is the one that
- * remembers. A watch enters a table when the reply that left it arrives, leaves it when it fires
- * (persistent ones stay), and after a reconnect all that are left are sent with `setWatches` and
- * the last zxid seen, so that the server either re-arms one or fires what was missed.
- * Keys are the server's paths; the chroot is taken off only when an event is handed out.
+ * A server forgets watches when the connection closes, so the client must remember them. A watch is
+ * added when the reply to its request arrives and removed when it fires, unless it is persistent.
+ * After a reconnect, the client sends all watches with `setWatches` and its last zxid; the server
+ * then sets each watch again or fires it if a change was missed. The keys are server paths, which
+ * include the chroot.
  */
 import { EventType, OpCode, SetWatches, SetWatches2, WatcherType } from '@baton/jute'
 import type { Writer } from '@baton/jute'
@@ -13,7 +13,7 @@ import type { Writer } from '@baton/jute'
 export interface WatchedEvent {
   readonly type: EventType
   readonly path: string
-  /** Of the change, where the server tells it (3.9 does); else -1. */
+  /** The zxid of the change, or -1 if the server does not report it (ZooKeeper 3.9 does). */
   readonly zxid: number
 }
 export type Watch = (event: WatchedEvent) => void
@@ -23,10 +23,10 @@ export type WatchKind = (typeof watchKinds)[number]
 
 type Table = Map<string, Set<Watch>>
 
-/** Above this a setWatches request is cut in two (ZOOKEEPER-706): servers refuse long frames. */
+/** Larger `setWatches` requests are split, because servers refuse long frames (ZOOKEEPER-706). */
 export const SET_WATCHES_BYTES_MAX = 128 * 1024
 
-/** Which one-shot tables an event empties at its path, and whether recursive watches see it. */
+/** For each event type: the one-time watches that it fires, and whether it fires recursive ones. */
 const fires: Readonly<Record<number, { once: readonly WatchKind[]; recursive: boolean }>> = {
   [EventType.nodeCreated]: { once: ['data', 'exist'], recursive: true },
   [EventType.nodeDataChanged]: { once: ['data', 'exist'], recursive: true },
@@ -34,7 +34,7 @@ const fires: Readonly<Record<number, { once: readonly WatchKind[]; recursive: bo
   [EventType.nodeChildrenChanged]: { once: ['child'], recursive: false },
 }
 
-/** What removing by `WatcherType` takes away, and the event that tells it. */
+/** The kinds of watches that `removeWatches` removes for each `WatcherType`. */
 const removals: Readonly<Record<number, readonly WatchKind[]>> = {
   [WatcherType.children]: ['child'],
   [WatcherType.data]: ['data', 'exist'],
@@ -65,7 +65,7 @@ export class WatchManager {
     recursive: new Map(),
   }
 
-  /** Watches in all tables; one function at one path in one table counts once. */
+  /** The number of watches. A function counts once per path and table. */
   get count(): number {
     let count = 0
     for (const kind of watchKinds) {
@@ -81,7 +81,7 @@ export class WatchManager {
     else found.add(watch)
   }
 
-  /** The watches that an event at `path` fires; one-shot watches leave their tables. */
+  /** Returns the watches that an event at `path` fires, and removes the one-time watches. */
   take(type: EventType, path: string): ReadonlySet<Watch> {
     const told = new Set<Watch>()
     const row = fires[type]
@@ -91,8 +91,8 @@ export class WatchManager {
       this.#tables[kind].delete(path)
     }
     collect(this.#tables.persistent.get(path), told)
-    // A server that also holds a child watch below sends ChildrenChanged there; a recursive watch
-    // promises never to show it.
+    // The server sends NodeChildrenChanged if there is also a child watch on a descendant, but a
+    // recursive watch must never receive that event.
     if (row.recursive && this.#tables.recursive.size > 0) this.#collectAncestors(path, told)
     return told
   }
@@ -105,7 +105,7 @@ export class WatchManager {
     if (path !== '/') collect(table.get('/'), told)
   }
 
-  /** No event goes to it any more; gives the modes that nobody watches the path by now. */
+  /** Removes one watch. Returns the persistent modes that now have no watch left on the path. */
   drop(path: string, watch: Watch): readonly ('persistent' | 'recursive')[] {
     const emptied: ('persistent' | 'recursive')[] = []
     for (const kind of watchKinds) {
@@ -121,7 +121,9 @@ export class WatchManager {
     return (removals[watcherType] ?? []).some(kind => this.#tables[kind].has(path))
   }
 
-  /** Takes the watches of a type away and tells which event each of them gets. */
+  /**
+   * Removes the watches of a type and returns each with the removal event that it should receive.
+   */
   remove(watcherType: number, path: string): readonly { watch: Watch; type: EventType }[] {
     const told: { watch: Watch; type: EventType }[] = []
     for (const kind of removals[watcherType] ?? []) {
@@ -132,7 +134,9 @@ export class WatchManager {
     return told
   }
 
-  /** The requests that bring every watch back, none above the limit unless one path alone is. */
+  /**
+   * Builds the requests that restore all watches. Only a single huge path can exceed `bytesMax`.
+   */
   rearm(relativeZxid: number, bytesMax = SET_WATCHES_BYTES_MAX): readonly RearmRequest[] {
     const second = this.#tables.persistent.size + this.#tables.recursive.size > 0
     const requests: RearmRequest[] = []
@@ -161,7 +165,7 @@ function emptyBatch(): Batch {
   return { data: [], exist: [], child: [], persistent: [], recursive: [] }
 }
 
-/** Servers before 3.6 know only `setWatches`, so its successor is used only where it is needed. */
+/** Uses `setWatches2` only if there are persistent watches, because servers before 3.6 lack it. */
 function requestOf(batch: Batch, relativeZxid: number, second: boolean): RearmRequest {
   const first = {
     relativeZxid,

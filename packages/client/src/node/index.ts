@@ -1,4 +1,4 @@
-/** The client for programs that run on Node: all that `baton-ha/client` has to give. */
+/** The client for Node programs. This file defines the exports of `baton-ha/client`. */
 import { readFile, silentLogger } from '@baton/runtime'
 import type { Logger, TlsSource } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -28,31 +28,31 @@ export type { Watch, WatchedEvent } from '../core/watch-manager.ts'
 export { digestMd5Login, kerberosLogin } from '../sasl.ts'
 export type { BeginSaslLogin, KerberosLoginOptions } from '../sasl.ts'
 export { AbortError, MultiError, ZooKeeperError } from '../zookeeper-error.ts'
-/** What the recipes take. */
+/** The client type that the recipes accept. */
 export type { ZooKeeper as ZooKeeperSession } from '../zookeeper.ts'
 export type { ReadOptions, SessionOptions, WriteOptions } from '../zookeeper.ts'
 
-/** What the constructor takes behind the connect string. */
+/** The options that follow the connect string in the constructor. */
 export interface ConnectOptions extends SessionOptions {
-  /** Told of lost and refused connections; silent where absent. A pino logger is one. */
+  /** Logs lost and refused connections, which are not logged by default. A pino logger works. */
   readonly logger?: Logger
 }
 
 export interface ZooKeeperOptions extends ConnectOptions {
-  /** `h1:p1,h2:p2[/chroot]`; tried in an order shuffled once. */
+  /** `h1:p1,h2:p2[/chroot]`. The servers are tried in random order. */
   readonly connectString: string
 }
 
 /**
- * A ZooKeeper session in the words of the native Java API. Connects at once and goes on until
- * `close`, `detach` or a final state. Operations fail with `ZooKeeperError`.
+ * A ZooKeeper client with the method names of the Java API. It connects at once and runs until
+ * `close`, `detach` or a final state. Operations fail with a `ZooKeeperError`.
  *
- * `new ZooKeeper('zk1:2181,zk2:2181/app')` outlasts an expiry with a new session; with the connect
- * string among the options, `expired` is final unless `renewSession` is set.
+ * `new ZooKeeper('zk1:2181,zk2:2181/app')` opens a new session after an expiry. If the connect
+ * string is passed inside the options, `expired` is final unless `renewSession` is set.
  */
 export class ZooKeeper extends Session {
   constructor(connect: string | ZooKeeperOptions, more?: ConnectOptions) {
-    // A number, as in Java, would be passed over.
+    // Reject a timeout that is passed as a number, as in Java, rather than ignore it.
     checkOptions('ZooKeeper', more, { ...SESSION_OPTIONS, logger: true })
     const { logger, ...options } =
       typeof connect === 'string'
@@ -65,8 +65,8 @@ export class ZooKeeper extends Session {
 const STORE_BYTES_MAX = 16 * 1024 * 1024
 
 /**
- * For the option `tls`: what key stores have, JKS, PKCS#12 or PEM. They are read again when they
- * change. Rejects with a `KeyStoreError` that names the file.
+ * Loads JKS, PKCS#12 or PEM key stores for the option `tls`, and reloads them when they change.
+ * Rejects with a `KeyStoreError` that names the file.
  */
 export async function openKeyStores(
   settings: TlsSettings,
@@ -77,7 +77,7 @@ export async function openKeyStores(
   return (await TlsStores.open(settings, { read, clock, logger })).current
 }
 
-/** Without a logger only errors are told, the way node itself warns. */
+/** The default logger, which reports only errors, as Node process warnings. */
 const WARNINGS: Logger = {
   ...silentLogger,
   error: (_fields, message) => process.emitWarning(message, 'BatonWarning'),
