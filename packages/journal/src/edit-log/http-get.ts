@@ -1,7 +1,4 @@
-/**
- * `GET` of a segment, as JournalNodes and NameNodes fetch it: its length is told before, which Java's
- * readers demand too.
- */
+/** Downloads a segment over HTTP. Like Hadoop, it requires a Content-Length. */
 import { HttpError, requestHttp, type HttpAccess, type HttpReply } from '@baton/runtime'
 
 export interface FetchLimits {

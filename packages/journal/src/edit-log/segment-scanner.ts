@@ -1,7 +1,6 @@
 /**
- * Finds where the edits of a segment end: ops count that are whole, have a right checksum, and a
- * txid one higher than the last. What follows the first other one was never acknowledged, or was
- * lost.
+ * Finds the last valid edit of a segment. An op is valid if it is complete, has a correct checksum
+ * and has the next txid. Everything from the first invalid op on is ignored.
  *
  * Bytes are pushed as they come, from a file or from the network, and are looked at once.
  */
@@ -21,21 +20,21 @@ import {
 /** `OP_START_LOG_SEGMENT` has no body. */
 const START_OP_BYTES = OP_BYTES_MIN
 const CHUNK_BYTES = 1024 * 1024
-/** Of a larger op only the checksum is kept: its length may be damaged bytes. */
+/** A larger op is checksummed without being buffered, because its length may be corrupt. */
 const HELD_OP_BYTES_MAX = 16 * 1024 * 1024
 const PADDING_WORD = 0xffff_ffff
 const CHECKSUM_BYTES = 4
 
 /** What a segment holds. */
 export interface Scan {
-  /** One less than the first txid: there is no txn. */
+  /** The last valid txid, or the first txid minus one if the segment is empty. */
   readonly lastTxid: number
   /** Where the last op ends; 0 where not even the header is right. */
   readonly endBytes: number
   readonly sizeBytes: number
   /** Nothing but padding stands behind the last op. */
   readonly isTailClean: boolean
-  /** Why nothing after the last op counts, continuing "it"; undefined: the file ends there. */
+  /** The reason why the scan stopped, such as "ends within an op". Undefined at a clean end. */
   readonly why: string | undefined
   /** Header or first op are wrong though ops follow: the file is damaged, not just begun. */
   readonly isHeadDamaged: boolean
@@ -65,7 +64,7 @@ class LargeOp {
     return this.#found === ((a << 24) | (b << 16) | (c << 8) | d)
   }
 
-  /** How many of these bytes are its own. */
+  /** Consumes bytes and returns how many of them belong to this op. */
   push(bytes: Uint8Array): number {
     const counted = Math.min(this.#leftBytes, bytes.length)
     this.#found = CRC32.buf(bytes.subarray(0, counted), this.#found)
@@ -114,7 +113,7 @@ export class SegmentScanner {
     if (this.#partsBytes >= this.#wantedBytes) this.#scanParts()
   }
 
-  /** What stands behind it. */
+  /** Feeds bytes to the current large op and returns those that follow it. */
   #pushLarge(large: LargeOp, bytes: Uint8Array): Uint8Array {
     const end = large.push(bytes)
     if (!large.isWhole) return NOTHING
@@ -153,7 +152,7 @@ export class SegmentScanner {
     this.#partsBytes = rest.length
   }
 
-  /** Where the bytes begin that wait for the rest of an op. */
+  /** Scans the complete ops and returns the offset of the first unconsumed byte. */
   #scan(all: Uint8Array): number {
     let at = 0
     if (!this.#hasHeader) {
@@ -177,7 +176,7 @@ export class SegmentScanner {
     return this.#stop(all, at, undefined)
   }
 
-  /** The op that begins there needs so many bytes. */
+  /** Prepares to receive the rest of an incomplete op of `opBytes` bytes. */
   #await(all: Uint8Array, at: number, opBytes: number): number {
     this.#wantedBytes = opBytes
     if (opBytes <= HELD_OP_BYTES_MAX) return at
@@ -209,7 +208,7 @@ export class SegmentScanner {
     return false
   }
 
-  /** The first op is written alone, and durable before another follows: it was whole once. */
+  /** True if a valid second op follows. The first op was then complete once and is now corrupt. */
   #isOpBehind(all: Uint8Array, at: number): boolean {
     const behind = readOp(all, at + START_OP_BYTES)
     return behind.kind === 'op' && behind.txid === this.#firstTxid + 1
@@ -240,7 +239,7 @@ export async function scanFile(
 
 const NOTHING = new Uint8Array(0)
 
-/** A mebibyte of it is usual, so four bytes are looked at in one step. */
+/** Checks four bytes at a time, because a segment often ends with a mebibyte of padding. */
 function isPadding(bytes: Uint8Array): boolean {
   // A view of words begins at a multiple of four, which a short piece may not have.
   if (bytes.length < 8) return isFilled(bytes, OP_INVALID)

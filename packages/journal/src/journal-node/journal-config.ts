@@ -22,22 +22,22 @@ export interface EditsDirectories {
 export interface JournalNodeConfig {
   /** Where to listen; the host is the bind host where there is one. */
   readonly rpcAddress: Address
-  /** The host that NameNodes may know it by. */
+  /** The configured RPC host, which may differ from the bind host. */
   readonly rpcHost: string
-  /** Of the web port that others are told of. */
+  /** The scheme of the web port that is advertised to clients. */
   readonly httpScheme: 'http' | 'https'
   readonly httpAddress: Address
-  /** Of a second one, for HTTPS. */
+  /** The second web port, if both HTTP and HTTPS are enabled. */
   readonly httpsAddress: Address | undefined
   /** The host others are told. */
   readonly httpHost: string
   readonly editsDirectories: EditsDirectories
-  /** Permission bits of what is made new in them: of files, those that directories have for it. */
+  /** The permissions of new directories. Files get the same ones without the execute bits. */
   readonly editsModes: { readonly directoryMode: number; readonly fileMode: number }
-  /** 0: `getJournaledEdits` is not answered. */
+  /** The size of the edits cache. 0 disables `getJournaledEdits`. */
   readonly cacheBytesMax: number
   readonly requestBytesMax: number
-  /** Of a web connection on which nothing moves. */
+  /** An idle web connection is closed after this long. */
   readonly idleTimeoutMs: number
   /** The quorums this JournalNode may be one of. */
   readonly peers: readonly JournalPeers[]
@@ -93,7 +93,7 @@ function bound({ host, port }: Address, bindHost = host): Address {
   return { host: bindHost, port }
 }
 
-/** Whatever nameservice a NameNode names: `dfs.nameservices` may be set on its host alone. */
+/** Reads the edits directories of all nameservices, even those not in `dfs.nameservices` here. */
 export function editsDirectoriesOf(conf: Configuration): EditsDirectories {
   const own = editsDirectoryKeys(conf).map(key => {
     return [key.slice(EDITS_DIR.length + 1), editsDirectoryOf(conf, key)] as const
@@ -101,7 +101,7 @@ export function editsDirectoriesOf(conf: Configuration): EditsDirectories {
   return { common: editsDirectoryOf(conf, EDITS_DIR), own: new Map(own) }
 }
 
-/** Those of single nameservices. */
+/** Returns the keys that set the edits directory of a single nameservice. */
 function editsDirectoryKeys(conf: Configuration): readonly string[] {
   return [...conf.keys()].filter(
     key => key.startsWith(`${EDITS_DIR}.`) && key !== JOURNALNODE_KEYS.directoryMode.key,

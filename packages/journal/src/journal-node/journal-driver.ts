@@ -1,5 +1,5 @@
 /**
- * One journal at work: its core, its directory, and the calls that wait for their answers.
+ * Runs one journal: connects its core to its storage and tracks the pending calls.
  *
  * After an error that leaves it unknown what a file holds, the directory is closed and read again,
  * as a restart would, until the disk works; calls are refused meanwhile. A journal whose directory
@@ -22,7 +22,7 @@ import type { JournaledEditsCache } from '../core/journal-node/journaled-edits-c
 import { RestorationProgress } from './sync/restoration-progress.ts'
 import type { RestorationView } from './sync/restoration-progress.ts'
 
-/** A directory as it was read, and what decides for it. */
+/** A loaded journal: its storage and its state machine. */
 export interface OpenedJournal {
   readonly core: Journal
   readonly storage: JNStorage
@@ -31,7 +31,7 @@ export interface OpenedJournal {
 export interface JournalParts {
   /** Opens it anew after it was closed. Rejects with `JournalError` or `DiskError`. */
   readonly open: () => Promise<OpenedJournal>
-  /** undefined: nobody tails segments in progress. */
+  /** Undefined if tailing of in-progress edits is disabled. */
   readonly cache: JournaledEditsCache | undefined
   readonly metrics: JournalMetrics
   readonly clock: Clock
@@ -90,7 +90,7 @@ export class JournalDriver {
   get storage(): JNStorage {
     return this.#opened.storage
   }
-  /** Why the journal answers nothing now; undefined: it does. */
+  /** The reason why the journal refuses all calls, or undefined if it is working. */
   get outOfUse(): string | undefined {
     return this.#opened.storage.hasFailed
   }
@@ -105,13 +105,13 @@ export class JournalDriver {
     return this.#parts.metrics
   }
 
-  /** undefined: it was never lost, or somebody formatted it meanwhile. */
+  /** The progress of a restoration. Undefined if there was none or the journal was formatted. */
   get restorationView(): RestorationView | undefined {
     const { view } = this.restoration
     return this.state.info !== undefined && view?.state !== 'restored' ? undefined : view
   }
 
-  /** Why a blank journal is not restored yet; `dueMs`: it will not be before. */
+  /** Records why a blank journal is not restored yet, and the earliest time at which it can be. */
   waits(why: string | undefined, dueMs?: number): void {
     if (why === undefined) this.restoration.waitsNoMore()
     else this.restoration.waits(why, dueMs)
@@ -136,7 +136,9 @@ export class JournalDriver {
     await this.#opened.storage.close()
   }
 
-  /** Without a write nothing else would notice that the directory is gone. */
+  /**
+   * Checks periodically that the directory still exists, which otherwise only a write would show.
+   */
   #planLook(): void {
     this.#cancelLook = this.#parts.clock.after(LOOK_INTERVAL_MS, () => void this.#look())
   }
@@ -227,7 +229,7 @@ export class JournalDriver {
     return waiting
   }
 
-  /** Rejects for our own mistakes only, which end the process. */
+  /** Runs a storage operation. It rejects only because of a bug, which ends the process. */
   async #perform(operation: StorageOperation): Promise<void> {
     this.#isBusy = true
     const { clock } = this.#parts

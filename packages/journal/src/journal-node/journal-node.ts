@@ -1,6 +1,6 @@
 /**
- * The JournalNode (Java `JournalNode`, `JournalNodeRpcServer`): serves the writers and readers of
- * the journals in its directory, and keeps what it missed of them coming.
+ * The JournalNode (Java `JournalNode`, `JournalNodeRpcServer`). Serves the writers and readers of
+ * its journals and fetches missed segments from the other JournalNodes.
  */
 import { IpcClient, IpcServer } from '@baton/hadoop'
 import type { IpcServerOptions, KerberosService } from '@baton/hadoop'
@@ -20,9 +20,9 @@ export interface JournalNodeOptions extends JournalsOptions {
   readonly config: JournalNodeConfig
   readonly startHttp: StartHttp
   readonly hostName: string
-  /** The name it has for other JournalNodes. */
+  /** The user name for calls to other JournalNodes. */
   readonly user: string
-  /** How it and others come to know each other; absent: by simple authentication. */
+  /** The Kerberos logins. Without them, simple authentication is used. */
   readonly kerberos?: Pick<KerberosService, 'logIn' | 'serverLogIn'>
   /** Who may call which protocol; absent: everybody. */
   readonly authorize?: IpcServerOptions['authorize'] | undefined
@@ -30,9 +30,9 @@ export interface JournalNodeOptions extends JournalsOptions {
   readonly mayFetch?: (caller: HttpCaller) => boolean
   /** IP literals of this machine, to find itself among the addresses of a quorum. */
   readonly localAddresses: readonly string[]
-  /** Told to dashboards. */
+  /** The version that `/jmx` reports. */
   readonly version: string
-  /** Shown there too; absent: `/jmx` has no `JvmMetrics`. */
+  /** Provides memory and GC figures. Without it, `/jmx` has no `JvmMetrics`. */
   readonly processFigures?: () => ProcessFigures
 }
 
@@ -75,7 +75,7 @@ export class JournalNode {
     })
   }
 
-  /** The web port is there before. */
+  /** True once the RPC port is open. The web port opens earlier. */
   get isServing(): boolean {
     return this.#rpcAddress !== undefined
   }
@@ -100,7 +100,7 @@ export class JournalNode {
     return this.#journals.storedIds
   }
 
-  /** The same as below, of a journal that is open already. */
+  /** Like `journal`, but synchronous. Returns undefined unless the journal is already open. */
   knownJournal(id: string, nameServiceId: string | undefined): JournalDriver | undefined {
     const journal = this.#journals.known(id, nameServiceId)
     if (journal !== undefined && nameServiceId !== undefined) {
@@ -109,7 +109,7 @@ export class JournalNode {
     return journal
   }
 
-  /** The journal that a NameNode asks for, or a reader, who names no nameservice. */
+  /** Returns a journal, opening it if needed. HTTP readers give no nameservice. */
   async journal(
     id: string,
     nameServiceId: string | undefined,
@@ -125,7 +125,7 @@ export class JournalNode {
     try {
       await this.#start()
     } catch (error) {
-      // What is open already would keep the process from its end, and from a new start.
+      // Anything left open would keep the process from exiting or from starting again.
       await this.#close()
       throw error
     }

@@ -35,7 +35,7 @@ interface CalledNode {
 interface OfJournal {
   readonly jid: JournalId
   readonly nameServiceId?: string | undefined
-  /** As `doRollback` has it. */
+  /** The spelling that the `doRollback` request uses. */
   readonly nameserviceId?: string
 }
 interface OfWriter {
@@ -106,7 +106,7 @@ function inUse(journal: JournalDriver): JournalDriver {
   return journal
 }
 
-/** Answered from what the journal knows. */
+/** Creates the handler of a read-only call, which is answered from memory. */
 function ask<Request extends OfJournal, Response>(
   node: CalledNode,
   method: Method<Request, Response>,

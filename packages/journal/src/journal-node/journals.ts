@@ -22,12 +22,12 @@ export interface JournalsOptions extends Pick<
 
 /** Journals that are not formatted: made-up ids must not fill memory or dashboards. */
 const BLANK_MAX = 100
-/** Of a file name. */
+/** The maximum length of a file name. */
 const NAME_BYTES_MAX = 255
 
 export class Journals {
   readonly #options: JournalsOptions
-  /** By directory, as those below. */
+  /** Both maps are keyed by the journal's directory. */
   readonly #journals = new Map<string, Promise<JournalDriver>>()
   readonly #opened = new Map<string, JournalDriver>()
   #storedIds: readonly string[] = []
@@ -36,7 +36,7 @@ export class Journals {
     this.#options = options
   }
 
-  /** Those that were asked for since the start, by id; of blank ones only the last. */
+  /** The open journals by id. If ids collide, a formatted journal is preferred. */
   get opened(): ReadonlyMap<string, JournalDriver> {
     const found = new Map<string, JournalDriver>()
     for (const journal of this.#opened.values()) {
@@ -47,7 +47,7 @@ export class Journals {
     return found
   }
 
-  /** Formatted when this JournalNode started, asked for or not. */
+  /** The ids of the journals that were formatted at startup, whether or not they are open. */
   get storedIds(): readonly string[] {
     return this.#storedIds
   }
@@ -85,7 +85,7 @@ export class Journals {
     return ids
   }
 
-  /** The same where that takes no look at the disk, as for every call of a writer but the first. */
+  /** Returns a journal that is already open, without touching the disk. */
   known(id: string, nameServiceId: string | undefined): JournalDriver | undefined {
     const { common, own } = this.#options.config.editsDirectories
     if (nameServiceId !== undefined) return this.#openedIn(own.get(nameServiceId) ?? common, id)
@@ -96,7 +96,7 @@ export class Journals {
     return undefined
   }
 
-  /** An id that is none may lead to the directory of another journal. */
+  /** Compares the id too, because an invalid id could form the path of another journal. */
   #openedIn(parent: string, id: string): JournalDriver | undefined {
     const journal = this.#opened.get(`${parent}/${id}`)
     return journal?.id === id ? journal : undefined
@@ -105,9 +105,8 @@ export class Journals {
   /**
    * The journal of that name. Rejects with `JournalError`.
    *
-   * One that is blank in the directory of one nameservice may be there in another's, so each
-   * directory counts for itself: who asks first, and how, decides nothing for a NameNode.
-   * `isRollback`: it is asked for to roll an upgrade back, so its VERSION need not be readable.
+   * Journals are tracked per directory, because the same id may be blank for one nameservice and
+   * formatted for another. With `isRollback`, the current VERSION file need not be readable.
    */
   async journal(
     id: string,
@@ -129,13 +128,13 @@ export class Journals {
     return opening
   }
 
-  /** What is still being opened counts too. */
+  /** The number of unformatted journals, including those that are still being opened. */
   get #blankCount(): number {
     const all = [...this.#opened.values()]
     return this.#journals.size - all.filter(({ state }) => state.info !== undefined).length
   }
 
-  /** `/getJournal` and an upgrade name no nameservice: theirs is the one that has the journal. */
+  /** Finds a journal's parent directory for requests that give no nameservice. */
   async #holderOf(id: string): Promise<string> {
     const { common, own } = this.#options.config.editsDirectories
     const { disk } = this.#options.runtime
@@ -146,7 +145,7 @@ export class Journals {
     return common
   }
 
-  /** `isFull`: only one that has a directory is opened still. */
+  /** Opens a journal. If `isFull`, only a journal whose directory exists is opened. */
   async #open(
     id: string,
     parent: string,

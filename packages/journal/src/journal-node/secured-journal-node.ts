@@ -1,4 +1,4 @@
-/** What a JournalNode needs of a secured cluster: who it is, who may call it, who may fetch edits. */
+/** Sets up a JournalNode's Kerberos login and the authorization of RPC and HTTP callers. */
 import {
   addressOf,
   canonicalHostName,
@@ -26,7 +26,7 @@ interface SecuringOptions {
   readonly runtime: Runtime
   readonly config: JournalNodeConfig
   readonly env: GroupSource['env']
-  /** Of the machine. */
+  /** The host name of this machine. */
   readonly hostName: string
   readonly startHttp: StartHttp
 }
@@ -86,7 +86,7 @@ async function secureWeb(
   }
 }
 
-/** Of every NameNode that the files name (Java `DFSUtil.getAllNnPrincipals`). */
+/** Returns the principals of all configured NameNodes (Java `DFSUtil.getAllNnPrincipals`). */
 async function nameNodePrincipals(
   conf: Configuration,
   { network }: Pick<Runtime, 'network'>,

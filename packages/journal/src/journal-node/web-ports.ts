@@ -8,7 +8,7 @@ interface WebPortsOptions {
   readonly conf: Configuration
   readonly runtime: Runtime
   readonly config: JournalNodeConfig
-  /** With keys: of HTTPS. */
+  /** Creates a web server factory, for HTTPS if `tls` is given. */
   readonly makeStart: (tls?: TlsSource) => StartHttp
 }
 

@@ -1,7 +1,6 @@
 /**
- * Epochs, for who writes no edits itself: which one each JournalNode has promised, and a newer one at
- * a majority, after which no writer of before can finish a write (the first half of Java's
- * `QuorumJournalManager.createNewUniqueEpoch`).
+ * Reads and raises the JournalNodes' promised epochs without writing edits. A higher epoch on a
+ * majority fences all earlier writers (Java `QuorumJournalManager.createNewUniqueEpoch`).
  */
 import { IpcError, QJournalProtocol, RemoteException } from '@baton/hadoop'
 import type { CallOptions, Configuration, IpcClient, NamespaceInfo } from '@baton/hadoop'
@@ -27,8 +26,8 @@ export class JournalEpochs {
   }
 
   /**
-   * Those of the JournalNodes that keep the edits of a nameservice; undefined where none do. Rejects
-   * with `NetworkError` where one name stands for all of them and cannot be resolved.
+   * Returns an instance for a nameservice, or undefined if it uses no JournalNodes. Rejects with a
+   * `NetworkError` if a DNS name that stands for all of them cannot be resolved.
    */
   static async open(
     conf: Configuration,
@@ -44,7 +43,7 @@ export class JournalEpochs {
     return this.#peers.all
   }
 
-  /** Alike wherever the same JournalNodes are configured for the same journal. */
+  /** Identifies the quorum, regardless of the order in which its JournalNodes are configured. */
   get name(): string {
     const { all, journalId } = this.#peers
     return `${all.map(formatAddress).sort().join(';')}/${journalId}`
@@ -60,9 +59,8 @@ export class JournalEpochs {
   }
 
   /**
-   * Has a majority promise a newer epoch than each of a majority had. Rejects with an `Error` that
-   * names what each JournalNode said. `namespace`: of the NameNode for which it is done. `newEpoch`
-   * scans the open segment, so it can have a longer limit than the question before it.
+   * Makes a majority promise a higher epoch and returns it. Rejects with an `Error` that lists the
+   * failures. `newEpoch` scans the open segment, so it may have its own, longer timeout.
    */
   async raise(
     ipc: IpcClient,
@@ -98,7 +96,7 @@ export class JournalEpochs {
     return { jid: { identifier }, nameServiceId }
   }
 
-  /** A text: why it did not do it. */
+  /** Calls one JournalNode. Returns the result, or a message if the call failed. */
   async #call(
     at: number,
     { limitMs, signal }: CallLimits,

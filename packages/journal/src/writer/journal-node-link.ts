@@ -38,7 +38,7 @@ export class JournalNodeLink {
     try {
       const connection = await this.#connected(timeoutMs)
       isSent = true
-      // The core watches the clock: it knows when this process itself was away.
+      // The core enforces the timeout, because it allows for pauses of this process.
       const response = await connection.call(methodOf(method), request, { rpcTimeoutMs: 0 })
       return { kind: 'ok', response }
     } catch (error) {
@@ -70,7 +70,7 @@ export class JournalNodeLink {
     this.#connection = undefined
   }
 
-  /** As errors name it. */
+  /** The JournalNode's address, for error messages. */
   get name(): string {
     return formatAddress(this.address)
   }
@@ -101,7 +101,7 @@ export class JournalNodeLink {
   }
 }
 
-/** What a rejected call means; rethrows what is not about the peer. */
+/** Converts an RPC error to a `NodeFailure` and rethrows any other error. */
 export function failureOf(error: unknown, reason: 'unknown' | 'unreachable'): NodeFailure {
   if (error instanceof RemoteException) {
     const { className, shortMessage: message } = error

@@ -37,7 +37,7 @@ import type { SegmentFetch } from '../edit-log/http-get.ts'
 export interface ReadOptions {
   /** Also edits of a segment that is still being written. */
   readonly inProgressOk: boolean
-  /** Of those, only what a majority is known to have. */
+  /** Limits in-progress edits to those that a majority is known to have. */
   readonly onlyDurable: boolean
 }
 
@@ -177,7 +177,7 @@ export class QuorumInputStream {
     throw new QuorumError('noQuorum', what, words)
   }
 
-  /** Why the source failed; undefined: it gave all that was expected. */
+  /** Reads a segment from one JournalNode. Returns the reason if that fails. */
   async #readSource(
     reading: Reading,
     { startTxid }: SourcedSegment,
@@ -242,7 +242,7 @@ export class QuorumInputStream {
     }
   }
 
-  /** Until it is decided, or time is up. */
+  /** Calls all JournalNodes and waits until the quorum call is decided or times out. */
   async #askOnce<M extends NodeMethod>(method: M, request: RequestTo<M>): Promise<QuorumCall> {
     const { links, runtime, timeouts } = this.#options
     const nodes = links.map((_, node) => node)

@@ -31,12 +31,12 @@ export interface QuorumJournalOptions {
   readonly namespace: NamespaceInfo
   /** The user that JournalNodes see (simple authentication). */
   readonly user: string
-  /** Proves to each JournalNode who we are; `user` does not count then. */
+  /** The Kerberos login, which takes precedence over `user`. */
   readonly logIn?: LogIn
   readonly timeouts?: Partial<QuorumTimeouts>
   /** For each JournalNode, and for edits no majority has. `dfs.qjournal.queued-edits.limit.mb`. */
   readonly queuedEditsBytesMax?: number
-  /** Of what is read: a larger op is an error. `dfs.namenode.max.op.size`. */
+  /** The size limit of an op when reading (`dfs.namenode.max.op.size`). */
   readonly opBytesMax?: number
   /** `dfs.ha.tail-edits.in-progress`: see `WriterOptions`. */
   readonly updateCommittedTxid?: boolean
@@ -92,7 +92,7 @@ export class QuorumJournal {
     this.#input = new QuorumInputStream({ ...owner, links, transfer, runtime, opBytesMax })
   }
 
-  /** Of this writer; undefined before `recoverUnfinalizedSegments`. */
+  /** The writer's epoch, or undefined before `recoverUnfinalizedSegments`. */
   get epoch(): number | undefined {
     return this.#core.epoch
   }
@@ -102,7 +102,7 @@ export class QuorumJournal {
     return this.#core.committedTxid
   }
 
-  /** How each JournalNode stands. */
+  /** A status line for each JournalNode. */
   get words(): readonly NodeWord[] {
     return this.#core.words
   }
@@ -112,7 +112,7 @@ export class QuorumJournal {
     return (await this.#ask({ kind: 'everyNode', call: { method: 'isFormatted' } })) === true
   }
 
-  /** On all JournalNodes. Without `force` one that holds files refuses. */
+  /** Formats all JournalNodes. Without `force`, one that already has data refuses. */
   async format(force: boolean): Promise<void> {
     await this.#ask({ kind: 'everyNode', call: { method: 'format', force } })
   }
@@ -149,7 +149,7 @@ export class QuorumJournal {
     return this.#input.readEdits(sinceTxid, options, onEdits)
   }
 
-  /** Rejects what waits. Nothing is finalized: the next writer recovers the segment. */
+  /** Rejects all pending calls. The open segment is left for the next writer to recover. */
   close(): void {
     this.#isClosed = true
     this.#run.step({ kind: 'close' })

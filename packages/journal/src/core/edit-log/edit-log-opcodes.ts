@@ -55,7 +55,7 @@ const NAMES: readonly string[] = [
   'REMOVE_ERASURE_CODING_POLICY',
 ]
 
-/** `OP_MKDIR`; one of a later Hadoop by its number. */
+/** Returns a name such as `OP_MKDIR`. An unknown opcode is shown by its number. */
 export function opcodeName(opcode: number): string {
   return `OP_${NAMES[opcode] ?? opcode}`
 }

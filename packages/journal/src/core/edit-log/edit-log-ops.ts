@@ -20,10 +20,10 @@ export const OLDEST_LAYOUT = -56
 const UNCOUNTED_BYTES = 5
 const UINT32 = 0x1_0000_0000
 
-/** Where an op ends, or why there is none. */
+/** The result of parsing one op: its txid and end offset, or the reason why there is none. */
 export type OpAt =
   | { readonly kind: 'op'; readonly txid: number; readonly end: number }
-  /** The bytes end within the op, which has so many. */
+  /** The op is incomplete; it needs `bytes` bytes in total. */
   | { readonly kind: 'cut'; readonly bytes: number }
   | { readonly kind: 'padding' }
   | { readonly kind: 'damaged'; readonly why: string }
@@ -48,7 +48,7 @@ export function readOp(bytes: Uint8Array, at: number): OpAt {
   return { kind: 'op', txid, end }
 }
 
-/** Of the op that begins there. */
+/** Returns the txid of the op at offset `at`. */
 export function txidAt(bytes: Uint8Array, at: number): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, OP_BYTES_MIN)
   return view.getInt32(5) * UINT32 + view.getUint32(9)
@@ -58,7 +58,7 @@ export function wrongChecksum(txid: number): string {
   return `has a wrong checksum at txid ${txid}`
 }
 
-/** undefined, or why these are not `count` whole ops from `firstTxid` on. */
+/** Checks that the bytes are `count` valid ops from `firstTxid` on. Returns the problem, if any. */
 export function checkOps(bytes: Uint8Array, firstTxid: number, count: number): string | undefined {
   let at = 0
   for (let txid = firstTxid; txid < firstTxid + count; txid += 1) {
@@ -77,7 +77,7 @@ export function encodeHeader(layoutVersion: number): Uint8Array {
   return bytes
 }
 
-/** Why edits of this layout cannot be kept; continues a sentence that begins with "it". */
+/** Returns the reason why a layout version is unsupported, as "has ...", or undefined. */
 export function layoutProblem(layoutVersion: number): string | undefined {
   if (layoutVersion <= OLDEST_LAYOUT) return undefined
   const wanted = `${OLDEST_LAYOUT} or a newer one (they count downwards) is expected`

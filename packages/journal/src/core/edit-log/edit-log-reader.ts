@@ -1,7 +1,6 @@
 /**
- * Cuts an edit log file that comes in pieces into whole ops, checks each (frame, checksum, txids
- * growing by one), and gives those of a range (Java `EditLogFileInputStream`). Memory: one piece
- * and one op.
+ * Parses a streamed edit log, validates each op and returns the ops in a range of txids (Java
+ * `EditLogFileInputStream`). It buffers at most one chunk and one op.
  */
 import { joinBytes } from '@baton/runtime'
 import { HEADER_BYTES, OLDEST_LAYOUT, readOp, txidAt } from './edit-log-ops.ts'
@@ -27,10 +26,10 @@ export class EditLogReader {
   readonly #opBytesMax: number
   #parts: Uint8Array[] = []
   #partBytes = 0
-  /** No op can be complete before so many bytes are there. */
+  /** The number of bytes needed before the next op can be parsed. */
   #neededBytes = HEADER_BYTES
   #layoutVersion: number | undefined
-  /** Due next; undefined before the first op. */
+  /** The next expected txid, or undefined before the first op. */
   #nextTxid: number | undefined
   #isAtEnd = false
 
@@ -51,7 +50,7 @@ export class EditLogReader {
     return this.#nextTxid === undefined ? undefined : this.#nextTxid - 1
   }
 
-  /** The ops that `bytes` completes. Throws `EditLogError`. */
+  /** Adds data and returns the ops that are now complete. Throws an `EditLogError`. */
   push(bytes: Uint8Array): EditsChunk | undefined {
     if (this.#isAtEnd || bytes.length === 0) return undefined
     this.#parts.push(bytes)

@@ -1,7 +1,7 @@
 /** Where a JournalNode serves its segments: `/getJournal` over HTTP (`GetJournalEditServlet`). */
 import type { NamespaceInfo } from '@baton/hadoop'
 
-/** What `getJournalState` and `getEditLogManifest` say about it. */
+/** The HTTP endpoint as reported by `getJournalState` and `getEditLogManifest`. */
 export interface HttpEndpoint {
   readonly httpPort: number
   readonly fromURL?: string
@@ -13,8 +13,8 @@ export interface SegmentOwner {
 }
 
 /**
- * `host`: as configured for the JournalNode. It may listen on several, so of what it says about
- * itself only scheme and port count. undefined where it serves none.
+ * Builds a segment's URL from the configured `host` and the reported scheme and port, because a
+ * JournalNode may have several addresses. Returns undefined if it has no HTTP port.
  */
 export function segmentUrl(
   host: string,

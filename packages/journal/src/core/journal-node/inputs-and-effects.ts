@@ -1,8 +1,7 @@
 /**
- * What the core of a journal is told, what it wants done, and the values both speak of.
+ * The inputs and effects of the state machine of a journal.
  *
- * One storage operation is under way at a time: its outcome is the input that goes on with the call
- * that asked for it. Txids are numbers; `INVALID_TXID` is none.
+ * One storage operation runs at a time. Its outcome is the input that resumes the current call.
  */
 import type {
   AcceptRecoveryRequest,
@@ -21,10 +20,10 @@ import type {
 } from '@baton/hadoop'
 import type { JournalErrorKind } from './journal-error.ts'
 
-/** A segment as its file says it. */
+/** The txid range of a segment file. */
 export interface Segment {
   readonly firstTxid: number
-  /** undefined: unknown since a disk operation on it failed; scan it before use. */
+  /** Undefined after a failed disk operation. The segment must then be scanned before use. */
   readonly lastTxid: number | undefined
   readonly isInProgress: boolean
 }
@@ -59,9 +58,9 @@ export type JournalCall =
   | { readonly method: 'canRollBack'; readonly request: CanRollBackRequest }
   | { readonly method: 'doRollback'; readonly request: object }
   | { readonly method: 'discardSegments'; readonly request: DiscardSegmentsRequest }
-  /** Of the syncer: a finalized segment was fetched beside the others. */
+  /** From the syncer: adds a finalized segment that it has downloaded. */
   | { readonly method: 'addFinalized'; readonly request: FinalizedSegment }
-  /** Of the restorer: everything of a lost disk was put in place. */
+  /** From the restorer: installs the journal that it has downloaded after a disk loss. */
   | { readonly method: 'restored'; readonly request: RestoredJournal }
 
 export interface FinalizedSegment {
@@ -75,7 +74,7 @@ export interface RestoredJournal {
   readonly promisedEpoch: number
   readonly writerEpoch: number
   readonly committedTxid: number
-  /** What waits in `edits.sync`: each of them must be there, up to its last txid at least. */
+  /** The segments in `edits.sync`. Each must exist and reach at least its last txid. */
   readonly segments: readonly RestoredSegment[]
 }
 
@@ -85,29 +84,29 @@ export interface RestoredSegment {
   readonly isInProgress: boolean
 }
 
-/** Done one at a time, each durable once its outcome says so. */
+/** Disk operations. They run one at a time and are durable when they report success. */
 export type StorageOperation =
   | { readonly kind: 'savePromisedEpoch'; readonly epoch: number }
   | { readonly kind: 'saveWriterEpoch'; readonly epoch: number }
-  /** A new file with its header, replacing one without txns or with one; then open for writing. */
+  /** Creates and opens a segment file, replacing an existing one that has at most one txn. */
   | { readonly kind: 'createSegment'; readonly txid: number; readonly layoutVersion: number }
-  /** `isSynced` false: the edits are safe elsewhere, this JournalNode is catching up. */
+  /** `isSynced` is false if the edits are already committed and this JournalNode is catching up. */
   | {
       readonly kind: 'append'
       readonly records: Uint8Array
       readonly lastTxid: number
       readonly isSynced: boolean
     }
-  /** The open file ends with its last op from now on. */
+  /** Truncates the open segment after its last op and closes it. */
   | { readonly kind: 'closeSegment' }
-  /** The open file stays as it is. */
+  /** Closes the open segment without truncating it. */
   | { readonly kind: 'abandonSegment' }
   | { readonly kind: 'finalizeSegment'; readonly startTxid: number; readonly endTxid: number }
-  /** Outcome: `segment`, undefined where no file begins there or it was empty (moved aside). */
+  /** Scans a segment for its last txid. An empty segment is moved aside and not reported. */
   | { readonly kind: 'scanSegment'; readonly txid: number }
-  /** All ops up to `endTxid` are durable, and nothing but padding stands behind them. */
+  /** Makes the ops up to `endTxid` durable and overwrites a torn tail with padding. */
   | { readonly kind: 'settleSegment'; readonly txid: number; readonly endTxid: number }
-  /** Beside the segment, durable, checked to end with `endTxid`. */
+  /** Downloads a segment into a temporary file, checks that it ends at `endTxid` and syncs it. */
   | {
       readonly kind: 'fetchSegment'
       readonly txid: number
@@ -115,7 +114,7 @@ export type StorageOperation =
       readonly epoch: number
       readonly url: string
     }
-  /** What was fetched replaces the segment. */
+  /** Replaces the segment with the downloaded file. */
   | { readonly kind: 'installSegment'; readonly txid: number; readonly epoch: number }
   | { readonly kind: 'saveAccepted'; readonly data: PersistedRecoveryPaxosData }
   | { readonly kind: 'deleteAccepted'; readonly txid: number }
@@ -123,7 +122,7 @@ export type StorageOperation =
   | { readonly kind: 'purge'; readonly minTxidToKeep: number }
   /** Removes what an upgrade kept for a rollback; a segment may be open. */
   | { readonly kind: 'finalizeUpgrade' }
-  /** Outcomes of those below: `stored`. */
+  /** The following operations reload the directory and have the outcome `stored`. */
   | { readonly kind: 'format'; readonly info: StorageInfo; readonly isForced: boolean }
   | { readonly kind: 'restore'; readonly restored: RestoredJournal }
   | { readonly kind: 'discard'; readonly startTxid: number }
@@ -145,7 +144,7 @@ export type StorageOutcome =
   | { readonly kind: 'segment'; readonly segment: Segment | undefined }
   | { readonly kind: 'stored'; readonly stored: StoredJournal }
   | { readonly kind: 'answer'; readonly answer: boolean }
-  /** The first txids of the segments, and of the decisions, that are gone. */
+  /** The first txids of the removed segments and recovery decisions. */
   | {
       readonly kind: 'purged'
       readonly segments: readonly number[]
@@ -158,7 +157,7 @@ export type StorageOutcome =
     }
 
 export type JournalInput =
-  /** `client`: who asks, for messages. */
+  /** `client` identifies the caller in messages. */
   | {
       readonly kind: 'call'
       readonly ticket: number
@@ -166,7 +165,7 @@ export type JournalInput =
       readonly call: JournalCall
     }
   | { readonly kind: 'outcome'; readonly outcome: StorageOutcome }
-  /** What is missing before the journal can be restored; undefined: it is not being restored. */
+  /** The reason why the journal cannot be restored yet, or undefined if it is not waiting. */
   | { readonly kind: 'waits'; readonly why: string | undefined }
   /**
    * Another program deleted the files of these segments. They are compared by identity, so that a
@@ -178,7 +177,7 @@ export type JournalEffect =
   | { readonly kind: 'storage'; readonly operation: StorageOperation }
   | { readonly kind: 'answer'; readonly ticket: number; readonly response: object }
   | { readonly kind: 'refuse'; readonly ticket: number; readonly error: Error }
-  /** Written when there is time; a crash may lose it without harm. */
+  /** Saves the committed txid in the background. Losing it in a crash is harmless. */
   | { readonly kind: 'saveCommitted'; readonly txid: number }
   /** A newer writer waits: give up the fetch that is under way, its outcome is `failed`. */
   | { readonly kind: 'abortFetch'; readonly why: string }
@@ -190,6 +189,6 @@ export type JournalEffect =
       readonly lastTxid: number
       readonly layoutVersion: number
     }
-  /** What is cached may have been given up: a new writer decides it. */
+  /** Clears the cache, because a new writer's recovery may discard the cached edits. */
   | { readonly kind: 'emptyCache' }
   | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly message: string }

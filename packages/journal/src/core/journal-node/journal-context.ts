@@ -1,4 +1,4 @@
-/** What the calls of a journal have in common: its state, its checks, its errors. */
+/** The state, checks and error helpers that all calls of a journal share. */
 import type { StorageInfo } from '@baton/hadoop'
 import { Effects } from '@baton/runtime'
 import { layoutProblem } from '../edit-log/edit-log-ops.ts'
@@ -8,7 +8,7 @@ import type { JournalState } from './journal-state.ts'
 
 export class JournalContext {
   readonly id: string
-  /** As Java's messages name it. */
+  /** The journal's directory, for error messages. */
   readonly directory: string
   state: JournalState
   readonly effects = new Effects<JournalEffect>()
@@ -27,7 +27,7 @@ export class JournalContext {
     throw notFormatted(this.directory, this.id, this.state.waitsFor)
   }
 
-  /** A segment of an older layout could be written, and never be read again. */
+  /** Rejects an old layout version, whose segments could be written but never read back. */
   checkLayout(layoutVersion: number): void {
     const why = layoutProblem(layoutVersion)
     if (why !== undefined) throw this.error('incorrectVersion', `The NameNode ${why}`)

@@ -18,7 +18,7 @@ export const JAVA_CLASSES = {
 
 export type JournalErrorKind = keyof typeof JAVA_CLASSES
 
-/** `waitsFor`: what is still missing to restore the journal. */
+/** Builds the "not formatted" error. `waitsFor` says why the journal is not restored yet. */
 export function notFormatted(
   directory: string,
   journalId: string,

@@ -1,4 +1,4 @@
-/** Format, upgrade and rollback, and what the JournalNode asks of itself. */
+/** Handles format, upgrade and rollback, and the internal calls of the syncer and the restorer. */
 import type { RequestInfo } from '@baton/hadoop'
 import type { JournalCall } from './inputs-and-effects.ts'
 import { abandonCurrent, forgetAccepted, look } from './journal-plan.ts'
@@ -35,14 +35,14 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
 
   doRollback: () => [abandonCurrent, { kind: 'rollback' }],
 
-  /** Asked for while the active NameNode writes: what is being written goes on. */
+  /** The active NameNode calls this while it is writing, so the open segment stays open. */
   doFinalize: () => [{ kind: 'finalizeUpgrade' }],
 
   canRollBack: (_, { storage: info, prevStorage: previous, targetLayoutVersion }) => [
     { kind: 'canRollBack', info, previous, targetLayoutVersion },
   ],
 
-  /** Only what is committed: a finalized segment of a JournalNode alone may still be outvoted. */
+  /** Accepts only committed segments, because one finalized copy alone may still be overruled. */
   addFinalized(j, { startTxId: startTxid, endTxId: endTxid }) {
     j.checkFormatted()
     if (endTxid > j.state.committedTxid) {

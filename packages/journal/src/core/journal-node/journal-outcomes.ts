@@ -1,6 +1,6 @@
 /**
- * What the outcome of each storage operation changes in the state. Nothing else changes what the
- * state says of the disk, so between two calls it is what the disk holds.
+ * Applies the outcome of each storage operation to the journal's state. Only this file updates the
+ * state's view of the disk, so the two agree between calls.
  */
 import { assert } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'
@@ -12,7 +12,7 @@ import type { JournalState } from './journal-state.ts'
 
 type Failure = Extract<StorageOutcome, { kind: 'failed' }>
 
-/** Returns what the call does because of it, before it goes on. */
+/** Updates the state and returns any steps that the call must run next. */
 export function onOutcome(
   j: JournalContext,
   operation: StorageOperation,
@@ -105,7 +105,7 @@ function onInstalled(state: JournalState): void {
   state.highestWrittenTxid = Math.max(0, ...state.segments.map(segment => segment.lastTxid ?? 0))
 }
 
-/** `nextTxid`: where it ends; undefined: nobody knows what the file holds. */
+/** Marks the open segment as closed. `nextTxid` is undefined if the file's content is unknown. */
 function leaveCurrent(state: JournalState, nextTxid: number | undefined): void {
   if (state.current === undefined) return
   const { firstTxid } = state.current
@@ -132,7 +132,7 @@ function onFailed(
     case 'append':
       assert(current !== undefined, 'edits are appended to the open segment')
       leaveCurrent(j.state, undefined)
-      // Readers are told of what is left of it.
+      // Rescan the segment, so that readers see the edits that remain in it.
       return [{ kind: 'abandonSegment' }, look(current.firstTxid), refusal]
     default:
       return [refusal]

@@ -1,10 +1,9 @@
 /**
- * How a call is written: as the list of what it does, and the steps that several calls share.
+ * Each call is written as a plan: a list of steps. This file also has the shared steps.
  *
- * A storage operation in the list is begun when all before it has succeeded. A function looks at the
- * state when it is next, and returns what is to be done in its place, if anything; it refuses
- * the call by throwing a `JournalError`. What an operation changes in the state stands in
- * `journal-outcomes.ts`. At the end of the list the call is answered.
+ * A storage operation starts when all earlier steps have succeeded. A function step inspects the
+ * state and may return further steps, or refuse the call by throwing a `JournalError`. The call is
+ * answered after the last step. `journal-outcomes.ts` applies the results to the state.
  */
 import type { RequestInfo } from '@baton/hadoop'
 import type { JournalContext } from './journal-context.ts'
@@ -17,7 +16,7 @@ export type Plan = readonly Step[]
 export type Step =
   | StorageOperation
   | Decision
-  /** Both end the call. */
+  /** An `answer` or `refuse` step ends the call. */
   | { readonly kind: 'answer'; readonly response: object }
   | { readonly kind: 'refuse'; readonly error: JournalError }
 
@@ -29,7 +28,7 @@ export type Calls<Some extends Method = Method> = {
   readonly [M in Some]: (j: JournalContext, request: RequestOf<M>) => Plan
 }
 
-/** Stands at the end of every plan. */
+/** The implicit last step of every plan. */
 export const DONE: Step = { kind: 'answer', response: {} }
 
 /** Refuses a request of an older writer, or out of order (`Journal.checkRequest`). */
@@ -69,7 +68,7 @@ export function abandonCurrent({ state }: JournalContext): Plan {
   return state.current === undefined ? [] : [{ kind: 'abandonSegment' }]
 }
 
-/** From then on the end of the segment that begins there is known. An empty one is moved aside. */
+/** Scans the segment that starts at `txid` if its end is unknown. An empty one is moved aside. */
 export function look(txid: number): Step {
   return ({ state }) => {
     const known = segmentAt(state, txid)

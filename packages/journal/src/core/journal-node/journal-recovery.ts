@@ -1,6 +1,6 @@
 /**
- * What a new writer asks for: an epoch, and the last segment, which it finishes before it writes
- * (a Paxos round for each segment; HDFS-3077, HDFS-3955).
+ * Handles the calls with which a new writer obtains an epoch and recovers the last segment (one
+ * Paxos round per segment; HDFS-3077, HDFS-3955).
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { SegmentState } from '@baton/hadoop'
@@ -48,7 +48,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
   },
 }
 
-/** Where the newest segment with a txn begins. */
+/** Answers with the first txid of the newest non-empty segment. */
 function tellNewest({ state }: JournalContext): Plan {
   const newest = state.segments.at(-1)
   if (newest === undefined) return []
@@ -57,7 +57,7 @@ function tellNewest({ state }: JournalContext): Plan {
   return [{ kind: 'answer', response: { lastSegmentTxId: firstTxid } }]
 }
 
-/** What this JournalNode has of the segment, and what it accepted for it. */
+/** Answers `prepareRecovery` with the local copy's state and any recovery accepted earlier. */
 function tellPart(j: JournalContext, txid: number): Plan {
   const { writerEpoch, committedTxid } = j.state
   const segment = segmentAt(j.state, txid)
@@ -79,8 +79,8 @@ function tellPart(j: JournalContext, txid: number): Plan {
 }
 
 /**
- * What was fetched for a decision takes its place. Where an error of the disk prevents that, it is
- * tried again before every call: done later, it would replace what was written since.
+ * Installs the downloaded segment of an accepted recovery. After a disk error this is retried
+ * before every call, because installing it later would overwrite newer edits.
  */
 export function finishHalfDone({ state: { halfDone } }: JournalContext): Plan {
   if (halfDone === undefined) return []
@@ -102,7 +102,7 @@ function checkAcceptable(
   throw j.error('assertion', `${text} for segment ${startTxId} before ${epoch}`)
 }
 
-/** A committed txn is never given up, nor a finalized segment. */
+/** Refuses a recovery that would discard a committed txn or replace a finalized segment. */
 function checkShortening(
   j: JournalContext,
   segment: Segment | undefined,

@@ -1,4 +1,4 @@
-/** What a journal knows, and the questions that are answered from it without waiting. */
+/** The in-memory state of a journal, and queries on it. */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { PersistedRecoveryPaxosData, RemoteEditLogManifest, StorageInfo } from '@baton/hadoop'
 import type { Segment, StoredJournal } from './inputs-and-effects.ts'
@@ -14,9 +14,9 @@ export interface JournalState {
   /** By first txid, ascending. */
   segments: Segment[]
   accepted: Map<number, PersistedRecoveryPaxosData>
-  /** Accepted and durable, but what was fetched for it is not yet in its place. */
+  /** An accepted recovery whose downloaded segment has not been installed yet. */
   halfDone: PersistedRecoveryPaxosData | undefined
-  /** The last one of the writer with the promised epoch. */
+  /** The last IPC serial number received in the promised epoch. */
   ipcSerial: number
   current: CurrentSegment | undefined
   highestWrittenTxid: number
@@ -30,7 +30,7 @@ export interface CurrentSegment {
   nextTxid: number
 }
 
-/** Since the start, by the names of Java's metrics. */
+/** Counters since startup, named after Hadoop's metrics. */
 export interface JournalCounts {
   batchesWritten: number
   txnsWritten: number
@@ -64,7 +64,7 @@ export function segmentAt(state: JournalState, txid: number): Segment | undefine
   return { ...found, lastTxid: current.nextTxid - 1 }
 }
 
-/** False where nobody knows. */
+/** Returns false if the segment is empty or its end is unknown. */
 export function hasTxns({ firstTxid, lastTxid = -1 }: Segment): boolean {
   return lastTxid >= firstTxid
 }
@@ -80,10 +80,9 @@ export function dropSegment(state: JournalState, txid: number): void {
 }
 
 /**
- * Segments with txns from `sinceTxid` on (`Journal.getEditLogManifest`). One in progress ends with
- * the highest txid written here, and no later than the next one begins: what a writer that is gone
- * wrote beyond was given up. Java's JournalNode refuses the whole call then, and a Java NameNode
- * such a list.
+ * Lists the segments with txns from `sinceTxid` on (`Journal.getEditLogManifest`). An in-progress
+ * segment is cut off where the next one starts, because later edits in it were abandoned. Hadoop's
+ * JournalNode fails on such an overlap, and its NameNode rejects an overlapping list.
  */
 export function manifestOf(
   state: JournalState,
@@ -102,7 +101,7 @@ export function manifestOf(
   return { logs, committedTxnId: state.committedTxid }
 }
 
-/** Committed elsewhere and not here (`Journal.getCurrentLagTxns`). */
+/** The number of committed txns that this JournalNode lacks (`Journal.getCurrentLagTxns`). */
 export function lagTxnCount({ committedTxid, highestWrittenTxid }: JournalState): number {
   if (committedTxid === INVALID_TXID) return 0
   return Math.max(committedTxid - highestWrittenTxid, 0)

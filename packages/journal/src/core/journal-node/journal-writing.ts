@@ -1,4 +1,4 @@
-/** What the writer of the current epoch asks for. */
+/** Handles the calls of the current writer. */
 import { checkOps } from '../edit-log/edit-log-ops.ts'
 import type { JournalContext } from './journal-context.ts'
 import { abandonCurrent, checkRequest, forgetAccepted, look } from './journal-plan.ts'
@@ -26,7 +26,7 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
       look(txid),
       () => checkReplaceable(j, txid),
       () => (j.state.writerEpoch === epoch ? [] : [{ kind: 'saveWriterEpoch', epoch }]),
-      // Whoever writes here has finished the recovery of what stood here before.
+      // A writer that starts a segment here has finished any earlier recovery for this txid.
       forgetAccepted(txid),
       { kind: 'createSegment', txid, layoutVersion },
     ]
@@ -49,7 +49,7 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
   ],
 }
 
-/** The writer lost its connection and comes back: it knows nothing of the open one. */
+/** Abandons a segment that is still open because this JournalNode missed its finalization. */
 function leaveForgotten(j: JournalContext, nextTxid: number): Plan {
   const { current } = j.state
   if (current === undefined) return []
@@ -57,7 +57,7 @@ function leaveForgotten(j: JournalContext, nextTxid: number): Plan {
   return abandonCurrent(j)
 }
 
-/** Nothing but the first op, which a writer sends alone, may be lost. */
+/** Allows replacing an existing segment only if it holds no more than its start op. */
 function checkReplaceable(j: JournalContext, txid: number): void {
   const segment = segmentAt(j.state, txid)
   if (segment === undefined) return
@@ -119,7 +119,7 @@ function finalize(j: JournalContext, startTxid: number, endTxid: number): Plan {
   const { lastTxid, isInProgress } = segment
   if (lastTxid === endTxid) {
     if (!isInProgress) return []
-    // Another length will never be decided: the finalized segment is the decision.
+    // The finalized segment makes the stored recovery decision unnecessary.
     return [{ kind: 'finalizeSegment', startTxid, endTxid }, forgetAccepted(startTxid)]
   }
   if (!isInProgress) {

@@ -1,10 +1,10 @@
 /**
  * One journal: the edit log of one nameservice on one JournalNode (Java `Journal`).
  *
- * A writer gets an epoch that a majority of JournalNodes promised it; a JournalNode that promised
- * one takes nothing of an older writer any more. So an edit that a majority acknowledged in an
- * epoch is known to every later writer, which finishes the last segment by Paxos before it writes:
- * `prepareRecovery` asks each for its part, `acceptRecovery` makes a majority hold the same.
+ * A writer needs an epoch that a majority of JournalNodes has promised, after which they reject
+ * older writers. Every later writer therefore finds each edit that a majority acknowledged. Before
+ * it writes, it recovers the last segment with Paxos: `prepareRecovery` collects the state of each
+ * copy, and `acceptRecovery` makes a majority store the same one.
  *
  * Calls are carried out one after the other. Each is a list of storage operations and decisions
  * (`journal-plan.ts`); it is answered when all of them are done.
@@ -37,7 +37,7 @@ type Waiting = Extract<JournalInput, { kind: 'call' }>
 
 interface Running {
   readonly ticket: number
-  /** undefined: a call without one. */
+  /** Undefined for a call that has no epoch. */
   readonly epoch: number | undefined
   /** What is left to do. */
   readonly steps: Step[]
@@ -47,7 +47,7 @@ interface Running {
 const WAITING_MAX = 1_000
 
 export class Journal implements Core<JournalInput, JournalEffect> {
-  /** It waits for calls and its disk alone. */
+  /** A journal has no timers. */
   readonly wakeAt = Number.POSITIVE_INFINITY
   readonly #context: JournalContext
   #running: Running | undefined
@@ -92,7 +92,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     if (why !== undefined) effects.emit({ kind: 'abortFetch', why })
   }
 
-  /** Nobody waits for a segment that an older writer wants: its epoch is over. */
+  /** Returns a reason to abort a recovery download if a writer with a newer epoch is waiting. */
   #whyNotFetch({ epoch = Infinity }: Running): string | undefined {
     const isNewer = ({ call }: Waiting): boolean =>
       (epochOf(call) ?? 0) > epoch && !this.#isForeign(call)
@@ -100,7 +100,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     return newer === undefined ? undefined : `a writer of epoch ${epochOf(newer.call)} came`
   }
 
-  /** It will be refused, and must disturb nobody. */
+  /** True for a `newEpoch` from another namespace, which must not abort a download. */
   #isForeign({ method, request }: JournalCall): boolean {
     if (method !== 'newEpoch') return false
     const { namespceID, clusterID } = request.nsInfo.storageInfo
@@ -114,7 +114,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
       if (next === undefined) return
       const { ticket, call, client } = next
       this.#context.client = client
-      // Nothing is done to a journal before what was decided for it.
+      // Complete a half-done recovery before any other change to the journal.
       const steps = [finishHalfDone, (j: JournalContext) => planOf(j, call)]
       this.#running = { ticket, epoch: epochOf(call), steps, operation: undefined }
       this.#proceed(this.#running)
@@ -130,7 +130,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
     this.#proceed(running)
   }
 
-  /** Up to the next storage operation, or to the end of the call. */
+  /** Runs the call until its next storage operation or its end. */
   #proceed(running: Running): void {
     const { ticket, steps } = running
     const { effects } = this.#context

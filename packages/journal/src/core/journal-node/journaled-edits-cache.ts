@@ -13,7 +13,7 @@ import { encodeHeader, OLDEST_LAYOUT, readOp } from '../edit-log/edit-log-ops.ts
 import { JournalError } from './journal-error.ts'
 
 const CHUNK_BYTES_MAX = 64 * 1024
-/** The capacity is so many chunks at least, so that dropping one is a small part. */
+/** The cache has at least this many chunks, so that evicting one loses only a small part. */
 const CHUNKS_MIN = 16
 
 /** Java's `CacheMissException`: the standby reads the segment over HTTP instead. */
@@ -26,7 +26,7 @@ export class CacheMissError extends JournalError {
   }
 }
 
-/** Whole edits, checked before. */
+/** A batch of complete, validated edits. */
 interface CachedEdits {
   readonly records: Uint8Array
   readonly firstTxid: number
@@ -43,7 +43,7 @@ interface Chunk {
 
 export interface JournaledEdits {
   readonly txnCount: number
-  /** With the header of a file; empty where there are none. */
+  /** The edits, preceded by an edit log header. Empty if there are none. */
   readonly editLog: Uint8Array
 }
 
@@ -55,7 +55,7 @@ export class JournaledEditsCache {
   #chunks: Chunk[] = []
   #heldBytes = 0
   #layoutVersion = 0
-  /** The first that was stored since the cache was empty. */
+  /** The first txid that was stored since the cache was last empty. */
   #initialTxid = INVALID_TXID
 
   constructor(capacityBytes: number) {
@@ -64,7 +64,7 @@ export class JournaledEditsCache {
     this.#chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.floor(capacityBytes / CHUNKS_MIN))
   }
 
-  /** They are copied. */
+  /** Copies a batch of edits into the cache. */
   store({ records, firstTxid, lastTxid, layoutVersion }: CachedEdits): void {
     assert(firstTxid <= lastTxid, 'a batch holds edits')
     const newest = this.#chunks.at(-1)
@@ -128,7 +128,7 @@ export class JournaledEditsCache {
     return { txnCount: lastTxid - sinceTxid + 1, editLog: joinBytes(pieces) }
   }
 
-  /** With Java's messages. */
+  /** Builds the cache miss error with the same message as Hadoop. */
   #miss(sinceTxid: number): CacheMissError {
     const lowestTxid = this.#chunks[0]?.firstTxid
     const highestTxid = this.#chunks.at(-1)?.lastTxid

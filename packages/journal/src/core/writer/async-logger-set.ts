@@ -1,7 +1,6 @@
 /**
- * The JournalNodes of one writer together (Java `AsyncLoggerSet`): its epoch, what it knows to be
- * safe, and its questions to them. A question ends when enough have answered, when enough cannot
- * any more, or when its time is up.
+ * The JournalNodes of one writer (Java `AsyncLoggerSet`), with its epoch, its committed txid and
+ * its pending quorum calls. A call ends when enough nodes have answered or failed, or on timeout.
  */
 import type { GetJournalStateResponse, JournalId, RequestInfo } from '@baton/hadoop'
 import { assert, Effects, formatAddress } from '@baton/runtime'
@@ -24,14 +23,14 @@ import type {
 
 export type Answers<M extends NodeMethod> = ReadonlyMap<number, ResponseOf<M>>
 
-/** A question to JournalNodes, and what follows from their answers. */
+/** A call to several JournalNodes, with the handlers for its result. */
 export interface Question<M extends NodeMethod> {
   readonly method: M
-  /** As logs and errors name it; default: the method. */
+  /** The name in logs and errors. The default is the method name. */
   readonly name?: string
-  /** Default: all. */
+  /** The JournalNodes to call. The default is all of them. */
   readonly nodes?: readonly number[]
-  /** So many have to answer; default: a majority of all. */
+  /** The number of successful answers required. The default is a majority of all nodes. */
   readonly need?: number
   readonly request: (node: number) => RequestTo<M>
   /** A `QuorumError` that it throws goes to `onFailed`. */
@@ -46,7 +45,7 @@ interface Asked extends Pick<Question<NodeMethod>, 'onAnswers' | 'onFailed'> {
   warnDueMs: number
 }
 
-/** Of methods with a key of their own; all others have `operationsMs`. */
+/** The methods that have their own timeout setting. All others use `operationsMs`. */
 const TIMEOUTS: { readonly [M in NodeMethod]?: keyof QuorumTimeouts } = {
   getJournalState: 'getJournalStateMs',
   newEpoch: 'newEpochMs',
@@ -56,7 +55,7 @@ const TIMEOUTS: { readonly [M in NodeMethod]?: keyof QuorumTimeouts } = {
   finalizeLogSegment: 'finalizeSegmentMs',
 }
 
-/** So many questions at one time. */
+/** The limit of concurrent quorum calls. */
 const ASKED_MAX = 100
 /** A call that has used this share of its time is logged, then every second (Java `QuorumCall`). */
 const WARN_SHARE = 0.3
@@ -67,13 +66,13 @@ const HEARTBEAT_TIMEOUT_MS = 5_000
 export class AsyncLoggerSet implements ChannelRequests {
   readonly options: WriterOptions
   readonly channels: readonly LoggerChannel[]
-  /** One for each JournalNode, as errors name it. */
+  /** The name of each JournalNode, for error messages. */
   readonly names: readonly string[]
   readonly nodes: readonly number[]
   readonly majority: number
   readonly #jid: JournalId
   readonly effects = new Effects<QuorumEffect>()
-  /** When the input came that is handled. */
+  /** The time of the input that is being handled. */
   now = 0
   epoch: number | undefined
   committedTxid: number | undefined
@@ -103,12 +102,12 @@ export class AsyncLoggerSet implements ChannelRequests {
     return this.options.updateCommittedTxid
   }
 
-  /** For a call without an epoch. */
+  /** The request fields that identify the journal, for calls without an epoch. */
   get ofJournal(): RequestTo<'getJournalState'> {
     return { jid: this.#jid, nameServiceId: this.options.nameServiceId }
   }
 
-  /** Numbers the call, so it is made when the call is sent, and once. */
+  /** Assigns the next IPC serial number, so call it exactly once, when the request is sent. */
   reqInfo(node: number): RequestInfo {
     const { epoch, committedTxid } = this
     assert(epoch !== undefined, 'a writer has an epoch')
@@ -143,14 +142,14 @@ export class AsyncLoggerSet implements ChannelRequests {
     return { method: 'heartbeat', request: { reqInfo: this.reqInfo(node) }, timeoutMs }
   }
 
-  /** After a format. */
+  /** Resets all known txids after a format. */
   forgetEdits(): void {
     this.endTxid = undefined
     this.committedTxid = undefined
     for (const channel of this.channels) channel.ackedTxid = undefined
   }
 
-  /** It has said where it serves segments. */
+  /** True if the JournalNode has reported its HTTP endpoint. */
   hasState(node: number): boolean {
     return this.#states.has(node)
   }
@@ -171,7 +170,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     this.effects.emit({ kind: 'log', level, message })
   }
 
-  /** When a `tick` is due for a question. */
+  /** The time of the next timeout or warning. */
   get dueMs(): number {
     let dueMs = Infinity
     for (const { deadline, warnDueMs } of this.#asked) {
@@ -199,7 +198,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     this.#asked.add(asked)
     for (const node of nodes) {
       const onResponse = (response: object): void => {
-        // It says where its segments can be had, also when it comes too late to be counted.
+        // Record the HTTP endpoint even if the answer is too late to count for the quorum.
         if (method !== 'getJournalState') return
         this.#states.set(node, response as GetJournalStateResponse)
       }
@@ -209,7 +208,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     this.#decide(asked)
   }
 
-  /** Goes on where the latest answers decided a question. */
+  /** Completes the calls that the latest answers have decided. */
   proceed(): void {
     for (const asked of this.#asked) this.#decide(asked)
   }

@@ -1,14 +1,15 @@
 /**
- * Time-outs that forgive a stop of our own: a process that slept (SIGSTOP, a suspended machine)
- * finds every deadline passed when it wakes, with the answers unread. It then waits once more
- * (HDFS-10733).
+ * Timeouts that tolerate a pause of this process, such as SIGSTOP. After a pause the answers may be
+ * waiting unread, so the timeout starts again (HDFS-10733).
  */
 export interface Deadline {
   readonly timeoutMs: number
   dueMs: number
 }
 
-/** Noticed so late, as a share of the time-out: this process was stopped (Java `QuorumCall`). */
+/**
+ * A deadline noticed later than this share of the timeout indicates a pause (Java `QuorumCall`).
+ */
 const ABSENCE_SHARE = 0.3
 
 export function deadlineIn(timeoutMs: number, now: number): Deadline {

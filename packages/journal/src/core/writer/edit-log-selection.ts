@@ -2,23 +2,21 @@
  * Which segments, of which JournalNodes, make up the log from a txid on (Java
  * `JournalSet.chainAndMakeRedundantStreams`).
  *
- * A finalized segment is the same wherever it is; beside one, a part in progress that begins at the
- * same txid is what somebody missed the end of, and is not looked at. Of parts in progress those
- * that go farthest come first.
+ * All finalized copies of a segment are identical, and they take precedence over in-progress copies
+ * with the same first txid. Among in-progress copies, the longest is tried first.
  *
- * A part in progress may be of a writer that is gone, with edits behind its end that were given up.
- * What a reader takes from it is safe by this:
+ * An in-progress copy may end with abandoned edits of an old writer. Reading is safe because:
  *
- * - Parts that begin at one txid hold the same edits, as far as each goes: only a writer whose
- *   first op of a segment is on a majority writes a second one, and whoever comes then finishes
- *   this segment. The first op is the same whoever writes it.
- * - `startLogSegment(n)` is sent only after the segment up to n - 1 was finalized by a majority.
- *   So what a part in progress has from the beginning of any later part on was given up.
- * - A txn that was committed before anybody was asked is on one of those who answered, in a part
- *   that begins where its segment does. So it is not taken of a part that began earlier.
+ * - Copies with the same first txid agree as far as each goes. A writer sends a second op only
+ *   after a majority has the start op, so the next writer recovers that segment. The start op is
+ *   the same for every writer.
+ * - `startLogSegment(n)` is sent only after a majority finalized the segment up to n - 1. Edits in
+ *   an in-progress copy at or after the start of a later segment were therefore abandoned.
+ * - A txn that was committed before the query is on one of the answering nodes, in a copy of its
+ *   own segment. It is therefore never read from an earlier segment.
  *
- * The last one needs to know what was committed **before** the JournalNodes were asked. One that
- * answers late knows of edits which are newer than what the others told: hence `asKnownBefore`.
+ * The last point needs the committed txid from **before** the query, because a late answer may know
+ * of newer edits than the other answers list. See `asKnownBefore`.
  */
 import type { RemoteEditLogManifest } from '@baton/hadoop'
 
@@ -37,14 +35,14 @@ export interface SegmentSource {
 export interface SourcedSegment {
   readonly startTxid: number
   readonly isInProgress: boolean
-  /** Of the first source. */
+  /** The last txid of the first source. */
   readonly endTxid: number
   readonly sources: readonly SegmentSource[]
 }
 
 export interface Selection {
   readonly segments: readonly SourcedSegment[]
-  /** undefined: the log has no hole as far as it goes. */
+  /** The first txid of a gap in the log, or undefined if there is no gap. */
   readonly missingTxid: number | undefined
 }
 
@@ -53,7 +51,9 @@ interface Copy extends SegmentSource {
   readonly isInProgress: boolean
 }
 
-/** `onlyDurable`: of parts in progress only what their JournalNode knows to be committed. */
+/**
+ * Selects the segments to read. With `onlyDurable`, in-progress copies end at the committed txid.
+ */
 export function selectSegments(
   manifests: readonly NodeManifest[],
   sinceTxid: number,
@@ -104,7 +104,7 @@ export function takesInProgress(manifests: readonly NodeManifest[], sinceTxid: n
     .some(({ isInProgress, endTxid }) => isInProgress && endTxid >= sinceTxid)
 }
 
-/** Of what they call committed only what was so up to `committedTxid`. */
+/** Caps the committed txid of each manifest at `committedTxid`. */
 export function asKnownBefore(
   manifests: readonly NodeManifest[],
   committedTxid: number,

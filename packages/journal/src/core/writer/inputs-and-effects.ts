@@ -1,4 +1,4 @@
-/** What the writer's core is told, what it wants done, and how long it waits for it. */
+/** The inputs, effects and timeouts of the writer's state machine. */
 import { QJOURNAL_KEYS, QJOURNAL_TIMEOUT_KEYS } from '@baton/hadoop'
 import type { QJournalProtocol } from '@baton/hadoop'
 import type { NamespaceInfo } from '@baton/hadoop'
@@ -9,7 +9,7 @@ import type { NodeOutcome } from './quorum-call.ts'
 
 export type QuorumTimeouts = Readonly<ValuesOf<typeof QJOURNAL_TIMEOUT_KEYS>>
 
-/** Hadoop's. */
+/** Hadoop's default timeouts. */
 export const QUORUM_TIMEOUTS: QuorumTimeouts = defaultsOf(QJOURNAL_TIMEOUT_KEYS)
 export const QUEUED_EDITS_BYTES_MAX = defaultsOf(QJOURNAL_KEYS).queuedEditsBytesMax
 
@@ -22,8 +22,8 @@ export interface WriterOptions {
   readonly timeouts: QuorumTimeouts
   readonly queuedEditsBytesMax: number
   /**
-   * Tell JournalNodes of the last committed txid when no edits follow, so that one who tails edits
-   * in progress need not wait for the next (HDFS-10519).
+   * Sends the committed txid even when no edits follow, so that a standby that tails in-progress
+   * edits need not wait for the next write (HDFS-10519).
    */
   readonly updateCommittedTxid: boolean
 }
@@ -40,12 +40,12 @@ export interface NodeCall {
   readonly timeoutMs: number
 }
 
-/** What every JournalNode has to do, or none is served: once in the life of a cluster. */
+/** Calls that must succeed on every JournalNode, not only on a majority. */
 export type EveryNodeCall =
   | { readonly method: 'isFormatted' }
   | { readonly method: 'format'; readonly force: boolean }
 
-/** `ticket`: whoever waits, named by it in `done` or `failed`. */
+/** `ticket` identifies a request in the `done` or `failed` effect that completes it. */
 export type QuorumInput =
   | { readonly kind: 'recover'; readonly ticket: number }
   | {
@@ -54,7 +54,7 @@ export type QuorumInput =
       readonly txid: number
       readonly layoutVersion: number
     }
-  /** `records`: so many whole ops from `firstTxid` on; they belong to the core from now on. */
+  /** Writes `count` ops starting at `firstTxid`. The core takes ownership of `records`. */
   | {
       readonly kind: 'journal'
       readonly ticket: number
@@ -68,21 +68,21 @@ export type QuorumInput =
       readonly firstTxid: number
       readonly lastTxid: number
     }
-  /** Nobody waits for it. */
+  /** Purging has no ticket, because its result is not awaited. */
   | { readonly kind: 'purgeLogs'; readonly minTxidToKeep: number }
   | { readonly kind: 'everyNode'; readonly ticket: number; readonly call: EveryNodeCall }
-  /** To the call under way at that JournalNode. */
+  /** The result of the outstanding call to a JournalNode. */
   | { readonly kind: 'answer'; readonly node: number; readonly outcome: NodeOutcome }
   | { readonly kind: 'tick' }
   | { readonly kind: 'close' }
 
 export type QuorumEffect =
   | { readonly kind: 'call'; readonly node: number; readonly call: NodeCall }
-  /** The call under way there took too long: break it off, its outcome is unknown. */
+  /** Aborts the outstanding call to a JournalNode after a timeout. Its outcome is unknown. */
   | { readonly kind: 'abandon'; readonly node: number }
   | { readonly kind: 'done'; readonly ticket: number; readonly result: unknown }
   | { readonly kind: 'failed'; readonly ticket: number; readonly error: QuorumError }
-  /** This writer is at its end: everything asked of it fails from now on. */
+  /** The writer has stopped for good, and all further requests fail. */
   | { readonly kind: 'ended'; readonly error: QuorumError }
   /** A JournalNode that missed edits is back and waits for the next segment. */
   | { readonly kind: 'rollWanted'; readonly node: number }

@@ -12,7 +12,7 @@ import { HEADER_BYTES } from '../edit-log/edit-log-ops.ts'
 import { EditLogError, EditLogReader } from '../edit-log/edit-log-reader.ts'
 import type { EditsChunk } from '../edit-log/edit-log-reader.ts'
 
-/** undefined: nothing new. Throws `EditLogError` where an answer is no edits. */
+/** Returns the edits to apply, or undefined if there are none. Throws an `EditLogError`. */
 export function chooseEdits(
   answers: readonly GetJournaledEditsResponse[],
   sinceTxid: number,
@@ -38,7 +38,7 @@ export function chooseEdits(
   throw new EditLogError(`the JournalNodes hold different edits from txid ${sinceTxid} on`)
 }
 
-/** Longest first, so all that may hold the whole `chunk` are compared. */
+/** Returns true if the edit log starts with exactly these records. */
 function begins(editLog: Uint8Array, { records }: EditsChunk): boolean {
   return sameBytes(records, editLog.subarray(HEADER_BYTES, HEADER_BYTES + records.length))
 }

@@ -1,11 +1,10 @@
 /**
- * What the writer owes one JournalNode, in order, one call under way at a time (Java
- * `IPCLoggerChannel`; the connection itself is `journal-node-link.ts`).
+ * The queue of calls to one JournalNode, sent one at a time (Java `IPCLoggerChannel`). The
+ * connection itself is in `journal-node-link.ts`.
  *
- * Edits that come while a call is under way are sent together in the next one. A JournalNode that
- * failed to take edits has a hole in this segment, which nothing fills: it is `lost` until it
- * begins the next segment. Until then it only hears once a second how far the others are, so that
- * it knows that it is behind.
+ * Edits that arrive during a call are batched into the next one. A JournalNode that missed edits is
+ * `lost` (out of sync) until the next segment starts. Until then it receives only a heartbeat with
+ * the committed txid once a second.
  */
 import { assert, joinBytes } from '@baton/runtime'
 import { deadlineIn, hasExpired } from './deadline.ts'
@@ -44,12 +43,12 @@ type InFlight =
   | { readonly kind: 'committed' }
 
 /**
- * `none`: no segment. `starting`: its `startLogSegment` waits or is under way; edits may follow it.
- * `open`: it holds all that was acknowledged of this segment. `lost`: it does not.
+ * `none`: no segment is open. `starting`: `startLogSegment` is pending, and edits may be queued.
+ * `open`: the JournalNode is in sync with this segment. `lost`: it has missed edits.
  */
 export type SyncState = 'none' | 'starting' | 'open' | 'lost'
 
-/** How the calls of this writer are made. */
+/** Builds the writer's requests for a channel. */
 export interface ChannelRequests {
   journal(node: number, edits: Edits | undefined): NodeCall
   heartbeat(node: number): NodeCall
@@ -62,11 +61,11 @@ export interface ChannelRequests {
 const HEARTBEAT_INTERVAL_MS = 1_000
 /** One call carries no more, so that its answer does not take too long. */
 const BATCH_BYTES_MAX = 1024 * 1024
-/** Between two requests to roll, where the first did not bring the JournalNode back. */
+/** The minimum interval between two requests to roll the log for this JournalNode. */
 const ROLL_WAIT_MS = 5_000
 /** As long as a NameNode goes without a roll (`dfs.ha.log-roll.period`). */
 const ROLL_WAIT_MS_MAX = 120_000
-/** Calls that may wait, not counting edits. Beyond it all are dropped. */
+/** The limit of queued calls, not counting edits. At the limit, the whole queue is dropped. */
 const CALLS_MAX = 100
 
 export const NOT_IN_SYNC: NodeFailure = {
@@ -89,9 +88,9 @@ export class LoggerChannel {
   #heartbeatDueMs = 0
   /** The highest txid it acknowledged to this writer. */
   ackedTxid: number | undefined
-  /** Why it is lost. */
+  /** The failure that put the JournalNode out of sync. */
   lossReason: NodeFailure | undefined
-  /** Since the last segment began. */
+  /** True if a roll was already requested during the current segment. */
   #isRollAsked = false
   #rollAskDueMs = -Infinity
   #rollWaitMs = ROLL_WAIT_MS
@@ -115,7 +114,7 @@ export class LoggerChannel {
     return this.#queuedBytes
   }
 
-  /** How it stands (`AsyncLogger.appendReport`). */
+  /** A status line for this JournalNode (`AsyncLogger.appendReport`). */
   get word(): string {
     const { ackedTxid, lossReason } = this
     const written = ackedTxid === undefined ? 'nothing written' : `written up to txid ${ackedTxid}`
@@ -124,20 +123,20 @@ export class LoggerChannel {
     return this.#sync === 'lost' ? `${written}, misses edits${why}` : `${written}${waiting}`
   }
 
-  /** When there is something to do although nothing came. */
+  /** The time of the next timeout or heartbeat. */
   get dueMs(): number {
     if (this.#inFlight !== undefined) return this.#answerDue?.dueMs ?? Infinity
     return this.#sync === 'lost' && !this.#isClosed ? this.#heartbeatDueMs : Infinity
   }
 
-  /** Whether the call under way has timed out; true once. Breaking it off brings its answer. */
+  /** Returns true once if the outstanding call has timed out. The caller must then abort it. */
   takeOverdue(now: number): boolean {
     if (this.#answerDue === undefined || !hasExpired(this.#answerDue, now)) return false
     this.#answerDue = undefined
     return true
   }
 
-  /** A call that is not taken counts as failed in its quorum call at once. */
+  /** Queues a call. If it is refused, it counts as failed in its quorum call at once. */
   addCall(work: Work): void {
     if (this.#callCount >= CALLS_MAX) {
       this.#dropEverything({ reason: 'notAsked', message: 'too many calls waited for it' })
@@ -153,7 +152,7 @@ export class LoggerChannel {
     this.#queue.push({ kind: 'call', work })
   }
 
-  /** It is too far behind for anything that waits, the next segment included. */
+  /** Drops the whole queue, including a pending segment start, and marks the node out of sync. */
   #dropEverything(failure: NodeFailure): void {
     const dropped = this.#queue
     this.#clear()
@@ -166,7 +165,7 @@ export class LoggerChannel {
     work.quorumCall?.add(this.node, { kind: 'failed', failure })
   }
 
-  /** Only while `canTakeEdits`. Too many bytes waiting make it `lost`. */
+  /** Queues edits; requires `canTakeEdits`. If the queue overflows, the node goes out of sync. */
   addEdits(edits: Edits): void {
     assert(this.canTakeEdits, 'edits go to those in sync')
     const bytes = edits.records.length
@@ -268,8 +267,8 @@ export class LoggerChannel {
   }
 
   /**
-   * It answers, and misses edits: whether to roll for its sake. Once for each segment; where that
-   * did not help, each time after twice as long as before.
+   * Returns true if the log should be rolled so that this out-of-sync JournalNode can rejoin. This
+   * happens at most once per segment, with exponential backoff if rolling did not help.
    */
   askRoll(now: number): boolean {
     if (this.#sync !== 'lost' || this.#isRollAsked || now < this.#rollAskDueMs) return false
@@ -280,7 +279,7 @@ export class LoggerChannel {
     return true
   }
 
-  /** It cannot follow this segment any more: what waits of it is dropped. */
+  /** Marks the JournalNode out of sync and drops the queued work for the current segment. */
   lose(failure: NodeFailure): void {
     const startAt = this.#queue.findIndex(isStart)
     const dropEnd = startAt < 0 ? this.#queue.length : startAt
@@ -311,7 +310,7 @@ export class LoggerChannel {
     this.#queuedBytes = this.#inFlight?.kind === 'edits' ? this.#inFlight.bytes : 0
   }
 
-  /** The segment has ended for all. */
+  /** Called when the current segment has been finalized. */
   leaveSegment(): void {
     if (this.#sync === 'open') this.#sync = 'none'
   }

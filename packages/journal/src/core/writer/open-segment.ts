@@ -1,13 +1,12 @@
 /**
- * The segment that is being written (Java `QuorumOutputStream`): which edits may come next, and
- * those that no majority has yet, with who waits for them.
+ * The segment that is being written (Java `QuorumOutputStream`). Validates the next edits and
+ * tracks those that a majority has not acknowledged yet.
  *
- * A segment begins with `OP_START_LOG_SEGMENT`, alone, and nothing follows before a majority has
- * it. That op is the same whoever writes it, so whoever begins a segment at a txid begins the same
- * one. Two things rest on it. When more of a segment exists, its begin is on a majority, so whoever
- * takes over sees the segment. And two parts of a segment that end with one txid are taken for the
- * same: were the first op one's own, a writer could leave it on one JournalNode alone, where the
- * next one, whose majority knows of no such segment, would put another in its place: two logs.
+ * A segment must start with `OP_START_LOG_SEGMENT` alone, and a majority must acknowledge it before
+ * more edits follow. This has two consequences. A segment with more edits exists on a majority, so
+ * the next writer finds it. And recovery may treat copies with the same last txid as identical,
+ * because the start op is the same for every writer. With any other first op, one writer could
+ * leave it on a single JournalNode while the next writes a different one.
  */
 import { OP_BYTES_MIN, readOp } from '../edit-log/edit-log-ops.ts'
 import { hasExpired } from './deadline.ts'
@@ -50,12 +49,12 @@ export class OpenSegment {
     return this.#waitingBytes
   }
 
-  /** A majority has all that was written. */
+  /** True if a majority has acknowledged everything that was written. */
   get isSafe(): boolean {
     return this.#waiting.length === 0
   }
 
-  /** The oldest that wait come to their time first. */
+  /** The deadline of the oldest unacknowledged write. */
   get dueMs(): number {
     return this.#waiting[0]?.deadline.dueMs ?? Infinity
   }
@@ -90,7 +89,7 @@ export class OpenSegment {
     return taken.map(({ ticket }) => ticket)
   }
 
-  /** The last txid of the oldest that wait, once their time is over. */
+  /** Returns the last txid of the oldest unacknowledged write if that write has timed out. */
   expired(now: number): number | undefined {
     const first = this.#waiting[0]
     return first !== undefined && hasExpired(first.deadline, now) ? first.lastTxid : undefined

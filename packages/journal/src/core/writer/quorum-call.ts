@@ -1,9 +1,7 @@
 /**
- * One question to several JournalNodes, and whether enough of them answered (Java `QuorumCall`).
- *
- * It is decided once: `reached` with the answers that made it so, or `lost` as soon as those still
- * silent could not make it any more. What comes later changes nothing: a majority that decided is
- * the one that is acted on.
+ * Counts the answers to one call to several JournalNodes (Java `QuorumCall`). The verdict becomes
+ * `reached` when enough have succeeded, or `lost` when that is no longer possible. Later answers
+ * are ignored.
  */
 import { assert } from '@baton/runtime'
 import { failureInWords } from './quorum-error.ts'
@@ -15,22 +13,19 @@ export type NodeOutcome =
 
 export type Verdict = 'open' | 'reached' | 'lost'
 
-/** More than half of all, asked or not. */
+/** Returns the smallest number that is more than half of `nodeCount`. */
 export function majorityOf(nodeCount: number): number {
   return Math.floor(nodeCount / 2) + 1
 }
 
-/**
- * The highest txid that a majority has, given the highest that each has: the edits up to it are
- * safe. undefined where a majority has none.
- */
+/** Given each JournalNode's highest txid, returns the highest one that a majority has, if any. */
 export function txidOfMajority(txids: readonly (number | undefined)[]): number | undefined {
   const held = txids.filter(txid => txid !== undefined).sort((a, b) => b - a)
   return held[majorityOf(txids.length) - 1]
 }
 
 export class QuorumCall {
-  /** As logs and errors name it. */
+  /** The name of the call in logs and errors. */
   readonly name: string
   readonly #nodes: readonly number[]
   readonly #need: number

@@ -3,9 +3,8 @@
 /** How one JournalNode's part of a call ended without an answer of success. */
 export interface NodeFailure {
   /**
-   * `remote`: the JournalNode itself refused. `unreachable`: it was not asked. `unknown`: it was
-   * asked and may have done it. `notAsked`: it has missed edits and waits for the next segment, or
-   * is too far behind.
+   * `remote`: the JournalNode refused the call. `unreachable`: connecting failed. `unknown`: the
+   * call was sent and may have run. `notAsked`: it was not sent, because the node is out of sync.
    */
   readonly reason: 'remote' | 'unreachable' | 'unknown' | 'notAsked'
   /** The Java class of a refusal. */
@@ -14,11 +13,15 @@ export interface NodeFailure {
 }
 
 /**
- * `noQuorum`: too many JournalNodes failed. `timeout`: too few answered in time. `fenced`: a newer
- * writer was promised what this one needs. `inconsistent`: JournalNodes contradict each other, or
- * hold less than was committed: nothing was changed, an operator must look. `gap`: nobody has the
- * edits asked for. `misuse`: the caller's order of calls; nothing was done. `full`: more waits than
- * may; nothing was done. `ended`: this writer failed before, or was closed.
+ * The kinds of errors:
+ * - `noQuorum`: too many JournalNodes failed.
+ * - `timeout`: too few answered in time.
+ * - `fenced`: the JournalNodes have promised a newer epoch to another writer.
+ * - `inconsistent`: they disagree or lack committed edits; an operator must investigate.
+ * - `gap`: no JournalNode has the requested edits.
+ * - `misuse`: calls were made in the wrong order; nothing was done.
+ * - `full`: a queue is full; nothing was done.
+ * - `ended`: the writer has already failed or was closed.
  */
 export type QuorumErrorKind =
   | 'noQuorum'
@@ -53,7 +56,7 @@ export class QuorumError extends Error {
 const NEWER_EPOCHS = [
   /IPC's epoch \d+ is less than the last promised epoch (\d+)/,
   /Proposed epoch \d+ <= last promise (\d+)/,
-  // What was being fetched for this writer was broken off.
+  // A newer writer aborted the download for this writer's recovery.
   /a writer of epoch (\d+) came/,
 ]
 

@@ -1,13 +1,13 @@
 /**
  * The writer's side of a journal on a quorum of JournalNodes (Java `QuorumJournalManager`).
  *
- * What it rests on: it writes with an epoch that a majority promised it, only after the last
- * segment of those before it was accepted and finalized by a majority (`quorum-recovery.ts`); each
- * JournalNode takes its edits in order and without holes; an edit is safe, and acknowledged, when a
- * majority has it in this epoch. Whatever the next writer's majority is, one of its members knows.
+ * Safety rests on three rules. The writer writes only after a majority has promised its epoch and
+ * finalized the previous segment (`quorum-recovery.ts`). Each JournalNode accepts edits in order
+ * and without gaps. An edit is acknowledged only when a majority has it in this epoch, so every
+ * later majority includes a node that has it.
  *
- * A writer that got no majority for something it began does not know what is stored any more: it
- * ends, and rejects all that was asked of it. To go on, make a new one, which recovers.
+ * If a write fails to reach a majority, the stored state is unknown, so the writer stops and
+ * rejects all requests. To continue, create a new writer, which runs recovery.
  */
 import { assert, unreachable } from '@baton/runtime'
 import type { Core, Effects } from '@baton/runtime'
@@ -36,7 +36,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
   readonly #loggers: AsyncLoggerSet
   readonly #effects: Effects<QuorumEffect>
   #phase: Phase = 'new'
-  /** While one is written or finalized, and after the writer's end. */
+  /** The current segment. It is kept after the writer has ended. */
   #segment: OpenSegment | undefined
   #end: QuorumError | undefined
 
@@ -58,7 +58,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     return this.#loggers.committedTxid
   }
 
-  /** By JournalNode: how it stands (`AsyncLogger.appendReport`). */
+  /** A status line for each JournalNode (`AsyncLogger.appendReport`). */
   get words(): readonly NodeWord[] {
     return this.#loggers.channels.map(({ node, word }) => ({
       node: this.#loggers.nameOf(node),
@@ -197,7 +197,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     })
   }
 
-  /** A write that cannot have its majority is the writer's end. */
+  /** Runs a quorum call whose failure ends the writer. */
   #write<M extends NodeMethod>(ticket: number, question: Omit<Question<M>, 'onFailed'>): void {
     this.#loggers.ask({
       ...question,
@@ -290,7 +290,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     this.#effects.emit({ kind: 'rollWanted', node: channel.node })
   }
 
-  /** Whether the last edits can still get a majority. */
+  /** Ends the writer if the latest edits can no longer reach a majority. */
   #checkMajority(): void {
     const segment = this.#segment
     if (segment === undefined || segment.isSafe) return

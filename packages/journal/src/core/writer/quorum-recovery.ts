@@ -1,11 +1,10 @@
 /**
- * How a writer comes to be the one writer (Java `QuorumJournalManager.recoverUnfinalizedSegments`).
+ * Makes this writer the only writer (Java `QuorumJournalManager.recoverUnfinalizedSegments`).
  *
- * It takes an epoch above all that a majority promised before, so no older writer gets a majority
- * any more. Then it finishes what the last one left: a majority says what it has of the newest
- * segment, one choice is made of it, a majority accepts that choice durably and finalizes it. Only
- * then may it write: an edit that was ever acknowledged is in what was chosen, because some
- * JournalNode of this majority acknowledged it.
+ * It first obtains a higher epoch from a majority, which fences older writers. It then asks a
+ * majority for their copies of the newest segment, chooses one, and has a majority accept and
+ * finalize it. The chosen copy contains every acknowledged edit, because any two majorities
+ * overlap.
  */
 import type { PrepareRecoveryResponse, SegmentState } from '@baton/hadoop'
 import { assert } from '@baton/runtime'
@@ -16,7 +15,7 @@ import { chooseSegment } from './segment-recovery-comparator.ts'
 
 type OnFailed = (error: QuorumError) => void
 
-/** From top to bottom: each question follows from the answers to the one before. */
+/** The methods below are the steps of a recovery, in order. */
 export class QuorumRecovery {
   readonly #q: AsyncLoggerSet
   readonly #onDone: () => void
@@ -102,7 +101,7 @@ export class QuorumRecovery {
       throw new QuorumError('inconsistent', what, words)
     }
     this.#q.log('info', `recovering segment ${range} from: ${inWords}`)
-    // HDFS-3863: a committed edit is on a majority, so at one of those who answered.
+    // HDFS-3863: a committed edit is on a majority, so one of the answering nodes must have it.
     for (const [node, { lastCommittedTxId = 0 }] of parts) {
       if (lastCommittedTxId <= segment.endTxId) continue
       const what =
@@ -116,8 +115,8 @@ export class QuorumRecovery {
   }
 
   /**
-   * The same choice may be offered again in the same epoch, so where those who have to fetch it
-   * cannot get it from one holder they are sent to the next.
+   * Sends `acceptRecovery` with the first holder as the download source. If that fails, tries the
+   * next holder, which is safe because the chosen segment and the epoch stay the same.
    */
   #offer(segment: SegmentState, holders: readonly number[], failure: QuorumError): void {
     const [holder, ...others] = holders

@@ -1,11 +1,9 @@
 /**
- * Which JournalNode's part of the last segment becomes the segment (Java
- * `SegmentRecoveryComparator`).
+ * Chooses the copy of the last segment that a recovery keeps (Java `SegmentRecoveryComparator`).
  *
- * A finalized segment is a decision that was made. Else the newest epoch counts before the length:
- * edits of an older writer that a newer one did not take over are lost for good, however many there
- * are, and what was accepted in an epoch is as new as what was written in it. Among those of one
- * epoch the longest holds all that a majority ever acknowledged.
+ * A finalized copy always wins. Otherwise the highest epoch wins, whether the copy was written or
+ * accepted in it, because edits that a newer writer did not keep must stay discarded. Within one
+ * epoch the longest copy wins, since it has every acknowledged edit.
  */
 import type { PrepareRecoveryResponse, SegmentState } from '@baton/hadoop'
 
@@ -14,11 +12,11 @@ export interface Candidate {
   readonly answer: PrepareRecoveryResponse
 }
 
-/** What is to be accepted, and by whom it can be given; or why nobody may decide. */
+/** The chosen copy and its sources, or the reason why there is none. */
 export type RecoveryChoice =
-  /** None of this majority has it, so no majority ever had it. */
+  /** No node of this majority has the segment, so it never reached a majority. */
   | { readonly kind: 'nothing' }
-  /** `holders`: all who have exactly this. */
+  /** `holders` are the JournalNodes that have exactly this copy. */
   | {
       readonly kind: 'segment'
       readonly segment: SegmentState

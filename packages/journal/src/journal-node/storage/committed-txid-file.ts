@@ -1,8 +1,7 @@
 /**
- * `committed-txid`: what the writer knows to be safe, for the syncer and as a check. It is told
- * with every batch and written as time allows (Java `BestEffortLongFile`), never synced: lost, it
- * comes again with the writer's next call. It is written aside and renamed, since a number of which
- * half is written could be larger than any that was told, and would refuse the writer.
+ * Writes `committed-txid` in the background without syncing (Java `BestEffortLongFile`); the
+ * writer's next call restores a lost value. The file is replaced by a rename, because a
+ * half-written number could be too large and make the JournalNode reject the writer.
  */
 import { DiskError, withFile } from '@baton/runtime'
 import type { Cancel, Clock, Disk, Logger } from '@baton/runtime'

@@ -1,7 +1,6 @@
 /**
- * After some errors it is unknown what a disk holds: a sync that failed may have lost what was
- * written, though the next one succeeds; a rename may have been done. Nothing may be promised on it
- * before the directory has been read again.
+ * A disk error that leaves the stored state unknown, such as a failed sync or rename. The journal
+ * must reload its directory before it answers any further call.
  */
 import { DiskError } from '@baton/runtime'
 
@@ -12,7 +11,7 @@ export class DiskDoubt extends DiskError {
   }
 }
 
-/** For syncs: each error leaves a doubt. */
+/** Wraps a sync: every disk error becomes a `DiskDoubt`. */
 export async function orDoubt<T>(work: Promise<T>): Promise<T> {
   try {
     return await work
@@ -22,7 +21,7 @@ export async function orDoubt<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** For changes of names, which are done or not: all errors but EIO mean that they are not. */
+/** Wraps a rename or removal. Only EIO leaves the result unknown and becomes a `DiskDoubt`. */
 export async function orDoubtIo<T>(work: Promise<T>): Promise<T> {
   try {
     return await work

@@ -3,9 +3,9 @@
  * and the next sync of that file succeeds without writing them, in a later process too. So a
  * segment in progress is copied into a new file, and that is synced, before anything rests on it.
  *
- * A file in the journal's directory says that this is due. It is made once a sync failed, or before
- * one whose failure a crash could hide, and removed when all is written. It need not be durable:
- * a power loss takes the pages in question with it.
+ * A marker file records that this copy is needed. It is created after a failed sync, or before a
+ * sync whose failure a crash could hide. It need not be durable, because a power loss also discards
+ * the affected pages.
  */
 import { DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
@@ -15,7 +15,7 @@ import type { JournalDirectory } from './journal-directory.ts'
 
 const MARKER_FILE = 'sync-failed'
 const COPY_BYTES = 1024 * 1024
-/** No writer's epoch: what a crash leaves of a copy is removed like a fetch that was cut off. */
+/** An epoch that no writer has. After a crash, the copy is removed like a partial download. */
 const NO_EPOCH = 0
 
 export class DoubtMarker {
@@ -54,7 +54,7 @@ export class DoubtMarker {
   }
 }
 
-/** The same bytes in a new file under the name of the old one, durable once it resolves. */
+/** Replaces an in-progress segment with a freshly written, durable copy. */
 export async function rewriteInProgress(
   directory: JournalDirectory,
   firstTxid: number,

@@ -58,9 +58,8 @@ export class EditLogSegment {
   }
 
   /**
-   * After an error the write is undone; rejects with `DiskDoubt` if that failed too, or if the file
-   * lost its name: then it still takes edits, and no start would find them. That is asked after the
-   * write, so what is acknowledged was durable under its name.
+   * Appends edits and undoes a failed write. Rejects with `DiskDoubt` if the undo fails or if the
+   * file was removed. The path is checked after the write, so acknowledged edits survive a restart.
    */
   async append(records: Uint8Array, isSynced: boolean): Promise<void> {
     const at = this.#endBytes
@@ -83,7 +82,7 @@ export class EditLogSegment {
     throw new DiskDoubt(loss)
   }
 
-  /** Why no start would find the file; undefined: it has its name. */
+  /** Returns an error if the file is no longer at its path. */
   #lossOfName(): DiskError | undefined {
     try {
       if (this.#file.isAtPath()) return undefined
@@ -124,7 +123,7 @@ export class EditLogSegment {
     const loss = this.#lossOfName()
     try {
       await this.#file.close()
-      // To open it would make another one, of zeros.
+      // Opening a removed file would create a new one, which truncation would fill with zeros.
       if (loss !== undefined) throw loss
       await withFile(this.#disk, this.path, 'write', async file => {
         await file.truncate(this.#durableBytes)

@@ -1,4 +1,4 @@
-/** Names of a JournalNode's files, and what stands in the small ones: Java's, byte for byte. */
+/** The names and formats of a JournalNode's files, which are identical to Hadoop's. */
 import { joinBytes } from '@baton/runtime'
 import { decodePaxosData, encodePaxosData, INVALID_TXID, ProtocolError } from '@baton/hadoop'
 import type { PersistedRecoveryPaxosData } from '@baton/hadoop'
@@ -14,15 +14,15 @@ export const PREVIOUS_TMP = 'previous.tmp'
 /** Where the syncer and the restorer put the segments they fetch. */
 export const STAGING_DIRECTORY = 'edits.sync'
 
-/** Behind the names of edits that do not count any more: they held no txn, … */
+/** The suffix of a segment that was moved aside because it held no txn. */
 export const EMPTY = '.empty'
-/** … are damaged, … */
+/** The suffix of a damaged segment. */
 export const CORRUPT = '.corrupt'
-/** … were given up when an upgrade was undone, … */
+/** The suffix of a segment that was discarded by a rollback. */
 export const TRASH = '.trash'
-/** … stand in another segment, … */
+/** The suffix of an in-progress segment that a finalized copy has replaced. */
 export const SUPERSEDED = '.superseded'
-/** … or were marked by a purge of Java's. */
+/** The suffix that a purge by Hadoop's JournalNode gives to in-progress segments. */
 export const STALE = '.stale'
 
 const TXID_DIGITS = 19
@@ -31,7 +31,7 @@ const TXID_DIGITS = 19
 export type EditsFile =
   | { readonly kind: 'finalized'; readonly firstTxid: number; readonly lastTxid: number }
   | { readonly kind: 'inProgress'; readonly firstTxid: number }
-  /** Fetched for the decision of an epoch, not yet in place. */
+  /** Downloaded for a recovery in `epoch`, but not installed yet. */
   | { readonly kind: 'fetched'; readonly firstTxid: number; readonly epoch: number }
   /** Being fetched. */
   | { readonly kind: 'part'; readonly firstTxid: number }
@@ -103,7 +103,7 @@ export function encodeCommitted(txid: number): Uint8Array {
   return bytes
 }
 
-/** Written as time allows: whatever is not a txid means that none is known. */
+/** Decodes `committed-txid`. The file is never synced, so invalid content means "unknown". */
 export function decodeCommitted(bytes: Uint8Array | undefined): number {
   if (bytes?.length !== COMMITTED_BYTES) return INVALID_TXID
   const view = new DataView(bytes.buffer, bytes.byteOffset, COMMITTED_BYTES)
@@ -114,7 +114,7 @@ export function decodeCommitted(bytes: Uint8Array | undefined): number {
 /** The length is one byte of a varint, and the message never needs more. */
 const PAXOS_BYTES_MAX = 127
 
-/** The message behind its length, then the same for people, as `TextFormat` prints it. */
+/** Encodes a length-prefixed protobuf message, followed by its `TextFormat` for human readers. */
 export function encodePaxosFile(data: PersistedRecoveryPaxosData): Uint8Array {
   const message = encodePaxosData(data)
   const { startTxId, endTxId, isInProgress } = data.segmentState

@@ -20,7 +20,7 @@ import { clearTail } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import { encodeVersion } from './version-file.ts'
 
-/** Not forced: only where `current` is empty. */
+/** Formats the directory. Unless forced, it fails if `current` is not empty. */
 export async function formatDirectory(
   directory: JournalDirectory,
   options: { readonly info: StorageInfo; readonly isForced: boolean; readonly wallTimeMs: number },
@@ -38,8 +38,8 @@ export async function formatDirectory(
 }
 
 /**
- * From the segments that wait in `edits.sync` under the names they shall have. VERSION comes last:
- * before it, the journal is not formatted and votes in nothing.
+ * Builds the journal from the segments in `edits.sync`. VERSION is written last, so the journal
+ * stays unformatted and out of every quorum until it is complete.
  */
 export async function restoreDirectory(
   directory: JournalDirectory,
@@ -67,7 +67,7 @@ export async function restoreDirectory(
   await directory.replace(directory.path(VERSION_FILE), encodeVersion(info, wallTimeMs))
 }
 
-/** What waits there is what is to be restored, all of it and nothing else. */
+/** Checks that `edits.sync` contains exactly the expected segments. */
 async function checkNames(directory: JournalDirectory, wanted: readonly string[]): Promise<void> {
   const { staging } = directory
   const found = new Set(await directory.names(staging))

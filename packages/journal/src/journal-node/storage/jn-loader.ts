@@ -1,7 +1,6 @@
 /**
- * What a journal's directory holds, for the core to begin with. A crash may have come between any
- * two steps of an operation: what was decided is finished here, what was only begun is removed, and
- * all that is reported is durable first, since promises rest on it.
+ * Loads a journal's directory after a possible crash. Completes accepted recoveries, removes
+ * partial downloads, and syncs everything that it reports, because later answers depend on it.
  */
 import { assert, DiskError, withFile } from '@baton/runtime'
 import type { PersistedRecoveryPaxosData, StorageInfo } from '@baton/hadoop'
@@ -93,7 +92,7 @@ export class JournalLoader {
     }
   }
 
-  /** That it is not formatted must be durable too. */
+  /** Syncs an unformatted directory, so that a power loss cannot bring back an old VERSION. */
   async #readNothing(): Promise<StoredJournal> {
     const { root, current } = this.#directory
     for (const path of [root, current]) {
@@ -123,7 +122,7 @@ export class JournalLoader {
     }
   }
 
-  /** Whoever wrote here was promised an epoch first: where edits are, a missing file is not 0. */
+  /** Reads the epoch files. If edits exist, a missing promised epoch is an error rather than 0. */
   async #readEpochs(
     hasSegments: boolean,
   ): Promise<{ readonly promisedEpoch: number; readonly writerEpoch: number }> {
@@ -160,7 +159,7 @@ export class JournalLoader {
     return decisions
   }
 
-  /** Puts in place what was fetched for a decision. */
+  /** Installs the downloaded segment of an accepted recovery. */
   async #finish({ txid, data }: Decision, names: ReadonlySet<string>): Promise<void> {
     if (data === undefined) return
     const name = fetchedName(txid, data.acceptedInEpoch)
@@ -186,7 +185,7 @@ export class JournalLoader {
     })
   }
 
-  /** Fetched, but never decided for: the next writer asks again. */
+  /** Removes downloads whose recovery was never accepted. */
   async #removeFetched(): Promise<void> {
     const { disk, current } = this.#directory
     let count = 0
@@ -199,7 +198,7 @@ export class JournalLoader {
     if (count > 0) await this.#directory.syncNames(current)
   }
 
-  /** What is in progress may not be on the disk yet. */
+  /** Reads the segments and syncs those in progress, whose data may not be on disk yet. */
   async #readDurable(): Promise<readonly Segment[]> {
     const files = await this.#segments.list()
     const inProgress = files.filter(({ kind }) => kind === 'inProgress')
@@ -216,9 +215,9 @@ export class JournalLoader {
   }
 
   /**
-   * Newest first. A later segment began only after a majority had finalized this one. If it is
-   * still in progress here, others were that majority, and a damaged copy may be moved aside. A
-   * damaged finalized one may not: this JournalNode may have been one of them.
+   * Reads the segments, newest first. A damaged in-progress segment may be moved aside if a later
+   * one exists, because a majority of other nodes then finalized it. A damaged finalized segment is
+   * an error, because this JournalNode may be part of its majority.
    */
   async #readSegments(files: readonly SegmentFile[]): Promise<readonly Segment[]> {
     const newest = files.findLast(file => file.kind === 'finalized')
@@ -238,8 +237,8 @@ export class JournalLoader {
   }
 
   /**
-   * The decision where its segment is as it was accepted. Java leaves some behind whose segment it
-   * purged or gave up, and once a later one began they say nothing any more: these go.
+   * Returns the recovery decision if its segment matches it. Removes obsolete decisions, which
+   * Hadoop leaves behind after purging or discarding a segment.
    */
   async #whereItHolds(
     { txid, data }: Decision,
@@ -269,7 +268,7 @@ export class JournalLoader {
   }
 }
 
-/** Where a finalized segment begins: it says more than a decision for it, so that one goes. */
+/** Returns the first txids of the finalized segments, whose recovery decisions are obsolete. */
 function finalizedIn(names: Iterable<string>): ReadonlySet<number> {
   const found = new Set<number>()
   for (const name of names) {

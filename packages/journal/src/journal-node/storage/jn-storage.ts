@@ -43,7 +43,7 @@ export interface JNStorageOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly logger: Logger
-  /** Of one journal: `<edits.dir>/<journal id>`. */
+  /** The journal's directory: `<edits.dir>/<journal id>`. */
   readonly directory: string
   /** `pid@host`: tells people who has the directory. */
   readonly lockText: string
@@ -65,7 +65,7 @@ const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
   ...(['preUpgrade', 'upgrade', 'finalizeUpgrade', 'rollback'] as const),
 ])
 
-/** Open files without a name would take edits and lose them. */
+/** Without its directory, the journal would append to deleted files and lose the edits. */
 const GONE = 'out of use: its directory is gone; restart it'
 
 export class JNStorage {
@@ -124,7 +124,7 @@ export class JNStorage {
     return this.#options.directory
   }
 
-  /** Why it does nothing any more before it is opened again; undefined: it works. */
+  /** The reason why the storage is unusable until it is reopened, or undefined if it works. */
   get hasFailed(): string | undefined {
     return this.#failure
   }
@@ -138,7 +138,7 @@ export class JNStorage {
   async look(): Promise<void> {
     const before = this.#operationCount
     if (this.#isBusy || this.#failure !== undefined || !(await this.#isMissing())) return
-    // What changes the directory as a whole moves it for a moment.
+    // A format or an upgrade moves the directory briefly, so ignore a check that overlaps one.
     if (!this.#isBusy && this.#operationCount === before) this.#lose()
   }
 
@@ -171,7 +171,7 @@ export class JNStorage {
     this.#recovery.abortFetch(why)
   }
 
-  /** For reading, with padding and all; the caller closes it. */
+  /** Opens a segment for reading, including its padding. The caller closes it. */
   openSegment(firstTxid: number): Promise<OpenedSegment | undefined> {
     return this.#segments.open(firstTxid)
   }
@@ -230,7 +230,7 @@ export class JNStorage {
       return !(await this.#directory.hasVersion())
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      return false // A disk that does not answer is told of by what is written next.
+      return false // The next write will report the disk error.
     }
   }
 
@@ -340,7 +340,9 @@ export class JNStorage {
     return DONE
   }
 
-  /** A decision for what stood there is gone before it: it would not fit at the next start. */
+  /**
+   * Creates a segment. An old recovery decision is deleted first, since it would no longer match.
+   */
   async #createSegment(firstTxid: number, layoutVersion: number): Promise<StorageOutcome> {
     assert(this.#writing === undefined, 'one segment is written at a time')
     const path = this.#directory.path(inProgressName(firstTxid))
@@ -367,7 +369,7 @@ export class JNStorage {
     return DONE
   }
 
-  /** After a failed append there is none any more. */
+  /** Closes the open segment, if any. A failed append has already closed it. */
   async #abandonSegment(): Promise<StorageOutcome> {
     const writing = this.#takeWriting()
     if (writing === undefined) return DONE

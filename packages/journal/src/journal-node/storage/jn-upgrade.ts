@@ -6,11 +6,10 @@
  *   doFinalize    previous -> finalized.tmp, which is removed
  *   doRollback    current -> removed.tmp, which is removed; previous -> current
  *
- * One of the `.tmp` at a start means a crash: with a VERSION in current the step is finished, else
- * undone. Between doPreUpgrade and doUpgrade a NameNode goes on asking, and what is promised to it
- * must last. So, other than in Java, the new current is whole before anything is written to it
- * (its last-promised-epoch comes last and says so), and an upgrade is undone in it; and a rollback
- * takes no promise back.
+ * A `.tmp` directory at startup means a crash: the step is completed if `current` has a VERSION,
+ * and undone otherwise. Epochs promised between doPreUpgrade and doUpgrade must survive. Unlike in
+ * Hadoop, the new `current` is therefore complete before it is used (last-promised-epoch is written
+ * last and marks this), and neither an undo nor a rollback lowers the promised epoch.
  */
 import type { StorageInfo } from '@baton/hadoop'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -90,7 +89,7 @@ export class JournalUpgrade {
   async preUpgrade(): Promise<void> {
     const { disk, root, current } = this.#directory
     const found = await this.#siblings()
-    // A NameNode that comes again begins again.
+    // A NameNode that retries the upgrade starts it from the beginning.
     if (found.previousTmp && !found.current) await this.#undo()
     else
       this.#checkState(!found.previousTmp, 'Previous.tmp directory must not exist for preupgrade.')
@@ -169,7 +168,7 @@ export class JournalUpgrade {
     }
   }
 
-  /** Back to what was before doPreUpgrade, with what was promised and written since. */
+  /** Undoes doPreUpgrade but keeps the promised epoch and the edits written since. */
   async #undo(): Promise<void> {
     const { current } = this.#directory
     if (await this.#directory.exists(this.#directory.path(PROMISED_FILE))) {
@@ -193,7 +192,7 @@ export class JournalUpgrade {
     await this.#remove(FINALIZED_TMP)
   }
 
-  /** A promise outlives the directory in which it was written down. */
+  /** Copies the promised epoch to another directory, unless that has a higher one. */
   async #keepPromise(from: string, to: string): Promise<void> {
     const promised = (await this.#directory.readEpoch(`${from}/${PROMISED_FILE}`)) ?? 0
     const known = (await this.#directory.readEpoch(`${to}/${PROMISED_FILE}`)) ?? 0

@@ -15,7 +15,7 @@ import {
 import { decodeVersion } from './version-file.ts'
 
 const SMALL_FILE_BYTES_MAX = 64 * 1024
-/** More than the directories of a journal ever lie in each other. */
+/** A depth limit that no real journal directory reaches. */
 const DEPTH_MAX = 8
 
 export class JournalDirectory {
@@ -43,10 +43,7 @@ export class JournalDirectory {
     return `${this.current}/${name}`
   }
 
-  /**
-   * Of a formatted journal. From doPreUpgrade to doUpgrade, between which a NameNode saves its whole
-   * namespace, the one VERSION there is stands in what is kept.
-   */
+  /** True if the journal is formatted. During an upgrade, VERSION is only in `previous.tmp`. */
   async hasVersion(): Promise<boolean> {
     const places = [this.current, this.beforeUpgrade].map(place => `${place}/${VERSION_FILE}`)
     for (const path of places) if (await this.exists(path)) return true
@@ -84,7 +81,7 @@ export class JournalDirectory {
     return orDoubt(this.disk.syncDirectory(path))
   }
 
-  /** Not durable before `syncNames`, as the two below. */
+  /** Like `remove` and `removeIfThere`, this is not durable until `syncNames`. */
   rename(from: string, to: string): Promise<void> {
     return orDoubtIo(this.disk.rename(from, to))
   }
@@ -93,7 +90,7 @@ export class JournalDirectory {
     return orDoubtIo(this.disk.remove(path))
   }
 
-  /** Whether there was one. */
+  /** Removes a file and returns whether it existed. */
   async removeIfThere(path: string): Promise<boolean> {
     if (!(await this.exists(path))) return false
     await this.remove(path)
@@ -135,7 +132,7 @@ export class JournalDirectory {
     await this.syncNames(parentDirectory(path))
   }
 
-  /** In `current`; durable once it resolves. */
+  /** Durably renames a file in `current` by appending a suffix. */
   async moveAside(name: string, suffix: string): Promise<void> {
     this.logger.warn({ file: this.path(name) }, `moving an edit log file aside, as ${suffix}`)
     await this.rename(this.path(name), this.path(name + suffix))

@@ -1,7 +1,6 @@
 /**
- * What years of a Java JournalNode leave beside the segments that count, sorted out before a
- * journal is read, so that no two files begin with one txid. Java serves such a directory, but
- * refuses the calls for these txids. Nothing is removed here: a later purge does that.
+ * Cleans up segments that Hadoop's JournalNode leaves behind, so that no two files start at the
+ * same txid. Files are only renamed here; a later purge removes them.
  */
 import { inProgressName, parseEditsName, STALE, SUPERSEDED, TRASH } from './jn-files.ts'
 import type { EditsFile } from './jn-files.ts'
@@ -20,10 +19,8 @@ export async function sortOutLeftOvers(
 }
 
 /**
- * A purge of Java's (3.x) marks each segment in progress stale that it is not writing. Right after
- * its restart that is the newest one, too, whose edits it had acknowledged: a majority may rest on
- * them. So this one counts again, as before the purge; but not where an upgrade was undone since:
- * that gives up edits, and leaves them as trash.
+ * Restores the newest segment if a Hadoop 3.x purge marked it stale. That happens right after a
+ * restart, although its edits were acknowledged. It is not restored if a rollback discarded edits.
  */
 async function takeBackNewest(
   directory: JournalDirectory,
@@ -45,11 +42,9 @@ async function takeBackNewest(
 }
 
 /**
- * Java's syncer puts a finalized segment beside the one in progress that a restart cut off. It
- * counts alone: only what a majority has finalized is fetched, and no recovery ever decides for
- * another end than that. What the other copy holds beyond it was never acknowledged by a majority;
- * what it lacks was missed. It goes aside once the finalized one has been read to its end, under a
- * name that never counts again, also where the finalized one is gone one day.
+ * Moves an in-progress segment aside for good if a finalized one starts at the same txid, as
+ * Hadoop's syncer leaves them. The finalized copy is verified first. It is authoritative because a
+ * majority finalized it, and any extra edits in the other copy were never committed.
  */
 async function setAsideUnfinished(
   directory: JournalDirectory,

@@ -26,16 +26,16 @@ export type SegmentFile = Extract<EditsFile, { kind: 'finalized' | 'inProgress' 
 
 export class SegmentFiles {
   readonly #directory: JournalDirectory
-  /** Of files in progress whose content is durable, by first txid, for as long as nobody writes. */
+  /** Cached scans of synced in-progress files, by first txid. */
   readonly #scans = new Map<number, Scan>()
-  /** Their writer left them in order: durable, with padding alone behind the last op. */
+  /** Segments that were closed cleanly: synced, with only padding after the last op. */
   readonly #inOrder = new Set<number>()
   /**
-   * All of them by first txid, so that a directory of thousands is not listed for each one that is
-   * asked for. undefined: to be listed. Nobody else adds files to it; who does says so (`added`).
+   * A cache of the directory listing by first txid, or undefined if it must be read again. Code
+   * that adds a file must call `added`.
    */
   #files: Map<number, SegmentFile> | undefined
-  /** What was listed meanwhile may lack a file. */
+  /** Detects changes during a listing, whose result must then not be cached. */
   #changeCount = 0
 
   constructor(directory: JournalDirectory) {
@@ -53,13 +53,13 @@ export class SegmentFiles {
     this.#inOrder.clear()
   }
 
-  /** Call it once a file has a new name, … */
+  /** Records a new or renamed segment file. */
   added(file: SegmentFile): void {
     this.#files?.set(file.firstTxid, file)
     this.#changeCount += 1
   }
 
-  /** … or the directory has changed as a whole. */
+  /** Discards the cached listing after the directory has changed as a whole. */
   listAnew(): void {
     this.#files = undefined
     this.#changeCount += 1
@@ -124,7 +124,7 @@ export class SegmentFiles {
     }
   }
 
-  /** undefined: there is none, or it held no txn and was moved aside. What it holds is durable. */
+  /** Returns a segment's txid range, or undefined if it is missing or was moved aside as empty. */
   async look(firstTxid: number): Promise<Segment | undefined> {
     const file = await this.find(firstTxid)
     return file === undefined ? undefined : this.lookInto(file)
@@ -146,7 +146,7 @@ export class SegmentFiles {
     return undefined
   }
 
-  /** Of a file in progress. */
+  /** Scans and syncs an in-progress segment. */
   async scan(firstTxid: number): Promise<Scan> {
     const known = this.#scans.get(firstTxid)
     if (known !== undefined) return known
@@ -160,7 +160,7 @@ export class SegmentFiles {
     return scan
   }
 
-  /** Java trusts the name; a crash, or a disk, may have taken the end of it. */
+  /** Verifies that a finalized segment has all its txns. Hadoop trusts the file name instead. */
   async checkFinalized(file: Extract<SegmentFile, { kind: 'finalized' }>): Promise<void> {
     const { firstTxid, lastTxid } = file
     const name = nameOf(file)
@@ -219,7 +219,7 @@ export class SegmentFiles {
   }
 }
 
-/** Padding in place of what stands behind the last op, durable once it resolves. */
+/** Overwrites everything after the last valid op with padding, and syncs the file. */
 export async function clearTail(
   file: DiskFile,
   { endBytes, sizeBytes }: { readonly endBytes: number; readonly sizeBytes: number },

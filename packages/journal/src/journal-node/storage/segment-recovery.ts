@@ -1,7 +1,4 @@
-/**
- * The JournalNode's part in the recovery of a segment: the segment another one holds, fetched
- * beside ours, and put in its place once the decision for it is on disk (HDFS-3955).
- */
+/** Downloads a segment for a recovery and installs it once the decision is on disk (HDFS-3955). */
 import { AssertionFailure, DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import type { PersistedRecoveryPaxosData } from '@baton/hadoop'
@@ -39,7 +36,9 @@ export class SegmentRecovery {
     this.#fetching?.abort(why)
   }
 
-  /** Under its name only once it is whole and durable. */
+  /**
+   * Downloads a segment. The file loses its `.part` suffix only when it is complete and durable.
+   */
   async fetch(order: FetchOrder): Promise<void> {
     const fetching = new AbortController()
     this.#fetching = fetching

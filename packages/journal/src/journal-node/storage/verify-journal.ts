@@ -128,7 +128,7 @@ class Verifier {
     }
   }
 
-  /** What a writer left in progress may stand in a finalized one too, or beside later ones. */
+  /** Checks for gaps and overlaps. An abandoned in-progress segment may overlap others. */
   #checkOrder(): void {
     const isDouble = (one: VerifiedSegment): boolean =>
       one.isInProgress &&
@@ -149,7 +149,7 @@ class Verifier {
     }
   }
 
-  /** It was read before the segments, which may have grown since. */
+  /** Checks that the segments reach the committed txid, which was read before them. */
   #checkEnd(committedTxid: number): void {
     const lastTxid = this.#segments.reduce((last, one) => Math.max(last, one.lastTxid), 0)
     if (lastTxid >= committedTxid) return

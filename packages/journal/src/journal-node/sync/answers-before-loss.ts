@@ -1,29 +1,26 @@
 /**
- * What a JournalNode answered before it lost its disk may not count any more once it votes again.
+ * Decides when the answers that a JournalNode gave before losing its disk can no longer count.
  *
- * A writer that has its answer to a call waits for those of others. It may wait for any time: its
- * process may have stood still (SIGSTOP, a suspended machine), and after that it waits anew. If
- * another one, Y, answers then, the two are a majority, and what they are a majority for is on Y
- * alone. So before this JournalNode votes, Y must not be able to answer any such call, or must have
- * answered it before it was read. No clock can tell; the others can. We wait until a majority of
- * all, this one not among them,
+ * A writer may hold such an answer for any length of time, for example while it is suspended. If
+ * another JournalNode then answers too, they form a majority although only one has the data. No
+ * timeout can rule that out, so the restoration waits until a majority of all JournalNodes, not
+ * counting this one,
  *
- *   - holds a segment that begins behind every edit that the others held when this one was blank,
- *   - whose writer has the epoch `w`, and has promised nobody a newer one.
+ * - has a segment that starts after every edit that they held when this node was found blank,
+ * - was written to in the same epoch `w`, and has promised no newer epoch.
  *
  * Let `e` be the epoch of a call that was answered here before the loss.
  *
  *   e < w  Each of that majority has promised `w`, and refuses the call from now on.
- *   e = w  A writer begins a segment when each call before it has succeeded or failed, so that an
- *          answer to one comes too late. What it asks for within the new segment, it asks after a
- *          majority has begun that; this one cannot have answered before, or one of the others would
- *          have held the segment when it was first asked. (The call that begins the segment, and
- *          its first op, may have been answered here; of that majority each has done both.)
+ * - e = w: A writer starts a segment only after all earlier calls have ended, so answers to them no
+ *   longer count. Calls within the new segment follow its start on a majority; had this node
+ *   answered one, another node would already have had the segment when first asked. (This node may
+ *   have answered the start and the first op, but that whole majority has both.)
  *   e > w  Then a majority had promised `e` before the loss, one of these among them: excluded.
  *
- * One call comes before that promise: `newEpoch` itself. An old answer to it can only make a writer
- * overlook the newest segments. It changes nothing by that: each step after it needs a majority
- * anew, and none begins a segment anew that holds more than its first op, which is always the same.
+ * The exception is `newEpoch`, which precedes the promise. An old answer to it can only make a
+ * writer overlook the newest segments. That is harmless: each later step needs a new majority, and
+ * a segment with more than its start op is never restarted.
  */
 import type { PeerJournal } from './journal-peers.ts'
 
@@ -38,7 +35,7 @@ export function lastTxidOf(told: readonly Witness[]): number {
   return Math.max(0, ...txids)
 }
 
-/** Whether so many of them show that nothing can count any more; `lastTxid`: see above. */
+/** True if `neededCount` peers meet the conditions at the top of this file. */
 export function areAnswersOver(
   told: readonly Witness[],
   neededCount: number,

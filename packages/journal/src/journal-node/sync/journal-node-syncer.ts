@@ -1,7 +1,6 @@
 /**
- * Looks after one journal without a writer's word (Java `JournalNodeSyncer`): fetches finalized
- * segments that others have and this JournalNode missed, one of the others after the other; brings
- * the whole journal back where its disk was lost (`journal-restorer.ts`).
+ * Fetches the finalized segments that this JournalNode has missed, asking the others in turn (Java
+ * `JournalNodeSyncer`). Also restores a blank journal (`journal-restorer.ts`).
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
@@ -40,7 +39,7 @@ export class JournalNodeSyncer {
   readonly #abort = new AbortController()
   #running: Promise<void> = Promise.resolve()
   #roundCount = 0
-  /** Of the restorer. */
+  /** State that the restorer keeps between attempts. */
   readonly #memory: { firstLook?: FirstLook } = {}
 
   constructor(options: SyncerOptions) {

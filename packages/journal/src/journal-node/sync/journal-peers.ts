@@ -26,7 +26,7 @@ const CONNECT_TIMEOUT_MS = 5_000
  */
 const LACKS =
   /^org\.apache\.hadoop\.(?:ipc\.RpcNoSuch(?:Method|Protocol)|security\.authorize\.Authorization)Exception$/
-/** Of Hadoop 3.0; newer ones are smaller. */
+/** The layout version of Hadoop 3.0. Newer versions are lower. */
 const OLD_LAYOUT = -64
 const SEGMENT_BYTES_MAX = 2 ** 40
 /** A JournalNode may have kept the last segments of so many dead writers. */
@@ -95,11 +95,11 @@ export async function askPeer(
 }
 
 /**
- * A Java JournalNode names one segment in progress, the one that begins first, and puts it last: so
- * beside what an old writer left there, this list is no order, and it refuses the call. Then it is
- * asked from where the next one begins, which it says: so a majority has finalized what was passed
- * over (and may have done so with fewer edits). It still names what goes on to there; it refuses
- * until the next segment then. Finalized ones are asked for last, lest one ends in between.
+ * Lists all segments of a peer. Hadoop's JournalNode fails with "Invalid log manifest" if an old
+ * writer left an in-progress segment behind. The request is then repeated from the next segment,
+ * whose txid is in the error; a majority has finalized the skipped one. If the leftover overlaps
+ * that txid, the call fails until the next roll. Finalized segments are listed last, so that none
+ * is missed if it is finalized in between.
  */
 export async function wholeManifest(
   ask: (
@@ -124,9 +124,9 @@ export async function wholeManifest(
 }
 
 const LEFT_OVERS = {
-  /** Put last, behind a later one: from where that begins. */
+  /** A leftover is listed after a later segment. Captures the first txid of that segment. */
   alone: /Invalid log manifest \(log \[\d+-\S* \(in-progress\)\] overlaps \[(\d+)/,
-  /** One of several, which stays in its place, beside the finalized one: from where that ends. */
+  /** A leftover is listed beside its finalized copy. Captures the last txid of that copy. */
   oneOfSeveral: /Invalid log manifest \(log \[\d+,(\d+)\] overlaps \[\d+-\S* \(in-progress\)\]/,
 }
 
@@ -184,8 +184,8 @@ function urlOf({ host }: Address, { httpPort: port, fromURL = '' }: HttpEndpoint
 }
 
 /**
- * Those of Hadoop before 3.5 lack the call (HDFS-16690). There, what the refusal of a wrong namespace
- * says, which is all but the layout.
+ * Reads a peer's storage info. Hadoop before 3.5 lacks the call (HDFS-16690), so the ids are taken
+ * from its error for a wrong namespace, which omits the layout version.
  */
 async function storageInfoOf(
   tools: PeerTools,
@@ -217,7 +217,7 @@ async function storageInfoOf(
   return { namespceID: Number(namespaceId), clusterID, cTime }
 }
 
-/** As the metrics have it (HDFS-16461), for whom no call answers. */
+/** Reads the namespace's creation time from the peer's metrics (HDFS-16461). */
 async function creationTimeOf(tools: PeerTools, url: string, namespaceId: string): Promise<number> {
   const text = await beanOf(tools, url, 'JournalNodeInfo')
   const found = new RegExp(`CreationTime=(\\d+), NamespaceId=${namespaceId}\\b`).exec(text)
@@ -226,8 +226,8 @@ async function creationTimeOf(tools: PeerTools, url: string, namespaceId: string
 }
 
 /**
- * The one that the cluster writes now, from the header of the newest segment: a NameNode refuses to
- * roll back over a VERSION with a newer layout than its own. Where it has no segment any will do.
+ * Reads the layout version from the header of the newest segment, because a NameNode refuses to
+ * roll back over a VERSION with a newer layout than its own. Without segments, any will do.
  */
 async function layoutOf(
   tools: PeerTools,
@@ -281,7 +281,7 @@ async function refusalOf({ fetch, signal }: PeerTools, url: string): Promise<str
   }
 }
 
-/** The writer's epoch stands only in its metrics. */
+/** Reads a peer's epochs from its metrics, the only place that reports the writer epoch. */
 async function epochsOf(
   tools: PeerTools,
   url: string,

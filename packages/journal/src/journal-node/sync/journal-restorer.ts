@@ -1,16 +1,13 @@
 /**
- * Brings a JournalNode back whose disk was lost or replaced (HDFS-16690), under one rule: it votes
- * in nothing before it holds what a majority of all JournalNodes, itself not among them, promised
- * and stored. Whatever it promised or acknowledged before it lost its disk, one of every majority
- * it was part of is among those that were read.
+ * Restores a JournalNode whose disk was lost (HDFS-16690). It joins no quorum until it has copied
+ * the epochs and edits of a majority of all JournalNodes, not counting itself. That majority
+ * overlaps every quorum that it was part of.
  *
- * Such a majority may become one after the loss still: a writer has this JournalNode's answer, and
- * waits for a second one. So the others are read once nothing of that kind can count any more, which
- * they have to show (`answers-before-loss.ts`), and not before a writer's time-outs are over.
+ * A writer may still hold an answer from before the loss. The copy therefore waits until the
+ * writer's timeouts have passed and such answers cannot count (`answers-before-loss.ts`).
  *
- * What counts of a segment that is in progress: the part of the newest writer, and of its parts the
- * longest. A finalized one of the same begin counts more; two finalized ones with different ends
- * are no history, and nothing is restored from them.
+ * For each segment, a finalized copy wins, then the newest writer's, then the longest. Nothing is
+ * restored if two finalized copies have different ends.
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { RemoteEditLog } from '@baton/hadoop'
@@ -39,7 +36,7 @@ export interface WantedSegment {
   /** Others that have the same finalized segment. */
   readonly orFrom: readonly PeerJournal[]
   readonly firstTxid: number
-  /** Of one in progress: it goes at least so far. */
+  /** For an in-progress segment, the lowest acceptable last txid. */
   readonly lastTxid: number
   readonly isInProgress: boolean
 }
@@ -144,7 +141,7 @@ function noNewSegment(lastTxid: number): string {
   )
 }
 
-/** Which segments make the history these JournalNodes hold; a text where they make none. */
+/** Chooses the segments to restore, or returns the reason why the peers conflict. */
 export function wantedSegments(told: readonly PeerJournal[]): readonly WantedSegment[] | string {
   const [first] = told
   const foreign = told.find(
@@ -205,8 +202,8 @@ function withoutOverlaps(segments: readonly WantedSegment[]): readonly WantedSeg
 }
 
 /**
- * From the first that gives it. A Java JournalNode refuses to, for as long as what an old writer
- * left in progress begins at the same txid.
+ * Downloads a segment from the first peer that serves it. Hadoop's JournalNode refuses if it also
+ * has an in-progress leftover with the same first txid.
  */
 async function fetch(
   tools: RestoreTools,

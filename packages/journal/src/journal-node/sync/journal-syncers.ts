@@ -26,7 +26,7 @@ export class JournalSyncers {
   readonly #options: JournalSyncersOptions
   readonly #syncers: JournalNodeSyncer[] = []
   readonly #searches: QuorumSearch[] = []
-  /** By journal id: its NameNode is to say which nameservice's directory it is in. */
+  /** Journals whose directory is unknown until a NameNode names their nameservice, by id. */
   readonly #unplaced = new Map<string, Quorum>()
 
   constructor(options: JournalSyncersOptions) {

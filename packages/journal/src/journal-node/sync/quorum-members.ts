@@ -19,7 +19,7 @@ export interface JournalPeers {
   readonly isResolved?: boolean
 }
 
-/** What `dfs.namenode.shared.edits.dir` says for each NameNode; bad ones are told. */
+/** Reads the quorums from `dfs.namenode.shared.edits.dir` and warns about invalid values. */
 export function peersOf(
   conf: Configuration,
   warn: (text: string) => void,
@@ -92,7 +92,7 @@ export async function membersOf(
   for (const { host, port } of peers.all) {
     const ips = await network.resolve(host)
     const ipv4 = ips.filter(ip => !ip.includes(':'))
-    // As Java: of a host with addresses of both kinds those of one count.
+    // As in Java, IPv6 addresses are used only if the name has no IPv4 address.
     for (const ip of ipv4.length > 0 ? ipv4 : ips) {
       const address = { host: await configuredHostName({ host: ip }, network), port }
       all.set(formatAddress(address), address)
@@ -108,7 +108,7 @@ export interface OwnAddresses {
   readonly bound: Address
   /** The host of `dfs.journalnode.rpc-address`, which a bind host may have replaced. */
   readonly toldHost: string
-  /** Of the machine: IP literals. */
+  /** The IP addresses of this machine. */
   readonly local: readonly string[]
 }
 
@@ -118,7 +118,7 @@ export interface Quorum {
   readonly others: readonly Address[]
 }
 
-/** A text: why this JournalNode is none of them, or cannot know it yet. */
+/** Finds this JournalNode in a quorum, or returns the reason why it was not found. */
 export async function findQuorum(
   network: Pick<Network, 'resolve' | 'reverse'>,
   named: JournalPeers,
@@ -159,7 +159,7 @@ export interface QuorumSearchOptions {
   readonly network: Pick<Network, 'resolve' | 'reverse'>
   readonly clock: Clock
   readonly logger: Logger
-  /** As they are now. */
+  /** Returns the current addresses of this JournalNode. */
   readonly own: () => OwnAddresses
   readonly onFound: (quorum: Quorum) => Promise<void>
 }

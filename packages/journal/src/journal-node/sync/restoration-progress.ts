@@ -1,8 +1,4 @@
-/**
- * How far a journal is whose disk was lost: kept from its first attempt on, and after it is back,
- * for dashboards, the page and the log. How many bytes a segment has is known once it is asked for;
- * how many txns there are in all, from the start.
- */
+/** Tracks the restoration of a lost journal for the metrics, the web page and the log. */
 import type { Clock } from '@baton/runtime'
 
 /** A segment that is fetched now. */
@@ -20,9 +16,9 @@ export type RestorationState = 'waiting' | 'fetching' | 'installing' | 'restored
 
 export interface RestorationView {
   readonly state: RestorationState
-  /** Of `waiting`: what is missing. */
+  /** In the state `waiting`, the reason for the wait. */
   readonly waitsFor: string | undefined
-  /** Of `waiting`: how long it will in any case. */
+  /** In the state `waiting`, the minimum remaining time. */
   readonly waitLeftMs: number
   readonly segment: SegmentProgress | undefined
   readonly segments: { readonly fetchedCount: number; readonly totalCount: number }
@@ -89,7 +85,7 @@ export class RestorationProgress {
     this.#segments = segments
   }
 
-  /** The next of them. */
+  /** Records the start of a segment's download. */
   segmentBegins({ firstTxid, lastTxid }: SegmentRange, from: string): void {
     this.#current = { firstTxid, lastTxid, from, fetchedBytes: 0, totalBytes: undefined }
     this.#reportedMs = this.#clock.now()

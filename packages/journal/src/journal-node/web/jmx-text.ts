@@ -1,9 +1,6 @@
-/**
- * The text of `/jmx` as Hadoop prints it, to the blank: scripts grep it (Java `JMXJsonServlet`,
- * whose printer puts fields on lines of their own, and lists on one).
- */
+/** Formats `/jmx` with exactly Hadoop's whitespace (`JMXJsonServlet`), because scripts grep it. */
 
-/** Java has types for numbers: where such a field is 0, it is 0.0. */
+/** Attributes that are doubles in Java, so that 0 is printed as 0.0. */
 const DOUBLES = /(?:AvgTime|AvgTxns|^Mem\w+M)$/
 
 export function jmxText(value: unknown): string {

@@ -23,8 +23,8 @@ export function journalBeans(node: JournalNodeView, query: string | undefined): 
 }
 
 /**
- * Behind the domain stand properties in any order; a `*` among them stands for any others. So that
- * the begin of a name is enough, a query also counts as one text.
+ * Matches a JMX name pattern: the properties may be in any order, and a `*` property allows others.
+ * The query is also tried as a plain wildcard pattern.
  */
 function matches(name: string, query: string): boolean {
   if (isLike(name, query)) return true
@@ -138,7 +138,7 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
   }
 }
 
-/** Only ours has it: for a journal whose disk was lost, from the first attempt to restore it on. */
+/** A bean that only Baton has. It reports the restoration of a journal whose disk was lost. */
 function restorationBean(node: JournalNodeView, journal: JournalDriver): readonly Bean[] {
   const { id, restorationView: view } = journal
   if (view === undefined) return []

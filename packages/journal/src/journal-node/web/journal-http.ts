@@ -52,7 +52,7 @@ export class JournalHttp {
     }
   }
 
-  /** One whose disk refuses a journal keeps no edits of it. */
+  /** Reports "not ready" if any journal is out of use. */
   #readiness(): HttpAnswer {
     const bad = [...this.#node.journals.values()].filter(({ outOfUse }) => outOfUse !== undefined)
     if (bad.length === 0) return textAnswer(200, 'ready\n')
@@ -120,7 +120,7 @@ export class JournalHttp {
   }
 }
 
-/** `isFinalized`: one in progress is none. */
+/** Serves a segment file. With `isFinalized`, an in-progress segment counts as not found. */
 async function segmentAnswer(
   journal: JournalDriver,
   txid: number,

@@ -4,7 +4,7 @@ import type { Metric, Sample } from '@baton/runtime'
 import { journalBeans } from './journal-beans.ts'
 import type { Bean, JournalNodeView } from './journal-node-view.ts'
 
-/** What a bean's numbers begin with there, by the begin of its type. */
+/** The prefix of the metric names for each type of bean. */
 const PREFIXES = {
   Journal: 'journal_node',
   Restoration: 'journal_node',
@@ -30,7 +30,7 @@ export function journalSamples(node: JournalNodeView): string {
   return prometheusText([...metrics.values()])
 }
 
-/** One without tags is of JMX alone. */
+/** Returns undefined for a bean without tags, which appears only in `/jmx`. */
 function prefixOf(bean: Bean): string | undefined {
   if (!(`${TAG}Context` in bean)) return undefined
   const type = String(bean['modelerType'])
