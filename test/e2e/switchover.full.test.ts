@@ -56,7 +56,7 @@ test('--at waits until the given time, and then moves the role', async () => {
 
 test('an unknown NameNode is a usage error', async () => {
   const { exitCode, stderr } = await rig.baton(['switchover', '--to', 'nn9'])
-  expect(stderr).toMatch(/there is no nn9, only nn1, nn2/)
+  expect(stderr).toMatch(/unknown NameNode nn9; the NameNodes are nn1, nn2/)
   expect(exitCode).toBe(2)
 })
 
