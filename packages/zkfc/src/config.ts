@@ -20,7 +20,7 @@ import { HTTP_ADDRESS, STATE_DIRECTORY, ZKFC_KEYS } from './zkfc-settings.ts'
 import { readJaasLogin } from './zookeeper/zookeeper-jaas.ts'
 import { openZooKeeperTls } from './zookeeper/zookeeper-tls.ts'
 
-/** Rows alone say these. */
+/** The settings that need no parsing beyond their rows in the tables of keys. */
 const KEYS = {
   ...CONTROLLER_KEYS,
   ...ZKFC_KEYS,
@@ -30,8 +30,8 @@ const KEYS = {
 }
 
 /**
- * What the controller reads, once and checked at start; every problem is told at once. `conf` is this
- * NameNode's view (`promoteKeys`).
+ * The controller's configuration. It is read and checked once at startup, and all problems are
+ * reported together. It comes from this NameNode's view of the configuration (`promoteKeys`).
  */
 export interface ZkfcConfig extends Readonly<ValuesOf<typeof KEYS>> {
   readonly quorum: string
@@ -39,26 +39,26 @@ export interface ZkfcConfig extends Readonly<ValuesOf<typeof KEYS>> {
   readonly parentPath: string
   readonly acl: readonly ACL[]
   readonly auth: readonly { readonly scheme: string; readonly auth: Uint8Array }[]
-  /** To the coordination service; undefined: none. */
+  /** TLS for the connection to ZooKeeper, or undefined for a plain connection. */
   readonly tls: TlsSource | undefined
-  /** To the NameNode's web port, where that has nothing but HTTPS. */
+  /** TLS for the NameNode's web port, if that port serves only HTTPS. */
   readonly webTls: TlsSource | undefined
-  /** Absent: the session begins without a login by SASL. */
+  /** The SASL login to ZooKeeper. Absent if the session does not use SASL. */
   readonly sasl?: BeginSaslLogin
-  /** Of calls and their answers. */
+  /** The size limits for RPC requests and responses. */
   readonly frameLimits: Pick<IpcClientOptions, 'requestBytesMax' | 'responseBytesMax'>
   /** `newActiveTimeoutMs` comes from a file or from the command line, and is not the default. */
   readonly isNewActiveTimeoutSet: boolean
   readonly sharedEdits: string
   readonly stateDirectory: string
-  /** Where version 0.1.0 had it: it took a `file:` URI for a relative path. */
+  /** The state directory of version 0.1.0, which treated a `file:` URI as a relative path. */
   readonly literalStateDirectory: string
   readonly administrators: string
-  /** Where metrics and health are served; undefined: nowhere. */
+  /** The address that serves metrics and health, or undefined if they are not served. */
   readonly httpAddress: Address | undefined
 }
 
-/** What of the configuration says which coordination service it is, and as whom to log in there. */
+/** The settings that say which ZooKeeper ensemble to connect to, and how to log in. */
 export type ZooKeeperAccess = Pick<ZkfcConfig, 'quorum' | 'auth' | 'tls' | 'sasl'>
 
 export function zooKeeperAccess({
@@ -99,7 +99,7 @@ export async function readZkfcConfig(
     webTls,
     ...(sasl && { sasl }),
     frameLimits: conf.readAll(FRAME_KEYS, problems),
-    // 0: a dead NameNode is fenced like any other.
+    // With a limit of 0, a dead NameNode is fenced like any other.
     processEvidenceMs: values.fencesDeadProcess ? 0 : values.processEvidenceMs,
     isNewActiveTimeoutSet: conf.sourceOf(KEYS.newActiveTimeoutMs.key) !== 'default',
     sharedEdits: conf.getTrimmed('dfs.namenode.shared.edits.dir') ?? '',
@@ -116,15 +116,15 @@ export async function readZkfcConfig(
   return config
 }
 
-/** Where the shipped systemd unit has the controller keep its state. */
+/** The state directory that the shipped systemd unit passes to the controller. */
 const UNIT_STATE_DIRECTORY = '/var/lib/baton-zkfc'
 
-/** Where a controller with this configuration may keep its state: its own command line counts, too. */
+/** Lists the directories in which a controller with this configuration may keep its state. */
 export function stateDirectories(conf: Configuration): readonly string[] {
   const ofAll = conf.getPath(STATE_DIRECTORY.key)
   const others =
     ofAll === undefined ? [UNIT_STATE_DIRECTORY, `${temporaryDirectory(conf)}/baton`] : [ofAll]
-  // Of single nameservices and NameNodes.
+  // The key may have a suffix for a single nameservice or NameNode.
   const own = [...conf.keys()]
     .filter(key => key.startsWith(`${STATE_DIRECTORY.key}.`))
     .flatMap(key => conf.getPath(key) ?? [])
@@ -150,7 +150,7 @@ function parentPath(conf: Configuration, nameserviceId: string): string {
   return parent.endsWith('/') ? `${parent}${nameserviceId}` : `${parent}/${nameserviceId}`
 }
 
-/** A port alone stands for the address where the controller's own port is. */
+/** A value that is only a port uses the host of the controller's RPC address. */
 function httpAddress(conf: Configuration, nameserviceId: string): Address | undefined {
   const value = conf.getTrimmed(HTTP_ADDRESS.key) ?? ''
   if (value === '') return undefined
@@ -166,7 +166,7 @@ function httpAddress(conf: Configuration, nameserviceId: string): Address | unde
   }
 }
 
-/** Java's controller has no use for this key: no value of it may keep ours from starting. */
+/** Hadoop's controller ignores this key, so an invalid value must not keep ours from starting. */
 function temporaryDirectory(conf: Configuration): string {
   try {
     return conf.getPath('hadoop.tmp.dir') ?? '/tmp'
@@ -186,7 +186,7 @@ const PERMISSIONS: Readonly<Record<string, number>> = {
   a: Perms.admin,
 }
 
-/** `scheme:id:perms, ...`; the id may hold colons. Empty: the creator alone, with everything. */
+/** Parses `scheme:id:perms, ...`. An id may contain colons. Empty text means CREATOR_ALL_ACL. */
 function parseAcl(conf: Configuration, text: string): readonly ACL[] {
   const entries = commaList(text)
   if (entries.length === 0) return [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
@@ -202,7 +202,7 @@ function parseAcl(conf: Configuration, text: string): readonly ACL[] {
   })
 }
 
-/** The value is a secret: an error says which entry is wrong, not what it holds. */
+/** The value is a secret, so an error gives only the position of the invalid entry. */
 function parseAuth(text: string): ZkfcConfig['auth'] {
   return commaList(text).map((entry, at) => {
     const colon = entry.indexOf(':')

@@ -3,14 +3,14 @@ import type { FenceAttempt, RehearsalOutcome } from './fencing/fence-method.ts'
 import { fencesNothing, LEASE_METHOD } from './fencing/method-names.ts'
 
 /*
- * What a controller tells the outside: one event for every state change, decision, fencing try and
- * failover step. A listener gets each event once, in the order in which things happened, and must
- * return at once: nobody waits for it and what it throws is not the controller's business to mend
- * (`notifyAll` below). Logs, the demo's live view and the shared history are all made from these,
- * so an event holds plain JSON values only: no secrets, no objects of a driver.
+ * The events of a controller: one for every state change, decision, fencing attempt and failover
+ * step. A listener gets each event once and in order. It must return at once, and an error that it
+ * throws does not affect the controller (see `notifyAll`). Logs, the demo's live view and the
+ * shared history are all built from events, so an event contains only plain JSON values and no
+ * secrets.
  *
- * Adding a kind: one member of `EventDetails`, one row of `DESCRIPTIONS`; the compiler
- * asks for both.
+ * To add a kind, add a member to `EventDetails` and a row to `DESCRIPTIONS`. The compiler requires
+ * both.
  */
 
 /** Another NameNode as an event names it. `address` is host:port. */
@@ -19,20 +19,20 @@ export interface NodeName {
   readonly address: string
 }
 
-/** A controller that may not see all that a breadcrumb names. */
+/** A controller that may see only the first NameNode in a breadcrumb. */
 export interface BreadcrumbReader {
   readonly namenodeId: string
-  /** The controller is Hadoop's own; false: it does not answer, and may be. */
+  /** True if the controller is Hadoop's. False if it does not answer, so that it may be. */
   readonly isForeign: boolean
-  /** Whom it would not fence, should it take over. */
+  /** The NameNodes that this controller would not fence if it took over. */
   readonly misses: readonly string[]
 }
 
-/** Wall times. */
+/** The last signs of life from an earlier run of a controller, as wall-clock times. */
 export interface LastSeen {
-  /** Of the controller. */
+  /** When the controller was last known to be running. */
   readonly aliveAtMs: number
-  /** When its NameNode last said that it was active; absent: it never did. */
+  /** When its NameNode last reported active. Absent if it never did. */
   readonly activeAtMs?: number
 }
 
@@ -43,22 +43,22 @@ export type HealthState =
   | 'notResponding'
   | 'monitorFailed'
 
-/** The kinds, each with the fields it has beyond `EventBase`. */
+/** The kinds of event, each with the fields that it adds to `EventBase`. */
 export interface EventDetails {
-  /** `reattached`: the old session was taken up again and the role kept. */
+  /** `reattached` says whether the controller resumed its old session and kept the role. */
   controllerStarted: {
     readonly reattached: boolean
     readonly rpcAddress: string
-    /** The run before. */
+    /** What the previous run of the controller stored on disk. */
     readonly earlier?: LastSeen
   }
-  /** `returnByWallTime`: with `keep`, when the session would expire and another take over. */
+  /** In mode `keep`, `returnByWallTime` is when the session expires and a failover begins. */
   controllerStopping: {
     readonly mode: 'keep' | 'handOver' | 'abort'
     readonly returnByWallTime?: number
   }
   controllerStopped: { readonly exitCode: number }
-  /** `silentMs`: for how long nothing had been heard, where that is why. */
+  /** If silence caused the change, `silentMs` is its duration. */
   healthChanged: {
     readonly from: HealthState
     readonly to: HealthState
@@ -67,12 +67,13 @@ export interface EventDetails {
   healthConnectionEnded: {
     readonly how: 'end' | 'reset' | 'refused' | 'timeout' | 'login' | 'other'
   }
-  /** What the owner of the NameNode's listening socket was found to be. */
+  /** The result of checking whether the NameNode's recorded process still exists. */
   processEvidence: { readonly verdict: 'gone' | 'alive' | 'unknown'; readonly pid?: number }
   /**
-   * What the host saw of the process of a NameNode that owes an answer, or waits for its disk. The first three verdicts are
-   * proofs that it hangs; `isEnded`: so it is ended, as another NameNode is ready. `of`: what it owes. `cpuMs`: the
-   * processor time that it used meanwhile. `threads`: those that wait for each other for ever.
+   * The verdict on a NameNode that does not answer or that waits for its disk. The first three
+   * verdicts prove a hang. `isEnded` says whether the process is killed, which needs another
+   * NameNode to be ready. `of` is the outstanding item, `cpuMs` is the CPU time used during the
+   * silence, and `threads` lists the deadlocked threads.
    */
   silenceJudged: {
     readonly verdict: 'stopped' | 'disk' | 'deadlock' | 'busy' | 'idle' | 'unknown'
@@ -85,7 +86,7 @@ export interface EventDetails {
   }
   /** The NameNode answers again, after `silentMs`. */
   silenceEnded: { readonly silentMs: number }
-  /** The NameNode reports another state than the one it was told to take. */
+  /** The NameNode reports a state other than the one that the controller requested. */
   stateMismatch: {
     readonly expected: string
     readonly reported: string
@@ -93,7 +94,7 @@ export interface EventDetails {
   }
   sessionChanged: { readonly state: string; readonly sessionId?: string }
   sessionReattach: { readonly ok: boolean; readonly sessionId: string }
-  /** The service lost it, or somebody deleted it. Nobody can become active before it is there. */
+  /** The parent znode was lost or deleted. No NameNode can become active until it exists again. */
   electionZnodeMissing: { readonly path: string }
   electionJoined: object
   electionLeft: { readonly needFence: boolean }
@@ -107,9 +108,9 @@ export interface EventDetails {
     readonly names: readonly string[]
     readonly readers: readonly BreadcrumbReader[]
   }
-  /** `proof`: why nobody needs to fence this NameNode. */
+  /** `proof` is the reason why this NameNode needs no fencing. */
   breadcrumbDeleted: { readonly proof: 'standbyConfirmed' | 'processGone' }
-  /** `isUnanswered`: its deletion was asked for, and nothing was heard of it in time. */
+  /** `isUnanswered` means that the delete was sent, but no reply came in time. */
   breadcrumbKept: { readonly isUnanswered?: true }
   gracefulFenceStarted: { readonly target: NodeName }
   gracefulFenceEnded: { readonly target: NodeName; readonly ok: boolean }
@@ -121,7 +122,9 @@ export interface EventDetails {
     readonly methodCount: number
   }
   fencingEnded: { readonly target: NodeName; readonly ok: boolean }
-  /** Whether a method would work has changed, by a try without harm. Later ones are not told. */
+  /**
+   * A rehearsal had a different outcome than the one before. Repeated outcomes are not reported.
+   */
   fencingRehearsed: {
     readonly target: NodeName
     readonly method: string
@@ -142,17 +145,19 @@ export interface EventDetails {
   gracefulFailoverRequested: { readonly caller: string; readonly reason?: string }
   gracefulFailoverEnded: { readonly ok: boolean }
   requestRefused: { readonly request: string; readonly caller: string }
-  /** No role moves while it holds. */
+  /** A pause has begun. The active role does not move while it is in effect. */
   paused: { readonly pause: Pause }
-  /** `of`: whose pause is over; absent: that of the nameservice. */
+  /**
+   * A pause has ended. `of` is its NameNode, and is absent for a pause of the whole nameservice.
+   */
   resumed: { readonly of?: string }
   retryScheduled: { readonly what: string; readonly delayMs: number; readonly attempt: number }
   /** The state of the lease has changed. `ended`: the frozen NameNode was killed. */
   leaseChanged: { readonly what: 'kept' | 'problem' | 'frozen' | 'thawed' | 'ended' }
   threadDump: { readonly text: string }
-  /** A decision that is none of the above, in plain words; the cause says why. */
+  /** Any other decision of the controller, as a message. */
   decision: { readonly text: string }
-  /** The history has a hole: a sink dropped this many events. */
+  /** The history has a gap, because a sink dropped this many events. */
   eventsDropped: { readonly count: number }
 }
 
@@ -169,16 +174,19 @@ export interface FailoverStep {
 
 export type EventKind = keyof EventDetails
 
-/** How the decision ends that a NameNode kept its role while the lock was won anew. */
+/**
+ * The end of the `decision` text for a NameNode that stayed active while the lock was won again.
+ * The history recognizes stored events by this text, so it must not change.
+ */
 export const ALREADY_ACTIVE = 'is active already: it is not told again'
 
 export interface EventBase {
-  /** Wall time, ms since 1970. For people; durations are measured on the monotonic clock. */
+  /** The wall-clock time in ms since 1970, for display. Durations use the monotonic clock. */
   readonly at: number
   readonly nameserviceId: string
-  /** The NameNode whose controller speaks. */
+  /** The NameNode whose controller emitted the event. */
   readonly namenodeId: string
-  /** Why, in plain words. */
+  /** The cause, as a phrase for the operator. */
   readonly cause?: string
   readonly durationMs?: number
 }
@@ -187,7 +195,7 @@ export type EventOf<K extends EventKind> = EventBase & { readonly kind: K } & Ev
 export type ControllerEvent = { [K in EventKind]: EventOf<K> }[EventKind]
 export type EventListener = (event: ControllerEvent) => void
 
-/** Hands `event` to every listener; `onError` is told of one that threw, the rest still get it. */
+/** Passes `event` to every listener. If one throws, `onError` is called and the rest still run. */
 export function notifyAll(
   listeners: readonly EventListener[],
   event: ControllerEvent,
@@ -259,7 +267,7 @@ function attemptWord({ ok, method }: FenceAttempt): string {
   return fencesNothing(method) ? 'counts as fenced, though this method does nothing' : 'fenced'
 }
 
-/** The promise is none of the configured methods, and is tried beside them. */
+/** The lease is not one of the configured methods, so it has no number. */
 function methodWord({ attempt, number, methodCount }: EventOf<'fencingAttempt'>): string {
   return attempt.method === LEASE_METHOD
     ? 'lease of its own controller'
@@ -349,20 +357,20 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
   eventsDropped: e => `${e.count} events are missing here: they could not be kept`,
 }
 
-/** `12:34:56 UTC` of a wall time in ms since 1970. */
+/** Formats a wall-clock time in ms since 1970 as `12:34:56 UTC`. */
 export function timeOfDay(wallTime: number): string {
   const seconds = Math.floor(wallTime / 1000) % 86_400
   const parts = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60]
   return `${parts.map(part => String(part).padStart(2, '0')).join(':')} UTC`
 }
 
-/** Why nothing happens, and what to do. */
+/** Describes a pause and how to end it. */
 export function describePause(pause: Pause): string {
   const whom = pause.namenodeId ?? 'the nameservice'
   return `${whom} is ${pausedUntil(pause)}. No role moves until then; \`baton resume\` ends it`
 }
 
-/** `2026-12-21 03:00` */
+/** Formats a time as `2026-12-21 03:00`. */
 const MINUTES = new Intl.DateTimeFormat('sv-SE', {
   dateStyle: 'short',
   timeStyle: 'short',
@@ -383,7 +391,7 @@ function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): st
 
 type Silence = EventDetails['silenceJudged']
 
-/** What proves that a NameNode hangs. */
+/** Describes each kind of evidence that a NameNode hangs. */
 export const HANG_PROOFS = {
   stopped: 'its process was stopped, by a signal or a debugger',
   disk: 'its edits or requests wait for a disk that completes nothing',
@@ -410,7 +418,7 @@ const OWED_WORDS = {
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
-/** What becomes of a NameNode that owes an answer, and why. */
+/** Describes the verdict on a NameNode that does not answer, and the reason for it. */
 export function describeSilence(silence: Silence): string {
   const { of, silentMs, pid, verdict } = silence
   const who = `the NameNode (process ${pid}) ${OWED_WORDS[of]} for ${seconds(silentMs)}`
@@ -433,15 +441,15 @@ function describeFailover(
   return `failover${source} ${ok ? 'is done' : 'failed'}` + (times === '' ? '' : ` (${times})`)
 }
 
-/** One line in plain words: who, what, how long it took, why. */
+/** Describes an event in one line: the NameNode, the action, its duration and its cause. */
 export function describeEvent(event: ControllerEvent): string {
   return `${event.namenodeId}: ${describeDeed(event)}`
 }
 
-/** The same without who. */
+/** Like `describeEvent`, but without the NameNode's id. */
 export function describeDeed(event: ControllerEvent): string {
   const describe = DESCRIPTIONS[event.kind] as (event: ControllerEvent) => string
-  // The time of a retry is that of the try before it: "again in 600 ms in 24 ms" would confuse.
+  // A retry's duration belongs to the failed attempt: "again in 600 ms in 24 ms" would confuse.
   const timed = event.durationMs !== undefined && event.kind !== 'retryScheduled'
   const word = event.kind === 'leaseChanged' ? 'after' : 'in'
   const took = timed ? ` ${word} ${Math.round(event.durationMs)} ms` : ''

@@ -14,29 +14,29 @@ import { isOneHost } from './drivers/znode-spelling.ts'
 /*
  * `zkfc -formatZK` (Java: ZKFailoverController.formatZK, ActiveStandbyElector.ensureParentZNode).
  *
- * | the parent znode | options           | result                                              |
- * | is absent        | any               | every prefix is made, persistent, empty; exit 0     |
- * | is there         | -force            | deleted with all below it, then made; exit 0        |
- * | is there         | -nonInteractive   | left alone, told; exit 2                            |
- * | is there         | none              | asked; yes as -force, no or a closed input: exit 2  |
+ * | the parent znode | option          | result                                                  |
+ * | is missing       | any             | it and its ancestors are created; exit 0                |
+ * | exists           | -force          | it is deleted recursively and created again; exit 0     |
+ * | exists           | -nonInteractive | it is left unchanged, with a message; exit 2            |
+ * | exists           | none            | a prompt: yes acts as -force; no or end of input exit 2 |
  *
- * Somebody may be at work, of which Java says nothing: a controller that holds the lock below it, or
- * our own NameNodes under another nameservice, where ours is misspelt. Both are named and asked
- * about once more. -force is not stopped by either; -nonInteractive is by the second, since the new
- * znode would begin a second election for the same NameNodes.
+ * Unlike Hadoop, the command warns and prompts again in two cases: a controller holds the lock, or
+ * our NameNodes are recorded under another nameservice, which suggests that ours is misspelt.
+ * -force continues in both cases. -nonInteractive stops in the second case, because the new znode
+ * would start a second election for the same NameNodes.
  *
- * A prefix that exists already gets the configured ACL where it has another.
+ * An ancestor that already exists gets the configured ACL if its ACL differs.
  */
 export interface FormatOptions {
   readonly force: boolean
   readonly interactive: boolean
-  /** Asks whether all below the znode may go; false for no, and where nobody can answer. */
+  /** Asks whether to delete the znode's contents. Resolves to false for "no" or without input. */
   readonly confirm: (parentPath: string) => Promise<boolean>
-  /** Asks this question, in the same way. */
+  /** Asks any other question in the same way. */
   readonly ask: (question: string) => Promise<boolean>
-  /** As configured: by their addresses they are known under another nameservice, too. */
+  /** The configured NameNodes. Their addresses identify them under another nameservice. */
   readonly nodes: readonly NodeRef[]
-  /** What the operator should know, one sentence at a time. */
+  /** Prints a message for the operator. */
   readonly tell?: (text: string) => void
 }
 
@@ -70,9 +70,9 @@ export async function formatZk(
 }
 
 /**
- * Makes the parent znode as soon as there is a coordination service, for a controller that starts without
- * people. They would start the controller again once there is a service, and run -formatZK. A service
- * that lost its data is recognized afterwards, since the new znode has had no children.
+ * Creates the parent znode as soon as ZooKeeper is reachable, for a controller that starts
+ * unattended. This replaces the operator who would run -formatZK and restart the controller. A loss
+ * of ZooKeeper's data is still recognized later, because the new znode has never had children.
  */
 export async function formatUnattended(
   runtime: Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>,
@@ -96,7 +96,7 @@ export async function formatUnattended(
   }
 }
 
-/** One session; rejects with exit code 6 where none stands within the session time-out. */
+/** Opens a session. Rejects with exit code 6 if it does not connect within the session timeout. */
 async function connect(
   runtime: Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>,
   config: ZkfcConfig,
@@ -152,7 +152,7 @@ async function mayClear(
   return holder === undefined || options.ask(`Take the lock from the controller of ${holder}?`)
 }
 
-/** Asks where one of our NameNodes is, or was last, active under another nameservice. */
+/** Asks for confirmation if another nameservice's breadcrumb names one of our NameNodes. */
 async function mayBegin(
   runtime: Pick<Runtime, 'clock' | 'network'>,
   client: ZooKeeper,
@@ -183,14 +183,14 @@ async function mayBegin(
   return true
 }
 
-/** Who is named in the lock; undefined where nobody holds it. */
+/** Describes the NameNode in the lock, or returns undefined if there is no lock. */
 async function lockHolder(client: ZooKeeper, path: string): Promise<string | undefined> {
   const named = await readNode(client, path)
   if (typeof named !== 'object') return named
   return `${named.namenodeId} (${formatAddress({ host: named.host, port: named.port })})`
 }
 
-/** Whom a lock or breadcrumb names, or why that cannot be told; undefined where there is none. */
+/** Returns the NameNode in a znode, a description if it is unreadable, or undefined if missing. */
 async function readNode(client: ZooKeeper, path: string): Promise<NodeRef | string | undefined> {
   try {
     const { data } = await client.getData(path)

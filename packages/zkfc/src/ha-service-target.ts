@@ -10,17 +10,17 @@ import type { Address, Network } from '@baton/runtime'
 import { isSamePlace } from './core/active-breadcrumb.ts'
 import type { NodeRef } from './core/inputs-and-effects.ts'
 
-/** With the names that only the network knows. */
+/** An `HaTarget` with its resolved host names. */
 export interface HaServiceTarget extends HaTarget {
-  /** As the znodes name it. */
+  /** The NameNode as the lock and the breadcrumb name it. */
   readonly ref: NodeRef
-  /** Java's text: `NameNode at host/ip:port`. */
+  /** The NameNode as Hadoop prints it: `NameNode at host/ip:port`. */
   readonly name: string
-  /** `scheme://host:port` */
+  /** The URL of the web port, as `scheme://host:port`. */
   readonly web: string
 }
 
-/** As configured where a znode names the same place, else as stored. */
+/** Returns the configured address of the matching target, or else the address stored in `node`. */
 export function addressOf(node: NodeRef, targets: readonly HaServiceTarget[]): Address {
   const same = targets.find(({ ref }) => isSamePlace(ref, node))
   return same?.address ?? { host: node.host, port: node.port }

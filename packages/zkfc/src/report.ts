@@ -21,8 +21,9 @@ import { findingOf } from './core/history/why-not.ts'
 import type { HaServiceTarget } from './ha-service-target.ts'
 
 /**
- * What a controller says of itself, to `baton status`, the console and whoever else asks. Plain JSON,
- * without secrets. All times are wall times of its host, ms since 1970.
+ * The status that a controller reports to `baton status`, the console and other clients. It is
+ * plain JSON without secrets. All times are wall-clock times of its host, in ms since 1970.
+ * Controllers of earlier releases omit the fields from `failure` to `places`, and `lease`.
  */
 export interface ControllerReport {
   readonly nameserviceId: string
@@ -30,65 +31,62 @@ export interface ControllerReport {
   readonly atMs: number
   readonly startedAtMs: number
   readonly health: { readonly state: HealthState; readonly cause: string }
-  /** What its NameNode reported last, and what it was told to be. */
+  /** The state that the NameNode last reported, and the state that the controller expects. */
   readonly nameNode: { readonly reported: string; readonly expected: string }
-  /** In the election. `standby`: another holds the lock. */
+  /** The role in the election. `standby` means that another controller holds the lock. */
   readonly role: string
-  /** What is under way in the election, by its name in the core. */
+  /** The elector's current task or phase, by its name in the core. */
   readonly task: string
   readonly session: { readonly state: string; readonly id: string | null }
-  /** Whose controller holds the lock, as this one saw it last; null: nobody's, or not known. */
+  /** The NameNode whose controller was last seen holding the lock. Null if none or unknown. */
   readonly lockHolder: string | null
-  /** Why its NameNode is active, or is not, and what a person can do. */
+  /** Why the NameNode is or is not active, and what the operator can do. */
   readonly why: { readonly sinceMs: number; readonly reason: string; readonly advice?: string }
   /**
-   * Where the breadcrumb names several, since all of them may be active: who, and which other controllers
-   * would fence the first alone. Absent: it names one at most, or is another's.
+   * Present if this controller's breadcrumb names several NameNodes that may be active. It lists
+   * them, and the other controllers that might fence only the first one.
    */
   readonly breadcrumb?: {
     readonly names: readonly string[]
     readonly readers: readonly BreadcrumbReader[]
   }
-  /** The pauses that hold now. */
+  /** The pauses in effect. */
   readonly pauses: readonly Pause[]
-  /** When it tries again what failed; null: nothing waits for that. */
+  /** When the next attempt follows a failed activation, or null if there is no backoff. */
   readonly retryAtMs: number | null
-  /** Why its NameNode cannot be made active; null: nothing failed. Absent: an earlier release. */
+  /** Why the NameNode cannot be activated, or null if nothing has failed. */
   readonly failure?: FailureReport | null
-  /** Its fencing methods run just now; null: they do not. Absent: an earlier release. */
+  /** The fencing that is running now, or null. */
   readonly fencing?: FencingReport | null
-  /** Its NameNode owes an answer; null: it does not. Absent: an earlier release. */
+  /** Details about a NameNode that is not answering, or null. */
   readonly silence?: SilenceReport | null
-  /** A transition that its NameNode is carrying out; null: none. Absent: an earlier release. */
+  /** The transition that the NameNode is carrying out, or null. */
   readonly transition?: TransitionReport | null
-  /** Where its files have each NameNode and controller. Absent: an earlier release. */
+  /** The address of each NameNode and controller, according to this controller's configuration. */
   readonly places?: readonly PlaceReport[]
-  /** What is wrong with the controller itself, beside what is under way. */
+  /** Problems of the controller itself. */
   readonly problems: readonly string[]
-  /** The last one that this controller carried out or tried. */
+  /** The last failover that this controller carried out or attempted. */
   readonly lastFailover: LastFailover | null
-  /** Each method against each other NameNode. */
+  /** The rehearsal result of each fencing method against each other NameNode. */
   readonly fencingProofs: readonly FencingProof[]
-  /**
-   * What holds should a host be cut off; null: it is switched off, or no JournalNodes hold the shared
-   * edits. Absent: a controller of an earlier release.
-   */
+  /** The state of the lease. Null if it is disabled or the shared edits are not on JournalNodes. */
   readonly lease?: LeaseReport | null
 }
 
 export interface FailureReport {
-  /** Of the first try. */
+  /** The time of the first failed attempt. */
   readonly sinceMs: number
   readonly triedCount: number
   readonly reason: string
-  /** The NameNode that could not be fenced, where that is why. */
+  /** The NameNode that could not be fenced, if that was the cause. */
   readonly unfenced: string | null
   /** The last line that a fencing method wrote. */
   readonly output: string
 }
 
 export interface FencingReport {
-  /** Who is being fenced. */
+  /** The NameNode that is being fenced. */
   readonly namenodeId: string
   readonly sinceMs: number
 }
@@ -101,23 +99,23 @@ export interface TransitionReport {
   readonly idleMs: number
   /** The controller gives up after this time, unless progress extends it. */
   readonly leftMs: number
-  /** Progress does not extend it, because the operator has configured the limit. */
+  /** Whether the operator has configured the limit, so that progress does not extend it. */
   readonly isLimitFixed: boolean
-  /** null, for both: the web port of the NameNode has not reported it. */
+  /** This and `fileCount` are null until the NameNode's web port has reported them. */
   readonly txid: number | null
   readonly fileCount: number | null
 }
 
 export interface SilenceReport {
   readonly sinceMs: number
-  /** What its host saw of the process, and what becomes of it. */
+  /** Describes the state of the process and what the controller does about it. */
   readonly text: string
   readonly pid: number
-  /** The NameNode is proven to hang, and is ended where another one is ready. */
+  /** Whether the NameNode is proven to hang. It is killed if another NameNode is ready. */
   readonly isProven: boolean
 }
 
-/** `host:port` each. */
+/** The addresses of a NameNode and its controller, each as `host:port`. */
 export interface PlaceReport {
   readonly namenodeId: string
   readonly address: string
@@ -157,7 +155,7 @@ export interface LastFailover {
   readonly steps: readonly FailoverStep[]
 }
 
-/** Whom the reporter asks. Each answers at once, from memory. */
+/** The sources of the report. Each answers at once, from memory. */
 export interface ReportSources {
   readonly core: ZkFailoverController
   /** All NameNodes of the nameservice. */
@@ -171,9 +169,9 @@ export interface ReportSources {
   readonly freezeProblem: () => FreezeProblem | undefined
 }
 
-/** Puts the report together from what the parts know, and from the events that were told. */
+/** Builds the report from the state of the controller's components and from its events. */
 export class Reporter {
-  /** Give this one to the controller. */
+  /** The listener that has to receive the controller's events. */
   readonly listener: EventListener = event => this.#take(event)
   readonly #identity: Identity
   readonly #sources: ReportSources
@@ -197,7 +195,7 @@ export class Reporter {
     if (event.kind === 'failoverEnded') this.#lastFailover = lastFailoverOf(event)
   }
 
-  /** `events`: of earlier runs, the oldest first. */
+  /** Restores the last failover from the events of earlier runs, which are ordered by time. */
   remember(events: readonly ControllerEvent[]): void {
     const last = events.findLast(event => event.kind === 'failoverEnded')
     if (last !== undefined) this.#lastFailover ??= lastFailoverOf(last)
@@ -266,7 +264,7 @@ export class Reporter {
   }
 }
 
-/** After an attempt to become active that failed. */
+/** The tasks in which the elector waits after a failed activation. */
 const WAITS: ReadonlySet<string> = new Set(['backoff', 'fenceAgain'])
 
 function failureOf(view: ControllerView | undefined): FailureReport | null {

@@ -1,11 +1,13 @@
 /** The JSON that a controller keeps in files and znodes. */
 
-/** One line. */
+/** Encodes a value as one line of JSON. */
 export function encodeJson(value: object): Uint8Array {
   return new TextEncoder().encode(`${JSON.stringify(value)}\n`)
 }
 
-/** undefined: there is none, or it is no JSON object. The caller checks the fields. */
+/**
+ * Returns undefined for missing data or anything but a JSON object. The caller checks the fields.
+ */
 export function decodeJson<T>(stored: Uint8Array | string | undefined): Partial<T> | undefined {
   try {
     const found = JSON.parse(typeof stored === 'string' ? stored : new TextDecoder().decode(stored))

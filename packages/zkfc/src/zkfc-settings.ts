@@ -1,6 +1,6 @@
 /**
- * The controller's own keys, one row each: `deploy/settings.md` says what they are for. Hadoop's stand
- * in `@baton/hadoop`.
+ * The controller's own configuration keys. `deploy/settings.md` explains them. Hadoop's keys are in
+ * `@baton/hadoop`.
  */
 import { bytes, each, flag, lenientFlag, ms, row, text, word } from '@baton/runtime/settings'
 import type { Setting, ValueType } from '@baton/runtime/settings'
@@ -24,33 +24,37 @@ export const ZKFC_KEYS = {
   onStop: row('baton.zkfc.on-stop', onStop, 'keep'),
   backoffBaseMs: row('baton.zkfc.activation-backoff.base.ms', ms(1), 1000),
   backoffMaxMs: row('baton.zkfc.activation-backoff.max.ms', ms(1), 30_000),
-  /** How long leaving the election may wait for the breadcrumb when standby is confirmed. */
+  /** The time limit for deleting the breadcrumb after the NameNode has confirmed standby. */
   crumbDeleteMs: row('baton.zkfc.breadcrumb-delete.limit.ms', ms(1), 2000),
-  /** A breadcrumb's stored address that no longer resolves counts as fenced with the new one. */
+  /**
+   * Whether to skip fencing a stored address that no longer resolves, if a new one is configured.
+   */
   trustConfiguredAddress: row('baton.zkfc.breadcrumb.trust-configured-address', lenientFlag, false),
   fenceConnectTimeoutMs: row('baton.zkfc.graceful-fence.connect-timeout.ms', ms(1), 2000),
-  /** How long leaving the election may wait for the proof that the process is gone. */
+  /** The time limit for proving that the process is gone, before leaving the election. */
   processEvidenceMs: row('baton.zkfc.process-evidence.limit.ms', ms(), 1000),
   threadDumpBytesMax: row('baton.zkfc.thread-dump.bytes.max', bytes(), 65_536),
   ...each(
     { since: '0.2' },
     {
-      /** Waits for the coordination service, and makes the parent znode there. */
+      /** Whether the controller waits for ZooKeeper and creates the parent znode itself. */
       isUnattended: row('baton.zkfc.unattended', flag, false),
       fencesDeadProcess: row('baton.zkfc.fence-dead-process', lenientFlag, false),
-      /** An active NameNode that is proven to hang for so long is ended; 0: never. */
+      /** An active NameNode that is proven to hang for this long is killed. 0 disables that. */
       hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), 12_000),
-      /** A NameNode that works may be silent for so long; 0: work is not looked at. */
+      /** How long a busy NameNode may be silent. With 0, being busy earns it no extra time. */
       busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000),
-      /** How long evidence lasts that our active NameNode was not replaced; 0: nothing is promised. */
+      /**
+       * How long evidence that our active NameNode was not replaced is valid. 0 disables the lease.
+       */
       leaseMs: row('baton.zkfc.lease.ms', lease, 4000),
-      /** 0: the fencing methods are rehearsed at the start alone. */
+      /** With 0, the fencing methods are rehearsed only at startup. */
       rehearsalIntervalMs: row('baton.zkfc.fencing-rehearsal.interval.ms', ms(), 300_000),
     },
   ),
 }
 
-/** What they say is found out with more than the row. */
+/** This key and the next need more parsing than their rows provide. See `config.ts`. */
 export const STATE_DIRECTORY = row('baton.zkfc.state-dir', text, undefined, { unit: 'directory' })
 export const HTTP_ADDRESS = row('baton.zkfc.http-address', text, undefined, {
   unit: 'port, or host:port',

@@ -14,35 +14,39 @@ import { codeOf, isAbsent } from './zk-session.ts'
 import type { SessionUser, ZkSession } from './zk-session.ts'
 
 /*
- * From the lock to an active NameNode (Java: ActiveStandbyElector.becomeActive, fenceOldActive;
- * FailoverController.tryGracefulFence).
+ * The steps from winning the lock to an active NameNode (Java: ActiveStandbyElector.becomeActive
+ * and fenceOldActive; FailoverController.tryGracefulFence).
  *
  *   readCrumb -> writeCrumb -> open -> transition -> confirm -> active
  *       |            ^
- *       |            +--------- the last one is safe -------+
+ *       |            +------ the last target is fenced -----+
  *       |                                                   |
- *       +-> gracefulFence --refused or silent--> fence -----+   for each address that it names
+ *       +-> gracefulFence --refused or silent--> fence -----+   for each address in the breadcrumb
  *                 ^                                         |
- *                 +---------------- the next one -----------+
+ *                 +-------------- the next target ----------+
  *
- * | before         | must hold                                                                  |
- * | every step     | this session lives and is connected; after a reconnect, a lag of this      |
- * |                | process or a change of the lock, `sync` and a read show the lock as ours   |
- * | a fence        | the breadcrumb names that one; the lock was heard in time                  |
- * | writeCrumb     | all that it names are fenced, or there is nobody to fence                  |
- * | open           | the breadcrumb is ours, written at the version that was read               |
- * | transition     | as a fence, judged after the connection stands: nothing slow lies between  |
- * |                | the go-ahead and the bytes                                                 |
- * | active         | the NameNode confirmed, and a later read shows the lock as ours            |
+ * The preconditions of the steps:
  *
- * "In good time": bytes came within a third of the negotiated time-out and this process did not
- * stand still since. The server counts from what *we* sent, so two thirds are left for the step.
+ * - Every step needs a connected session. After a reconnect, a stall of this process or a change of
+ *   the lock, a `sync` and a read must first show that this session still owns the lock.
+ * - Fencing needs a breadcrumb that names the target, and recent contact with ZooKeeper.
+ * - `writeCrumb` needs every other NameNode in the old breadcrumb to be fenced.
+ * - `open` needs our own breadcrumb, written at the version that was read.
+ * - `transition` needs recent contact with ZooKeeper. This is checked after the connection to the
+ *   NameNode is open, so that nothing slow happens between the check and the request.
+ * - The activation is complete when the NameNode has confirmed it and a later read shows that this
+ *   session still owns the lock.
  *
- * A step whose ZooKeeper write ended in connection loss is read back before the next. Whatever
- * fails, the lock is released, so that another controller may try, and the next try waits. If our
- * NameNode was already told to be active, that is revoked first: it is sent to standby. A NameNode that
- * is active and that the breadcrumb names beside another one, which cannot be fenced, keeps the lock:
- * else it would be demoted for nothing.
+ * "Recent contact" (`ZkSession.isFresh`) means that data arrived within a third of the negotiated
+ * session timeout and that this process has not stalled since. The server counts the timeout from
+ * the last data that *we* sent, so two thirds of it are left for the step.
+ *
+ * If a ZooKeeper write ends in a connection loss, the znode is read back before the next step.
+ * After a failure the controller releases the lock, so that another controller can try, and backs
+ * off. If it has already sent transitionToActive, it first revokes the activation with
+ * transitionToStandby. There is one exception. If our NameNode is active, and the breadcrumb names
+ * it together with a NameNode that cannot be fenced, the lock is kept: a demotion would gain
+ * nothing.
  */
 type Step =
   | 'readCrumb'
@@ -57,38 +61,38 @@ type Step =
 export type ActivationPhase =
   | 'off'
   | Step
-  /** Waits for the connection, then goes on with `next`. */
+  /** Waits for the connection to ZooKeeper, then continues with the step `next`. */
   | 'parked'
   | 'verifySync'
   | 'verifyLock'
-  /** Given up; the lock is released (or is gone with its session) once the activation is revoked. */
+  /** The attempt has failed. The lock is released once the activation has been revoked. */
   | 'givingUp'
-  /** The lock is another's, or nobody's; it is read again once the activation is revoked. */
+  /** The lock was lost. It is read again once the activation has been revoked. */
   | 'surrender'
 
 export interface ActivationState {
   phase: ActivationPhase
-  /** What goes on once the lock is verified. */
+  /** The step to continue with once the lock is verified. */
   next: Step
-  /** Grows with each attempt, and when one is given up: calls of an earlier one are told by it. */
+  /** Grows when an attempt starts or is revoked, so that late replies can be recognized. */
   attempt: number
   startedMs: number
   crumbVersion: number
-  /** The breadcrumb names our own NameNode beside others. */
+  /** Whether the breadcrumb names our own NameNode together with others. */
   namesOwn: boolean
-  /** Who still has to be made safe, the next one first. */
+  /** The NameNodes that still have to be fenced, in order. */
   toFence: readonly NodeRef[]
-  /** Id of the fence under way, graceful or not; 0: none. */
+  /** The id of the running fence, graceful or not, or 0. */
   fencing: number
   fencingSinceMs: number
-  /** How it went, for people: why it was given up, or what the NameNode confirmed. */
+  /** The outcome as a message: why the attempt failed, or what the NameNode confirmed. */
   text: string
-  /** For the report at the end: whom we follow, and how long each step took. */
+  /** The previous active NameNode. It is reported in the `failoverEnded` event, as `steps` is. */
   from: NodeName | null
   steps: FailoverStep[]
 }
 
-/** There was no breadcrumb when it was read. */
+/** The value of `crumbVersion` if there was no breadcrumb. */
 const NO_CRUMB = -1
 const NOTHING = new Uint8Array(0)
 
@@ -108,17 +112,17 @@ const CRUMB_WRITTEN: ReadonlySet<Step> = new Set<Step>([
 
 export interface ActivationOwner {
   /**
-   * Does the breadcrumb name all that may be active, as far as anybody knows? Asked before somebody is
-   * fenced for it, and before our NameNode is told. `isThere`: or does there have to be one?
+   * Whether the breadcrumb is known to name every NameNode that may be active. This is checked
+   * before fencing and before transitionToActive. `isThere` says whether a breadcrumb exists.
    */
   isBreadcrumbUpToDate(isThere: boolean): boolean
   /** Whether this controller has frozen its own NameNode. */
   readonly isFrozen: boolean
   /** The breadcrumb has to be updated before the activation goes on. */
   onBreadcrumbOutdated(): void
-  /** The lock was won. */
+  /** Called when the controller has won the lock. */
   onAttemptStarted(): void
-  /** Our NameNode is active, or the attempt to make it so has failed. */
+  /** Called when our NameNode has become active, or when the attempt has failed. */
   onAttemptEnded(isActive: boolean, text: string): void
 }
 
@@ -162,7 +166,7 @@ export class Activation implements SessionUser {
     this.#owner = owner
   }
 
-  /** What our breadcrumb holds. */
+  /** The data of our own breadcrumb. */
   get #ownData(): Uint8Array {
     return this.#elector.state.ownData
   }
@@ -171,13 +175,13 @@ export class Activation implements SessionUser {
     return this.state.phase
   }
 
-  /** Between winning the lock and the confirmed end; false also while the activation is revoked. */
+  /** True from winning the lock until the confirmation. False while the activation is revoked. */
   get isUnderWay(): boolean {
     const { phase } = this.state
     return phase !== 'off' && phase !== 'givingUp' && phase !== 'surrender'
   }
 
-  /** Somebody was asked to step down, or told to be active: it is brought to its end. */
+  /** Whether the attempt has gone beyond reading the breadcrumb. A pause then lets it finish. */
   get hasActed(): boolean {
     return this.state.phase !== 'off' && this.state.next !== 'readCrumb'
   }
@@ -187,7 +191,7 @@ export class Activation implements SessionUser {
     return phase !== 'off' && (!this.isUnderWay || CRUMB_WRITTEN.has(next))
   }
 
-  /** The lock was won. */
+  /** Starts an attempt after the lock was won. */
   start(): void {
     const s = this.state
     s.attempt += 1
@@ -200,7 +204,9 @@ export class Activation implements SessionUser {
     this.#proceed('readCrumb')
   }
 
-  /** Without a connection to ZooKeeper it may go on only as long as the session certainly lives. */
+  /**
+   * While disconnected, an attempt may continue only as long as the session cannot have expired.
+   */
   get deadline(): number {
     const isCutOff = this.#session.state.link === 'disconnected' && this.isUnderWay
     return isCutOff ? this.#session.endsAtMs : Infinity
@@ -210,7 +216,7 @@ export class Activation implements SessionUser {
     this.#elector.onSilent()
   }
 
-  /** Goes on with `step`, as soon as it may. */
+  /** Begins `step`, after waiting for a connection and verifying the lock if necessary. */
   #proceed(step: Step): void {
     const s = this.state
     s.next = step
@@ -248,7 +254,7 @@ export class Activation implements SessionUser {
     }
   }
 
-  /** ZooKeeper's answer to what the present phase asked. */
+  /** Handles ZooKeeper's reply to the request of the current phase. */
   onReply(result: ZkResult): void {
     switch (this.state.phase) {
       case 'verifySync':
@@ -282,13 +288,13 @@ export class Activation implements SessionUser {
   #onVerifyLock(result: ZkResult): void {
     if (!this.#session.owns(result)) return this.#loseLock(result)
     this.#session.trust()
-    // If time was lost while we asked, the answer may have lain in a buffer: it is asked again.
+    // If this process stalled meanwhile, the reply may be stale, and `#proceed` verifies again.
     this.#proceed(this.state.next)
   }
 
   #onReadCrumb(result: ZkResult): void {
     const s = this.state
-    // The last look before anything is done.
+    // This is the last check before the activation changes anything.
     if (!this.#owner.isBreadcrumbUpToDate(!isAbsent(result))) return this.#updateBreadcrumbFirst()
     const verdict = this.#judgeCrumb(result)
     if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
@@ -327,8 +333,8 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * Each stage has a go-ahead of its own: the one to be fenced may be active by right once the lock
-   * has gone.
+   * Starts one stage of fencing. The lock is checked before each stage, because the target may be
+   * the rightful active NameNode once we have lost the lock.
    */
   #fence(how: 'gracefulFence' | 'fence'): void {
     const s = this.state
@@ -355,7 +361,8 @@ export class Activation implements SessionUser {
     s.steps.push({ name: isGraceful ? 'gracefulFence' : 'fencing', durationMs })
     const kind = isGraceful ? 'gracefulFenceEnded' : 'fencingEnded'
     this.#context.event({ kind, target: nodeName(node), ok, cause: text, durationMs })
-    // The stored address has no host any more, another is configured, and the operator trusts it.
+    // The stored address may be skipped if its host name no longer resolves, the NameNode has a new
+    // configured address, and the operator has chosen to trust the configuration.
     const isElsewhere = others[0]?.namenodeId === node.namenodeId
     const isSkipped = isElsewhere && unresolved === true && this.#settings.trustConfiguredAddress
     if (ok || isSkipped) {
@@ -379,7 +386,7 @@ export class Activation implements SessionUser {
     this.#onCrumbWritten()
   }
 
-  /** The write ended in connection loss: was it done? */
+  /** Finds out whether a write that ended in a connection loss was applied. */
   #onReadBackCrumb(result: ZkResult): void {
     const { crumbVersion } = this.state
     if (isAbsent(result)) {
@@ -399,9 +406,10 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * A NameNode that may be active already (the lock was won anew after our session had expired) is
-   * asked for its state first, and not told again if it is. So there is nothing to revoke if the
-   * lock is lost once more, and ZooKeeper's absence does not demote it.
+   * Opens the connection for transitionToActive. The NameNode may be active already, if the lock
+   * was won again after a session expiry. Its state is then read first, and an active NameNode gets
+   * no second transition. That leaves nothing to revoke if the lock is lost again, so a ZooKeeper
+   * outage does not demote it.
    */
   #open(): void {
     const { wasActive } = this.#nameNode.state
@@ -412,22 +420,20 @@ export class Activation implements SessionUser {
     this.#nameNode.call({ call, purpose: 'activate', attempt: this.state.attempt })
   }
 
-  /** The go-ahead is for this moment: it may not wait in the queue behind another call. */
+  /** The check of the lock is valid only now, so the call must not wait behind another call. */
   #transition(): void {
     if (this.#nameNode.isBusy) return this.#proceed('open')
     this.#call('active')
   }
 
   /**
-   * What became of a call to our NameNode.
+   * Handles the end of a call to our NameNode. The result of transitionToActive is treated so:
    *
-   * | answer to transitionToActive | taken for                                                  |
-   * | success                      | active, once the lock was read again                       |
-   * | an error of the NameNode     | failed                                                     |
-   * | connect failed, nothing sent | failed                                                     |
-   * | time-out, connection lost    | unknown: read the state, send standby, keep the            |
-   * |                              | breadcrumb, only then release the lock                     |
-   * | any, after this was given up | the same as unknown, without reading the state             |
+   * - Success: the NameNode counts as active once the lock has been read again.
+   * - An error from the NameNode, or a failure to connect: the attempt has failed.
+   * - A timeout or a lost connection: the outcome is unknown. The controller reads the state, sends
+   *   transitionToStandby, keeps the breadcrumb, and only then releases the lock.
+   * - Any result after the attempt was revoked: as for a timeout, but without reading the state.
    */
   onCalled(ended: EndedCall): void {
     const { call, outcome, durationMs, purpose, attempt } = ended
@@ -442,7 +448,7 @@ export class Activation implements SessionUser {
       case 'active':
         return this.#onTransitioned(outcome)
       case 'standby':
-        // Only ever sent to take an activation back.
+        // An activation sends transitionToStandby only with the purpose `revoke`.
         return
       default:
         return unreachable(call)
@@ -489,8 +495,8 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * The next try waits. Until then the lock is let go, unless only a fence failed beside a NameNode of
-   * ours that `isServing`.
+   * Ends the attempt and backs off. The lock is released unless `isServing` is set, which means
+   * that our NameNode is active and only the fencing of another NameNode has failed.
    */
   #fail(text: string, isServing = false): void {
     if (!isServing && this.#nameNode.state.isUnconfirmed) {
@@ -507,7 +513,7 @@ export class Activation implements SessionUser {
     this.#owner.onAttemptEnded(false, text)
   }
 
-  /** Read and certain: another has the lock, or nobody. */
+  /** Handles a read that did not show this session as the owner of the lock. */
   #loseLock(result: ZkResult): void {
     const unread = isAbsent(result)
       ? 'the lock is gone'
@@ -522,7 +528,7 @@ export class Activation implements SessionUser {
     this.#revoke()
   }
 
-  /** The lock is gone with it. */
+  /** The lock is lost together with the session. */
   onSessionGone(cause: string): void {
     const { isUnderWay } = this
     this.state.text = cause
@@ -539,7 +545,7 @@ export class Activation implements SessionUser {
     this.#revoke()
   }
 
-  /** Nothing more may be sent, and a NameNode that was told active goes to standby. */
+  /** Cancels the pending steps. A NameNode that was sent transitionToActive is sent to standby. */
   #revoke(): void {
     const s = this.state
     s.attempt += 1
@@ -547,7 +553,7 @@ export class Activation implements SessionUser {
     s.fencing = 0
     s.toFence = []
     this.#nameNode.cancelActivation()
-    // The answer to a transitionToActive that is out leads on.
+    // If a transitionToActive is pending, the revocation continues when that call ends.
     if (this.#nameNode.has('activate', 'active')) return
     if (this.#nameNode.state.isUnconfirmed) return this.#sendStandby()
     if (!this.#nameNode.has('revoke')) this.#onAllRevoked()
@@ -570,8 +576,8 @@ export class Activation implements SessionUser {
     }
     const found = outcome.ok
       ? `reports ${outcome.state ?? 'nothing'}`
-      : `does not say (${outcome.text})`
-    const text = `after an unanswered transitionToActive the NameNode ${found}: it is sent to standby`
+      : `does not report its state (${outcome.text})`
+    const text = `transitionToActive was not answered and the NameNode ${found}: sending it to standby`
     this.#context.event({ kind: 'decision', text })
   }
 

@@ -5,26 +5,25 @@ import type { NodeRef } from './inputs-and-effects.ts'
 import type { NodeName } from '../events.ts'
 
 /*
- * What the breadcrumb says about whom to fence (Java: ActiveStandbyElector.fenceOldActive and
- * DFSZKFailoverController.dataToTarget).
+ * Decides from the breadcrumb which NameNodes to fence (Java: ActiveStandbyElector.fenceOldActive
+ * and DFSZKFailoverController.dataToTarget).
  *
- * | the bytes are                                           | verdict                             |
- * | equal to our own                                        | own: nobody to fence                |
- * | our ids and address (another zkfcPort)                  | own                                 |
- * | our ids, another address                                | fence the stored address only: at   |
- * |                                                         | the configured one is our own node  |
- * | a configured node at its configured address             | fence it                            |
- * | a configured node at another address                    | fence both: the stored, then the    |
- * |                                                         | configured                          |
- * | another nameservice, an unknown NameNode, or no message | refuse: fence nothing, say why      |
+ * | the breadcrumb names                         | verdict                                      |
+ * | our NameNode at its address (any zkfcPort)   | own: no fencing is needed                    |
+ * | our NameNode at another address              | fence only the stored address                |
+ * | another NameNode at its configured address   | fence that address                           |
+ * | another NameNode at a different address      | fence the stored address, then the new one   |
+ * | another nameservice or an unknown NameNode,  | refuse: fence nothing and report the reason  |
+ * |   or it cannot be decoded                    |                                              |
  *
- * Java refuses the fourth kind for ever ("Mismatched address stored in ZK"). A NameNode is known by
- * its ids; where it moved, an old process may still run at the old address and a new one at the
- * new, so both must be made safe.
+ * Hadoop's controller never gets past a different address ("Mismatched address stored in ZK").
+ * Baton identifies a NameNode by its ids. After a move, an old process may still run at the old
+ * address and a new process at the new address, so both are fenced.
  *
- * As a rule the breadcrumb names one NameNode. Where people made another one active by hand while the
- * first could not be asked, it names the new one and, in the field `unfenced`, which Java ignores, the
- * first. The first is fenced before the new one: if that fails, the new one continues to serve.
+ * A breadcrumb normally names one NameNode. If an operator activated a NameNode by hand while the
+ * previous active was unreachable, it names the new active, and lists the previous one in the field
+ * `unfenced`, which Hadoop ignores. The previous active is fenced first, so that the new active
+ * keeps serving if that fails.
  */
 export type BreadcrumbVerdict =
   | { readonly kind: 'own' }
@@ -32,7 +31,7 @@ export type BreadcrumbVerdict =
       readonly kind: 'fence'
       readonly nodes: readonly NodeRef[]
       readonly names: NodeName
-      /** The breadcrumb also names our own NameNode: the next controller will fence that, too. */
+      /** Whether the breadcrumb also names our own NameNode. */
       readonly namesOwn: boolean
     }
   | { readonly kind: 'refuse'; readonly reason: string }
@@ -62,7 +61,7 @@ export function judgeBreadcrumb(
   return { kind: 'fence', nodes, names: nodeName(names), namesOwn }
 }
 
-/** Where `stored` may run and has to be fenced, or why that cannot be told. */
+/** Returns the addresses at which `stored` must be fenced, or the reason for a refusal. */
 function placesOf(
   stored: NodeRef,
   local: NodeRef,
@@ -82,8 +81,8 @@ function placesOf(
 }
 
 /**
- * What both znodes hold while `node` is active; byte for byte Java's. `unfenced`, of the breadcrumb
- * alone: others that may still be active and have to be fenced, too.
+ * Encodes the data of the lock and the breadcrumb for `node`, byte for byte as Hadoop does.
+ * `unfenced` is only for the breadcrumb: it lists other NameNodes that may still be active.
  */
 export function znodeData(node: NodeRef, unfenced: readonly NodeRef[] = []): Uint8Array {
   return encodeActiveNodeInfo({ ...infoOf(node), unfenced: unfenced.map(infoOf) })
@@ -97,13 +96,13 @@ function nodeOf({ hostname, nameserviceId, namenodeId, port, zkfcPort }: ActiveN
   return { nameserviceId, namenodeId, host: hostname, port, zkfcPort }
 }
 
-/** The node a lock or breadcrumb names, or why its bytes name none. Takes any bytes. */
+/** Returns the NameNode that a lock or breadcrumb names, or an error message for invalid data. */
 export function decodeBreadcrumb(data: Uint8Array): NodeRef | string {
   const named = namedIn(data)
   return typeof named === 'string' ? named : named[0]
 }
 
-/** All that a breadcrumb names: the one that was active last, and who may be active beside it. */
+/** Returns every NameNode in a breadcrumb, the last active first, or an error message. */
 export function namedIn(data: Uint8Array): readonly [NodeRef, ...NodeRef[]] | string {
   try {
     const info = decodeActiveNodeInfo(data)
@@ -114,7 +113,7 @@ export function namedIn(data: Uint8Array): readonly [NodeRef, ...NodeRef[]] | st
   }
 }
 
-/** For events: whom a lock's or breadcrumb's bytes name; undefined where they name nobody. */
+/** Returns the name of the NameNode in a lock or breadcrumb, or undefined for invalid data. */
 export function nameOf(data: Uint8Array | undefined): NodeName | undefined {
   if (data === undefined) return undefined
   const node = decodeBreadcrumb(data)

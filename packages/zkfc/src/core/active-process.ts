@@ -3,18 +3,19 @@ import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
 /*
- * Which process is the active NameNode, and is it gone? Asked for before it becomes active, since only
- * what was recorded of the living one can later prove it gone, or be frozen.
+ * Identifies the process of the active NameNode, and later proves that it is gone. The process is
+ * recorded before it becomes active, because only a process that was identified while it ran can be
+ * frozen or proven gone. It is recorded at these moments:
  *
- * | the moment                            | why this process is the one that is active          |
- * | the lock was won                      | it answered on this very connection, and is told next |
- * | our activation is confirmed           | it answered transitionToActive a moment ago         |
- * | the role is taken up again, or a      | it answered getServiceStatus with active, on this   |
- * |   report comes while none is recorded |   very connection                                   |
+ * - The lock was won. The process answered on the health connection and is activated next.
+ * - The activation was confirmed. The process has just answered transitionToActive.
+ * - A restarted controller resumes the role, or a report arrives while no process is recorded. The
+ *   process answered getServiceStatus with `active` on the health connection.
  *
- * All of it only while the health connection stands that the process answered on: between its end
- * and the first answer on the next one another process may have taken the ports. A look that was
- * still under way at the end is void, what was recorded before stays good until another answers.
+ * A process is recorded only while the health connection on which it answered is open, because
+ * another process may take the ports afterwards. A search that is still running when the connection
+ * ends is discarded. An earlier record stays valid until a new connection is answered.
+ *
  * A search walks through all of /proc, so it is repeated at once only one time. Later attempts are
  * rare but never end, because the cause may pass: a child process can briefly share the socket.
  */
@@ -23,16 +24,16 @@ const SEARCH_AGAIN_MS = 30_000
 const EVIDENCE_PAUSE_MS = 10
 
 export interface ActiveProcessState {
-  /** The health connection stands and the NameNode answered on it. */
+  /** Whether the health connection is open and the NameNode has answered on it. */
   isLinked: boolean
   identity: ProcessIdentity | null
-  /** Of the look that is under way; 0: none. */
+  /** The id of the running search, or 0. */
   recordingId: number
-  /** How often the process was looked for on this connection. */
+  /** The number of searches during this connection. */
   lookCount: number
   /** When the last search began. */
   searchedMs: number
-  /** Its end is being proven. */
+  /** Set while the controller tries to prove that the process is gone. */
   proof: { readonly untilMs: number; waiting: number; retryMs: number } | null
 }
 
@@ -78,22 +79,22 @@ export class ActiveProcess {
 
   onConnectionEnded(): void {
     this.state.isLinked = false
-    // What is found from here on may be another process than the one that answered active.
+    // A process that is found from now on may not be the one that reported active.
     this.state.recordingId = 0
   }
 
   onConnectionNew(): void {
     const s = this.state
     s.isLinked = true
-    // Perhaps another process: what was recorded of the former proves nothing about it.
+    // This may be another process, so the old record proves nothing about it.
     s.identity = null
     s.recordingId = 0
     s.lookCount = 0
   }
 
   /**
-   * Begins to prove it gone; false where that cannot be, or would prove nothing. `isEnded`: we sent
-   * the signal ourselves, so the proof will come: it is worth a wait.
+   * Starts to prove that the process is gone. Returns false if a proof is impossible or useless.
+   * `isEnded` means that this controller killed the process, so a longer wait is worthwhile.
    */
   prove(isEnded: boolean): boolean {
     const s = this.state
@@ -117,7 +118,7 @@ export class ActiveProcess {
     this.state.proof = null
   }
 
-  /** `undefined`: it is asked again, or the answer was not awaited. */
+  /** Returns undefined if the check will be repeated, or if this result was not expected. */
   onEvidence(input: Extract<InputBody, { kind: 'evidence' }>): 'gone' | 'unproven' | undefined {
     const { proof, identity } = this.state
     const { now } = this.#context
@@ -126,7 +127,7 @@ export class ActiveProcess {
     const pid = identity === null ? {} : { pid: identity.pid }
     this.#context.event({ kind: 'processEvidence', verdict: input.verdict, ...pid })
     if (input.verdict === 'gone' && now < proof.untilMs) return 'gone'
-    // The process may be about to end: its sockets close before the kernel has removed it.
+    // The process may be exiting: its sockets close before the kernel removes it.
     proof.retryMs = now + EVIDENCE_PAUSE_MS
     return input.verdict === 'alive' && proof.retryMs < proof.untilMs ? undefined : 'unproven'
   }

@@ -11,31 +11,33 @@ import { codeOf, isAbsent, ZkSession } from './zk-session.ts'
 import type { SessionUser } from './zk-session.ts'
 
 /*
- * Whose the lock is, agreed through ZooKeeper (Java: ActiveStandbyElector).
+ * Elects the active NameNode through ZooKeeper (Java: ActiveStandbyElector).
  *
- * Two znodes under /hadoop-ha/<nameservice>, byte for byte as Java's: the ephemeral
- * ActiveStandbyElectorLock (who may be active) and the persistent ActiveBreadCrumb (who must be
- * fenced before another may). One request is under way at a time: `task` names it, and `#tasks`
- * says what its answer leads to, what its loss, and what its time being up.
+ * There are two znodes under /hadoop-ha/<nameservice>, with the same bytes as Hadoop writes. The
+ * ephemeral ActiveStandbyElectorLock names the NameNode that may be active. The persistent
+ * ActiveBreadCrumb names the NameNode that must be fenced before another becomes active.
  *
- * Here the lock is contended for and watched. What is done with it is the business of others, to whom
- * the session is lent meanwhile: `SessionUser`. Whether to contend says the listener, and not why.
+ * One request is pending at a time, and `task` names it. The table `#tasks` has the handlers for
+ * its reply, for a lost reply and for its deadline.
  *
- * | role    | means                                                                            |
- * | init    | not in the election                                                              |
- * | neutral | in it, and the next answer decides                                               |
- * | waiting | our own lock of an earlier session is waited out; nobody is demoted              |
- * | standby | another holds the lock                                                           |
- * | active  | we hold the lock, and our NameNode is active                                     |
+ * This class only contends for the lock and watches it. Once it has the lock, it lends the session
+ * to a `SessionUser`, such as the activation. The listener decides whether to contend.
  *
- * | session event | Java                                  | here                                  |
- * | disconnected  | neutral; the NameNode keeps its role  | the role stays, nothing is believed   |
- * | connected     | exists; an owner activates once more  | what was lost is read back; exists    |
- * | expired       | new session at once, rejoin           | the same; an activation is revoked    |
- * | auth failed   | fatal                                 | fatal                                 |
+ * | role    | meaning                                                                           |
+ * | init    | the controller is not in the election                                             |
+ * | neutral | the controller is in the election, and the next reply decides its role            |
+ * | waiting | our own earlier session holds the lock; we wait for its expiry and demote nothing |
+ * | standby | another controller holds the lock                                                 |
+ * | active  | this controller holds the lock, and our NameNode is active                        |
  *
- * Java gives up (and the process ends) after three lost connections; here the client goes on
- * connecting, for ever, and every loss is read back.
+ * | session event | Hadoop's controller               | this controller                        |
+ * | disconnected  | goes neutral, leaves the NameNode | keeps its role, but distrusts the lock |
+ * | connected     | checks the lock; if it is the     | reads back lost writes, then checks    |
+ * |               | owner, activates again            | the lock                               |
+ * | expired       | rejoins with a new session        | also revokes an unfinished activation  |
+ * | auth failed   | exits                             | exits                                  |
+ *
+ * Hadoop's controller exits after three connection losses. This one reconnects without a limit.
  */
 type ElectorTask =
   | 'none'
@@ -45,70 +47,73 @@ type ElectorTask =
   | 'monitor'
   | 'proveSync'
   | 'proveLock'
-  /** Another part uses the session. */
+  /** A `SessionUser` is using the session. */
   | 'lent'
   | 'closing'
   | 'backoff'
-  /** The same while we hold the lock. */
+  /** Like `backoff`, but the controller keeps the lock while it waits. */
   | 'fenceAgain'
   /** This controller may not contend for the lock, or another one goes first. */
   | 'heldBack'
-  /** The znode of the election is gone, until people make it again. */
+  /** The election's parent znode is missing, and an operator has to create it again. */
   | 'awaitParent'
 
 interface Task {
   readonly onReply?: (result: ZkResult) => void
-  /** Once the connection is back after the answer was lost. */
+  /** Called after reconnecting, if the reply was lost. */
   readonly onLost?: () => void
-  /** At `dueMs`. */
+  /** Called when `dueMs` is reached. */
   readonly onDue?: () => void
 }
 
-/** Whose NameNode is active gets the lock first: its controller may only just start. */
+/** The delay that lets the controller of an active NameNode, which may be starting, lock first. */
 export const HEAD_START_MS = 3000
 const PARENT_EVERY_MS = 1000
 
-/** After a failed attempt `dueMs` says when the next may begin. */
+/** The tasks in which `dueMs` is the time of the next attempt after a failure. */
 const BEFORE_NEXT_ATTEMPT: ReadonlySet<ElectorTask> = new Set(['closing', 'backoff', 'fenceAgain'])
 
 export interface ElectorState {
-  /** The start checks are done: the election may be joined. */
+  /** Whether the start checks have passed, so that the controller may join the election. */
   begun: boolean
-  /** What the lock and the breadcrumb hold while we are active. */
+  /** The data of the lock and the breadcrumb while our NameNode is active. */
   ownData: Uint8Array
   role: 'init' | 'neutral' | 'waiting' | 'standby' | 'active'
   task: ElectorTask
-  /** When the present task ends by itself; of `closing`, when a new session may be opened. */
+  /** The deadline of the current task. For `closing`, the earliest time for a new session. */
   dueMs: number
-  /** Why the last attempt to become active failed, while the next one waits. */
+  /** Why the last activation failed. Valid during the backoff. */
   refusal: string
-  /** Whose lock is waited out in role `waiting`: an earlier session of our own. */
+  /** In the role `waiting`, the id of our earlier session that still owns the lock. */
   waitedOwner: bigint
   /**
-   * The service has lost its data, or somebody deleted the znode of the election, so all begins anew.
-   * `awaited`: people were told that they have to make that znode again.
+   * Whether the election starts from scratch, because ZooKeeper has lost its data or the parent
+   * znode was deleted. `awaited` means that the missing znode has been reported to the operator.
    */
   newElection: 'no' | 'suspected' | 'awaited'
   /**
-   * A session ended unasked since our NameNode was last active, or the znode of the election was new
-   * when we started. The service may have lost the breadcrumb, so one that is absent does not mean that
-   * nobody is to be fenced.
+   * Whether ZooKeeper may have lost the breadcrumb, so that its absence does not prove that no
+   * fencing is needed. Set if a session ended unexpectedly since our NameNode was last active, or
+   * if the parent znode was new when the controller started.
    */
   mayMissCrumb: boolean
-  /** Id of the side request for a failover on request: who is active? 0: none. */
+  /** The id of the pending read that finds the active NameNode for a graceful failover, or 0. */
   activeRead: number
 }
 
-/** What becomes of the election (Java: ActiveStandbyElectorCallback). */
+/** Receives the results of the election (Java: ActiveStandbyElectorCallback). */
 export interface ElectionListener {
   mayContend(): boolean
-  /** The lock is ours: who acts on it? That one ends with `keepLock`, `releaseLock` or another user. */
+  /**
+   * Chooses the component that acts on the lock once it is won. That component finishes by calling
+   * `keepLock` or `releaseLock`, or by lending the session to another one.
+   */
   chooseUser(): SessionUser
   /** Another controller holds the lock. */
   onStandby(): void
   /** A restarted controller kept the role. */
   onRoleResumed(): void
-  /** The election was left: the session is closed, or was never there. */
+  /** The controller has left the election and has no session. */
   onElectionLeft(): void
   onActiveRead(result: ZkResult): void
 }
@@ -131,9 +136,9 @@ export class ActiveStandbyElector {
   readonly #context: StepContext
   readonly #nameNode: LocalNameNode
   readonly #listener: ElectionListener
-  /** Who has the session in task `lent`. */
+  /** The component that uses the session during the task `lent`. */
   #user: SessionUser | undefined
-  /** The session was taken over from before a restart and is not yet proven to hold the role. */
+  /** Set while a session from before a restart has not yet been shown to hold the lock. */
   #resumption: RoleResumption | undefined
 
   constructor(
@@ -189,7 +194,7 @@ export class ActiveStandbyElector {
     user.start()
   }
 
-  /** What is under way, for people. */
+  /** The name of the current phase or task, for the status report. */
   get phase(): string {
     return this.#user?.phase ?? this.state.task
   }
@@ -228,7 +233,7 @@ export class ActiveStandbyElector {
     this.session.open()
   }
 
-  /** The lock goes with it. `nextMs`: when a new one may be opened. */
+  /** Closes the session, which releases the lock. `nextMs` is the earliest time for a new one. */
   #closeSession(nextMs = -Infinity): void {
     this.state.role = 'init'
     this.#resumption = undefined
@@ -293,7 +298,7 @@ export class ActiveStandbyElector {
     }
   }
 
-  /** The session is gone and all that hung on it; the role of the NameNode is not touched by that. */
+  /** Handles the end of the session and of its lock. That alone does not demote the NameNode. */
   #onSessionGone(cause: string): void {
     const s = this.state
     const wasClosing = this.session.state.link === 'closing'
@@ -319,7 +324,7 @@ export class ActiveStandbyElector {
     if (this.session.state.wanted || !s.begun) this.#openSession()
   }
 
-  /** Nothing was heard for longer than the time-out: the server may have given the session up. */
+  /** Gives the session up after ZooKeeper has been silent for longer than the session timeout. */
   onSilent(): void {
     this.#context.emit({ kind: 'closeSession', handle: this.session.state.handle })
     this.#onSessionGone('ZooKeeper was silent for longer than the session time-out')
@@ -331,13 +336,13 @@ export class ActiveStandbyElector {
     this.#context.emit({ kind: 'fatal', text })
   }
 
-  /** The request that ended with `result` leaves no way on. `text`: as Java's. */
+  /** Stops the controller because of the error in `result`. `text` is Hadoop's message. */
   #fatalReply(result: ZkResult, text: string): void {
     const why = result.ok ? undefined : ACL_REFUSALS[result.error]
     this.#fatal(why === undefined ? text : `${text}: ${why}`)
   }
 
-  // The start, and joining
+  // Starting and joining the election
 
   #checkParent(): void {
     this.#ask('checkParent', { op: 'exists', path: 'parent', watch: false })
@@ -353,7 +358,7 @@ export class ActiveStandbyElector {
     this.#context.emit({ kind: 'parentChecked', exists: result.ok })
   }
 
-  /** The start checks are done. */
+  /** Called when the start checks have passed. */
   begin(ownData: Uint8Array): void {
     const s = this.state
     s.begun = true
@@ -379,7 +384,7 @@ export class ActiveStandbyElector {
     if (this.session.state.wanted) this.watchLock()
   }
 
-  /** A restarted controller has the lock, and its NameNode is well. */
+  /** Called when a restarted controller still holds the lock and its NameNode is healthy. */
   onRoleProven(): void {
     this.#resumption = undefined
     if (this.#nameNode.state.reported !== 'active') {
@@ -395,10 +400,10 @@ export class ActiveStandbyElector {
   /*
    * Contending for the lock, and watching it.
    *
-   * Whose lock it is, is decided by its owner alone: `create` answered for this session, or a read
-   * that shows this session as ephemeralOwner. Whether a healthy active NameNode must step down for
-   * it takes more: `sync`, then a read that shows another's session *and* another's data. A lock
-   * with our own data and another owner is our own from before a restart: it is waited out.
+   * Only the znode's owner says who holds the lock: either our `create` succeeded, or a read shows
+   * this session as ephemeralOwner. Demoting a healthy active NameNode needs more evidence: a
+   * `sync`, then a read that shows another session *and* another NameNode's data. A lock with our
+   * own data and another owner is ours from before a restart, so we wait for it to expire.
    */
   #contend(): void {
     if (this.state.newElection === 'no') this.#createLock()
@@ -406,9 +411,9 @@ export class ActiveStandbyElector {
   }
 
   /**
-   * A service that lost its data knows neither lock nor breadcrumb, and people have to make the znode
-   * above them again (`zkfc -formatZK`). Whose NameNode is active then gets the lock first, so that
-   * nobody has to be fenced.
+   * Polls for the parent znode. After ZooKeeper has lost its data, an operator has to create that
+   * znode again (`zkfc -formatZK`). The controller of the active NameNode then gets the lock first,
+   * so that no fencing is needed.
    */
   #awaitParent(): void {
     this.#ask('awaitParent', { op: 'exists', path: 'parent', watch: false })
@@ -446,7 +451,7 @@ export class ActiveStandbyElector {
     this.#fatalReply(result, text)
   }
 
-  /** The create ended in connection loss: what became of it? */
+  /** Finds out whether a create that ended in a connection loss was applied. */
   #readLock(): void {
     this.#ask('readLock', { op: 'getData', path: 'lock' })
   }
@@ -458,7 +463,7 @@ export class ActiveStandbyElector {
     this.#fatalReply(result, this.#readError(result))
   }
 
-  /** Whose is it now, and from now on? */
+  /** Reads the owner of the lock and sets a watch on it. */
   watchLock(): void {
     this.#setTask('monitor')
     this.session.watchLock()
@@ -489,7 +494,7 @@ export class ActiveStandbyElector {
   #onLockChanged(event: 'nodeDeleted' | 'nodeChanged'): void {
     const s = this.state
     if (s.task !== 'none' || !this.session.state.wanted || !this.session.isConnected) {
-      // Somebody touched the lock while we act on it.
+      // The lock changed during another task. After a deletion it has to be verified again.
       if (event === 'nodeDeleted') this.session.distrust()
       return
     }
@@ -528,7 +533,7 @@ export class ActiveStandbyElector {
     }
     this.state.role = 'waiting'
     this.state.waitedOwner = result.owner ?? 0n
-    const text = 'the lock is our own, of an earlier session: wait for it to expire, demote nobody'
+    const text = 'the lock belongs to an earlier session of this controller: waiting for it to expire, without a demotion'
     this.#context.event({ kind: 'decision', text })
     this.watchLock()
   }
@@ -549,7 +554,7 @@ export class ActiveStandbyElector {
     return `Received getData error from Zookeeper. code:${codeOf(result)} for path ${lockPath}`
   }
 
-  // The lock is ours
+  // Holding the lock
 
   #onWon(): void {
     this.state.role = 'neutral'
@@ -559,29 +564,29 @@ export class ActiveStandbyElector {
     this.useLock()
   }
 
-  /** Whoever has to act on it now does so. */
+  /** Lends the session to the component that has to act on the lock. */
   useLock(): void {
     this.lend(this.#listener.chooseUser())
   }
 
-  /** We hold the lock, certainly so as far as this session heard, and our NameNode is active. */
+  /** Whether this controller holds the lock, as far as it knows, and our NameNode is active. */
   get isActive(): boolean {
     return this.state.role === 'active'
   }
 
-  /** And nothing is under way that may change that. */
+  /** Whether no task is running that could change the role. */
   get isQuiet(): boolean {
     return this.state.task === 'none' || this.state.task === 'monitor'
   }
 
-  /** Our NameNode is active. */
+  /** Keeps the lock and takes the role `active`. */
   keepLock(): void {
     this.state.role = 'active'
     this.state.mayMissCrumb = false
     this.#onWatched()
   }
 
-  /** As `keepLock`, but another NameNode could not be fenced, for `refusal`: it is fenced again at `nextMs`. */
+  /** Keeps the lock after fencing failed with `refusal`, and tries to fence again at `nextMs`. */
   fenceAgain(refusal: string, nextMs: number): void {
     this.state.role = 'active'
     this.state.refusal = refusal
@@ -589,8 +594,8 @@ export class ActiveStandbyElector {
   }
 
   /**
-   * A new session follows, so that another may take the lock. After a failure the next attempt begins
-   * at `nextMs`.
+   * Closes the session so that another controller can take the lock, then opens a new session.
+   * After a failure, `nextMs` is the time of the next attempt.
    */
   releaseLock(refusal = '', nextMs = -Infinity): void {
     this.state.refusal = refusal
@@ -604,7 +609,7 @@ export class ActiveStandbyElector {
     this.state.role = 'neutral'
   }
 
-  /** Lets this controller contend for the lock, now or after `delayMs`. False: it was not held back. */
+  /** Contends for the lock after `delayMs`. Returns false if the controller was not held back. */
   contend(delayMs = 0): boolean {
     if (this.state.task !== 'heldBack') return false
     if (delayMs === 0) this.#goOn()
@@ -612,7 +617,7 @@ export class ActiveStandbyElector {
     return true
   }
 
-  /** What follows from another's holding the lock was not done. */
+  /** After a pause, catches up on the transition to standby that the pause suppressed. */
   recheckLock(): void {
     const s = this.state
     if (!this.isQuiet || this.isActive) return
@@ -628,13 +633,13 @@ export class ActiveStandbyElector {
     this.#onAnswerLost()
   }
 
-  /** When the next attempt may begin after a failed one; -Infinity: none has failed. */
+  /** The earliest time for the next attempt, or -Infinity if no attempt has failed. */
   get #nextAttemptMs(): number {
     const { task, dueMs } = this.state
     return BEFORE_NEXT_ATTEMPT.has(task) ? dueMs : -Infinity
   }
 
-  /** Ends the wait after a failed attempt. False: there is none. */
+  /** Ends the backoff after a failed attempt. Returns false if there is no backoff. */
   retry(): boolean {
     const { task } = this.state
     if (this.#nextAttemptMs <= this.#context.now) return false
@@ -644,8 +649,8 @@ export class ActiveStandbyElector {
   }
 
   /**
-   * Leaving the election (Java: quitElection). The lock is released by closing the session. The
-   * breadcrumb goes first where `proof` says that nobody needs to fence us; else it stays.
+   * Leaves the election (Java: quitElection). Closing the session releases the lock. The breadcrumb
+   * is deleted first, but only if `proof` shows that our NameNode needs no fencing.
    */
   quit(proof: CrumbProof | undefined, untilMs: number): void {
     const { link, wanted } = this.session.state
@@ -670,7 +675,7 @@ export class ActiveStandbyElector {
     this.lend(new BreadcrumbRemoval(this.#context, this, { proof, untilMs }))
   }
 
-  /** The session is closed, or was never there. */
+  /** Continues after the session has been closed or was lost while leaving the election. */
   #onClosed(): void {
     const nextMs = this.#nextAttemptMs
     this.session.onGone()
@@ -685,9 +690,9 @@ export class ActiveStandbyElector {
     else this.#openSession()
   }
 
-  // Who is active? For a failover on request
+  // Finding the active NameNode for a graceful failover
 
-  /** Answered by `onActiveRead`, or at once with the reason why ZooKeeper is not asked. */
+  /** Reads the lock and passes the result to `onActiveRead`, or returns why it cannot be read. */
   readActive(): { readonly error: string; readonly isBackoff: boolean } | undefined {
     const s = this.state
     if (!this.session.isConnected || s.activeRead !== 0) {
@@ -712,9 +717,9 @@ export class ActiveStandbyElector {
   }
 }
 
-/** What an error code of ZooKeeper says about the configuration. */
+/** Explains ZooKeeper's ACL errors in terms of the configuration. */
 export const ACL_REFUSALS: Readonly<Record<string, string>> = {
   invalidACL: 'the server refuses the ACL in ha.zookeeper.acl',
   noAuth:
-    'the ACL of the znode lets in others than this controller, by ha.zookeeper.auth or its login',
+    'the ACL of the znode does not grant access to this controller; check ha.zookeeper.auth or its login',
 }

@@ -9,9 +9,10 @@ import type { StepContext } from './step-context.ts'
 const ASK_EVERY_MS = 60_000
 
 /**
- * Where a breadcrumb names several NameNodes, Hadoop's own controller sees the first alone: should it take
- * over, it fences no other. So the other controllers are asked whose they are, for as long as that
- * breadcrumb stands, and people are told of each that is Hadoop's, or does not answer.
+ * Warns about controllers that would misread a breadcrumb with several NameNodes. Hadoop's
+ * controller sees only the first NameNode and would not fence the others. While such a breadcrumb
+ * exists, this class polls the other controllers and reports each one that is Hadoop's or does not
+ * answer.
  */
 export class BreadcrumbReaders {
   readonly state: {
@@ -29,7 +30,7 @@ export class BreadcrumbReaders {
     this.inquiry = new StateInquiry(settings, context, 'askController')
   }
 
-  /** `names`: what the breadcrumb holds now; none: it is another's business. */
+  /** `names` are the NameNodes in the breadcrumb. An empty list stops the polling. */
   onWritten(names: readonly NodeRef[]): void {
     const s = this.state
     const isSame = names.every((node, at) => {

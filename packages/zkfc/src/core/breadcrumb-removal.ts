@@ -4,14 +4,14 @@ import type { StepContext } from './step-context.ts'
 import { isAbsent } from './zk-session.ts'
 import type { SessionLender, SessionUser } from './zk-session.ts'
 
-/** Why nobody needs to fence us, so that our breadcrumb may go. */
+/** The evidence that our NameNode needs no fencing, which allows deleting our breadcrumb. */
 export type CrumbProof = 'standbyConfirmed' | 'processGone'
 
 /*
- * On the way out of the election, with the lock still in hand: our breadcrumb is deleted, where there
- * is a proof that nobody needs to fence us (Java: tryDeleteOwnBreadCrumbNode). It must be our own
- * bytes, and is deleted at the version read. All that is bounded: at `untilMs` it stays, which costs
- * the next active a fence and nothing else.
+ * Deletes our breadcrumb while the controller leaves the election and still holds the lock (Java:
+ * tryDeleteOwnBreadCrumbNode). The breadcrumb must contain our own data, and is deleted at the
+ * version that was read. If that is not done by `untilMs`, the breadcrumb stays, which only costs
+ * the next active an unnecessary fence.
  */
 export class BreadcrumbRemoval implements SessionUser {
   phase: 'quitRead' | 'quitWrite' = 'quitRead'
@@ -20,7 +20,7 @@ export class BreadcrumbRemoval implements SessionUser {
   readonly #context: StepContext
   readonly #elector: SessionLender
   readonly #proof: CrumbProof
-  /** The delete was sent, also where no answer comes. */
+  /** Whether the delete has been sent and not yet answered. */
   #isAsked = false
 
   constructor(

@@ -16,23 +16,21 @@ import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
 /*
- * "Fail over to me" (Java: ZKFailoverController.doGracefulFailover, on the target's controller).
+ * A graceful failover, run by the target's controller (Java:
+ * ZKFailoverController.doGracefulFailover). T is twice the graceful-fence timeout. The phases are:
  *
- *   idle -> reading -> ceding -> waiting -> releasing -> checking -> idle
+ * - `reading` finds the active NameNode in ZooKeeper. If there is none, the request fails. If it is
+ *   our own, `checking` follows.
+ * - `ceding` sends cedeActive(T) to the other controllers in turn, to the old active's last. The
+ *   request fails if the call to the old active's controller fails.
+ * - `waiting` waits at most T + 60 s for the election to activate our NameNode.
+ * - `releasing` sends cedeActive(-1) to the controllers that ceded, so that they rejoin.
+ * - `checking` reads our NameNode's state, and reports success only if it is active.
  *
- * | phase     | does                                                        | ends with           |
- * | reading   | asks ZooKeeper who is active                                | nobody: refused;    |
- * |           |                                                             | ourselves: checking |
- * | ceding    | cedeActive(T) to every other controller, one after the      | the old active's    |
- * |           | other, the old active's last                                | failed: refused     |
- * | waiting   | for the election to make us active, at most T + 60 s        | an attempt's end    |
- * | releasing | cedeActive(-1) to all that ceded, so that they may come back| every answer        |
- * | checking  | reads our NameNode's state: done is said only of what is    | the answer          |
- *
- * T is twice the graceful-fence time-out. Two differences from Java: a third controller that cannot
- * be reached is left out (it can only win the lock while it lives, and then the attempt fails like
- * any other), and those that ceded are released on every way out. Who asks while one runs gets the
- * answer of the one that runs.
+ * There are two differences from Hadoop. An unreachable third controller is skipped; if it wins the
+ * lock after all, the failover fails in the ordinary way. And the controllers that ceded are
+ * released after a failure, too. A request that arrives during a failover gets that failover's
+ * result.
  */
 const ATTEMPT_EXTRA_MS = 60_000
 const WAITERS_MAX = 64
@@ -45,15 +43,15 @@ export interface GracefulState {
   callerContext: string | null
   sinceMs: number
   dueMs: number
-  /** Still to be asked, the old active last. */
+  /** The NameNodes whose controllers still have to be asked to cede, the old active last. */
   toAsk: string[]
   oldActive: string
   ceded: string[]
-  /** Ids of remote calls under way. */
+  /** The ids of the pending calls to other controllers. */
   waiting: number[]
   asking: string
   failure: ServiceAnswerError | null
-  /** How our attempt ended while the old active's answer was still awaited. */
+  /** The result of our activation, if it ended before the old active's controller had answered. */
   early: { ok: boolean; text: string } | null
 }
 
@@ -74,7 +72,7 @@ function idle(): GracefulState {
   }
 }
 
-/** Whom it asks: the other parts of this controller. */
+/** The other components of the controller that a graceful failover uses. */
 interface Parts {
   readonly health: HealthMonitor
   readonly nameNode: LocalNameNode
@@ -98,7 +96,9 @@ export class GracefulFailover {
     return this.state.dueMs
   }
 
-  /** Others may have been asked to cede: a pause that comes now does not stop it. */
+  /**
+   * Whether other controllers may already have ceded. A pause then no longer stops the failover.
+   */
   get isMoving(): boolean {
     return this.state.phase !== 'idle' && this.state.phase !== 'reading'
   }
@@ -147,7 +147,7 @@ export class GracefulFailover {
     this.#end({ className: IO_EXCEPTION, message })
   }
 
-  /** What the lock holds. */
+  /** Handles the result of reading the lock. */
   onActiveRead(result: ZkResult): void {
     if (this.state.phase !== 'reading') return
     if (result.ok) return this.#onActiveKnown(result.data ?? new Uint8Array(0))
@@ -163,7 +163,7 @@ export class GracefulFailover {
     if (known === undefined) {
       return this.#end(failed('Active node does not match any known remote node'))
     }
-    // The lock is ours; whether our NameNode is active by now is another question.
+    // We hold the lock, but our NameNode may not be active yet.
     if (known === local) return this.#check()
     const { pauses } = this.#parts
     const pause = pauses.ours ?? pauses.of(known.namenodeId)
@@ -190,7 +190,7 @@ export class GracefulFailover {
     this.#cede(next, this.#periodMs())
   }
 
-  /** The end of a `cedeActive` that was asked of another controller. */
+  /** Handles the result of a `cedeActive` call to another controller. */
   onCalled(input: Called): void {
     const s = this.state
     if (!s.waiting.includes(input.id)) return
@@ -208,13 +208,13 @@ export class GracefulFailover {
     const text = `cedeActive to the controller of ${s.asking} failed: ${input.outcome.text}`
     this.#context.event({ kind: 'decision', text })
     if (s.asking !== s.oldActive || s.early?.ok === true) return this.#askNext()
-    // That controller may have ceded without our hearing of it: it is released with the rest.
+    // That controller may have ceded although its reply was lost, so it is released with the rest.
     s.ceded.push(s.asking)
     s.failure = { className: IO_EXCEPTION, message: text }
     this.#releaseAll()
   }
 
-  /** The election made our NameNode active, or tried to. */
+  /** Called when an attempt to activate our NameNode has succeeded or failed. */
   onAttemptEnded(ok: boolean, text: string): void {
     const s = this.state
     if (s.phase === 'ceding' && (ok || s.asking === s.oldActive)) s.early = { ok, text }

@@ -1,41 +1,38 @@
 /*
- * A NameNode does not answer: does it hang, or is it busy? Judged by what its host saw of it since.
+ * Decides from samples of its process whether a silent NameNode is hung or busy. It is `hung` if
+ * one of these holds in all samples for the whole limit:
  *
- * | seen at every look, for the whole limit                           | verdict        |
- * | stopped: by SIGSTOP, or a debugger                                | hung: stopped  |
- * | a thread that writes edits or serves a request is in one and the  | hung: disk     |
- * |   same wait for a disk, and the name disk completes nothing       |                |
- * | a thread dump shows threads that wait for each other for ever,    | hung: deadlock |
- * |   and a request that waits for them                               |                |
+ * - `stopped`: the process is stopped, by SIGSTOP or a debugger.
+ * - `disk`: a thread that writes edits or serves a request stays in the same disk wait, and the
+ *   disk of the name directory completes nothing.
+ * - `deadlock`: thread dumps show a deadlock and a request that waits for it.
  *
- * | else, seen over the last seconds                                  | verdict        |
- * | it uses a processor, reads a disk, or writes edits                | busy           |
- * | none of these                                                     | idle           |
- * | too little: it cannot be looked at, or we stood still ourselves   | unknown        |
+ * Otherwise the last few seconds decide. The NameNode is `busy` if it uses the CPU, reads from a
+ * disk or writes edits, and `idle` if it does none of these. The verdict is `unknown` if samples
+ * are missing, because the process cannot be inspected or the controller was stalled.
  *
- * Only `hung` is a proof, on which a process may be ended. Garbage is collected with much processor
- * time, so a NameNode that does nothing else is busy. What a virtual machine does for itself while
- * all its threads wait is less than `BUSY_SHARE`.
+ * Only `hung` allows killing the process. Garbage collection uses a lot of CPU time, so it counts
+ * as busy. The background work of a JVM whose threads all wait stays below `BUSY_SHARE`.
  */
 export interface NameNodeLook {
-  /** On the controller's monotonic clock. */
+  /** When the sample was taken, on the controller's monotonic clock. */
   readonly atMs: number
   readonly isStopped: boolean
-  /** Processor time of all its threads since its start. */
+  /** The CPU time of all threads since the process started. */
   readonly cpuMs: number
-  /** What disks have read for it since its start, memory that was swapped out as well. */
+  /** The bytes read from disk since the process started, including swapped-out memory. */
   readonly readBytes: number
-  /** The waits for a disk of threads that write edits or serve requests. Each wait has its own name. */
+  /** A unique name for each disk wait of a thread that writes edits or serves requests. */
   readonly diskWaits: readonly string[]
   /** Those of `diskWaits` that hold up a single request, and not the edit log. */
   readonly requestDiskWaits?: readonly string[]
   /** The disks below its storage directories. */
   readonly disks: readonly DiskLook[]
-  /** Threads that wait for each other and hold up requests. Absent: no dump was taken, or came. */
+  /** The deadlocked threads that block requests. Absent if there is no thread dump. */
   readonly deadlock?: readonly string[]
-  /** Of its newest edit. Absent: its web port did not say. */
+  /** The txid of the newest edit. Absent if the web port did not report it. */
   readonly txid?: number
-  /** Another NameNode says that it is ready to take over. Absent: none was asked. */
+  /** Whether another NameNode is ready to take over. Absent if that was not checked. */
   readonly hasSuccessor?: boolean
 }
 
@@ -52,16 +49,16 @@ export type HangVerdict =
 
 export interface Silence {
   readonly nowMs: number
-  /** When it was asked the question that it did not answer yet. */
+  /** When the oldest unanswered request was sent. */
   readonly sinceMs: number
   readonly limitMs: number
 }
 
-/** Looks further apart than this leave out what happened in between. */
+/** Samples that are further apart than this say nothing about the time between them. */
 export const GAP_MAX_MS = 3000
 /** Work is measured over this time. */
 const WORK_SPAN_MS = 5000
-/** Of one processor. */
+/** A fraction of one CPU. */
 const BUSY_SHARE = 0.05
 const BUSY_READ_BYTES_PER_MS = 1000
 
@@ -73,7 +70,7 @@ const PROOFS: readonly (readonly ['stopped' | 'disk' | 'deadlock', Proof])[] = [
   ['deadlock', isDeadlocked],
 ]
 
-/** `looks`: all since it was asked, the oldest first. */
+/** Judges a silence from all samples since the unanswered request, the oldest first. */
 export function judgeSilence(looks: readonly NameNodeLook[], silence: Silence): HangVerdict {
   const seen = seenThroughout(looks, silence)
   const how = seen && PROOFS.find(([, holds]) => holds(seen))?.[0]
@@ -85,7 +82,9 @@ export function judgeSilence(looks: readonly NameNodeLook[], silence: Silence): 
   return { kind: works(first, last) ? 'busy' : 'idle' }
 }
 
-/** The looks of the whole limit; undefined: it is not over, or was not watched all the time. */
+/**
+ * Returns the samples that cover the limit, or undefined if it has not passed or there is a gap.
+ */
 function seenThroughout(
   looks: readonly NameNodeLook[],
   { nowMs, sinceMs, limitMs }: Silence,
@@ -98,7 +97,7 @@ function seenThroughout(
     ),
   )
   const [first] = seen
-  // The first look comes a little after the question.
+  // The first sample is taken a little after the request.
   const isWhole = first !== undefined && first.atMs <= Math.max(fromMs, sinceMs + GAP_MAX_MS)
   if (sinceMs > fromMs || !isWhole) return undefined
   const times = [...seen.map(({ atMs }) => atMs), nowMs]
@@ -111,8 +110,8 @@ function hasEndlessWait(looks: readonly NameNodeLook[]): boolean {
 }
 
 /**
- * One with work that finishes none of it; or all of them finish nothing, as below a file system that
- * is frozen. A slow disk finishes something.
+ * Whether one disk has pending requests and completes none, or no disk completes anything, as under
+ * a frozen file system. A disk that is merely slow completes some requests.
  */
 function hasDeadDisk(looks: readonly NameNodeLook[]): boolean {
   const disks = looks[0]?.disks ?? []
@@ -125,7 +124,7 @@ function hasDeadDisk(looks: readonly NameNodeLook[]): boolean {
   return states.some(disk => disk.isStill && disk.hasWork) || states.every(disk => disk.isStill)
 }
 
-/** Two dumps at least, all with the same threads: some locks are waited for with a time limit. */
+/** Requires the same threads in at least two dumps, because some lock waits have a timeout. */
 function isDeadlocked(looks: readonly NameNodeLook[]): boolean {
   const dumps = looks.flatMap(({ deadlock }) =>
     deadlock === undefined ? [] : [deadlock.join('\n')],

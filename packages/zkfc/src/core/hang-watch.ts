@@ -7,57 +7,55 @@ import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
 /*
- * Watches the process of our active NameNode, and has it ended once it is proven to hang
- * (`hang-verdict.ts`): whoever is gone needs no fence.
+ * Watches the process of our active NameNode, and has it killed once it is proven to hang
+ * (`hang-verdict.ts`). A process that is gone needs no fencing. Three things can be outstanding:
  *
- * | it owes    | since                                                                            |
- * | health     | the health monitor asked                                                         |
- * | namespace  | it was asked for what needs the lock of the namespace. Threads that block each   |
- * |            | other there leave health well for as long as a thread is free to answer it, or   |
- * |            | for ever where that has a port of its own (`dfs.namenode.lifeline.rpc-address`)  |
- * | disk       | a thread was first seen in the wait for a disk in which it still is. Edits are   |
- * |            | written by a thread of their own, so a dead disk keeps nobody from answering     |
+ * - `health`: a call from the health monitor.
+ * - `namespace`: a request that needs the namespace lock. A deadlock on that lock does not affect
+ *   the health calls while a handler thread is free, and never affects them if they have their own
+ *   port (`dfs.namenode.lifeline.rpc-address`).
+ * - `disk`: a thread's wait for a disk. Edits are written by a separate thread, so the NameNode
+ *   still answers when its disk is dead.
  *
- * | the oldest is owed for    | this watch                                                        |
- * | no time                   | looks at the process every two seconds                            |
- * | a second                  | looks at the process each second                                  |
- * | the limit, and it hangs   | says why, and ends the process, if another NameNode is ready: one |
- * |                           | that was stopped may go on                                        |
- * | the limit, and it works   | says so, once. The health monitor does not take it for dead       |
+ * The process is sampled every two seconds, and every second while something is outstanding. When
+ * the limit has passed, a hung process is killed, but only if another NameNode is ready to take
+ * over: a stopped process may still continue. A busy process is reported once, and the health
+ * monitor does not treat it as dead.
  *
- * Only the process is ended that was recorded while it answered active, by pid and start time; not in a
- * pause, and not where this controller froze it itself. One that was killed and waits for a dead disk counts
- * as gone once each thread that is left has SIGKILL pending: none of them will ever run its program again.
+ * Only the process that was recorded while it reported active is killed, identified by its pid and
+ * start time. It is not killed during a pause, or while this controller has frozen it. A killed
+ * process that waits for a dead disk counts as gone once all remaining threads have SIGKILL
+ * pending, because none of them can run user code again.
  *
- * A deadlock is what the virtual machine says itself, by the protocol of `jstack`, since `/stacks` does not
- * name who holds the lock of the namespace. Each list of threads halts them all for some ms, so it is asked
- * for only where an answer is owed for 2 s, and then every 4 s.
+ * Deadlocks are reported by the JVM through the attach protocol that `jstack` uses, because
+ * `/stacks` does not name the holder of the namespace lock. A thread dump halts all threads for
+ * some milliseconds, so it is taken only after 2 s without an answer, and then every 4 s.
  *
- * A shorter `ha.health-monitor.rpc-timeout.ms` than Hadoop's 45 s is taken at its word: a proof then has to
- * come in four fifths of it.
+ * If `ha.health-monitor.rpc-timeout.ms` is shorter than Hadoop's default of 45 s, it still applies:
+ * a hang then has to be proven within four fifths of it.
  */
 const OWED = ['health', 'namespace', 'disk'] as const
 type Owed = (typeof OWED)[number]
 
 export interface HangWatchState {
-  /** Since when it owes each; Infinity: it does not. */
+  /** Since when each item has been outstanding, or Infinity if it is not. */
   owed: Record<Owed, number>
-  /** Of the question about the namespace; 0: none is out. */
+  /** The id of the pending namespace request, or 0. */
   namespaceId: number
-  /** The oldest first. */
+  /** The recent samples, the oldest first. */
   looks: NameNodeLook[]
-  /** Of the look that is under way. */
+  /** The id of the pending sample, or 0. */
   lookId: number
   lookDueMs: number
   lastThoroughMs: number
-  /** When it was last seen at work while it owed something. */
+  /** When the process was last seen working while something was outstanding. */
   busyMs: number
-  /** Since when it owed that of which people were told; Infinity: they were not. */
+  /** The start of the silence that has been reported, or Infinity if none has. */
   toldOfMs: number
 }
 
 export interface HangWatchOwner {
-  /** The process of a NameNode that is active, and that no pause keeps from being ended. */
+  /** The process of our NameNode, if it is active and no pause forbids killing it. */
   readonly activeProcess: ProcessIdentity | null
   readonly isPaused: boolean
   /** The process has hung for `silentMs`, and is killed for `reason`. */
@@ -66,10 +64,10 @@ export interface HangWatchOwner {
 
 const ROUTINE_INTERVAL_MS = 2000
 const LOOK_INTERVAL_MS = 1000
-/** To list its threads halts them all, so it is not done for every answer that takes a moment. */
+/** A thread dump halts all threads, so an answer that is only a little late does not trigger it. */
 const THOROUGH_AFTER_MS = 2000
 const THOROUGH_INTERVAL_MS = 4000
-/** More than a verdict is made from. */
+/** More samples than any verdict needs. */
 const LOOKS_MAX = 60
 
 const newState = (): HangWatchState => ({
@@ -108,7 +106,7 @@ export class HangWatch {
     return Math.min(...Object.values(this.state.owed))
   }
 
-  /** What it owes already it owes for longer. */
+  /** Marks an item as outstanding. An item that is outstanding already keeps its earlier time. */
   onAsked(what: Owed): void {
     const s = this.state
     s.owed[what] = Math.min(s.owed[what], this.#context.now)
@@ -127,12 +125,12 @@ export class HangWatch {
     s.toldOfMs = Infinity
   }
 
-  /** The NameNode owes no answer to what was asked so far. */
+  /** Forgets all outstanding items and samples. */
   forget(): void {
     Object.assign(this.state, newState())
   }
 
-  /** The NameNode says that it is active. */
+  /** Sends a request that needs the namespace lock. Called when the NameNode reports active. */
   askNamespace(): void {
     const s = this.state
     if (this.#settings.hungLimitMs === 0 || s.namespaceId !== 0) return
@@ -187,7 +185,7 @@ export class HangWatch {
     const s = this.state
     const before = s.looks.at(-1)?.diskWaits ?? []
     s.looks = [...s.looks.slice(1 - LOOKS_MAX), look]
-    // The process waits for something else by now: the earlier wait has ended.
+    // None of the earlier disk waits is left, so they have ended.
     if (!look.diskWaits.some(wait => before.includes(wait))) this.onAnswered('disk')
     if (look.diskWaits.length > 0) this.onAsked('disk')
   }

@@ -9,70 +9,68 @@ import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
 /*
- * Is the local NameNode well? (Java: HealthMonitor.)
+ * Monitors the health of the local NameNode (Java: HealthMonitor).
  *
- * One connection; on it `getServiceStatus`, then `monitorHealth`, then a pause of the check
- * interval. Phases:
+ * On one connection it calls `getServiceStatus` and `monitorHealth`, then waits for the check
+ * interval. After the verdict "not responding" it is in the phase `down` between attempts.
  *
  *   off -> connecting -> status -> health -> pausing -> status ...
  *              ^                                 |
- *              +---- the connection ended -------+        down: between two tries after a verdict
+ *              +---- the connection ended -------+
  *
- * | what happens                                  | verdict                                       |
- * | both calls answered                           | healthy                                       |
- * | HealthCheckFailedException                    | unhealthy; the connection stays               |
- * | the connection ends, however                  | none: connect again at once                   |
- * |   ... and the connect is refused              | not responding, now                           |
- * |   ... it is accepted, and the next call fails | not responding, now                           |
- * |   ... it is reset, or ends unanswered         | none yet: a dying listener does so before it  |
- * |                                               | refuses. Asked again, for 200 ms in all       |
- * | no answer for the time-out, no connect either | not responding: silence                       |
- * | ... while its process is seen at work         | none yet: the time-out counts from there, up  |
- * |                                               | to a limit of its own                         |
- * | its process is proven to hang                 | not responding; that is ended                 |
- * | ... because this controller froze it          | none, until it goes on                        |
- * | any other error answer                        | not responding                                |
- * | it answers, and the login fails               | the last one stands: it lives, and a missing  |
- * |                                               | ticket is no reason to fence anybody          |
+ * The NameNode is healthy if it answers both calls, and unhealthy if it throws
+ * HealthCheckFailedException. If the connection ends, the monitor reconnects at once. The NameNode
+ * is not responding if:
  *
- * The same silence of our own process (it was stopped, or starved) is no silence of the NameNode,
- * up to one time-out more in all: a process that is late at every tick comes to a verdict, too.
- * Differences from Java: it polls, so a death is seen up to one interval late; it retries a connect
- * that times out 45 times 20 s; and it takes the silence of a NameNode that is busy with our own
- * transition for death. Here silence is not judged while such a transition runs, up to that
- * transition's own limit. Evidence of death (a refused connect) counts at any time.
+ * - it refuses a connection, or answers a call with any other error;
+ * - it closes new connections without an answer. A dying listener does that shortly before it
+ *   refuses connections, so the monitor first retries for 200 ms;
+ * - it is silent for the health timeout. While its process is seen working, the timeout restarts,
+ *   up to the busy limit;
+ * - its process is proven to hang. The controller then kills the process.
+ *
+ * A failed login leaves the verdict unchanged: the NameNode is running, and a missing ticket is no
+ * reason to fence it. Silence does not count while this controller has frozen the NameNode, or
+ * while a transition that it requested is within its time limit. A refused connection always
+ * counts. Time in which the controller itself was stalled is not counted as silence either, but
+ * only up to one extra timeout, so that a controller that is always late still reaches a verdict.
+ *
+ * Hadoop's monitor differs in three ways. It notices a crash only at the next poll, it retries a
+ * connect that times out 45 times for 20 s each, and it treats a NameNode that is busy with a
+ * transition as dead.
  */
 export interface HealthMonitorState {
   phase: 'off' | 'connecting' | 'status' | 'health' | 'pausing' | 'down'
   health: HealthState
-  /** Id of the connect or call that is waited for. */
+  /** The id of the pending connect or call. */
   waiting: number
-  /** Id of the connect that made the present connection; 0 without one. */
+  /** The id of the connect that opened the current connection, or 0 without a connection. */
   connection: number
   /** No call was answered on this connection yet. */
   fresh: boolean
-  /** When the phase ends by itself: the next check, the next connect, the time-out. */
+  /** The deadline of the phase: the next check, the next connect, or the timeout. */
   dueMs: number
-  /** Since when nothing was heard of the NameNode. */
+  /** Since when the NameNode has been silent. */
   silentSinceMs: number
   /**
-   * Until when a connection that is cut before it answered is asked again at once. Infinity: the
-   * answered one has just ended, and none was cut yet. -Infinity: that is the verdict.
+   * Until this time, a connection that is closed before its first answer is retried at once.
+   * Infinity means that a working connection has just ended and the period has not begun. -Infinity
+   * means that there are no quick retries.
    */
   retryAtOnceUntilMs: number
-  /** How much longer this silence was borne because our own process was late. */
+  /** How much the timeout has been extended because the controller itself was stalled. */
   graceMs: number
-  /** The last failed connect that was told; the same again is told once. */
+  /** The kind of the last reported connection failure. A repetition is not reported again. */
   told: string
-  /** Silence is not judged before this: our own transition keeps the NameNode busy. */
+  /** Silence is ignored until this time, because the NameNode is busy with our transition. */
   suspendedUntilMs: number
-  /** This controller keeps the process from running, so its silence says nothing. */
+  /** Whether this controller has frozen the process, in which case silence is expected. */
   isFrozen: boolean
 }
 
 /**
- * How a verdict was reached. Only `refused` and `hung` can lead to the proof that the process is gone:
- * one that hung was ended.
+ * How a verdict was reached. Only `refused` and `hung` can lead to a proof that the process is
+ * gone, because a hung process has been killed.
  */
 export interface HealthCause {
   readonly how: 'replied' | 'unhealthy' | 'refused' | 'hung' | 'silence' | 'error'
@@ -80,13 +78,13 @@ export interface HealthCause {
 }
 
 export interface HealthListener {
-  /** Of our NameNode, where that is active and may be ended if it hangs. */
+  /** The process of our NameNode, if it is active and may be killed when it hangs. */
   readonly activeProcess: ProcessIdentity | null
   readonly isPaused: boolean
   onHealth(health: HealthState, cause: HealthCause): void
   onStatus(status: ServiceStatus): void
   onConnectionEnded(): void
-  /** The first answer on another connection: perhaps of another process. */
+  /** Called at the first answer on a new connection, which may come from another process. */
   onConnectionNew(): void
 }
 
@@ -95,7 +93,7 @@ type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how
 /** Closing its sockets takes a killed process a few ms, on a starved host some tens. */
 const QUICK_LIMIT_MS = 200
 const QUICK_PAUSE_MS = 10
-/** A tick later than this means that this process did not run. */
+/** A tick that is later than this means that the controller's process was stalled. */
 const LATE_MAX_MS = 200
 
 const ANSWERS: Readonly<Record<HealthMonitorState['phase'], readonly HealthInput['kind'][]>> = {
@@ -217,7 +215,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     s.fresh = true
     s.waiting = this.#context.nextId()
     this.watch.onAsked('health')
-    // The driver keeps the limit; silence is judged a little later, in case it does not.
+    // The driver enforces the limit. The core's own deadline is a fallback.
     s.dueMs = Math.max(
       this.#context.now + limitMs,
       s.silentSinceMs + this.#settings.healthTimeoutMs,
@@ -253,7 +251,9 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.#ask('status')
   }
 
-  /** Before its first answer nothing says that this is another process than the last one. */
+  /**
+   * Reports a new connection at its first answer. Until then the old process record stays valid.
+   */
   #answered(): void {
     if (!this.state.fresh) return
     this.state.fresh = false
@@ -268,7 +268,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
       return this.#connectAfter(this.#settings.connectRetryIntervalMs)
     }
     this.#excludeOwnDelay()
-    // No sign of life, and no evidence of death either: try until the silence is long enough.
+    // This shows neither life nor death, so keep trying until the health timeout expires.
     if (this.#context.now >= this.#timeoutAtMs()) return this.#giveUp({ how: 'silence', text })
     if (how === 'reset' && this.#mayAskAtOnce()) return this.#connectAfter(QUICK_PAUSE_MS)
     this.#connectAfter(this.#settings.connectRetryIntervalMs)
@@ -282,9 +282,9 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   }
 
   /**
-   * A new connection was cut. Right after the end of the one that worked this is what a listener
-   * does that is being torn down with its process, and the next connect will be refused: only that
-   * lets the controller ask whether the process is gone.
+   * Whether to retry at once after a new connection was closed. Right after a working connection
+   * has ended, this is typical of a listener whose process is exiting. The next connect will then
+   * be refused, which lets the controller check whether the process is gone.
    */
   #mayAskAtOnce(): boolean {
     const s = this.state
@@ -302,7 +302,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   #timeoutAtMs(): number {
     const s = this.state
     const { healthTimeoutMs, busyLimitMs } = this.#settings
-    // Nobody tells when it goes on: that is looked for.
+    // No input announces the thaw, so check again after each interval.
     if (s.isFrozen) return this.#context.now + this.#settings.checkIntervalMs
     const busyMs = Math.min(
       this.watch.state.busyMs + healthTimeoutMs,
@@ -324,7 +324,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     }
     this.#context.event({ kind: 'healthConnectionEnded', how })
     this.#listener.onConnectionEnded()
-    // The kernel of its host answered: the time-out begins anew.
+    // The kernel of the NameNode's host has responded, so the timeout restarts.
     this.#heard()
     s.retryAtOnceUntilMs = Infinity
     this.#connect()
@@ -345,7 +345,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
       return this.#connect()
     }
     if (graceMs > 0) {
-      // We stood still, and what it said meanwhile may lie in our buffers.
+      // The controller was stalled, and the NameNode's answer may be waiting in a buffer.
       s.dueMs = this.#context.now + graceMs
       return
     }
@@ -358,7 +358,9 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.#giveUp({ how: 'silence', text: `no answer for ${silentMs} ms (${what})` })
   }
 
-  /** The time we were late by is not its silence. Returns how long to wait on; 0: we were not. */
+  /**
+   * Subtracts the controller's own stall from the silence. Returns the extra time to wait, or 0.
+   */
   #excludeOwnDelay(): number {
     const s = this.state
     const lateMs = this.#context.now - s.dueMs
@@ -377,14 +379,14 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     const s = this.state
     s.suspendedUntilMs = -Infinity
     if (!isAlive || (s.phase !== 'status' && s.phase !== 'health')) return
-    // The NameNode answered the transition: the health call behind that gets its full time again.
+    // The NameNode answered the transition, so the health call behind it gets a new timeout.
     this.#heard()
     s.dueMs = Math.max(s.dueMs, this.#context.now + this.#settings.healthTimeoutMs)
   }
 
   /**
-   * While this controller keeps the process from running (SIGSTOP), nothing is made of its silence;
-   * that it is gone shows as ever. Afterwards it has its full time to answer.
+   * While this controller has frozen the process (SIGSTOP), its silence is ignored. Its exit is
+   * still noticed. After the thaw the NameNode gets the full timeout to answer.
    */
   setFrozen(isFrozen: boolean): void {
     const s = this.state
@@ -406,7 +408,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   #giveUp(cause: HealthCause): void {
     const s = this.state
     this.watch.forget()
-    // Where the first verdict is already known to be bad, only the pace of the retries differs.
+    // A NameNode that was already not responding is retried at the connect retry interval.
     const pause =
       s.health === 'notResponding'
         ? this.#settings.connectRetryIntervalMs

@@ -4,14 +4,14 @@ import type { EventDetails, EventKind } from '../events.ts'
 import type { NameNodeLook } from './hang-verdict.ts'
 
 /*
- * What goes in and out of the controller's core, as plain values.
+ * The inputs and effects of the controller's core, as plain values.
  *
- * Every effect that asks for something carries an id (or, for a ZooKeeper session, a handle
- * number), and its completion brings the same id back. A part remembers the one id it waits for;
- * a completion with any other id belongs to something given up and is dropped.
+ * Every effect that expects a result carries an id (a handle number for a ZooKeeper session), and
+ * the input with the result carries the same id. A component remembers the id that it waits for. A
+ * result with any other id belongs to an abandoned operation and is dropped.
  */
 
-/** Another NameNode of the nameservice, or an address at which one once ran. */
+/** A NameNode of the nameservice, at its current address or a former one. */
 export interface NodeRef {
   readonly nameserviceId: string
   readonly namenodeId: string
@@ -20,7 +20,7 @@ export interface NodeRef {
   readonly zkfcPort: number
 }
 
-/** Who owned the NameNode's listening socket. Plain JSON, equal by its fields. */
+/** Identifies the process that owned the NameNode's listening socket. Compared field by field. */
 export interface ProcessIdentity {
   readonly pid: number
   /** Field 22 of /proc/<pid>/stat: clock ticks from boot to the start of the process. */
@@ -29,7 +29,7 @@ export interface ProcessIdentity {
   /** `pid:[4026531836]`, as the kernel names the namespace. */
   readonly pidNamespace: string
   readonly networkNamespace: string
-  /** The ports whose LISTEN sockets it held when it was recorded. */
+  /** The ports on which the process was listening when it was recorded. */
   readonly ports: readonly number[]
 }
 
@@ -54,15 +54,15 @@ export type ZkResult =
       readonly data?: Uint8Array
       readonly version?: number
       readonly owner?: bigint
-      /** How often a child of it was made or deleted. */
+      /** The znode's `cversion`: how often a child was created or deleted. */
       readonly childVersion?: number
     }
   | { readonly ok: false; readonly error: string }
 
 /**
- * The end of an RPC to a NameNode or controller. `refused`, `notConnected`: nothing was sent.
- * `remote`: the server said no. `noAnswer`: it was sent and nothing came back, so what happened is
- * unknown.
+ * The result of an RPC to a NameNode or controller. After `refused` and `notConnected`, nothing was
+ * sent. `remote` is an error from the server. `noAnswer` means that the request was sent and no
+ * reply came, so its effect is unknown.
  */
 export type CallOutcome =
   | { readonly ok: true; readonly state?: ServiceState }
@@ -72,20 +72,20 @@ export type CallOutcome =
       readonly text: string
     }
 
-/** What the caller of ZKFCProtocol gets instead of success. */
+/** The error that is returned to a caller of ZKFCProtocol. */
 export interface ServiceAnswerError {
   /** Java class name of the exception on the wire. */
   readonly className: string
   readonly message: string
 }
 
-/** From the connection that health is judged on. */
+/** Inputs from the health monitor's connection to the NameNode. */
 export type HealthInput =
   | { readonly kind: 'healthConnected'; readonly id: number }
   | {
       readonly kind: 'healthConnectFailed'
       readonly id: number
-      /** `login`: it answered, and it and we did not come to know each other. */
+      /** `login` means that the NameNode answered, but authentication failed. */
       readonly how: 'refused' | 'reset' | 'timeout' | 'login' | 'other'
       readonly text: string
     }
@@ -103,18 +103,18 @@ export type HealthInput =
       readonly text: string
     }
 
-/** What becomes of a NameNode that owes an answer. */
+/** Inputs for the detection of a hung NameNode. */
 export type HangInput =
-  /** However it was answered: the lock of the namespace was free. */
+  /** Any answer, even an error, shows that the namespace lock was free. */
   | { readonly kind: 'namespaceAnswered'; readonly id: number }
-  /** `look`: absent where nothing can be seen. */
+  /** The sample is absent if the process cannot be inspected. */
   | {
       readonly kind: 'processLooked'
       readonly id: number
       readonly look?: Omit<NameNodeLook, 'atMs'>
     }
 
-/** A NameNode or another controller answered a call, or did not. */
+/** The result of a call to a NameNode or to another controller. */
 export interface Called {
   readonly kind: 'called'
   readonly id: number
@@ -133,7 +133,7 @@ export interface ProgressSample {
 export interface ProgressSampled {
   readonly kind: 'progressSampled'
   readonly id: number
-  /** undefined: the web port did not answer. */
+  /** Undefined if the web port did not answer. */
   readonly sample: ProgressSample | undefined
 }
 
@@ -143,7 +143,7 @@ export interface SessionChanged {
   readonly state: 'connected' | 'disconnected' | 'expired' | 'authFailed' | 'closed'
   readonly sessionId?: bigint
   readonly timeoutMs?: number
-  /** The session ended because the service has lost its data; in words. */
+  /** Present if the session ended because ZooKeeper has lost its data. It describes the loss. */
   readonly dataLoss?: string
 }
 
@@ -166,11 +166,11 @@ export interface Fenced {
   readonly id: number
   readonly ok: boolean
   readonly text: string
-  /** The address that was to be fenced has no host any more. */
+  /** Whether the host name of the fencing target no longer resolves. */
   readonly unresolved?: boolean
 }
 
-/** What others ask of this controller; each is answered by the effect `answer`. */
+/** The requests that this controller serves. Each is answered by an `answer` effect. */
 export type ServiceRequest =
   | (ServiceCaller & { readonly kind: 'cedeRequested'; readonly periodMs: number })
   | (ServiceCaller & { readonly kind: 'failoverRequested' })
@@ -194,7 +194,7 @@ export type InputBody =
       readonly kind: 'start'
       readonly resume: boolean
       readonly jitterSeed: number
-      /** Of the session to take up again. */
+      /** The id of the stored session to reattach to. */
       readonly sessionId?: bigint
     }
   | { readonly kind: 'begin'; readonly appData: Uint8Array }
@@ -219,16 +219,16 @@ export type InputBody =
     }
   | { readonly kind: 'successorFound'; readonly id: number; readonly isReady: boolean }
   | ServiceRequest
-  /** From the state file, or from the znode where controllers share them. */
+  /** Pause records from the state file or from the znode in which controllers share them. */
   | { readonly kind: 'pausesTold'; readonly records: readonly PauseRecord[] }
 
-/** What holds while an input comes, whichever it is. */
+/** Facts that the driver attaches to every input. */
 export interface InputCircumstances {
-  /** When the last bytes of the present ZooKeeper session came; absent without a session. */
+  /** The time of the last contact on the current ZooKeeper session. Absent without a session. */
   readonly heardMs?: number
-  /** The wall clock: it goes on while the host is suspended, and people set pauses by it. */
+  /** The wall clock. It keeps running while the host is suspended, and pauses are timed by it. */
   readonly wallMs?: number
-  /** This controller itself keeps the NameNode's process from running. */
+  /** Whether this controller has frozen the NameNode's process. */
   readonly isFrozen?: boolean
 }
 
@@ -246,13 +246,13 @@ export type Effect =
   | { readonly kind: 'getStatus'; readonly id: number }
   | { readonly kind: 'checkHealth'; readonly id: number }
   | { readonly kind: 'closeHealth' }
-  /** Something that has to wait for the lock of the namespace. */
+  /** Sends the NameNode a request that needs the namespace lock. */
   | { readonly kind: 'askNamespace'; readonly id: number }
   | {
       readonly kind: 'lookAtProcess'
       readonly id: number
       readonly identity: ProcessIdentity
-      /** Whether its threads wait for each other, and another NameNode is ready, too. */
+      /** Whether to check also for a deadlock, and for another NameNode that can take over. */
       readonly isThorough: boolean
     }
   | { readonly kind: 'endProcess'; readonly identity: ProcessIdentity }
@@ -270,19 +270,21 @@ export type Effect =
       readonly kind: 'call'
       readonly id: number
       readonly call: 'transitionToStandby' | 'getServiceStatus'
-      /** 0, here and for `transitionToActive`: the core decides how long it waits. */
+      /** 0 means no timeout, also for `transitionToActive`: the core decides when to give up. */
       readonly limitMs: number
       readonly callerContext?: string
     }
-  /** Opens a connection for `transitionToActive`, so that the go-ahead is given right before it. */
+  /**
+   * Opens the connection in advance, so that `transitionToActive` can follow a lock check at once.
+   */
   | { readonly kind: 'openForActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'transitionToActive'; readonly id: number; readonly limitMs: number }
   | { readonly kind: 'closeForActive' }
   | { readonly kind: 'sampleProgress'; readonly id: number }
   | Question<'gracefulFence'>
-  /** What is it? Answered by `called`. */
+  /** Queries the state of another NameNode. Answered by `called`. */
   | Question<'askState'>
-  /** Is the controller beside it one of ours? Answered by `called`; `remote`: it is Hadoop's own. */
+  /** Checks that another controller is Baton's. Answered by `called`; `remote` means Hadoop's. */
   | Question<'askController'>
   /** Can another NameNode and its controller take over now? Answered by `successorFound`. */
   | { readonly kind: 'findSuccessor'; readonly id: number }
@@ -300,10 +302,12 @@ export type Effect =
     }
   | { readonly kind: 'answer'; readonly request: number; readonly error?: ServiceAnswerError }
   | { readonly kind: 'threadDump' }
-  /** For a restart, and for the other controllers. */
+  /** Stores the pause records for a restart and shares them with the other controllers. */
   | { readonly kind: 'keepPauses'; readonly records: readonly PauseRecord[] }
   | { readonly kind: 'keepSession'; readonly id: number; readonly handle: number }
-  /** The parent znode is there (or not) and the first session stands: the start may go on. */
+  /**
+   * The first session is connected and the parent znode has been checked, so the start continues.
+   */
   | { readonly kind: 'parentChecked'; readonly exists: boolean }
   | { readonly kind: 'event'; readonly event: CoreEvent }
   | { readonly kind: 'fatal'; readonly text: string }

@@ -6,21 +6,23 @@ import type { StepContext } from './step-context.ts'
 import { TransitionWatch } from './transition-watch.ts'
 
 /*
- * Our own NameNode: what it was told, what it reports, and the calls to it.
+ * The local NameNode: its expected state, its reported state, and the queue of calls to it.
  *
- * They are made one at a time and in order: a `transitionToStandby` that overtakes a
- * `transitionToActive` would leave a NameNode active that nobody elected.
+ * Calls are made one at a time and in order. If a `transitionToStandby` overtook a
+ * `transitionToActive`, a NameNode would stay active without having been elected.
  */
 export interface NameNodeCall {
-  /** `open`: only the connection for `active`, which is sent once that stands. */
+  /** `open` only opens the connection on which a later `active` call is sent. */
   readonly call: 'standby' | 'status' | 'open' | 'active'
-  /** Who wants it, and so who hears of its end. */
+  /** Why the call is made, which decides the component that gets its result. */
   readonly purpose: 'elected' | 'activate' | 'revoke' | 'cede' | 'handOver' | 'read'
-  /** Of an `activate`: which attempt it belongs to. */
+  /** For `activate`, the number of the attempt that the call belongs to. */
   readonly attempt?: number
-  /** Of a `cede`: the request to be answered, and for how long. */
+  /** For `cede`, the id of the request to answer and the time to stay out of the election. */
   readonly cede?: { readonly request: number; readonly periodMs: number }
-  /** Of a `standby`: it has no time-out, and `TransitionWatch` decides how long to wait. */
+  /**
+   * A `standby` call for a switchover has no timeout: `TransitionWatch` decides how long to wait.
+   */
   readonly isForSwitchover?: boolean
   readonly callerContext?: string | undefined
 }
@@ -31,35 +33,39 @@ export interface EndedCall extends NameNodeCall {
 }
 
 export interface LocalNameNodeState {
-  /** The state it was last told to take; `initializing`: nothing is expected of it. */
+  /** The state that the NameNode should report. `initializing` means that any state is accepted. */
   expected: ServiceState
   reported: ServiceState | 'unknown'
-  /** The NameNode was told to be active after it had reported that. */
+  /** Whether a transitionToActive has been sent since the last report. */
   isReportOld: boolean
-  /** Since its last report it has confirmed standby, and no call of ours can undo that. */
+  /**
+   * Whether the NameNode has confirmed standby since its last report, with no late call to undo it.
+   */
   hasSteppedDown: boolean
-  /** How often in a row it reported another state than the expected. */
+  /** The number of consecutive reports of an unexpected state. */
   mismatchCount: number
-  /** We made it active once: before it is demoted, or told again, that is looked at closely. */
+  /** Whether it has been active under this controller. Later transitions then need extra checks. */
   wasActive: boolean
-  /** The NameNode is active because we told it so, and the lock was not yet read again. */
+  /** Whether transitionToActive has succeeded and the lock has not been read again since. */
   isUnconfirmed: boolean
-  /** A transitionToActive got no answer: it may still carry that out, late. */
+  /** Whether a transitionToActive went unanswered, so that the NameNode may still carry it out. */
   mayActLate: boolean
   calls: NameNodeCall[]
   current: NameNodeCall | null
   currentId: number
   currentSinceMs: number
-  /** A connection for transitionToActive stands and was not used yet. */
+  /** Whether a connection for transitionToActive is open and still unused. */
   isOpened: boolean
-  /** Of the request that made us join the election; sent with the calls that follow from it. */
+  /** The caller context of the last cede request. It is passed on with the calls that follow. */
   callerContext: string | undefined
 }
 
-/** The RPC server lets 64 requests in, each of which may be a cede; the rest are our own. */
+/**
+ * The RPC server admits 64 requests, each of which may be a cede. The rest is for our own calls.
+ */
 const CALLS_MAX = 80
 
-/** While a transition is out, silence is not taken for death. */
+/** Is notified of transitions, during which a silent NameNode does not count as dead. */
 export interface TransitionListener {
   /** Called again whenever `untilMs` moves. */
   onTransitionStarted(untilMs: number): void
@@ -106,7 +112,7 @@ export class LocalNameNode {
     s.isReportOld = false
     s.hasSteppedDown = false
     if (state !== 'active' || !s.mayActLate) return
-    // The late call has made it active, and nobody has read since whether the lock is ours.
+    // The late call has made the NameNode active, and the lock has not been verified since.
     s.mayActLate = false
     s.isUnconfirmed = true
   }
@@ -115,40 +121,42 @@ export class LocalNameNode {
     this.state.reported = 'unknown'
   }
 
-  /** The NameNode reports another state than expected. Returns how often in a row it did. */
+  /** Counts a report of an unexpected state, and returns the number of consecutive ones. */
   countMismatch(): number {
     return (this.state.mismatchCount += 1)
   }
 
-  /** The NameNode is active, and since then the lock was read as ours. */
+  /** Called when the NameNode is active and a later read has shown that we hold the lock. */
   onConfirmed(): void {
     this.state.isUnconfirmed = false
     this.state.wasActive = true
   }
 
-  /** After `transitionToActive` it was sent to standby, whatever came of that. */
+  /** Called when the transitionToStandby that revokes an activation has ended, with any outcome. */
   onRevoked(): void {
     this.expect('initializing')
     this.state.isUnconfirmed = false
   }
 
-  /** Whoever asks us to move the role is named to the NameNode, too. */
+  /** Sets the caller context that is passed on to the NameNode. */
   onBehalfOf(callerContext: string | undefined): void {
     this.state.callerContext = callerContext
   }
 
-  /** As it said last. */
+  /** Whether the last report said `active`. */
   get isActive(): boolean {
     return this.state.reported === 'active'
   }
 
-  /** The NameNode says that it is not active, and no call of ours can still make it so. */
+  /**
+   * Whether the NameNode reports that it is not active, and no call of ours can still activate it.
+   */
   get isProvenInactive(): boolean {
     const { reported, isReportOld, mayActLate } = this.state
     return reported !== 'active' && reported !== 'unknown' && !isReportOld && !mayActLate
   }
 
-  /** By its own word, and nothing that was told to it can change that any more. */
+  /** Whether the NameNode reports that it is not active, and has not been under this controller. */
   get isSurelyInactive(): boolean {
     const { reported, wasActive } = this.state
     return !wasActive && reported !== 'active' && reported !== 'unknown'
@@ -168,7 +176,7 @@ export class LocalNameNode {
     return all.some(call => call.purpose === purpose && (name === undefined || call.call === name))
   }
 
-  /** The lock is another's: it has to be standby. */
+  /** Sends the NameNode to standby because another controller holds the lock. */
   becomeStandby(): void {
     if (this.has('elected')) return
     this.expect('initializing')
@@ -183,7 +191,7 @@ export class LocalNameNode {
     this.next()
   }
 
-  /** Begins the next call, where none is under way. */
+  /** Starts the next call unless a call is running. */
   next(): void {
     const s = this.state
     if (s.current !== null) return
@@ -260,7 +268,7 @@ export class LocalNameNode {
     return { kind: 'called', id, outcome: { ok: false, how: 'noAnswer', text } }
   }
 
-  /** The call that has ended; undefined where `id` is not that of the one under way. */
+  /** Ends the current call and returns it. Returns undefined if `id` belongs to another call. */
   end({ id, outcome }: Called): EndedCall | undefined {
     const s = this.state
     if (s.current === null || id !== s.currentId) return undefined
@@ -292,7 +300,7 @@ export class LocalNameNode {
     this.#context.event({ kind: 'activationEnded', outcome: taken, durationMs, ...cause })
   }
 
-  /** Takes back what of an activation was not sent, and gives up a connection that was not used. */
+  /** Drops the queued calls of an activation, and closes its connection if that is still unused. */
   cancelActivation(): void {
     const s = this.state
     s.calls = s.calls.filter(call => call.purpose !== 'activate')
@@ -300,7 +308,7 @@ export class LocalNameNode {
     if (s.isOpened || isOpening) this.#closeOpened()
   }
 
-  /** Closes a connection that was opened for an attempt that was given up meanwhile. */
+  /** Closes a connection that was opened for an attempt that has since been revoked. */
   closeUnused(): void {
     if (this.state.isOpened) this.#closeOpened()
   }

@@ -4,30 +4,31 @@ import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
 /*
- * Which pauses hold. While one does, no controller moves a role, whatever dies: `role-keeper.ts` acts on
- * the lock, who asks to cede or to fail over is refused, and a stop hands nothing over. What had begun
- * when the pause came is brought to its end: half a failover leaves nobody active. Where another NameNode
- * is paused, ours goes on as ever, but does not take over from that one.
+ * Tracks the pauses. During a pause no controller moves the active role, even after a crash:
+ * `role-keeper.ts` manages the lock, requests to cede or to fail over are refused, and a stopping
+ * controller does not hand over. A failover that is already running is completed, because half a
+ * failover leaves no active NameNode. If only another NameNode is paused, this controller works as
+ * usual but does not take over from that NameNode.
  *
- * Controllers learn of it in several ways and in any order, so each pause is a record that the newer
- * one replaces, wherever it comes from; its end is one, too. A clock that differs between hosts ends
- * a pause earlier here than there, which is safe: the lock still tells who may be active. One that was
- * set back by weeks, as by a dead battery, revives no pause of then.
+ * Controllers learn of pauses in several ways and in any order. So a pause and its end are both
+ * records, and a newer record replaces an older one. Clock skew can end a pause earlier on one host
+ * than on another. That is safe, because the lock still decides which NameNode may be active. A
+ * clock that is set back by weeks, as by a dead battery, does not revive the pauses of that time.
  */
 export interface PausesState {
-  /** The newest of each scope, those that are over included. */
+  /** The newest record for the nameservice and for each NameNode, including ended pauses. */
   records: readonly PauseRecord[]
-  /** As of the last look at the clock. */
+  /** The pauses that were in effect when the clock was last checked. */
   holding: readonly PauseRecord[]
-  /** The controller has begun its work: from now on it is told what holds. */
+  /** Whether the controller has started. Only then are pauses reported as events. */
   isTold: boolean
 }
 
-/** More than there are NameNodes: what a znode or file holds is not trusted to be short. */
+/** More than any number of NameNodes. It bounds the records accepted from a znode or file. */
 const RECORDS_MAX = 64
 /** Clocks may differ by a day. */
 const LEFT_MS_MAX = PAUSE_MS_MAX + 24 * 3_600_000
-/** Of a pause that a person ended: it is over by every clock. */
+/** The `untilMs` of a pause that an operator has ended. It is in the past on every clock. */
 const OVER = 0
 
 export class Pauses {
@@ -36,20 +37,20 @@ export class Pauses {
   readonly #context: StepContext
   readonly #isMoving: () => boolean
 
-  /** `isMoving`: a failover that was asked for before is under way, and is brought to its end. */
+  /** `isMoving` says whether a graceful failover is running. Pauses are ignored until it ends. */
   constructor(settings: FailoverSettings, context: StepContext, isMoving: () => boolean) {
     this.#settings = settings
     this.#context = context
     this.#isMoving = isMoving
   }
 
-  /** On the monotonic clock. */
+  /** When the next pause ends, on the monotonic clock. */
   get deadline(): number {
     const untilMs = Math.min(...this.state.holding.map(pause => pause.untilMs))
     return untilMs - this.#context.wallAheadMs
   }
 
-  /** What forbids to move the role of our own NameNode. */
+  /** The pause that applies to our own NameNode, if there is one. */
   get ours(): Pause | undefined {
     return this.of(this.#settings.local.namenodeId)
   }
@@ -59,13 +60,13 @@ export class Pauses {
     return this.state.holding.find(pause => (pause.namenodeId ?? namenodeId) === namenodeId)
   }
 
-  /** A pause is over, and since then no controller held the lock for an active NameNode. */
+  /** Whether a pause has ended and no controller has held the lock for an active NameNode since. */
   get isUnsettled(): boolean {
     const { records, holding } = this.state
     return records.some(record => record.isSettled !== true && !holding.includes(record))
   }
 
-  /** We hold the lock, and our NameNode is active: what people did meanwhile is known now. */
+  /** Marks ended pauses as settled. Called when we hold the lock and our NameNode is active. */
   settle(): void {
     if (!this.isUnsettled || this.ours !== undefined) return
     const { records, holding } = this.state
@@ -78,7 +79,7 @@ export class Pauses {
     return this.state.holding.length > 0
   }
 
-  /** What has begun, and what is over, since those were `before` that held. */
+  /** Whether any pause has begun or ended since `before` was the list of pauses in effect. */
   changesSince(before: readonly PauseRecord[]): {
     readonly begun: boolean
     readonly ended: boolean
@@ -87,12 +88,14 @@ export class Pauses {
     return { begun: !isCovered(holding, before), ended: !isCovered(before, holding) }
   }
 
-  /** A person asks for it. */
+  /** Begins a pause at an operator's request. */
   pause(pause: Pick<Pause, 'namenodeId' | 'reason' | 'owner' | 'untilMs'>): void {
     this.take([{ ...pause, sinceMs: this.#context.wallMs, changedMs: this.#nextChangeMs }])
   }
 
-  /** Ends that of one NameNode, or all; those too that are over by our clock alone. */
+  /**
+   * Ends the pause of one NameNode, or all pauses, even those that have expired by our own clock.
+   */
   resume(namenodeId: string | undefined): void {
     const changedMs = this.#nextChangeMs
     const ended = this.state.records.filter(
@@ -102,13 +105,15 @@ export class Pauses {
     this.take(ended.map(pause => ({ ...pause, untilMs: OVER, changedMs })))
   }
 
-  /** Later than all that is known, also where another host's clock is ahead. */
+  /** A time after all known records, even if another host's clock is ahead. */
   get #nextChangeMs(): number {
     const known = this.state.records.map(record => record.changedMs + 1)
     return Math.max(this.#context.wallMs, ...known)
   }
 
-  /** From a person, a file or another controller: in any order, and any number of times. */
+  /**
+   * Merges records from a request, a file or another controller. Order and repeats do not matter.
+   */
   take(records: readonly PauseRecord[]): void {
     const s = this.state
     const merged = mergeRecords(s.records, records).slice(0, RECORDS_MAX)
@@ -118,14 +123,14 @@ export class Pauses {
     this.refresh()
   }
 
-  /** Pauses that hold since before a restart are reported again, because the log begins anew. */
+  /** Reports the pauses from before a restart again, because a new log begins. */
   begin(): void {
     const { holding } = this.state
     this.state.isTold = true
     this.#tell([], holding)
   }
 
-  /** Which have begun, and which are over? */
+  /** Recomputes the pauses in effect, and reports those that have begun or ended. */
   refresh(): void {
     const before = this.state.holding
     const { wallMs } = this.#context
@@ -156,13 +161,15 @@ function isCovered(pauses: readonly PauseRecord[], by: readonly PauseRecord[]): 
   return pauses.every(pause => by.some(other => other.namenodeId === pause.namenodeId))
 }
 
-/** What people are told of it. */
+/** Returns the fields of a record that events and reports show. */
 export function pauseOf({ namenodeId, reason, owner, sinceMs, untilMs }: PauseRecord): Pause {
   const scope = namenodeId === undefined ? {} : { namenodeId }
   return { ...scope, reason, owner, sinceMs, untilMs }
 }
 
-/** The newest of each scope. Gives the same in whatever order records come. */
+/**
+ * Keeps the newest record of each scope. The result does not depend on the order of the records.
+ */
 export function mergeRecords(
   known: readonly PauseRecord[],
   told: readonly PauseRecord[],
@@ -178,7 +185,7 @@ export function mergeRecords(
 
 function isNewer(a: PauseRecord, b: PauseRecord): boolean {
   if (a.changedMs !== b.changedMs) return a.changedMs > b.changedMs
-  // Two people in the same millisecond: the longer pause is the safe one.
+  // If two changes were made in the same millisecond, the longer pause is the safe choice.
   if (a.untilMs !== b.untilMs) return a.untilMs > b.untilMs
   const [ofA, ofB] = [`${a.owner}\n${a.reason}`, `${b.owner}\n${b.reason}`]
   return ofA === ofB ? a.isSettled === true && b.isSettled !== true : ofA > ofB

@@ -1,13 +1,13 @@
 import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
-/** How long to wait before the next try to become active: longer each time, at random. */
+/** Exponential backoff with jitter between attempts to become active. */
 export class RetryBackoff {
   readonly #settings: Pick<FailoverSettings, 'backoffBaseMs' | 'backoffMaxMs'>
   #failures = 0
   #failedAtMs = -Infinity
   #jitter = 1
-  /** Text of the last failure; empty once an attempt succeeded, or long after. */
+  /** The message of the last failure. It is cleared by a success or after a long time. */
   refusal = ''
 
   constructor(settings: Pick<FailoverSettings, 'backoffBaseMs' | 'backoffMaxMs'>) {
@@ -24,8 +24,8 @@ export class RetryBackoff {
   }
 
   /**
-   * A failure counts on from the last one, unless that lies so far back that this one is not its
-   * repetition: the other controller was active since, or its own try took long.
+   * Counts a failure and returns the delay before the next attempt. The count restarts if the
+   * previous failure is old, for example because another NameNode has been active since.
    */
   onFailure(
     text: string,
@@ -49,7 +49,7 @@ export class RetryBackoff {
 
 const FORGOTTEN_AFTER = 2
 
-/** Tells why an attempt to become active failed, and returns when the next one may begin. */
+/** Reports why an attempt to become active failed, and returns the time of the next attempt. */
 export function retryAt(
   context: StepContext,
   backoff: RetryBackoff,

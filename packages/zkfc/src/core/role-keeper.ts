@@ -17,50 +17,49 @@ import { codeOf, isAbsent } from './zk-session.ts'
 import type { SessionUser } from './zk-session.ts'
 
 /*
- * While a pause holds, people may move the role by hand, and no controller does. This part then keeps
- * what is, and keeps one sentence true: **the breadcrumb names every NameNode that may be active**. So
- * when the pause is over, an ordinary activation reads that breadcrumb and needs to know no more.
+ * Holds the lock during a pause, when operators may move the active role by hand and no controller
+ * moves it. It maintains one invariant: **the breadcrumb names every NameNode that may be active**.
+ * After the pause, an ordinary activation therefore needs only the breadcrumb.
  *
- *   readCrumb -> ask -> writeCrumb -> what now?
+ *   readCrumb -> ask -> writeCrumb -> decide
  *
- * It names those that it named before and that do not say now that they are standby, and those that say
- * that they are active. Then:
+ * The new breadcrumb keeps each NameNode that was in the old one, unless it now reports that it is
+ * not active, and adds each NameNode that reports active. If neither our NameNode nor one in the
+ * breadcrumb is paused, the activation then takes over. Otherwise:
  *
- * | a pause holds, of ours or of one that is named | the lock                                  |
- * | our NameNode is active                         | is kept                                   |
- * | another is active                              | is let go: it is for that one             |
- * | none is, and a failover that began before the  | serves to bring that to its end, as soon  |
- * |   pause has failed                             | as nobody else is named: nobody is fenced |
- * | none is, and ours was while we held the lock   | is kept, and we look again each second    |
- * | none is                                        | is let go                                 |
- * | no pause holds                                 | is for the activation                     |
+ * - If our NameNode is active, the controller keeps the lock.
+ * - If another NameNode is active, the controller releases the lock for that NameNode's controller.
+ * - If none is active, and a failover from before the pause has failed, the controller completes
+ *   that failover as soon as the breadcrumb names no other NameNode. It does not fence.
+ * - If none is active, but ours was while we held the lock, the controller keeps the lock and polls
+ *   the other NameNodes every second.
+ * - In all other cases the controller releases the lock.
  *
- * The same goes for the first activation after a pause: until an active NameNode has been heard of,
- * nobody knows what people did while no controller ran. And where there is no breadcrumb any more, since
- * the service may have lost its data.
+ * The breadcrumb is also updated before the first activation after a pause, because operators may
+ * have changed roles while no controller ran, and when ZooKeeper may have lost the breadcrumb.
  *
- * What is left: a NameNode that was made active while no controller ran, and then cannot be reached, is not
- * fenced. And a controller that was not told of a pause while the coordination service was away may act once
- * that is back, before another has written the znode; the command says so. `control/pause-by-hand.test.ts`
- * has the cases.
+ * Two limits remain. A NameNode that was activated while no controller ran, and is then
+ * unreachable, is not fenced. And a controller that missed a pause during a ZooKeeper outage may
+ * act when ZooKeeper returns, before another controller has written the pause znode; `baton pause`
+ * warns of this. `control/pause-by-hand.test.ts` covers these cases.
  */
 export interface RoleKeeperState {
   phase: 'off' | 'readCrumb' | 'ask' | 'writeCrumb'
   /** Another NameNode may have become active since the breadcrumb was last compared. */
   isOutdated: boolean
-  /** A failover failed that began without a pause, and nobody is active since. */
+  /** Whether a failover from before the pause has failed, and no NameNode has been active since. */
   isFailoverOpen: boolean
-  /** The paused NameNode for which the lock was let go. */
+  /** The id of the paused NameNode for which the lock was released. */
   leftTo: string
   crumb: { readonly version: number; readonly data: Uint8Array; readonly names: readonly NodeRef[] }
-  /** What the others said of themselves when we looked, and one of them that it is active. */
+  /** The states that the other NameNodes reported in a poll that found one of them active. */
   heard: readonly StateAnswer[]
   active: NodeRef | null
   startedMs: number
   lookAtMs: number
 }
 
-/** How the failure of a failover begins that only a pause keeps from its end. */
+/** The start of the error message for a failover that only a pause keeps from completing. */
 export const HELD_BY_PAUSE = 'Held back by a pause'
 
 const LOOK_EVERY_MS = 1000
@@ -103,9 +102,9 @@ export class RoleKeeper implements SessionUser {
     return this.state.phase
   }
 
-  // What others ask, and tell
+  // Queries and notifications from the controller
 
-  /** Before anything is done with the lock, the breadcrumb has to be looked at. */
+  /** Whether the breadcrumb has to be checked before the controller acts on the lock. */
   get isNeeded(): boolean {
     const { pauses } = this.#parts
     return pauses.isAnyHolding || pauses.isUnsettled
@@ -120,7 +119,9 @@ export class RoleKeeper implements SessionUser {
     return this.readers.state.names.length > 1
   }
 
-  /** Who has no role to keep leaves the lock to others. */
+  /**
+   * During a pause, a controller contends only if it has a role to keep or a failover to finish.
+   */
   get mayContend(): boolean {
     const { nameNode, pauses } = this.#parts
     const { isFailoverOpen, leftTo } = this.state
@@ -128,7 +129,9 @@ export class RoleKeeper implements SessionUser {
     return pauses.ours === undefined ? pauses.of(leftTo) === undefined : isFailoverOpen
   }
 
-  /** An activation that has begun when a pause comes is completed. After a pause all is read anew. */
+  /**
+   * An activation that has already acted is completed. Otherwise the breadcrumb is checked again.
+   */
   onPausesChanged(hasEnded: boolean): void {
     if (hasEnded || !this.#parts.activation.hasActed) this.state.isOutdated = true
     this.state.heard = []
@@ -139,13 +142,13 @@ export class RoleKeeper implements SessionUser {
     this.state.isFailoverOpen = true
   }
 
-  /** Somebody has the role, or it is none of our business. */
+  /** Called when a NameNode has taken the active role, or this controller has left the election. */
   onRoleTaken(): void {
     this.readers.onWritten([])
     this.state.isFailoverOpen = false
   }
 
-  // The breadcrumb is updated
+  // Updating the breadcrumb
 
   start(): void {
     const { context, elector } = this.#parts
@@ -180,14 +183,14 @@ export class RoleKeeper implements SessionUser {
     const names = isUsable ? namedIn(data) : []
     this.state.crumb = { data, version, names: typeof names === 'string' ? [] : names }
     this.state.active = null
-    // Of another cluster, say: the activation will tell, and nobody is asked for it.
+    // The breadcrumb may belong to another cluster. The activation will report that.
     if (result.ok && !isUsable) return this.#decide()
     const isHeld = this.#isHeld
     if (isHeld && !this.#hasRole) return this.#decide()
     const { heard } = this.state
     this.state.heard = []
     if (heard.length > 0) return this.#onAnswers(heard)
-    // Whom the activation will fence anyhow is not asked.
+    // Without a pause, the NameNodes in the breadcrumb are not queried: the activation fences them.
     const named = this.#others
     const unnamed = others.filter(node => !named.some(other => isSamePlace(other, node)))
     const { pauses, nameNode } = this.#parts
@@ -233,7 +236,7 @@ export class RoleKeeper implements SessionUser {
     elector.session.ask({ op: 'setData', path: 'crumb', data, version })
   }
 
-  /** The one that is active comes first: that is the one Java's controller knows. */
+  /** The active NameNode comes first, because Hadoop's controller reads only the first entry. */
   #whoMayBeActive(answers: readonly StateAnswer[]): readonly NodeRef[] {
     const { local } = this.#settings
     const { nameNode } = this.#parts
@@ -252,21 +255,21 @@ export class RoleKeeper implements SessionUser {
     return all.filter((node, at) => all.findIndex(other => isSamePlace(other, node)) === at)
   }
 
-  /** Whom the breadcrumb names beside our own NameNode. */
+  /** The NameNodes in the breadcrumb other than our own. */
   get #others(): readonly NodeRef[] {
     return this.state.crumb.names.filter(node => !isSamePlace(node, this.#settings.local))
   }
 
-  // What now?
+  // Deciding what to do with the lock
 
-  /** A pause forbids to take the role over. */
+  /** Whether a pause forbids this controller to take over the active role. */
   get #isHeld(): boolean {
     const { pauses } = this.#parts
     const nodes = [this.#settings.local, ...this.#others]
     return nodes.some(({ namenodeId }) => pauses.of(namenodeId) !== undefined)
   }
 
-  /** Ours has the role, had it, or was about to get it when the pause came. */
+  /** Whether our NameNode is active, was active, or was about to be when the pause began. */
   get #hasRole(): boolean {
     const { nameNode, elector } = this.#parts
     return nameNode.isActive || elector.isActive || this.#isFailoverOurs
@@ -335,7 +338,7 @@ export class RoleKeeper implements SessionUser {
     this.state.phase = 'off'
   }
 
-  // The lock is kept beside a NameNode that is active no more: whom do people make active?
+  // Polling: our NameNode is no longer active, and an operator may activate another one
 
   get #isLooking(): boolean {
     const { nameNode, elector, pauses } = this.#parts

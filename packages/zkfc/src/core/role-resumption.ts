@@ -5,18 +5,18 @@ import { codeOf } from './zk-session.ts'
 import type { SessionLender, SessionUser, ZkSession } from './zk-session.ts'
 
 /*
- * A restarted controller takes its session up again, and keeps the role.
+ * Lets a restarted controller reattach to its stored session and keep the active role.
  *
  *   resumeSync -> resumeLock -> resumeCrumb -> resumeHold -> (proven)
  *
- * It is kept only if, after `sync`, the lock is this session's with our bytes, the breadcrumb holds
- * our bytes, and the first health verdict is healthy before the session's time-out has passed. Then
- * the NameNode is asked nothing. If it reports another state than active (it was restarted too), the
- * lock is still ours and the ordinary activation follows. In every other case the old session is
- * closed and a new one begins; the breadcrumb stays.
+ * The role is kept only if all of this holds after a `sync`: the session owns the lock, the lock
+ * and the breadcrumb contain our data, and the NameNode is found healthy within the session
+ * timeout. An active NameNode then gets no call. If it reports another state, because it was
+ * restarted too, an ordinary activation follows under the same lock. In every other case the
+ * controller closes the old session, keeps the breadcrumb and opens a new session.
  *
- * Without a boot id (no `/proc`) a stored session is not taken up: nothing would tell a restart of the
- * controller from one of the host.
+ * A stored session is not used without a boot id from `/proc`, because a restart of the controller
+ * could not be distinguished from a reboot of the host.
  */
 export class RoleResumption implements SessionUser {
   phase: 'resumeSync' | 'resumeLock' | 'resumeCrumb' | 'resumeHold' = 'resumeSync'
@@ -83,7 +83,7 @@ export class RoleResumption implements SessionUser {
     return result.ok && sameBytes(result.data ?? new Uint8Array(0), ownData)
   }
 
-  /** Healthy, so the election is joined. */
+  /** Called when the controller joins the election, which means that the NameNode is healthy. */
   onHealthy(): void {
     if (this.phase !== 'resumeHold') return
     this.#tell(true)
@@ -95,7 +95,7 @@ export class RoleResumption implements SessionUser {
     this.#elector.releaseLock()
   }
 
-  /** The server does not know the stored session any more. */
+  /** Called when ZooKeeper has expired the stored session. */
   onSessionGone(): void {
     this.#tell(false, 'it expired before this controller was back')
   }

@@ -11,10 +11,10 @@ type Used =
   | ('gracefulFenceTimeoutMs' | 'sessionTimeoutMs' | 'backoffBaseMs' | 'backoffMaxMs')
   | ('processEvidenceMs' | 'crumbDeleteMs' | 'trustConfiguredAddress')
 
-/** What the core must know of the configuration: plain values, all durations in ms. */
+/** The configuration that the core needs, as plain values. All durations are in milliseconds. */
 export interface FailoverSettings extends Readonly<Pick<Configured, Used>> {
   readonly local: NodeRef
-  /** Java's text of the local NameNode: `NameNode at host/ip:port`. */
+  /** The local NameNode as Hadoop prints it: `NameNode at host/ip:port`. */
   readonly localName: string
   /** Every other NameNode of the nameservice, in configured order. */
   readonly others: readonly NodeRef[]

@@ -8,8 +8,9 @@ export interface StateAnswer {
 }
 
 /**
- * Asks other NameNodes, or the controllers beside them, all at once what they are, and tells them nothing: after people have moved
- * the role by hand nobody else knows.
+ * Queries the other NameNodes for their state, or their controllers for their kind, in parallel and
+ * without changing anything. After an operator has moved the active role by hand, only the
+ * NameNodes know which of them is active.
  */
 export class StateInquiry {
   readonly state: { asked: ReadonlyMap<number, NodeRef>; answers: readonly StateAnswer[] } = {
@@ -34,7 +35,7 @@ export class StateInquiry {
     return this.state.asked.size > 0
   }
 
-  /** What was asked before counts no more. */
+  /** Starts a new round of queries. Replies to an earlier round are ignored. */
   ask(nodes: readonly NodeRef[]): void {
     this.state.asked = new Map(nodes.map(node => [this.#context.nextId(), node] as const))
     this.state.answers = []
@@ -52,7 +53,7 @@ export class StateInquiry {
     return this.state.asked.has(id)
   }
 
-  /** All answers, with the last one. */
+  /** Records an answer. Returns all answers once the last one has arrived. */
   onCalled({ id, outcome }: Called): readonly StateAnswer[] | undefined {
     const s = this.state
     const node = s.asked.get(id)
@@ -67,12 +68,12 @@ export function saysActive({ outcome }: StateAnswer): boolean {
   return outcome.ok && outcome.state === 'active'
 }
 
-/** The node says that it is active, or lives and does not answer. A refused connection or an error means no. */
+/** Whether the NameNode reports active, or accepted the query and did not answer it. */
 export function seemsActive({ outcome }: StateAnswer): boolean {
   return outcome.ok ? outcome.state === 'active' : outcome.how === 'noAnswer'
 }
 
-/** Only what it says itself proves it. */
+/** Only the NameNode's own answer proves that it is not active. */
 export function isProvenInactive({ outcome }: StateAnswer): boolean {
   return outcome.ok && outcome.state !== 'active'
 }

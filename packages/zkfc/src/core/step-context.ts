@@ -1,27 +1,29 @@
 import { Effects } from '@baton/runtime'
 import type { CoreEvent, Effect } from './inputs-and-effects.ts'
 
-/** What the parts of the core share while it handles one input: the time, and the effects. */
+/**
+ * The time and the list of effects that the core's components share while they handle one input.
+ */
 export class StepContext {
   now = 0
-  /** Wall clock less monotonic clock. */
+  /** The wall clock minus the monotonic clock. */
   wallAheadMs = 0
   readonly #effects = new Effects<Effect>()
   #lastId = 0
 
-  /** The effects of this step. `wallMs`: where the driver tells it. */
+  /** Starts a step and returns its list of effects. Without `wallMs`, the last offset is kept. */
   begin(now: number, wallMs = now + this.wallAheadMs): readonly Effect[] {
     this.now = now
     this.wallAheadMs = wallMs - now
     return this.#effects.begin()
   }
 
-  /** For what people are told, and what they set a time for. */
+  /** The wall clock, for times that operators read or set. */
   get wallMs(): number {
     return this.now + this.wallAheadMs
   }
 
-  /** A number never used before in this process. */
+  /** Returns an id that is unique within this process. */
   nextId(): number {
     return (this.#lastId += 1)
   }

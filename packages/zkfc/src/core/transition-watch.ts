@@ -3,18 +3,17 @@ import type { FailoverSettings } from './settings.ts'
 import type { StepContext } from './step-context.ts'
 
 /*
- * Decides how long the controller waits for a transition of its NameNode that is slow. Hadoop cannot
- * cancel a transition, so the NameNode completes it even after the controller has given up.
+ * Decides how long the controller waits for a slow transition of its NameNode. Hadoop cannot cancel
+ * a transition, so the NameNode completes it even after the controller has given up.
  *
- * No RPC is answered during a transition, but the web port is. The txid there advances only at the end
- * of a segment (Hadoop 3.5 `FSImage.loadEdits`). Within a segment, the number of files and the processor
- * time show that the NameNode works.
+ * The NameNode answers no RPC during a transition, but its web port still works. The txid there
+ * advances only at the end of a segment (Hadoop 3.5 `FSImage.loadEdits`). Within a segment, the
+ * number of files and the CPU time show that the NameNode is working. The controller gives up:
  *
- * | transition                  | the controller gives up                                            |
- * | to active, limit configured | at that limit: the call has it as its time-out                     |
- * | to active, default limit    | when the NameNode has shown no progress for that long. Processor   |
- * |                             | time alone counts only up to the busy limit: it may be spent on GC |
- * | to standby, in a switchover | when the NameNode has not worked for the busy limit                |
+ * - on an activation with a configured timeout, when that timeout expires;
+ * - on an activation with the default timeout, when the NameNode has shown no progress for that
+ *   long. CPU time alone counts only up to the busy limit, because it may be garbage collection;
+ * - on the step-down of a switchover, when the NameNode has been idle for the busy limit.
  */
 export interface WatchedTransition {
   readonly to: 'active' | 'standby'
@@ -24,15 +23,15 @@ export interface WatchedTransition {
   advancedMs: number
   /** When the NameNode was last seen to advance or to use the processor. */
   workedMs: number
-  /** Id of the sample that is awaited; 0: none. */
+  /** The id of the pending sample, or 0. */
   sampleId: number
   nextSampleMs: number
-  /** The log says that the transition takes longer than usual. */
+  /** Whether the controller has logged that the transition takes longer than usual. */
   isLogged: boolean
 }
 
 const SAMPLE_EVERY_MS = 2000
-/** Of one processor. An idle NameNode that answers these samples uses far less. */
+/** A fraction of one CPU. An idle NameNode that answers these samples uses far less. */
 const WORKING_CPU_SHARE = 0.1
 
 export class TransitionWatch {
@@ -63,7 +62,9 @@ export class TransitionWatch {
     this.state.transition = null
   }
 
-  /** When the wait ends unless the NameNode shows progress before. Infinity: nothing is watched. */
+  /**
+   * When the wait ends unless the NameNode shows progress. Infinity if no transition is running.
+   */
   get limitAtMs(): number {
     const { transition } = this.state
     if (transition === null) return Infinity
@@ -75,7 +76,7 @@ export class TransitionWatch {
     return Math.max(advancedMs + newActiveTimeoutMs, busyUntilMs)
   }
 
-  /** Infinity also where the call has a time-out of its own. */
+  /** The same as `limitAtMs`, but Infinity if the call has its own timeout. */
   get giveUpAtMs(): number {
     const hasTimeout =
       this.state.transition?.to === 'active' && this.#settings.isNewActiveTimeoutSet

@@ -31,34 +31,33 @@ import { StepContext } from './step-context.ts'
 import type { SessionUser } from './zk-session.ts'
 
 /*
- * The core of the failover controller (Java: ZKFailoverController): joins the health of our
- * NameNode, the election and the requests of others. Each has a file of its own; what they have to
- * say to each other comes through here.
+ * The core of the failover controller (Java: ZKFailoverController). It connects the health monitor,
+ * the election and the requests from other processes. Each of these has its own file.
  *
- * | health         | reported state          | the controller                                     |
- * | healthy        | observer                | stays out of the election                          |
- * | healthy        | any other               | joins, unless it ceded and the period still runs   |
- * | unhealthy      |                         | leaves; the breadcrumb stays                       |
- * | not responding |                         | leaves; the breadcrumb stays unless the process is |
- * |                |                         | proven gone                                        |
- * | healthy        | another than was told,  | leaves for a second, the breadcrumb stays          |
- * |                | twice in a row          | (HADOOP-9905)                                      |
+ * | the local NameNode                  | the controller                                       |
+ * | is healthy and an observer          | stays out of the election                            |
+ * | is healthy and in any other state   | joins the election, unless a cede period is running  |
+ * | is unhealthy                        | leaves the election and keeps the breadcrumb         |
+ * | is not responding                   | leaves the election, and deletes the breadcrumb only |
+ * |                                     | if the process is proven to be gone                  |
+ * | reports an unexpected state twice   | leaves the election for a second and keeps the       |
+ * |   in a row                          | breadcrumb (HADOOP-9905)                             |
  *
- * A pause is another mode: while it holds, `role-keeper.ts` has the lock, and nothing of this is done.
- * What was left undone follows once it is over.
+ * During a pause the controller does none of this, and `role-keeper.ts` manages the lock. The
+ * controller catches up when the pause ends.
  *
- * | the controller is stopped             | its active NameNode                               |
- * | in mode `keep`, or during a pause     | stays active; the session is kept for a restart   |
- * | in mode `handOver`, with a successor  | steps down; then the breadcrumb and the lock go   |
- * | in mode `handOver`, with no successor | stays active, as in mode `keep`                   |
+ * | the controller is stopped             | its active NameNode                                 |
+ * | in mode `keep`, or during a pause     | stays active; the session is kept for a restart     |
+ * | in mode `handOver`, with a successor  | steps down; the breadcrumb and the lock are removed |
+ * | in mode `handOver`, with no successor | stays active, as in mode `keep`                     |
  *
- * Nothing is expected of a NameNode while a call to it is under way, nor of one that was told
- * nothing. An observer moved back to standby joins with the next report (Java: only after a change
- * of health). The thread dump is taken after the election was left, never before.
+ * The reported state is not checked while a call to the NameNode is pending, or before the first
+ * transition. An observer that is moved back to standby joins the election with its next report (in
+ * Hadoop, only after a change of health). A thread dump is taken only after leaving the election.
  */
 const BAD_STATE_DELAY_MS = 1000
 
-/** As their callers know them. */
+/** The names of the requests in the RPC protocol. */
 const REQUEST_NAMES: Readonly<Record<ServiceRequest['kind'], string>> = {
   cedeRequested: 'cedeActive',
   failoverRequested: 'gracefulFailover',
@@ -68,26 +67,26 @@ const REQUEST_NAMES: Readonly<Record<ServiceRequest['kind'], string>> = {
   switchoverAnnounced: 'announceSwitchover',
 }
 
-/** Why the election was left; decides what follows once the session is closed. */
+/** Why the controller left the election. This decides what follows when the session is closed. */
 interface Quit {
   readonly reason: 'health' | 'badState' | 'observer' | 'cede' | 'stop'
   readonly needFence: boolean
-  /** Of a `cede`: the request to be answered. */
+  /** For a `cede`, the id of the request to answer. */
   readonly request?: number
 }
 
 export interface ControllerState {
-  /** Until when it stays out of the election. */
+  /** The controller stays out of the election until this time. */
   delayUntilMs: number
-  /** Until when the next request to cede counts as part of `baton switchover`. */
+  /** Until this time, the next request to cede counts as part of `baton switchover`. */
   switchoverUntilMs: number
   quits: Quit[]
   stopping: 'no' | 'keep' | 'handOver'
   /** The stop has been requested and has not begun. */
   isStopDeferred: boolean
-  /** Id of the query for a successor before a hand-over; 0: none is under way. */
+  /** The id of the pending query for a successor before a hand-over, or 0. */
   successorQueryId: number
-  /** Id of the session's being kept for a restart; 0: it is not. */
+  /** The id of the effect that stores the session for a restart, or 0. */
   keepId: number
   ended: boolean
 }
@@ -159,7 +158,7 @@ export class ZkFailoverController
     const isPaused = this.pauses.ours !== undefined
     const { begun, ended } = this.pauses.changesSince(holding)
     if (begun || ended) this.keeper.onPausesChanged(ended)
-    // Whether a failover that failed is still to be made is decided now, not after its next wait.
+    // When a pause begins or ends, reconsider a failed failover now rather than after the backoff.
     if (wasPaused !== isPaused) this.elector.retry()
     if (ended && !isPaused) this.#onResumed()
     this.#stopWaitingIfFrozen()
@@ -248,7 +247,7 @@ export class ZkFailoverController
 
   // Health and state of our NameNode
 
-  /** The process may be ended if it hangs, so only where another NameNode can take over at once. */
+  /** The process that may be killed if it hangs. Null unless a failover could follow at once. */
   get activeProcess(): ProcessIdentity | null {
     const isOurs = this.elector.isActive && this.elector.session.isConnected
     const isLeft = this.state.quits.length > 0 || this.isPaused
@@ -294,7 +293,7 @@ export class ZkFailoverController
     const isLeaving = this.state.quits.length > 0 || this.process.state.proof !== null
     if (this.nameNode.isBusy || isLeaving) return
     if (this.pauses.ours === undefined) return this.#onStatus(state)
-    // The lock follows the NameNode that is active, should people move the role by hand.
+    // If an operator moves the active role by hand, the lock follows the active NameNode.
     this.nameNode.expect(this.nameNode.state.expected)
     if (state !== 'active') return
     if (this.elector.isActive) this.process.record()
@@ -314,11 +313,11 @@ export class ZkFailoverController
     this.nameNode.expect(state)
     if (state !== 'active') return
     this.process.record()
-    // Not before it says so itself: people may have moved the role just before the pause ended.
+    // Wait for the NameNode's own report: an operator may have moved the role late in the pause.
     if (this.elector.isActive) this.pauses.settle()
   }
 
-  /** What was not done while the pause held. */
+  /** Catches up on the actions that the pause suppressed. */
   #onResumed(): void {
     if (this.state.stopping !== 'no') return
     const { elector, nameNode } = this
@@ -326,14 +325,14 @@ export class ZkFailoverController
     const isIll = health === 'unhealthy' || health === 'notResponding'
     if (isIll && elector.session.state.wanted) return this.#quit('health')
     if (elector.isActive) {
-      // Whom the breadcrumb names beside ours is fenced now.
+      // Any other NameNode in the breadcrumb is fenced now.
       const isDone = nameNode.isActive && !this.keeper.namesOthers
       if (elector.isQuiet && !isDone) elector.useLock()
     } else if (!elector.contend(nameNode.isActive ? 0 : HEAD_START_MS)) elector.recheckLock()
     this.#recheckElectability()
   }
 
-  /** True: it is answered. */
+  /** Refuses the request if our NameNode is paused. Returns whether it was refused. */
   #refuseWhilePaused({ kind, request, caller }: ServiceRequest): boolean {
     const pause = this.pauses.ours
     if (pause === undefined) return false
@@ -358,7 +357,7 @@ export class ZkFailoverController
     const { expected } = this.nameNode.state
     const consecutiveCount = this.nameNode.countMismatch()
     this.#context.event({ kind: 'stateMismatch', expected, reported: state, consecutiveCount })
-    // The report may have been under way when the state changed: only a second one counts.
+    // The report may have been in transit when the state changed, so only a second one counts.
     if (consecutiveCount < 2) return
     const text =
       `Local service ${this.#settings.localName} has changed the serviceState to ${state}. ` +
@@ -393,7 +392,7 @@ export class ZkFailoverController
   // The activation
 
   isBreadcrumbUpToDate(isThere: boolean): boolean {
-    // The service may have lost it.
+    // ZooKeeper may have lost the breadcrumb.
     const isMissed = !isThere && this.elector.state.mayMissCrumb && !this.nameNode.isActive
     return !isMissed && this.keeper.isBreadcrumbUpToDate
   }
@@ -435,14 +434,14 @@ export class ZkFailoverController
   }
 
   /*
-   * The ways out of the election, and what may happen to the breadcrumb on each.
+   * Leaves the election. The breadcrumb is deleted in two cases:
    *
-   * | reason                        | breadcrumb                                                  |
-   * | standby confirmed (cede,      | deleted, unless an unanswered transitionToActive may still  |
-   * |   hand-over)                  | be carried out                                              |
-   * | connect refused, and the very | deleted: nobody is left to fence. The process was recorded  |
-   * |   process proven gone         | while it answered active; asked again until the limit is out|
-   * | everything else               | stays: the next active fences this NameNode                 |
+   * - The NameNode has confirmed standby (cede or hand-over), and no unanswered transitionToActive
+   *   can still take effect.
+   * - The NameNode refused a connection or was killed, and the process that was recorded while it
+   *   was active is proven to be gone within the time limit.
+   *
+   * In all other cases the breadcrumb stays, and the next active fences this NameNode.
    */
   #quit(reason: Quit['reason'], proof?: CrumbProof, request?: number): void {
     const limitMs = this.#context.now + this.#settings.crumbDeleteMs
@@ -455,7 +454,9 @@ export class ZkFailoverController
     this.elector.quit(proof, proven?.untilMs ?? limitMs)
   }
 
-  /** The NameNode is not well: out at once, or after a short look for the proof of its end. */
+  /**
+   * Leaves the election, after a short attempt to prove that the process is gone if that may work.
+   */
   #leaveUnhealthy(cause: HealthCause): void {
     const isProvable =
       (cause.how === 'refused' || cause.how === 'hung') &&
@@ -482,7 +483,7 @@ export class ZkFailoverController
     this.#recheckElectability()
   }
 
-  // Calls to our NameNode, and requests of others
+  // Calls to our NameNode, and requests from other processes
 
   #onCalled(input: Called): void {
     const ended = this.nameNode.end(input)
@@ -500,7 +501,7 @@ export class ZkFailoverController
   }
 
   #onNameNodeCalled(ended: EndedCall): void {
-    // Confirmed, and no earlier call of ours can still come after it.
+    // The NameNode confirmed the call, and no earlier transitionToActive can still take effect.
     const isClean = ended.outcome.ok && !this.nameNode.state.mayActLate
     const proof = isClean ? 'standbyConfirmed' : undefined
     switch (ended.purpose) {
@@ -566,9 +567,9 @@ export class ZkFailoverController
     this.graceful.onActiveRead(result)
   }
 
-  // The end
+  // Stopping
 
-  /** SIGTERM and its like. The table at the head of this file says what becomes of the role. */
+  /** Handles a signal such as SIGTERM. The table at the top of this file describes the modes. */
   #onStop(mode: 'keep' | 'handOver'): void {
     const s = this.state
     if (s.stopping !== 'no') return
@@ -582,7 +583,7 @@ export class ZkFailoverController
     const isSent = this.nameNode.has('activate', 'active') || this.nameNode.state.isUnconfirmed
     if (!s.isStopDeferred || (this.activation.isUnderWay && isSent)) return
     s.isStopDeferred = false
-    // A host that is shut down for maintenance tells its controller to hand over.
+    // A pause overrides `handOver`, which is also requested when a host shuts down for maintenance.
     if (s.stopping === 'keep' || this.pauses.ours !== undefined) return this.#keepRole()
     if (!this.#holdsRole) return this.#handOver()
     s.successorQueryId = this.#context.nextId()
@@ -629,7 +630,7 @@ export class ZkFailoverController
     this.#end()
   }
 
-  /** Once everything that was begun has come to its end. */
+  /** Ends the controller once it is stopping and all pending work has finished. */
   #endIfStopped(): void {
     const { stopping, isStopDeferred, successorQueryId, keepId, quits } = this.state
     if (isStopDeferred || successorQueryId !== 0) return

@@ -2,37 +2,39 @@ import type { InputCircumstances, ZkOperation, ZkResult } from './inputs-and-eff
 import type { StepContext } from './step-context.ts'
 
 /*
- * The ZooKeeper session that the lock hangs on: does it live, and how sure is that? One request is
- * under way on it at a time.
+ * The ZooKeeper session that owns the lock, and how certain it is that the session is still alive.
+ * One request is pending on it at a time.
  *
- * A ZooKeeper that refuses for load (`THROTTLEDOP`, `REQUESTTIMEOUT`) is asked again after a second; what
- * the request did is read back.
+ * If ZooKeeper rejects a request because of load (`THROTTLEDOP`, `REQUESTTIMEOUT`), the controller
+ * waits for a second, reads back whether the request was applied, and repeats it if necessary.
  */
 export interface ZkSessionState {
   handle: number
   link: 'none' | 'connecting' | 'connected' | 'disconnected' | 'closing'
   sessionId: bigint
   timeoutMs: number
-  /** Id of the request under way; 0: none, or its answer was lost. */
+  /** The id of the pending request, or 0 if there is none or its reply was lost. */
   waiting: number
-  /** When a request that was not taken is asked again. */
+  /** When to repeat a request that ZooKeeper did not accept. */
   retryAtMs: number
-  /** The election was joined: time that this process loses counts from now on. */
+  /** Whether the controller is in the election. Only then does it watch for its own stalls. */
   wanted: boolean
   heardMs: number
-  /** After a reconnect or a change of the lock nothing is believed until it was read again. */
+  /**
+   * Set by a disconnect or a change of the lock. The lock has to be read again before any action.
+   */
   suspect: boolean
-  /** The lock changed, or the session began, and since then nobody set a watch on it. */
+  /** Whether no watch has been set on the lock since it changed or since the session began. */
   unwatched: boolean
-  /** When this process was last stepped in time, and when it last noticed that it was not. */
+  /** The time of the last heartbeat step. `lagMs` is when this process last noticed a stall. */
   beatMs: number
   lagMs: number
-  /** Wall clock less monotonic clock at the last step; null before the first. */
+  /** The wall clock minus the monotonic clock at the last step, or null before the first step. */
   wallAheadMs: number | null
 }
 
 const BEAT_LAG_MAX_MS = 200
-/** Less is a correction of the clock; somebody who sets it costs us a read of the lock. */
+/** A smaller jump is a clock correction. A larger one counts as a stall and costs one lock read. */
 const WALL_JUMP_MAX_MS = 1000
 const RETRY_MS = 1000
 
@@ -58,7 +60,7 @@ export class ZkSession {
     this.#context = context
   }
 
-  /** `wanted`: the election is joined, or left. */
+  /** Records that the controller has joined or left the election. */
   want(wanted: boolean): void {
     this.state.wanted = wanted
     if (wanted) this.state.beatMs = this.#context.now
@@ -74,7 +76,7 @@ export class ZkSession {
     this.#context.emit({ kind: 'openSession', handle: s.handle, resume })
   }
 
-  /** The lock goes with the session. Completes with the session event `closed`. */
+  /** Closes the session, which releases the lock. The session event `closed` follows. */
   close(): void {
     const s = this.state
     s.link = 'closing'
@@ -87,7 +89,9 @@ export class ZkSession {
     this.state.sessionId = sessionId
   }
 
-  /** `first`: of this session. undefined: that was known, or is no news any more. */
+  /**
+   * Returns `first` for a new session, `again` for a reconnect, and undefined for a stale event.
+   */
   onConnected(timeoutMs = this.state.timeoutMs): 'first' | 'again' | undefined {
     const s = this.state
     const { link } = s
@@ -111,17 +115,17 @@ export class ZkSession {
     this.forgetRequest()
   }
 
-  /** The lock was just read, or created. */
+  /** Called when the lock has just been read or created. */
   trust(): void {
     this.state.suspect = false
   }
 
-  /** The lock changed: a watch tells that once. */
+  /** A watch fires only once, so it has to be set again. */
   onWatchFired(): void {
     this.state.unwatched = true
   }
 
-  /** Nothing more may be done with the lock before it was read again. */
+  /** Requires another read of the lock before any further action. */
   distrust(): void {
     this.state.suspect = true
   }
@@ -138,13 +142,16 @@ export class ZkSession {
     this.#context.emit({ kind: 'zk', handle: s.handle, id: s.waiting, operation })
   }
 
-  /** Whose the lock is now; a watch tells when that changes. */
+  /** Reads the owner of the lock and sets a watch on it. */
   watchLock(): void {
     this.state.unwatched = false
     this.ask({ op: 'exists', path: 'lock', watch: true })
   }
 
-  /** True: it answers what was asked. Else it is asked again, or a session event says more. */
+  /**
+   * Returns true if this is a usable reply to the pending request. Otherwise the reply is stale,
+   * the request will be repeated, or a session event follows.
+   */
   onReply(id: number, result: ZkResult): boolean {
     const s = this.state
     if (id !== s.waiting) return false
@@ -152,26 +159,26 @@ export class ZkSession {
     if (result.ok || !NOT_TAKEN.has(result.error)) {
       return result.ok || result.error !== 'sessionExpired'
     }
-    // A lost connection shows as a session event; what may be sent again on a live one waits.
+    // A connection loss is followed by a session event. Other errors are retried after a delay.
     if (result.error !== 'connectionLoss') s.retryAtMs = this.#context.now + RETRY_MS
     s.suspect = true
     return false
   }
 
-  /** True once: what was not taken has to be asked again now. */
+  /** Returns true, once, when it is time to repeat a request that ZooKeeper did not accept. */
   takeRetry(): boolean {
     if (this.#context.now < this.state.retryAtMs) return false
     this.state.retryAtMs = Infinity
     return true
   }
 
-  /** `create` answered for this session, or a read that shows it as the owner. */
+  /** Whether `result` shows this session as the owner of the znode. */
   owns(result: ZkResult): boolean {
     const { sessionId } = this.state
     return result.ok && result.owner === sessionId && sessionId !== 0n
   }
 
-  /** In hexadecimal, as ZooKeeper's own log has it. */
+  /** The session id in hexadecimal, as in ZooKeeper's log. */
   get name(): string {
     return `0x${BigInt.asUintN(64, this.state.sessionId).toString(16)}`
   }
@@ -180,24 +187,26 @@ export class ZkSession {
     return this.state.link === 'connected'
   }
 
-  /** When the server may have given the session up, counted from the last sign of life. */
+  /** When the server may expire the session, counted from the last contact. */
   get endsAtMs(): number {
     return this.state.heardMs + this.state.timeoutMs
   }
 
-  /** Nothing happened since the server last answered that could have cost us the lock unseen. */
+  /** Whether nothing has happened since the last contact that could have cost us the lock. */
   get isSure(): boolean {
     const s = this.state
     return s.link === 'connected' && !s.suspect && s.heardMs > s.lagMs
   }
 
-  /** And that answer is young: it was asked for within a third of the session time-out. */
+  /** Whether the session is trusted, and the last contact is within a third of its timeout. */
   get isFresh(): boolean {
     const s = this.state
     return this.isSure && this.#context.now - s.heardMs <= s.timeoutMs / 3
   }
 
-  /** When the core wants to be stepped next while the session stands, to notice lost time. */
+  /**
+   * The time of the next heartbeat step, by which the core notices that this process has stalled.
+   */
   get nextBeatMs(): number {
     const { wanted, link, timeoutMs, beatMs } = this.state
     if (!wanted || link === 'none' || timeoutMs === 0) return Infinity
@@ -205,9 +214,9 @@ export class ZkSession {
   }
 
   /**
-   * Called first in every step. A step that comes much later than asked for means that this process
-   * stood still (or was stopped): bytes that lie in its buffers may be as old as that gap. The
-   * monotonic clock stands still with a suspended host; then only the wall clock shows the gap.
+   * Called first in every step. A step that comes much later than requested means that this process
+   * has stalled or was stopped, and data in its buffers may be as old as that gap. The monotonic
+   * clock stops while the host is suspended, so only the wall clock shows that kind of gap.
    */
   observe({ heardMs, wallMs }: InputCircumstances): void {
     const s = this.state
@@ -224,41 +233,41 @@ export class ZkSession {
 }
 
 /**
- * A part that has the session to itself for a while. It ends by telling its owner, who then lends the
- * session to another, or takes it back.
+ * A component that has exclusive use of the session for a while. When it is done it notifies the
+ * elector, which takes the session back or lends it to another component.
  */
 export interface SessionUser {
-  /** What it is at, for people. */
+  /** The name of the current phase, for the status report. */
   readonly phase: string
-  /** Our breadcrumb may stand: who comes next has to fence us. */
+  /** Whether our breadcrumb may exist, so that the next active has to fence our NameNode. */
   readonly ownsCrumb?: boolean
   start(): void
-  /** At `deadline`. */
+  /** Called when `deadline` is reached. */
   onTick?(): void
   readonly deadline?: number
   onReply(result: ZkResult): void
-  /** The session is connected again. An answer that was waited for is lost. */
+  /** Called after a reconnect. The reply to any pending request is lost. */
   onAnswerLost(): void
-  /** The session is gone, and all that hung on it. */
+  /** Called when the session has ended, and the lock with it. */
   onSessionGone(cause: string): void
-  /** The election is left: nobody waits for its end any more. */
+  /** Called when the controller leaves the election. The component has to stop its work. */
   abandon?(): void
 }
 
-/** The election, as those see it to whom it lends the session. */
+/** The part of the elector that a `SessionUser` needs. */
 export interface SessionLender {
   readonly session: ZkSession
-  /** What lock and breadcrumb hold while our NameNode is active. */
+  /** `ownData` is the data of the lock and the breadcrumb while our NameNode is active. */
   readonly state: { readonly ownData: Uint8Array }
   releaseLock(): void
 }
 
-/** What became of the request is unknown, or it was not taken: it is read back and asked again. */
+/** Errors after which the request may or may not have been applied. It is read back and retried. */
 const NOT_TAKEN: ReadonlySet<string> = new Set([
   'connectionLoss',
   'operationTimeout',
   'sessionMoved',
-  // An Apache ZooKeeper under load; no reason to end, which is what Java's controller does.
+  // Apache ZooKeeper sends these under load. Hadoop's controller exits on them; this one retries.
   'requestTimeout',
   'throttledOp',
 ])
@@ -267,7 +276,7 @@ export function isAbsent(result: ZkResult): boolean {
   return !result.ok && result.error === 'noNode'
 }
 
-/** Java's spelling of an error: `nodeExists` is NODEEXISTS. */
+/** Returns the error code as Java spells it: `nodeExists` becomes NODEEXISTS. */
 export function codeOf(result: ZkResult): string {
   return result.ok ? 'OK' : result.error.toUpperCase()
 }

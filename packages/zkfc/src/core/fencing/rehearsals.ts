@@ -1,26 +1,26 @@
 /**
- * When the fencing methods are rehearsed, and what came of it. A core of its own beside the
- * controller's, which knows nothing of it: the first fence calls a rehearsal off, and none begins
- * while one runs, so that nobody who is busy with a failover shares the host, the ssh port or the
- * management controller with one.
+ * Schedules the rehearsals of the fencing methods and keeps their results. This is a separate core,
+ * which the controller's core does not know. Real fencing cancels a running rehearsal and blocks
+ * new ones, so that a failover never competes with a rehearsal for the host, the ssh port or the
+ * management controller.
  *
- * A rehearsal may never fence by accident. So `sshfence` logs in with `ssh -N`, which runs nothing there,
- * unless a key allows more: an account may be restricted to a command that fences whoever logs in. A script
- * is called only where its own text reads the variable that says it is a rehearsal, and a fence never has
- * that variable: a script that only looked would count as having fenced.
+ * A rehearsal must never fence by accident. Unless a setting allows more, `sshfence` logs in with
+ * `ssh -N`, which runs no command, because an account may have a forced command that fences. A
+ * script is called only if its text mentions the variable that marks a rehearsal. Real fencing
+ * never sets that variable, because a script that only checked would then count as having fenced.
  */
 import { Effects, type Core } from '@baton/runtime'
 import { REHEARSAL_LIMIT_MS } from '../../fencing/fence-method.ts'
 import type { RehearsalOutcome } from '../../fencing/fence-method.ts'
 import type { MethodRehearsal } from '../../fencing/node-fencer.ts'
 
-/** A method that hands its key over by an agent logs in twice. */
+/** A method that passes its key through an agent logs in twice. */
 const ROUND_LIMIT_MS = 2.5 * REHEARSAL_LIMIT_MS
-/** After a fence: hosts start again, and people are at work on them. */
+/** The delay after real fencing, while hosts reboot and operators work on them. */
 const AFTER_FENCE_MS = 60_000
-/** A round lasts so much longer or shorter than the interval at most, so that controllers part. */
+/** The interval varies by this fraction, so that controllers do not rehearse at the same time. */
 const JITTER = 0.1
-/** Missed so often, a proof says nothing about now. */
+/** A result is outdated after this many missed rounds. */
 const ROUNDS_MISSED_MAX = 3
 
 export type RehearsalInput =
@@ -40,14 +40,14 @@ export type RehearsalEffect =
   /** The outcome of a method has changed. */
   | { readonly kind: 'tell'; readonly found: NodeRehearsal }
 
-/** What is known of one method against one NameNode. Times by the clock of `step`. */
+/** The last result of one method against one NameNode. Times are on the clock of `step`. */
 export interface Proof extends NodeRehearsal {
   readonly atMs: number
-  /** Since when the outcome is this one. */
+  /** Since when the outcome has been the same. */
   readonly sinceMs: number
-  /** When it did not fail last. */
+  /** The time of the last rehearsal that did not fail. */
   readonly workedAtMs: number | undefined
-  /** No newer one came when it was due: it says nothing about now. */
+  /** Whether the result is outdated because several rounds were missed. */
   readonly isOld: boolean
 }
 
@@ -57,11 +57,11 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
   #jitter = 0
   #dueMs = Infinity
   #fenceCount = 0
-  /** `isVoid`: a fence came between, and what it finds says nothing. */
+  /** `isVoid` means that real fencing interrupted the round, so its results are discarded. */
   #running: { limitMs: number; isVoid: boolean } | undefined
   #proofs: readonly Omit<Proof, 'isOld'>[] = []
 
-  /** `intervalMs` 0: only once, at the start. */
+  /** With an `intervalMs` of 0, the methods are rehearsed only once, at the start. */
   constructor(intervalMs: number) {
     this.#intervalMs = intervalMs
   }
@@ -126,7 +126,7 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
     this.#proofs = found.map(one => proofOf(one, before.find(isSame(one)), now))
     for (const one of found) {
       const last = before.find(isSame(one))
-      // `partly` is the usual outcome of a script, so the first one is no news.
+      // `partly` is the usual outcome for a script, so it is not reported as a first result.
       const { outcome } = last ?? { outcome: 'partly' }
       const isNews = outcome !== one.outcome || (isFailed(one) && last?.text !== one.text)
       if (isNews) this.#effects.emit({ kind: 'tell', found: one })

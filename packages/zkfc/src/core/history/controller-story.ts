@@ -6,7 +6,7 @@ import type { NameNodeIds, RoleChange } from './role-changes.ts'
 
 const EVENTS_MAX = 500
 
-/** Follows one controller while it runs: how things stand with it, and each time it made its NameNode active. */
+/** Follows the events of one running controller, and recognizes each completed activation. */
 export class ControllerStory {
   readonly #nodes: NameNodeIds
   #events: ControllerEvent[] = []
@@ -16,7 +16,7 @@ export class ControllerStory {
     this.#nodes = nodes
   }
 
-  /** undefined before the first event. */
+  /** The controller's current state, or undefined before its first event. */
   get view(): ControllerView | undefined {
     return this.#view
   }
@@ -29,7 +29,7 @@ export class ControllerStory {
     if (this.#events.length > EVENTS_MAX) this.#events.shift()
     if (event.kind !== 'failoverEnded' || !event.ok) return undefined
     const change = roleChanges(this.#events, this.#nodes).at(-1)
-    // The next change needs to know who is active, and nothing else of what was.
+    // The next change needs only the last event, which says which NameNode is active.
     this.#events = this.#events.slice(-1)
     return change
   }

@@ -3,7 +3,7 @@ import { ALREADY_ACTIVE } from '../../events.ts'
 import type { ControllerEvent, EventOf, HealthState } from '../../events.ts'
 import { isFailedTry } from './role-changes.ts'
 
-/** How things stand with one controller, by what it told last. Times are wall times. */
+/** The state of one controller, derived from its events. All times are wall-clock times. */
 export interface ControllerView {
   readonly nameserviceId: string
   readonly namenodeId: string
@@ -11,38 +11,38 @@ export interface ControllerView {
   last: ControllerEvent
   stoppedAt: number | undefined
   health: { readonly state: HealthState; readonly at: number; readonly cause: string } | undefined
-  /** What it does, while its active NameNode owes an answer. */
+  /** The last verdict on its active NameNode, while that NameNode is not answering. */
   silence: EventOf<'silenceJudged'> | undefined
   /** Since when its NameNode is frozen, because its host is cut off. */
   frozenAt: number | undefined
-  /** Since when ZooKeeper is away. */
+  /** Since when the controller has had no connection to ZooKeeper. */
   disconnectedAt: number | undefined
-  /** The znode of the election, which the service lost or somebody deleted. */
+  /** The election's parent znode, if ZooKeeper has lost it or it was deleted. */
   missing: { readonly path: string; readonly at: number } | undefined
   role: 'out' | 'contending' | 'active' | 'standby'
   roleAt: number
-  /** Who holds the lock, while it is standby. */
+  /** The NameNode whose controller holds the lock, while this controller is standby. */
   holder: string | undefined
-  /** Until when it stays out of the election, since somebody asked for it. */
+  /** The end of the period for which the controller was asked to cede. */
   cededUntil: number | undefined
   failure: ActivationFailure | undefined
-  /** Whom its fencing methods are run for just now. */
+  /** The NameNode that the controller is fencing now. */
   fencing: { readonly namenodeId: string; readonly at: number } | undefined
-  /** In the present try, as is the next. */
+  /** The NameNode that could not be fenced in the current attempt. */
   unfenced: string | undefined
   fencingOutput: string
-  /** The pauses that hold. */
+  /** The pauses in effect. */
   pauses: readonly Pause[]
 }
 
-/** A controller gets the lock again and again, and cannot make its NameNode active. */
+/** Describes a controller that keeps winning the lock but cannot activate its NameNode. */
 export interface ActivationFailure {
-  /** Of the first try. */
+  /** The time of the first failed attempt. */
   readonly since: number
   readonly reason: string
   readonly nextTryAt: number
   readonly triedCount: number
-  /** The NameNode that could not be fenced, where that is why. */
+  /** The NameNode that could not be fenced, if that was the cause. */
   readonly unfenced: string | undefined
   /** The last line that a fencing method wrote. */
   readonly output: string

@@ -4,7 +4,7 @@ import { fencesNothing, LEASE_METHOD } from '../../fencing/method-names.ts'
 import { isServingAgain } from './role-changes.ts'
 import type { RoleChange, WithoutActive } from './role-changes.ts'
 
-/** One sentence or two: who is active now, why, and how long nobody was. */
+/** Says which NameNode is active now, why, and for how long there was no active NameNode. */
 export function describeChange(change: RoleChange): string {
   const { why, withoutActive, fencedBy, failedCount } = change
   const more = [
@@ -32,7 +32,7 @@ const AROUND_THE_LOCK: ReadonlySet<EventKind> = new Set([
 function outcomeOf({ from, to, events }: RoleChange): string {
   if (to === undefined) {
     if (from === undefined) return 'no NameNode became active'
-    // The lock is one thing, and the NameNode's state another.
+    // Losing the lock alone does not change the NameNode's state.
     const isUntouched = events.every(({ kind }) => AROUND_THE_LOCK.has(kind))
     return isUntouched ? `nobody took over from ${from}` : `${from} is not active any more`
   }
@@ -53,7 +53,7 @@ export function withoutActiveText({ durationMs, leastMs, precision }: WithoutAct
 
 const OUTPUT_LINES_MAX = 5
 
-/** The last lines that a fencing method wrote; none where the event is of something else. */
+/** Returns the last lines that a fencing method wrote, or no lines for other kinds of event. */
 export function fencingOutput(event: ControllerEvent): readonly string[] {
   const output = event.kind === 'fencingAttempt' ? event.attempt.output : ''
   const lines = output.split('\n').filter(line => line.trim() !== '')

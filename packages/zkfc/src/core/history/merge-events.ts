@@ -1,6 +1,6 @@
 import type { ControllerEvent } from '../../events.ts'
 
-/** Those of several tellers: each once, the oldest first. */
+/** Merges events from several sources, without duplicates and the oldest first. */
 export function mergeEvents(
   lists: readonly (readonly ControllerEvent[])[],
 ): readonly ControllerEvent[] {

@@ -2,60 +2,60 @@ import type { ControllerEvent, EventKind } from '../../events.ts'
 import { ALREADY_ACTIVE } from '../../events.ts'
 
 /**
- * One change of who is active: from the first sign that the old active was leaving to the next one
- * that is active, as far as the given events tell it. A request for a failover that changed nothing
- * is one, too.
+ * One change of the active NameNode, from the first sign that the old active is leaving until the
+ * next one is active, as far as the events show. A failover request that changed nothing counts
+ * too.
  */
 export interface RoleChange {
   readonly nameserviceId: string
   /** Wall time of the first event that belongs to it, ms since 1970. */
   readonly at: number
-  /** Absent: not over, or its end is not known here. */
+  /** Absent if the change is not over, or if the events do not show its end. */
   readonly endedAt?: number
-  /** Who was active. Absent: nobody, or not known here. */
+  /** The NameNode that was active before. Absent if there was none or it is unknown. */
   readonly from?: string
-  /** Who is active since. Absent: nobody, or not known here. */
+  /** The NameNode that is active afterwards. Absent if there is none or it is unknown. */
   readonly to?: string
   /**
-   * When `from` was active last, by what its controller had kept: nobody saw it cease to be. Absent: that
-   * was seen, or is not known.
+   * The last time at which `from` was active, as its controller stored it on disk. Present only if
+   * no controller saw that NameNode stop being active.
    */
   readonly lastActiveAt?: number
-  /** In plain words. */
+  /** The cause of the change, as a phrase for the operator. */
   readonly why: string
   readonly withoutActive?: WithoutActive
-  /** Tries to make a NameNode active that failed. */
+  /** The number of failed attempts to activate a NameNode. */
   readonly failedCount: number
-  /** What made sure that the old active was none any more. Absent: nobody did, or had to. */
+  /** The method that fenced the old active. Absent if it was not fenced. */
   readonly fencedBy?: string
-  /** All that was told meanwhile, oldest first. */
+  /** All events during the change, the oldest first. */
   readonly events: readonly ControllerEvent[]
 }
 
 /** How long no NameNode was active. */
 export interface WithoutActive {
-  /** The longest that it can have been, where that is known. */
+  /** The upper bound of the duration, if one is known. */
   readonly durationMs: number
-  /** What somebody saw of it. */
+  /** The part of the duration that a controller observed. */
   readonly leastMs: number
   /**
-   * `least`: it began earlier, at a moment that no given event tells. `most`: the old active fell
-   * silent some time after it was last heard. `between`: it began while nobody looked.
+   * `least`: the outage began earlier, at an unknown time. `most`: the old active failed at some
+   * time after its last answer. `between`: the outage began while no controller was watching.
    */
   readonly precision: 'exact' | 'least' | 'most' | 'between'
 }
 
-/** By nameservice, where they are known: of two the one that is not named is the other. */
+/** The NameNode ids by nameservice. With two NameNodes, they identify an unnamed lock holder. */
 export type NameNodeIds = Readonly<Record<string, readonly string[]>>
 
 interface Draft {
   readonly from: string | undefined
-  /** Its controller was started anew then, and has not seen it active since. */
+  /** The restart of the controller of `from`, if it has not seen its NameNode active since. */
   readonly unseen: Started | undefined
   readonly events: ControllerEvent[]
 }
 
-/** What tells that a NameNode ceases to be active, when its own controller says so. */
+/** Events by which a controller shows that its own NameNode is ceasing to be active. */
 const LEAVING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => boolean>>> = {
   healthChanged: event => event.kind === 'healthChanged' && event.to !== 'healthy',
   cedeRequested: event => event.kind === 'cedeRequested' && event.periodMs > 0,
@@ -65,7 +65,7 @@ const LEAVING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => bo
   leaseChanged: isFrozen,
 }
 
-/** Events that come before a change, and mean nothing without one. */
+/** Events that may precede a change, and that are ignored if no change follows. */
 const FORERUNNERS: ReadonlySet<EventKind> = new Set([
   'healthConnectionEnded',
   'silenceJudged',
@@ -74,8 +74,9 @@ const FORERUNNERS: ReadonlySet<EventKind> = new Set([
 const FORERUNNER_MS_MAX = 10_000
 
 /**
- * The controller of the active NameNode may win the lock anew, after a restart or a pause. That is a
- * change only if one of these follows: another one was active meanwhile, or it has to become so.
+ * The controller of the active NameNode may win the lock again after a restart or a pause. That is
+ * a change only if one of these events follows, which show that another NameNode was active
+ * meanwhile or that the NameNode has to be activated again.
  */
 const CONFIRMING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => boolean>>> = {
   breadcrumbRead: event => event.kind === 'breadcrumbRead' && event.names !== undefined,
@@ -84,8 +85,8 @@ const CONFIRMING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) =>
 }
 
 /**
- * The events of one or several controllers, the oldest first, as changes of the active role, the
- * oldest first.
+ * Groups the events of one or more controllers into changes of the active NameNode. Both the events
+ * and the changes are ordered by time.
  */
 export function roleChanges(
   events: readonly ControllerEvent[],
@@ -105,15 +106,16 @@ export function roleChanges(
   return changes.sort((a, b) => a.at - b.at)
 }
 
-/** By which a controller tells how it stands in the election. */
+/** For each kind of event that shows it, whether the controller holds the lock afterwards. */
 const HOLDS_LOCK: Readonly<Partial<Record<EventKind, boolean>>> = {
   ...{ lockAcquired: true, sessionReattach: true },
   ...{ controllerStarted: false, lockHeldByOther: false, lockLost: false, electionLeft: false },
 }
 
 /**
- * A controller may find the lock held, and not ask by whom. Where the only other one says that it has not
- * got it, the lock is of a session of before, as after everything was killed: nobody took over.
+ * Finds the `lockHeldByOther` events that do not mean a takeover. A controller may find the lock
+ * held without reading by whom. If the only other controller does not hold it, the lock belongs to
+ * an old session, for example after all processes were killed.
  */
 function staleLocksIn(
   events: readonly ControllerEvent[],
@@ -133,22 +135,24 @@ function staleLocksIn(
   return found
 }
 
-/** Follows one nameservice. */
+/** Finds the changes in the events of one nameservice. */
 class ChangeFinder {
   readonly #nodes: NameNodeIds
   readonly #changes: RoleChange[] = []
   #active: string | undefined
   #draft: Draft | undefined
   #forerunners: ControllerEvent[] = []
-  /** How the controller of the active NameNode won the lock anew. */
+  /** The events with which the controller of the active NameNode won the lock again. */
   #wonAnew: ControllerEvent[] = []
-  /** Who holds the lock and is about to make its NameNode active. */
+  /** The NameNode whose controller holds the lock and is about to activate it. */
   #contender: string | undefined
-  /** All that are known, later ones too: each tells when its NameNode was active last before. */
+  /** All start events, including later ones. Each says when its NameNode was last active. */
   readonly #starts: readonly Started[]
-  /** The first start of the active one's controller since that was seen to be active. */
+  /** The first restart of the active NameNode's controller since that NameNode was seen active. */
   #unseen: Started | undefined
-  /** `#unseen`, where the controller took its session up again: the lock is kept, the NameNode may be gone. */
+  /**
+   * `#unseen`, if the controller reattached. It kept the lock, but the NameNode may have exited.
+   */
   #reattached: Started | undefined
 
   constructor(nodes: NameNodeIds, starts: readonly Started[]) {
@@ -171,7 +175,7 @@ class ChangeFinder {
     this.#follow(event)
   }
 
-  /** What is not over is told as far as it went. */
+  /** Returns all changes, including an unfinished one. */
   end(): readonly RoleChange[] {
     this.#close(undefined, undefined)
     return this.#changes
@@ -183,7 +187,7 @@ class ChangeFinder {
     if (event.kind === 'lockAcquired') return !isOfActive
     const isConfirmed = CONFIRMING[event.kind]?.(event) === true
     if (isOfActive && this.#wonAnew.length > 0 && isConfirmed) return true
-    // A controller that stood still learns late that it lost the lock: another one is active by now.
+    // A stalled controller learns late that it lost the lock. Another NameNode is active by now.
     const isKnown = isOfActive || (event.kind === 'lockLost' && this.#active === undefined)
     return isKnown && LEAVING[event.kind]?.(event) === true
   }
@@ -202,7 +206,7 @@ class ChangeFinder {
     this.#contender = isConfirmation ? namenodeId : undefined
   }
 
-  /** Nothing is changing. */
+  /** Handles an event while no change is in progress. */
   #onQuiet(event: ControllerEvent): void {
     const { kind, namenodeId } = event
     if (kind === 'lockAcquired') this.#wonAnew = [event]
@@ -217,7 +221,7 @@ class ChangeFinder {
     if (kind !== 'lockHeldByOther') return
     const holder = holderOf(event, this.#nodes)
     if (this.#active === namenodeId) {
-      // Its controller was away, and another took over meanwhile.
+      // Another NameNode took over while this controller was down.
       this.#draft = { from: namenodeId, unseen: this.#unseen, events: [event] }
       this.#close(holder, undefined)
     }
@@ -247,7 +251,7 @@ class ChangeFinder {
         if (event.what === 'thawed' && this.#contender === undefined) this.#close(namenodeId, at)
         return
       case 'lockHeldByOther':
-        // Since when is not known here: it was away from the election meanwhile.
+        // The time of the takeover is unknown, because this controller was out of the election.
         if (this.#contender === undefined || this.#contender === namenodeId) {
           const holder = holderOf(event, this.#nodes)
           if (!this.#isSilent(holder)) this.#close(holder, undefined)
@@ -258,7 +262,7 @@ class ChangeFinder {
     }
   }
 
-  /** Its lock outlives a NameNode that has ended, where the coordination service was away. */
+  /** Whether the NameNode is not responding. Its lock can outlive it during a ZooKeeper outage. */
   #isSilent(id: string | undefined): boolean {
     const last = this.#draft?.events.findLast(
       event => event.kind === 'healthChanged' && event.namenodeId === id,
@@ -266,7 +270,7 @@ class ChangeFinder {
     return last?.kind === 'healthChanged' && last.to === 'notResponding'
   }
 
-  /** Whether somebody left or took the lock since the change began. */
+  /** Whether any controller has released or taken the lock since the change began. */
   #hasMoved(): boolean {
     const events = this.#draft?.events ?? []
     return events.some(event => event.kind === 'lockAcquired' || LEAVING[event.kind]?.(event))
@@ -278,7 +282,7 @@ class ChangeFinder {
     this.#draft = undefined
     if (draft === undefined || first === undefined) return
     const { events } = draft
-    // The breadcrumb knows better than whoever was not there.
+    // The breadcrumb is more reliable than the events, which may have gaps.
     const from = finderIn(events)('breadcrumbRead')?.names?.namenodeId ?? draft.from
     const fencedBy = fencerOf(events)
     const start = draft.unseen ?? this.#nextStart(first, from)
@@ -302,7 +306,7 @@ class ChangeFinder {
     this.#unseen = undefined
   }
 
-  /** The controller of `by`, too, was started since the old one was seen last: all had been down. */
+  /** Whether the controller of `by` also restarted after `seenAt`, so that everything was down. */
   #wasUnwatched(seenAt: number | undefined, at: number, by: string | undefined): boolean {
     if (seenAt === undefined) return false
     return this.#starts.some(
@@ -310,7 +314,7 @@ class ChangeFinder {
     )
   }
 
-  /** What the controller of `id` had kept on disk is told by its next run. */
+  /** Finds the next start of the controller of `id`, which reports what it had stored on disk. */
   #nextStart({ at, nameserviceId }: ControllerEvent, id: string | undefined): Started | undefined {
     return this.#starts.find(
       start => start.at >= at && start.namenodeId === id && start.nameserviceId === nameserviceId,
@@ -320,7 +324,7 @@ class ChangeFinder {
 
 type Started = Extract<ControllerEvent, { kind: 'controllerStarted' }>
 
-/** Who holds the lock, where that is known. */
+/** Returns the NameNode whose controller holds the lock, if that is known. */
 export function holderOf(
   { nameserviceId, namenodeId, holder }: Extract<ControllerEvent, { kind: 'lockHeldByOther' }>,
   nodes: NameNodeIds,
@@ -329,7 +333,7 @@ export function holderOf(
   return holder?.namenodeId ?? (others.length === 1 ? others[0] : undefined)
 }
 
-/** What `retryScheduled` says of a failed activation. */
+/** The `what` of a `retryScheduled` event after a failed activation. */
 const ACTIVATION = 'becoming active'
 
 export function isFailedTry(event: ControllerEvent): boolean {
@@ -349,7 +353,9 @@ function finderIn(events: readonly ControllerEvent[]): Find {
     )
 }
 
-/** The first row that knows something wins: who asked for it, then what its own controller saw. */
+/**
+ * Describes the cause: a request if there was one, or else what the old active's controller saw.
+ */
 function whyOf(
   events: readonly ControllerEvent[],
   from: string | undefined,
@@ -387,7 +393,7 @@ function whyOf(
   return lockFree(from, events)
 }
 
-/** A pause makes a failover late: whoever reads how late has to know. */
+/** Returns a note that a pause delayed the failover, or an empty string. */
 function heldBack(
   events: readonly ControllerEvent[],
   from: string | undefined,
@@ -397,7 +403,9 @@ function heldBack(
   return isSo ? '; nobody took over before the end of a pause' : ''
 }
 
-/** All that the others see of an active that goes: its lock, its breadcrumb, and how it answers. */
+/**
+ * Describes the cause from what other controllers saw: the lock, the breadcrumb and the fencing.
+ */
 function lockFree(from: string, events: readonly ControllerEvent[]): string {
   const find = finderIn(events)
   const crumb = find('breadcrumbRead')
@@ -417,7 +425,7 @@ function fencerOf(events: readonly ControllerEvent[]): string | undefined {
   return fenced?.kind === 'fencingAttempt' ? fenced.attempt.method : undefined
 }
 
-/** Its own controller keeps it from answering anybody, since another may have taken over. */
+/** Whether the event says that a controller froze its NameNode, because another may take over. */
 function isFrozen(event: ControllerEvent): boolean {
   return event.kind === 'leaseChanged' && event.what === 'frozen'
 }
@@ -430,13 +438,13 @@ export function isServingAgain(event: ControllerEvent): boolean {
 interface Outage {
   readonly from: string | undefined
   readonly to: string | undefined
-  /** When `from` was active last, where its controller kept that. */
+  /** When `from` was last active, if its controller stored that. */
   readonly seenAt: number | undefined
-  /** What its controller says was said after a start, and is not when it ceased to be. */
+  /** Whether the controller restarted, so that its events do not show when the outage began. */
   readonly isUnseen: boolean
 }
 
-/** From the moment the old active was none to the moment the new one was. */
+/** Measures the time from the end of the old active to the activation of the new one. */
 function withoutActiveOf(
   events: readonly ControllerEvent[],
   { from, to, seenAt, isUnseen }: Outage,
@@ -458,21 +466,23 @@ interface Begin {
 }
 
 /**
- * | the old active             | since when there is none                                        |
- * | fell silent                | it was heard last, or later                                     |
- * | was frozen, being cut off  | its controller froze it                                         |
- * | ended                      | its connection ended                                            |
- * | was told to be standby     | its own controller told it: clients wait during the step-down   |
- * | stepped down for the next  | it said so to the first question of the next controller. A      |
- * |                            | later yes may be that of a NameNode started anew                |
- * | none of these is told here | earlier than the lock was free                                  |
+ * Finds the start of the outage. It depends on what happened to the old active:
+ *
+ * - It was frozen: the time of the freeze.
+ * - It fell silent: the time of its last answer, or later.
+ * - It exited: the time at which its connection ended.
+ * - Its own controller sent it to standby: the time of that request, because clients wait during
+ *   the step-down.
+ * - It stepped down for the next controller: the time of its answer to the first request. An answer
+ *   to a later request may come from a restarted NameNode.
+ * - None of these is known: some time before the next controller got the lock.
  */
 function beginOf(events: readonly ControllerEvent[], from: string | undefined): Begin | undefined {
   if (from === undefined) return undefined
   const find = finderIn(events)
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
   if (frozen !== undefined) return { at: frozen.at, precision: 'exact' }
-  // A controller that was started since tells only how long it has asked itself.
+  // A controller that has just started knows only how long it has been polling.
   const health = events.find(
     (event): event is Extract<ControllerEvent, { kind: 'healthChanged' }> =>
       event.kind === 'healthChanged' && event.namenodeId === from && event.from !== 'initializing',
@@ -493,7 +503,7 @@ function beginOf(events: readonly ControllerEvent[], from: string | undefined): 
   return free && { at: free.at, precision: 'least' }
 }
 
-/** After everything was started anew: whoever says first that none is active was not there before. */
+/** After everything was restarted, the outage began at some time before the first event. */
 function firstSignOf(events: readonly ControllerEvent[]): Begin | undefined {
   const [first] = events
   return first && { at: first.at, precision: 'least' }

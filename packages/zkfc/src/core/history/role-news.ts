@@ -16,9 +16,9 @@ const REPEAT_MS = 60_000
 const PAUSE_REPEAT_MS = 600_000
 
 /**
- * What an operator looks for in the log first: why this NameNode took over, in one line, and, again
- * and again while it is so, that none is active, with what to do, or that a pause holds. A core of
- * its own beside the controller's, which knows nothing of it.
+ * Writes the log lines that an operator looks for first. One line says why this NameNode took over.
+ * Other lines are repeated while no NameNode is active, with advice, or while a pause is in effect.
+ * This is a separate core, which the controller's core does not know.
  */
 export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
   readonly #effects = new Effects<NewsLine>()

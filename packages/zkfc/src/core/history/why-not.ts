@@ -6,14 +6,14 @@ import type { NameNodeIds } from './role-changes.ts'
 import { updateView, viewOf } from './controller-view.ts'
 import type { ControllerView } from './controller-view.ts'
 
-/** Why a controller makes its NameNode active now, or does not. */
+/** Explains why a controller's NameNode is active now, or why it is not. */
 export interface Finding {
   readonly nameserviceId: string
   readonly namenodeId: string
-  /** Wall time since when it is so. */
+  /** The wall-clock time since which this has been the case. */
   readonly since: number
   readonly reason: string
-  /** What a person can do about it, where there is something. */
+  /** What the operator can do, if anything. */
   readonly advice?: string
 }
 
@@ -22,7 +22,7 @@ type Row = (
   others: readonly ControllerView[],
 ) => Pick<Finding, 'since' | 'reason' | 'advice'> | undefined
 
-/** The first that applies is the reason. */
+/** The possible reasons. The first one that applies is reported. */
 const ROWS: readonly Row[] = [
   ({ stoppedAt }) =>
     stoppedAt === undefined
@@ -33,7 +33,7 @@ const ROWS: readonly Row[] = [
           advice: '`systemctl start baton-zkfc` on its host',
         },
   ({ pauses, last, namenodeId, failure }) => {
-    // Said below: it goes on trying.
+    // A controller with a failed activation keeps trying, which a later row reports.
     if (failure !== undefined) return undefined
     const pause = pauses.find(({ namenodeId: of = namenodeId }) => of === namenodeId)
     return pause === undefined || pause.untilMs <= last.at
@@ -87,7 +87,7 @@ const ROWS: readonly Row[] = [
           reason: `it cannot become active: ${failure.reason}. Next try: ${timeOfDay(failure.nextTryAt)}`,
           advice: adviceOn(failure.reason),
         },
-  // A controller that was killed has told nothing of its end.
+  // A killed controller logs no stop event, so its last known role may be out of date.
   ({ role, roleAt, last }, others) => {
     const next = others.find(other => other.role !== 'standby' && other.roleAt > roleAt)
     return role !== 'active' || next === undefined
@@ -122,10 +122,10 @@ const ROWS: readonly Row[] = [
   ({ last }) => ({ since: last.at, reason: `under way: ${describeDeed(last)}` }),
 ]
 
-/** As a ticket keeper and Kerberos itself put it: no login, so no fence and no activation. */
+/** Matches the messages of the ticket renewer and of Kerberos itself when no login is possible. */
 const NO_TICKETS = /Kerberos tickets of|contact any KDC/
 
-/** What to do where a NameNode cannot be made active for `reason`. */
+/** Returns advice for an activation that failed with `reason`. */
 export function adviceOn(reason: string): string {
   if (NO_TICKETS.test(reason)) {
     return 'start a KDC that krb5.conf names: new tickets come within a minute, and the failover continues by itself'
@@ -146,8 +146,9 @@ export function adviceOn(reason: string): string {
 }
 
 /**
- * One finding for each controller that told something; `events`: the oldest first. `nodes`: as
- * for `roleChanges`. `stopped`: the controllers that are known not to run, as `nameservice namenode`.
+ * Returns one finding for each controller that has events. `events` are ordered by time, and
+ * `nodes` is the same as for `roleChanges`. `stopped` lists the controllers that are known not to
+ * be running, each as `nameservice namenode`.
  */
 export function whyNot(
   events: readonly ControllerEvent[],
@@ -174,7 +175,9 @@ export function whyNot(
   })
 }
 
-/** `others`: of the same nameservice. */
+/**
+ * Returns the finding for one controller. `others` are the other controllers of its nameservice.
+ */
 export function findingOf(
   view: ControllerView,
   others: readonly ControllerView[] = [],
