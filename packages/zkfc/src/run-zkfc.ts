@@ -8,7 +8,7 @@ import type { ZkfcOptions } from './drivers/zkfc.ts'
 import { asStartError, logIn, resolveTargets, StartError } from './drivers/start-checks.ts'
 import { whyNoLogin, withZooKeeperLogin } from './zookeeper/zookeeper-login.ts'
 
-/** `hdfs zkfc`, letter for letter. */
+/** The usage text of `hdfs zkfc`, unchanged. */
 export const ZKFC_USAGE =
   'Usage: hdfs zkfc [ -formatZK [-force] [-nonInteractive] ]\n' +
   '\t-force: formats the znode if the znode exists.\n' +
@@ -36,9 +36,9 @@ command [genericOptions] [commandOptions]
 
 export type StopSignal = 'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGUSR2'
 
-/** All that the command sees of the process it runs in. */
+/** Everything that the command needs from the process that it runs in. */
 export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | 'stateDirectory'> {
-  /** Whether generic options stood in front of the arguments: `-help` counts only alone. */
+  /** Whether generic options preceded the arguments. `-help` is recognized only on its own. */
   readonly hadGenericOptions: boolean
   readonly env: Readonly<Record<string, string | undefined>>
   /** IP literals of this machine's interfaces. */
@@ -54,7 +54,7 @@ export interface RunZkfcOptions extends Omit<ZkfcOptions, 'identity' | 'env' | '
 
 const HELP: ReadonlySet<string> = new Set(['-h', '-help', '--help'])
 
-/** `zkfc` with its own arguments (generic options taken off); the exit code, 0 to 6 as Java's. */
+/** Runs `zkfc` with its arguments, less the generic options. Returns Hadoop's exit code, 0 to 6. */
 export async function runZkfc(args: readonly string[], options: RunZkfcOptions): Promise<number> {
   const [first] = args
   if (first !== undefined && args.length === 1 && !options.hadGenericOptions && HELP.has(first)) {
@@ -69,7 +69,7 @@ export async function runZkfc(args: readonly string[], options: RunZkfcOptions):
     return await runController(identity, options)
   } catch (error) {
     const { exitCode, message } = asStartError(error)
-    // Not logged, too: the log goes to standard error as well, and would say it twice.
+    // The message is not logged, because the log also goes to standard error.
     options.stderr(`${message}\n`)
     return exitCode
   }
@@ -133,7 +133,7 @@ async function runController(identity: Identity, options: RunZkfcOptions): Promi
   }
   const zkfc = new Zkfc({ ...options, identity, env })
   options.onController?.(zkfc)
-  // SIGUSR2 hands over whatever the key says: `systemctl stop` and a shutdown of the host send it.
+  // SIGUSR2 always hands over. `systemctl stop` and a shutdown of the host send that signal.
   const cancel = options.onSignal(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR2'], name => {
     runtime.logger.info({ signal: name }, `RECEIVED SIGNAL: ${name}`)
     void zkfc.stop(name === 'SIGUSR2' ? 'handOver' : undefined)

@@ -7,17 +7,19 @@ import type { ControllerReport } from '../report.ts'
 import type { PauseRequest, ResumeRequest } from './pause-requests.ts'
 import { ControlProtocol } from './control-protocol.ts'
 
-/** What came of asking a controller; `why` it did not tell is for people. */
+/**
+ * The result of a request to a controller. After a failure, `why` is a message for the operator.
+ */
 export type ControllerAnswer<T> =
   | { readonly kind: 'told'; readonly value: T }
-  /** The controller does not do that, or not for us. */
+  /** The controller answered with an error. */
   | { readonly kind: 'refused'; readonly why: string; readonly error: RemoteException }
   /** The controller is Hadoop's own, or of an earlier Baton, and does not know the request. */
   | { readonly kind: 'foreign'; readonly why: string; readonly error: RemoteException }
-  /** There was no answer, or none in time, or no login. */
+  /** The call failed: there was no connection, no login, or no answer in time. */
   | { readonly kind: 'silent'; readonly why: string; readonly error: IpcError }
 
-/** How everybody asks something of the controller at an address. Never rejects for what a peer did. */
+/** The client for all requests to a controller. A peer's failure is a result, not a rejection. */
 export class ControlClient {
   readonly #ipc: IpcClient
   readonly #options: CallOptions
@@ -31,7 +33,7 @@ export class ControlClient {
     return this.#ask(address, ControlProtocol.getControllerStatus, {})
   }
 
-  /** What its event file holds: at first the newest page, then what came since its `next`. */
+  /** Reads a page of events: the newest page, or the events after an earlier page's `next`. */
   getEvents(address: Address, request: EventsRequest = {}): Promise<ControllerAnswer<EventsPage>> {
     return this.#ask(address, ControlProtocol.getEvents, request)
   }
@@ -47,7 +49,7 @@ export class ControlClient {
     return this.#ask(address, ControlProtocol.resume, request)
   }
 
-  /** Begins at once what the controller would try again later; refused where that is nothing. */
+  /** Ends the controller's backoff and retries at once. Refused if there is nothing to retry. */
   retry(address: Address): Promise<ControllerAnswer<ControllerReport>> {
     return this.#ask(address, ControlProtocol.retry, {})
   }
@@ -60,12 +62,14 @@ export class ControlClient {
     return this.#ask(address, ControlProtocol.announceSwitchover, { isExpected })
   }
 
-  /** Has it make its NameNode active; Hadoop's own does that, too, as the next one. */
+  /**
+   * Asks the controller to activate its NameNode. Hadoop's controller supports this and cedeActive.
+   */
   gracefulFailover(address: Address): Promise<ControllerAnswer<Empty>> {
     return this.#ask(address, ZKFCProtocol.gracefulFailover, {})
   }
 
-  /** Has it leave the election for some time, and its NameNode become standby. */
+  /** Asks the controller to send its NameNode to standby and to leave the election for a period. */
   cedeActive(address: Address, request: CedeActiveRequest): Promise<ControllerAnswer<Empty>> {
     return this.#ask(address, ZKFCProtocol.cedeActive, request)
   }

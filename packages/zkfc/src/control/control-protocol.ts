@@ -4,18 +4,18 @@ import type { ControllerReport } from '../report.ts'
 import type { PauseRequest, ResumeRequest } from './pause-requests.ts'
 
 /**
- * What Baton's controllers answer on their RPC port beside ZKFCProtocol. A field that is new in a
- * later release must have a meaning when it is absent. Java's controller knows nothing of it.
+ * Baton's own protocol, served on the controller's RPC port next to ZKFCProtocol. Hadoop's
+ * controller does not support it. A field that is added in a later release must be optional.
  */
 export const ControlProtocol = {
   name: CONTROL_PROTOCOL,
-  /** Moves nothing, and is answered to everybody who may connect; `getEvents` likewise. */
+  /** This and `getEvents` are read-only, and are open to every client that may connect. */
   getControllerStatus: defineJsonMethod<Empty, ControllerReport>(
     CONTROL_PROTOCOL,
     'getControllerStatus',
   ),
   getEvents: defineJsonMethod<EventsRequest, EventsPage>(CONTROL_PROTOCOL, 'getEvents'),
-  /** For administrators alone, as `gracefulFailover` is; so are the next three. */
+  /** This and the next three methods are only for administrators, like `gracefulFailover`. */
   pause: defineJsonMethod<PauseRequest, ControllerReport>(CONTROL_PROTOCOL, 'pause'),
   resume: defineJsonMethod<ResumeRequest, ControllerReport>(CONTROL_PROTOCOL, 'resume'),
   retry: defineJsonMethod<Empty, ControllerReport>(CONTROL_PROTOCOL, 'retry'),

@@ -1,32 +1,32 @@
-/** No controller moves a role while one holds. Times are wall times, ms since 1970. */
+/** A period in which no controller moves the active role. Times are wall-clock ms since 1970. */
 export interface Pause {
-  /** Whose role stays as it is; absent: that of every NameNode of the nameservice. */
+  /** The paused NameNode. Absent if the whole nameservice is paused. */
   readonly namenodeId?: string
   readonly reason: string
-  /** Who asked for it. */
+  /** The user who requested the pause. */
   readonly owner: string
   readonly sinceMs: number
   readonly untilMs: number
 }
 
-/** As controllers keep it and tell it to each other. */
+/** A pause as controllers store it and exchange it. */
 export interface PauseRecord extends Pause {
-  /** When it was last changed, or ended: of two the greater one counts. */
+  /** When the pause was last changed or ended. Of two records, the later one wins. */
   readonly changedMs: number
-  /** The pause is over, and the NameNode that is active since is known. */
+  /** Set when the pause is over and a controller has since confirmed which NameNode is active. */
   readonly isSettled?: true
 }
 
 export interface PauseRequest {
   readonly namenodeId?: string
   readonly reason: string
-  /** At most `PAUSE_MS_MAX` from now: nobody pauses for ever by accident. */
+  /** At most `PAUSE_MS_MAX` from now, so that a forgotten pause does not last forever. */
   readonly untilMs: number
 }
 
 export const PAUSE_MS_MAX = 7 * 24 * 3_600_000
 
 export interface ResumeRequest {
-  /** Whose pause is to end; absent: every one. */
+  /** The NameNode whose pause should end. If absent, all pauses end. */
   readonly namenodeId?: string
 }

@@ -1,6 +1,6 @@
 /**
- * Why somebody asks for a failover travels in the caller context of the call, which Hadoop's own
- * controllers and NameNodes write into their logs. `CLI` is what haadmin has there.
+ * The operator's reason for a failover is sent in the RPC caller context, which Hadoop's
+ * controllers and NameNodes write to their logs. haadmin uses the context `CLI`.
  */
 const CLI = 'CLI'
 const BEGIN = `${CLI}: `
@@ -11,7 +11,7 @@ export function contextOf(reason = ''): string {
   return text === '' ? CLI : BEGIN + text.slice(0, REASON_CHARS_MAX)
 }
 
-/** Nothing where none was given. */
+/** Extracts the reason from a caller context. Returns an empty object if there is none. */
 export function reasonIn(callerContext = ''): { readonly reason?: string } {
   if (!callerContext.startsWith(BEGIN)) return {}
   return { reason: callerContext.slice(BEGIN.length, BEGIN.length + REASON_CHARS_MAX) }

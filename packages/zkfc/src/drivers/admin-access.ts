@@ -3,8 +3,8 @@ import type { CallContext, GroupSource } from '@baton/hadoop'
 import type { Logger } from '@baton/runtime'
 
 /**
- * Who may cede and fail over: the user this process runs as, and those in
- * `dfs.cluster.administrators`. Java: DFSZKFailoverController.checkRpcAdminAccess.
+ * Allows cede and failover requests from the user of this process and from the users in
+ * `dfs.cluster.administrators` (Java: DFSZKFailoverController.checkRpcAdminAccess).
  */
 export class AdminAccess {
   readonly #ownUser: string
@@ -17,9 +17,9 @@ export class AdminAccess {
     this.#logger = logger
   }
 
-  /** Rejects with Java's exception and first line where `caller` may not. */
+  /** Rejects with Hadoop's AccessControlException if `caller` is not an administrator. */
   async check(caller: CallContext): Promise<void> {
-    // With Kerberos both are short by its rules, which may leave a host and a realm in them.
+    // With Kerberos, auth_to_local has already mapped both names, which may keep a host and realm.
     const [user, ownUser] =
       caller.principal === undefined
         ? [shortName(caller.user), shortName(this.#ownUser)]
@@ -35,7 +35,7 @@ export class AdminAccess {
   }
 }
 
-/** `hdfs/host@REALM` is hdfs. */
+/** Strips the host and realm: `hdfs/host@REALM` becomes `hdfs`. */
 function shortName(user: string): string {
   return user.split(/[/@]/)[0] ?? ''
 }

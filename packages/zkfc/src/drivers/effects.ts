@@ -1,7 +1,7 @@
 import type { Effect } from '../core/inputs-and-effects.ts'
 import type { ZkfcParts } from './zkfc-parts.ts'
 
-/** Begins what one effect asks for. Its end is an input of the core. */
+/** Starts the work for one effect. Its result reaches the core as an input. */
 export function carryOut(p: ZkfcParts, effect: Effect): void {
   const run = CARRY_OUT[effect.kind] as (p: ZkfcParts, effect: Effect) => void
   run(p, effect)
@@ -60,7 +60,7 @@ async function storeSession({ options, start, zk }: ZkfcParts): Promise<boolean>
   })
 }
 
-/** Ping, wait for the reply, store, drop the connection: the role waits for our restart. */
+/** Stores the session, pings and disconnects, so that the lock outlasts a restart. */
 async function keepSession(p: ZkfcParts, id: number): Promise<void> {
   await p.lease?.keeper.withdraw()
   const returnByWallTime = p.options.runtime.clock.wallTime() + p.zk.timeoutMs

@@ -9,7 +9,7 @@ import type { NewsLine } from '../core/history/role-news.ts'
 
 type Level = 'debug' | 'info' | 'warn' | 'error'
 
-/** Kinds that are more, or less, than information. */
+/** The kinds of event that are not logged at the level `info`. */
 const LEVELS: Readonly<Partial<Record<EventKind, Level>>> = {
   healthConnectionEnded: 'warn',
   stateMismatch: 'warn',
@@ -22,7 +22,7 @@ const LEVELS: Readonly<Partial<Record<EventKind, Level>>> = {
   eventsDropped: 'warn',
 }
 
-/** Gives every event its time and place, a log line, and to each listener, which nobody awaits. */
+/** Adds the time and the NameNode's id to each event, logs it, and passes it to the listeners. */
 export class EventSender {
   readonly #runtime: Pick<Runtime, 'clock'>
   readonly #logger: Logger
@@ -30,7 +30,7 @@ export class EventSender {
   readonly #listeners: EventListener[]
   readonly #news: CoreRunner<ControllerEvent | 'tick', NewsLine>
 
-  /** `nodes`: the ids of all NameNodes of the nameservice. */
+  /** `nodes` are the ids of all NameNodes of the nameservice. */
   constructor(
     runtime: Pick<Runtime, 'clock' | 'logger'>,
     identity: Identity,
@@ -53,7 +53,7 @@ export class EventSender {
     this.#listeners.push(listener)
   }
 
-  /** Nothing is told by itself any more. */
+  /** Stops the log lines that are repeated on a timer. */
   close(): void {
     this.#news.close()
   }

@@ -11,12 +11,12 @@ import type { Called, CallOutcome, HangInput, HealthInput } from '../core/inputs
 
 const HEALTH_CHECK_FAILED = 'org.apache.hadoop.ha.HealthCheckFailedException'
 
-/** `transitionToStandby` and its kin carry who asks; a controller always says `zkfc`. */
+/** The request source of a transition. For a controller it is always `zkfc`. */
 const BY_CONTROLLER = { source: 'zkfc' } as const
 
 /**
- * Speaks HAServiceProtocol to the local NameNode: the health monitor's own connection, the one kept
- * ready for `transitionToActive`, and single calls over the pooled one. Nothing is decided here.
+ * Calls HAServiceProtocol on the local NameNode. It uses one connection for the health monitor, one
+ * that is opened in advance for `transitionToActive`, and a pooled connection for all other calls.
  */
 export class HaServiceClient {
   readonly #ipc: IpcClient
@@ -58,7 +58,7 @@ export class HaServiceClient {
     if (this.#connecting !== connecting) return connection.close()
     this.#connecting = undefined
     this.#health = connection
-    // First, because the end of one that has ended already is told the moment it is asked for.
+    // Report the connection first: setting `onClose` fires at once if it has already closed.
     this.#step({ kind: 'healthConnected', id })
     connection.onClose = cause => {
       if (this.#health !== connection) return
@@ -67,7 +67,9 @@ export class HaServiceClient {
     }
   }
 
-  /** Both ends of the health connection are one host, whose kernel we can ask. */
+  /**
+   * Whether both ends of the health connection are on this host, so that /proc shows the NameNode.
+   */
   async sharesHost(network: Pick<Network, 'resolve'>): Promise<boolean> {
     const connection = this.#health
     if (connection === undefined) return false
@@ -77,7 +79,7 @@ export class HaServiceClient {
     return ips.includes(local.host)
   }
 
-  /** No time-out of its own: the core judges silence, because it knows when not to. */
+  /** The call has no timeout. The core knows when silence is expected, so it keeps the deadline. */
   askStatus(id: number): void {
     this.#health?.call(HAServiceProtocol.getServiceStatus, {}, NO_TIMEOUT).then(
       status => this.#step({ kind: 'statusReplied', id, status }),
@@ -93,8 +95,9 @@ export class HaServiceClient {
   }
 
   /**
-   * On the port where transitions go, which the threads serve that clients wait for. `versionRequest`
-   * takes the lock of the namespace, and leaves no line in the audit log. An error is an answer, too.
+   * Checks that the namespace lock is free. `versionRequest` takes that lock and writes nothing to
+   * the audit log. It goes to the same port as transitions, not to the lifeline port. An error
+   * counts as an answer.
    */
   askNamespace(id: number): void {
     void this.#ipc
@@ -104,7 +107,7 @@ export class HaServiceClient {
   }
 
   #onHealthCallFailed(id: number, error: unknown): void {
-    // The end of the connection is told by `onClose`, once for everything that hung on it.
+    // `onClose` reports a closed connection, once for all of its pending calls.
     if (error instanceof IpcError && ENDED.has(error.code)) return
     const unhealthy = error instanceof RemoteException && error.className === HEALTH_CHECK_FAILED
     const how = unhealthy ? 'unhealthy' : 'error'
@@ -189,7 +192,7 @@ const NOT_SENT: ReadonlySet<string> = new Set([
   'login',
 ])
 
-/** What a NameNode says of itself; undefined: nothing within `limitMs`, or an error. */
+/** Returns a NameNode's status, or undefined after an error or after `limitMs`. */
 export function statusOf(
   ipc: IpcClient,
   address: Address,
@@ -199,7 +202,7 @@ export function statusOf(
   return ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits).catch(unlessOfPeer)
 }
 
-/** A NameNode in safe mode cannot take over, for half an hour perhaps. */
+/** A standby in safe mode cannot take over, and may stay in safe mode for half an hour. */
 export function isReadyStandby(status: ServiceStatus | undefined): boolean {
   return status?.state === 'standby' && status.readyToBecomeActive
 }
@@ -208,7 +211,7 @@ function unlessOfPeer(error: unknown): undefined {
   if (!(error instanceof IpcError || error instanceof RemoteException)) throw error
 }
 
-/** What a failed call says about what the server did. Rethrows our own mistakes. */
+/** Classifies a failed call by what the server may have done. Rethrows programming errors. */
 export function outcomeOf(error: unknown): CallOutcome {
   const text = textOf(error)
   if (!(error instanceof IpcError)) return { ok: false, how: 'remote', text }
@@ -227,7 +230,7 @@ const CONNECT_FAILURES: Readonly<Record<string, ConnectFailure>> = {
 }
 
 function connectHow(error: unknown): ConnectFailure {
-  // So early a server answers with an error only to a login.
+  // While connecting, the only error that a server sends is a failed login.
   if (error instanceof RemoteException) return 'login'
   if (!(error instanceof IpcError)) throw error
   return CONNECT_FAILURES[error.code] ?? 'other'

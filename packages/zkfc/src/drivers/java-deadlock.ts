@@ -1,7 +1,7 @@
 /**
- * The threads that wait for each other for ever, where a request waits for them, too: a NameNode in
- * which two threads of a plugin block each other serves on. `dump` is what `jstack` prints, whose
- * last part names such threads and their locks. Sorted; empty: there are none.
+ * Returns the sorted names of the deadlocked threads in `dump`, which is the output of `jstack`. A
+ * deadlock counts only if an RPC handler waits for it: a NameNode keeps serving while two threads
+ * of a plugin block each other.
  */
 export function deadlockIn(dump: string): readonly string[] {
   const [all = '', ...found] = dump.split(/^Found (?:one|\d+) Java-level deadlocks?:$/m)
@@ -13,7 +13,7 @@ export function deadlockIn(dump: string): readonly string[] {
   return isHeldUp ? [...new Set(names)].sort() : []
 }
 
-/** Without those that merely wait for them, whom the virtual machine may list, too. */
+/** Returns the threads in the cycle. The JVM may also list threads that only wait for the cycle. */
 function cycleIn(text: string): readonly string[] {
   const waits = text.matchAll(/^"(.*)":\n.*\n  which is held by "(.*)"$/gm)
   const heldBy = new Map([...waits].map(([, name = '', holder = '']) => [name, holder]))
@@ -28,14 +28,14 @@ const REQUEST = /^IPC Server handler /
 
 interface JavaThread {
   readonly name: string
-  /** Addresses of locks. */
+  /** The address of the lock that the thread waits for. `holds` has the addresses of its locks. */
   readonly waitsFor: string | undefined
   readonly holds: readonly string[]
 }
 
 function threadsIn(dump: string): readonly JavaThread[] {
   return dump.split(/^(?=")/m).map(text => {
-    // Who waits to be notified does not hold the lock that it took for that.
+    // A thread in `Object.wait` has released that monitor, although the dump shows it as locked.
     const released = matches(text, /- waiting on <(0x[0-9a-f]+)>/g)
     const locked = matches(text, /- locked <(0x[0-9a-f]+)>/g)
     return {
@@ -46,7 +46,7 @@ function threadsIn(dump: string): readonly JavaThread[] {
   })
 }
 
-/** Who waits for one of `locks`, or for somebody who does. */
+/** Returns the threads that wait for one of `locks`, directly or through other threads. */
 function heldUpBy(threads: readonly JavaThread[], locks: readonly string[]): readonly JavaThread[] {
   const stuck = new Set(locks)
   for (;;) {

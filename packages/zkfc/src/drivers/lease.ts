@@ -29,7 +29,7 @@ export interface LeaseSurroundings {
   readonly processes: LocalProcesses
   readonly ipc: IpcClient
   readonly zk: Pick<ZkSessionIo, 'client'>
-  /** Of the state file, without its ending. */
+  /** The path of the state file, without its extension. */
   readonly path: string
   readonly events: Pick<EventSender, 'send'>
 }
@@ -64,7 +64,9 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
 
 const OWN_NAMENODE_MS_MAX = 5000
 
-/** A text: why our own NameNode could not take over. */
+/**
+ * Returns the namespace of our NameNode, or a message saying why that NameNode cannot take over.
+ */
 async function namespaceOf(
   { address }: HaServiceTarget,
   ipc: IpcClient,

@@ -9,17 +9,17 @@ import type { DumpJavaThreads, ProcessLook } from './process-look.ts'
 import { hasUnreadBytes } from './waiting-requests.ts'
 
 /*
- * What this host's kernel knows of the NameNode's process, and what may be concluded from it.
+ * Inspects and signals the NameNode's process through /proc.
  *
- * "Process proven gone" is the one fact that lets a controller delete its breadcrumb without its
- * NameNode having confirmed standby, so everything here errs towards `unknown`: an unreadable file,
- * a second owner of the port, another namespace, a scan that hit its bound.
+ * Only a proof that the process is gone lets a controller delete its breadcrumb without the
+ * NameNode having confirmed standby. So every doubt gives `unknown`: an unreadable file, a second
+ * owner of the port, another namespace, or a scan that hit its limit.
  *
- * A process is named by pid *and* start time (pids are reused), seen from the pid and network
- * namespaces of this controller, in one boot of the host. While the NameNode answers active the
- * controller records who owns its listening socket; later it asks whether that very process is
- * gone and the ports have no listener any more. Both are read from the kernel: connecting would
- * say "refused" for a port that a full backlog or a firewall hides, and "accepted" for a proxy.
+ * Pids are reused, so a process is identified by its pid and start time, within this controller's
+ * PID and network namespaces and one boot of the host. While the NameNode is active, the controller
+ * records which process owns its listening socket. Later it checks that this process is gone and
+ * that the ports have no listener. Both facts come from the kernel. A test connection would be
+ * refused by a firewall or a full backlog, and would be accepted by a proxy.
  */
 
 export type Evidence = 'gone' | 'alive' | 'unknown'
@@ -34,26 +34,29 @@ export interface Inspection {
 
 export interface LocalProcesses {
   /**
-   * The one process that holds a LISTEN socket for *every* port of `ports`; undefined where there
-   * is none, more than one, or anything could not be read. Never rejects.
+   * Finds the process that listens on *all* of `ports`. Resolves to undefined if there is none,
+   * there are several, or a file cannot be read. Never rejects.
    */
   listener(ports: readonly number[]): Promise<ProcessIdentity | undefined>
   /** Searches like `listener`, and also explains what prevents a freeze. Never rejects. */
   inspect(ports: readonly number[]): Promise<Inspection>
   /**
-   * `gone`: proven: that process has ended and nothing listens on `ports` nor on the recorded ones;
-   * or it was killed, and none of its threads will run a program again. `alive`: that very process
-   * exists, or something else listens. `unknown`: anything else.
-   * A process that was just killed may be `alive` for some milliseconds more: ask again.
-   * Never rejects.
+   * Checks whether the process is gone. Never rejects.
+   *
+   * - `gone`: the process has exited, and nothing listens on `ports` or on the recorded ports. A
+   *   killed process also counts if none of its threads can run user code again.
+   * - `alive`: the process exists, or another process listens. A process that was just killed may
+   *   be `alive` for a few more milliseconds, so callers should retry.
+   * - `unknown`: any other case.
    */
   gone(identity: ProcessIdentity, ports: readonly number[]): Promise<Evidence>
-  /** The kernel's boot id; undefined where there is none to read. */
+  /** Returns the kernel's boot id, or undefined if it cannot be read. */
   bootId(): Promise<string | undefined>
   /**
-   * To that very process, never to another that has its pid now. `gone`: it has ended. `refused`: this
-   * account may not, or nothing can be told of it. `probe` sends nothing. It does not wait for
-   * anything, since a dead disk may hold all that does.
+   * Sends a signal to the recorded process, never to another that has reused its pid. Returns
+   * `gone` if the process has exited, and `refused` if permission is missing or the process cannot
+   * be identified. `probe` sends no signal. This is synchronous, because a dead disk may block all
+   * threads for asynchronous I/O.
    */
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused'
   /**
@@ -70,19 +73,19 @@ export interface LocalProcesses {
   /** Whether requests from other hosts wait unread in the sockets of the process. Never rejects. */
   hasWaitingRequests(identity: ProcessIdentity): Promise<boolean>
   /**
-   * What can be seen of that very process while it does not answer; `withThreads`: whether its
-   * threads wait for each other, too. Undefined: it has ended, or may not be looked at. Never
-   * rejects. Absent: nothing can be seen from here.
+   * Samples the state of the process. `withThreads` adds a check for deadlocks. Resolves to
+   * undefined if the process has exited or cannot be inspected, and never rejects. The method is
+   * absent where processes cannot be sampled at all.
    */
   look?(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessLook | undefined>
 }
 
-/** Beyond these a scan says `unknown`: the host is not one this was made for. */
+/** A scan that exceeds these limits gives up. */
 const PROCESSES_MAX = 50_000
 const DESCRIPTORS_MAX = 2_000_000
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 const LISTEN_STATE = '0A'
-/** Flag `PF_EXITING`: a thread that got the signal, and takes itself apart. */
+/** The flag `PF_EXITING`, which marks a thread that has begun to exit. */
 const EXITING = 0x4
 const SIGKILL = 9
 const SIGSTOP = 19
@@ -98,9 +101,9 @@ interface ListeningSocket {
 type Listeners = ReadonlyMap<number, readonly ListeningSocket[]>
 
 /**
- * `ending`: it got SIGKILL, and `threads` are left, none of which will run a program again. One that
- * waits for a dead disk holds such a process, with its sockets, for as long as the disk is dead; a
- * large one needs seconds to give its memory back.
+ * `ending` means that the process got SIGKILL and that none of its remaining `threads` can run user
+ * code again. A thread that waits for a dead disk keeps the process and its sockets in that state
+ * indefinitely. A large process also needs seconds to release its memory.
  */
 type Found =
   | { readonly state: 'running'; readonly startTicks: string }
@@ -172,8 +175,8 @@ export class ProcessScan implements LocalProcesses {
     const sockets = [...listeners.values()].flat()
     if (sockets.length === 0) return 'gone'
     if (found.state !== 'ending' || found.startTicks !== identity.startTicks) return 'alive'
-    // A killed process answers nobody on the sockets that it still holds. Its first thread may have
-    // ended, and then only the other threads show the descriptors.
+    // A killed process cannot answer on the sockets that it still holds. Its main thread may have
+    // exited, and then only the other threads show the descriptors.
     const folder = `/proc/${identity.pid}/task/${found.threads[0] ?? ''}/fd`
     return (await this.#holdsAll(folder, sockets)) ? 'gone' : 'alive'
   }
@@ -259,7 +262,7 @@ export class ProcessScan implements LocalProcesses {
     }
   }
 
-  /** `gone` also where another process has its pid. */
+  /** Returns `gone` also if another process has reused the pid. */
   #findNow({ pid, startTicks, bootId }: ProcessIdentity): ProcStat | 'gone' | 'refused' {
     try {
       const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
@@ -284,7 +287,7 @@ export class ProcessScan implements LocalProcesses {
     return text?.trim() || undefined
   }
 
-  /** undefined: a table cannot be read. No tcp6 table at all is a kernel without IPv6. */
+  /** Returns undefined if a table cannot be read. A kernel without IPv6 has no tcp6 table. */
   async #listeners(ports: readonly number[]): Promise<Listeners | undefined> {
     const found = new Map<number, ListeningSocket[]>(ports.map(port => [port, []]))
     for (const table of TCP_TABLES) {
@@ -293,7 +296,7 @@ export class ProcessScan implements LocalProcesses {
       for (const line of text.split('\n')) {
         const fields = line.trim().split(/\s+/)
         if (fields[3] !== LISTEN_STATE) continue
-        // Whatever address it is bound to: another address of this host may be a way to it.
+        // Ignore the bound address: the NameNode may be reachable at any address of this host.
         const port = Number.parseInt(fields[1]?.split(':').at(-1) ?? '', 16)
         found.get(port)?.push({ inode: fields[9] ?? '', uid: Number(fields[7]) })
       }
@@ -341,14 +344,14 @@ export class ProcessScan implements LocalProcesses {
     return sockets.length - missing.size
   }
 
-  /** `ended`: there is no such process, or only its zombie, which holds nothing any more. */
+  /** The state is `ended` if there is no such process, or only a zombie that holds nothing. */
   async #find(pid: number): Promise<Found> {
     try {
       const stat = parseStat(await this.#proc.read(`/proc/${pid}/stat`))
       if (stat === undefined) return { state: 'unreadable' }
       const { startTicks } = stat
       const threads: string[] = []
-      // The first thread may have ended before the others; the process goes on without it.
+      // The main thread may exit before the others, and the process then continues without it.
       for (const thread of await this.#proc.list(`/proc/${pid}/task`)) {
         const state = await this.#threadState(`/proc/${pid}/task/${thread}`)
         if (state === 'running') return { state, startTicks }

@@ -15,7 +15,7 @@ export interface NameNodeProcessOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>
   readonly localProcesses: LocalProcesses
   readonly nameNode: HaServiceClient
-  /** All on which the NameNode serves RPC: its process owns every one of them. */
+  /** All RPC ports of the NameNode. Its process has to own every one of them. */
   readonly ports: readonly number[]
   readonly web: NameNodeWeb
   readonly remoteNodes: RemoteNodes
@@ -131,7 +131,7 @@ export class NameNodeProcess {
     step({ kind: 'processLooked', id, look: { ...look, ...more } })
   }
 
-  /** The signal is sent when this returns: what comes next asks whether the process is gone. */
+  /** Sends SIGKILL synchronously, because the next effect checks whether the process is gone. */
   end(identity: ProcessIdentity): void {
     const { localProcesses, events } = this.#options
     if (localProcesses.signal(identity, 'kill') !== 'refused') return

@@ -9,22 +9,22 @@ import { mergeRecords, pauseOf, sameRecords } from '../core/pauses.ts'
 import { replaceExclusively } from './session-store.ts'
 
 /*
- * Pauses in two places. The file beside the state file is for our own restart, also while the
- * coordination service is away. The znode beside the lock tells the controllers that nobody reached
- * when the pause was set. Whoever knows more than the znode writes it there.
+ * Stores the pauses in two places. A file next to the state file serves this controller after a
+ * restart, even if ZooKeeper is down. A znode next to the lock informs the controllers that were
+ * unreachable when the pause was set. A controller that has newer records writes them to the znode.
  *
- * The znode is read and watched in the session of the election, before that asks for the lock.
- * ZooKeeper answers a session in order: so a pause that was written before the lock was won is known
- * here before the breadcrumb is, and that is the last thing the core looks at before it fences.
+ * The znode is read and watched in the election's session, before that session requests the lock.
+ * ZooKeeper answers a session's requests in order. So a pause that was written before the lock was
+ * won is known here before the breadcrumb is read, which is the core's last check before fencing.
  */
 const FILE_BYTES_MAX = 1024 * 1024
-/** So long whoever sets a pause waits for our disk. */
+/** The longest time that a pause request waits for the file to be written. */
 const WRITE_LIMIT_MS = 2000
 const RETRY_MS = 1000
 
 export interface PauseStoreOptions {
   readonly runtime: Pick<Runtime, 'clock' | 'disk' | 'logger'>
-  /** Of the file. */
+  /** The path of the pause file. */
   readonly path: string
   readonly parentPath: string
   readonly acl: readonly ACL[]
@@ -37,9 +37,9 @@ export class PauseStore {
   #records: readonly PauseRecord[] = []
   #written: Promise<void> = Promise.resolve()
   #client: ZooKeeper | undefined
-  /** What the znode holds; undefined: not read yet, or being written. */
+  /** The contents of the znode. Undefined before it is read and while it is being written. */
   #shared: { readonly records: readonly PauseRecord[]; readonly version: number } | undefined
-  /** Why a restart of this controller would not know of the pauses; empty: it would. */
+  /** Why the pauses would not survive a restart of this controller. Empty if they would. */
   problem = ''
 
   constructor(options: PauseStoreOptions) {
@@ -47,7 +47,7 @@ export class PauseStore {
     this.#znode = `${options.parentPath}/${PAUSES_ZNODE}`
   }
 
-  /** What the run before knew. */
+  /** Reads the records that the previous run stored. */
   async load(): Promise<readonly PauseRecord[]> {
     const { runtime, path } = this.#options
     try {
@@ -70,7 +70,7 @@ export class PauseStore {
     this.#share()
   }
 
-  /** Resolves once all that was to be kept is in the file, or could not be written in time. */
+  /** Resolves when all records are in the file, or when the time limit for that has passed. */
   async whenWritten(): Promise<void> {
     const { runtime, path } = this.#options
     const written = this.#written.then(() => true)
@@ -91,7 +91,7 @@ export class PauseStore {
     }
   }
 
-  /** `client`: a session that has just been connected, before anything else is asked in it. */
+  /** Reads and watches the znode. Call this first whenever a session has connected. */
   follow(client: ZooKeeper): void {
     this.#client = client
     this.#read(client)
@@ -104,12 +104,12 @@ export class PauseStore {
   #read(client: ZooKeeper): void {
     this.#shared = undefined
     const path = this.#znode
-    // Only `exists` leaves a watch where there is none yet.
+    // Only `exists` can set a watch on a znode that does not exist yet.
     client.submit({ kind: 'exists', path, watch: this.#onChanged }, () => {})
     client.submit({ kind: 'getData', path }, (error, value) => {
       if (client !== this.#client) return
       if (error !== undefined && BUSY.has(error.codeName)) return this.#readLater(client)
-      // Whatever else went wrong goes with the connection, and the next one asks again.
+      // Any other error ends the connection, and the znode is read again after the reconnect.
       if (error !== undefined && error.codeName !== 'noNode') return
       const records = (value?.data && decodePauses(value.data)) ?? []
       this.#shared = { records, version: value?.stat.version ?? NO_ZNODE }
@@ -136,7 +136,7 @@ export class PauseStore {
     const { version } = shared
     const reply = (error: { readonly codeName: string } | undefined): void => {
       if (error === undefined || client !== this.#client) return
-      // Another controller was faster: the watch tells, too, but perhaps of an earlier change.
+      // Another controller wrote first. Read again: the watch may have fired for an earlier change.
       if (RACES.has(error.codeName)) return this.#read(client)
       if (LATER.has(error.codeName)) return this.#readLater(client)
       const text = `${path} cannot be written (${error.codeName}): controllers that are down now may not learn of the pause`
@@ -151,19 +151,19 @@ export class PauseStore {
 
 const NO_ZNODE = -1
 const RACES: ReadonlySet<string> = new Set(['badVersion', 'nodeExists'])
-/** `noNode`: the parent is gone, too, as while somebody formats it. */
+/** Errors that are retried later. `noNode` means that the parent is missing, as in -formatZK. */
 const BUSY: ReadonlySet<string> = new Set(['throttledOp', 'requestTimeout'])
 const LATER: ReadonlySet<string> = new Set(['noNode', ...BUSY])
 
-/** Where the pauses of a nameservice are, below the znode of its election. */
+/** The name of the znode with the pauses, under the nameservice's parent znode. */
 export const PAUSES_ZNODE = 'BatonPauses'
 
-/** The pauses in the data of that znode that hold at `nowMs`. */
+/** Decodes the data of the pause znode and returns the pauses in effect at `nowMs`. */
 export function pausesHolding(data: Uint8Array, nowMs: number): readonly Pause[] {
   return (decodePauses(data) ?? []).filter(({ untilMs }) => untilMs > nowMs).map(pauseOf)
 }
 
-/** undefined: the bytes are none of ours. */
+/** Returns undefined if the data is not a list of pauses. */
 function decodePauses(bytes: Uint8Array): readonly PauseRecord[] | undefined {
   const { pauses } = decodeJson<{ pauses: unknown }>(bytes) ?? {}
   return Array.isArray(pauses) ? pauses.filter(isRecord) : undefined

@@ -1,35 +1,35 @@
-/** The kernel's files, read as they are. Each call rejects where the file cannot be read. */
+/** Reads the files under /proc. Each call rejects if the file cannot be read. */
 export interface ProcReader {
   read(path: string): Promise<string>
   list(path: string): Promise<readonly string[]>
   link(path: string): Promise<string>
   /**
-   * As the three above, at once: they wait for threads, all of which a dead disk may hold. Each
-   * throws where the others reject.
+   * Synchronous versions of the three methods above. The asynchronous ones need Node's thread pool,
+   * which a dead disk may block completely.
    */
   readNow(path: string): string
   listNow(path: string): readonly string[]
   linkNow(path: string): string
-  /** Throws where the account may not. */
+  /** Sends a signal. Throws if this user has no permission. */
   signal(pid: number, signal: ProcessSignal): void
 }
 
 export type ProcessSignal = 'probe' | 'stop' | 'continue' | 'kill'
 
-/** What `/proc/PID/stat` says, or that of a thread. */
+/** The fields that we use from the `stat` file of a process or thread. */
 export interface ProcStat {
-  /** The letter of `man 5 proc`. */
+  /** The state letter, as described in `man 5 proc`. */
   readonly state: string
   /** Clock ticks from boot to its start. */
   readonly startTicks: string
   readonly flags: number
-  /** Processor time, its own and the kernel's for it. */
+  /** The CPU time in user mode and kernel mode together. */
   readonly cpuTicks: number
 }
 
-/** undefined: it makes no sense. */
+/** Parses a `stat` file. Returns undefined if it is malformed. */
 export function parseStat(text: string): ProcStat | undefined {
-  // The program's name may hold blanks and parentheses: count from behind its end.
+  // The program's name may contain spaces and parentheses, so count the fields after it.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   const [state, startTicks] = [fields[0], fields[19]]
   if (state === undefined || startTicks === undefined) return undefined
@@ -63,13 +63,13 @@ export async function ifReadable<T>(read: () => Promise<T>): Promise<T | undefin
   }
 }
 
-/** There is no such process, thread or file, or not any more. */
+/** Whether the error means that the process, thread or file does not exist. */
 export function isMissing(error: unknown): boolean {
   const code = codeOf(error)
   return code === 'ENOENT' || code === 'ESRCH'
 }
 
-/** Of an error of the system; undefined: it is another. */
+/** Returns the code of a system error, or undefined for any other error. */
 export function codeOf(error: unknown): string | undefined {
   const { code } = error as { code?: unknown }
   return typeof code === 'string' ? code : undefined

@@ -4,10 +4,10 @@ import { deadlockIn } from './java-deadlock.ts'
 import { codeOf, hasSignal, isMissing, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 
-/** What its host says of a process that does not answer. */
+/** One sample of the NameNode's process, read from /proc. */
 export type ProcessLook = Omit<NameNodeLook, 'atMs' | 'txid'>
 
-/** What `jstack` prints; undefined where it does not come soon. Rejects with the system's error. */
+/** Returns the output of `jstack`, or undefined if it is late. Rejects with a system error. */
 export type DumpJavaThreads = (pid: number) => Promise<string | undefined>
 
 /** `USER_HZ`, the same on every Linux that Node runs on. */
@@ -24,13 +24,15 @@ const EDIT_LOG_THREAD = /^\d+ \(FSEditLog/
 const REQUEST_THREAD = /^\d+ \((IPC Ser|java\))/
 
 /**
- * Reads `/proc`, which answers also where a disk does not: no path of the process is opened, and no
- * thread waited for.
+ * Samples a process through `/proc`, which works even when a disk is dead. It opens none of the
+ * process's files and waits for none of its threads.
  */
 export class ProcessLooks {
   readonly #proc: ProcReader
   readonly #dumpJavaThreads: DumpJavaThreads
-  /** Finding them means to look at each open file. */
+  /**
+   * The disks of the process. They are cached, because finding them reads every open descriptor.
+   */
   #known: { readonly startTicks: string; readonly disks: ReadonlySet<string> } | undefined
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
@@ -38,7 +40,7 @@ export class ProcessLooks {
     this.#dumpJavaThreads = dumpJavaThreads
   }
 
-  /** As `LocalProcesses.look` has it. */
+  /** Implements `LocalProcesses.look`. */
   async look(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessLook | undefined> {
     const look = this.#attempt(() => this.#look(identity))
     if (look === undefined || !withThreads || look.isStopped) return look
@@ -76,7 +78,7 @@ export class ProcessLooks {
     })
   }
 
-  /** Numbers of the block devices below its storage directories, `8:0`. */
+  /** Returns the device numbers, such as `8:0`, of the disks under the storage directories. */
   #disksOf({ pid, startTicks }: ProcessIdentity): ReadonlySet<string> {
     if (this.#known?.startTicks === startTicks) return this.#known.disks
     const mounts = this.#proc.readNow(`/proc/${pid}/mountinfo`)
@@ -97,20 +99,20 @@ export class ProcessLooks {
       const dump = await this.#dumpJavaThreads(pid)
       return dump === undefined ? undefined : deadlockIn(dump)
     } catch (error) {
-      // Its virtual machine may refuse: all else that was seen counts.
+      // The JVM may refuse to attach. The rest of the sample is still valid.
       if (codeOf(error) === undefined) throw error
       return undefined
     }
   }
 
-  /** A program that would end by the signal that asks for its threads gets none. */
+  /** Whether the process is a JVM that handles SIGQUIT. That signal would kill other programs. */
   #isJavaWithDumps(pid: number): boolean {
     // The kernel adds the suffix after an update of the JDK has replaced the file.
     const isJava = /\/java( \(deleted\))?$/.test(this.#proc.linkNow(`/proc/${pid}/exe`))
     return isJava && hasSignal('SigCgt', SIGQUIT, this.#proc.readNow(`/proc/${pid}/status`))
   }
 
-  /** undefined where the kernel does not let it be read, whatever the reason. */
+  /** Returns undefined if the kernel refuses the read, for whatever reason. */
   #attempt<T>(read: () => T): T | undefined {
     try {
       return read()
@@ -120,7 +122,7 @@ export class ProcessLooks {
     }
   }
 
-  /** Of a thread or a file that was there a moment ago. */
+  /** Returns undefined if the thread or file has disappeared since it was listed. */
   #ifThere<T>(read: () => T): T | undefined {
     try {
       return read()

@@ -11,7 +11,7 @@ import { isReadyStandby, outcomeOf, statusOf } from './ha-service-client.ts'
 
 const READY_LIMIT_MS = 1000
 
-/** Calls to the other NameNodes and their controllers. Each ends with an input of the core. */
+/** Calls the other NameNodes and their controllers. Each result becomes an input of the core. */
 export class RemoteNodes {
   readonly #ipc: IpcClient
   readonly #targets: readonly HaServiceTarget[]
@@ -30,7 +30,7 @@ export class RemoteNodes {
     this.#step = step
   }
 
-  /** Asks a controller to step out of the election. */
+  /** Asks another controller to cede, which takes it out of the election for a period. */
   cede(effect: Extract<Effect, { kind: 'cedeRemote' }>): void {
     const { id, namenodeId, periodMs, limitMs, callerContext } = effect
     const control = new ControlClient(this.#ipc, { ...this.#limits(limitMs), callerContext })
@@ -40,7 +40,7 @@ export class RemoteNodes {
     })
   }
 
-  /** What is another NameNode? */
+  /** Queries the HA state of another NameNode. */
   askState({ id, node, limitMs }: Extract<Effect, { kind: 'askState' }>): void {
     const address = addressOf(node, this.#targets)
     const outcome = this.#ipc
@@ -49,7 +49,7 @@ export class RemoteNodes {
     this.#report(id, outcome)
   }
 
-  /** Is the controller beside that NameNode one of ours? */
+  /** Checks whether another NameNode's controller is Baton's. */
   askController({ id, node, limitMs }: Extract<Effect, { kind: 'askController' }>): void {
     const control = new ControlClient(this.#ipc, this.#limits(limitMs))
     this.#callController(id, node.namenodeId, async address =>
@@ -109,7 +109,7 @@ export class RemoteNodes {
   }
 }
 
-/** A controller of Baton may refuse to answer, as where we have no ticket: then it is not known. */
+/** A refusal, for example for lack of a ticket, does not show which kind of controller it is. */
 function whoseController(answer: ControllerAnswer<unknown>): CallOutcome {
   switch (answer.kind) {
     case 'told':

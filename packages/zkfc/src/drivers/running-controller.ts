@@ -8,13 +8,13 @@ import { settingsOf, zooKeeperUnreachable } from './start-checks.ts'
 import { createParts } from './zkfc-parts.ts'
 import type { CoreOwner, StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
 
-/** The core and the parts around it: gives the core its inputs, and has its effects carried out. */
+/** Connects the core to the drivers: it passes inputs to the core and carries out its effects. */
 export class RunningController implements CoreOwner {
   readonly core: ZkFailoverController
   readonly parts: ZkfcParts
   readonly onFatal: (text: string) => void
   readonly onEnded: (exitCode: number) => void
-  /** Set while the start waits for it. */
+  /** Replaced by `openSession`, which waits for the result. */
   onParentChecked: (exists: boolean) => void = () => {}
   readonly #runner: CoreRunner<Input, Effect>
 
@@ -53,8 +53,8 @@ export class RunningController implements CoreOwner {
   }
 
   /**
-   * Opens the first session, or takes the one before up again, and looks whether the parent znode
-   * exists. Rejects when `signal` aborts, and where no server answers.
+   * Opens the first session or reattaches to the stored one, and resolves to whether the parent
+   * znode exists. Rejects if `signal` aborts or no server answers.
    */
   async openSession(signal: AbortSignal): Promise<boolean> {
     const { options, start } = this.parts
@@ -72,7 +72,7 @@ export class RunningController implements CoreOwner {
     }).finally(() => cancel())
   }
 
-  /** Ends all that runs; the events can still be told. `isSessionOver`: the lock is free at once. */
+  /** Stops everything except the event sender. `isSessionOver` also releases the lock at once. */
   async close(isSessionOver: boolean): Promise<void> {
     const { heartbeat, lease, fence, fencers, zk, nameNode, rpc, ipc, web } = this.parts
     this.#runner.close()
@@ -87,7 +87,7 @@ export class RunningController implements CoreOwner {
     nameNode.closeForActive()
     await rpc.close()
     ipc.close()
-    // Nobody waits for that, who may wait for a name server.
+    // Do not wait for this, because it may be blocked by a DNS lookup.
     void web?.close()
   }
 }

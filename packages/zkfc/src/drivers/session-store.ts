@@ -11,40 +11,41 @@ import {
 import type { Disk, DiskLock, Runtime } from '@baton/runtime'
 
 /*
- * The one file that lets a restarted controller take its ZooKeeper session up again, and with it
- * the lock and the role. Who can read it can take the session over, so the disk makes it with mode
- * 0600 and it is written aside *exclusively*: a file left there with wider rights is removed, not
- * reused. The lock beside it (`<path>.lock`) is held for the life of the process: two controllers
- * for one NameNode with one session would fight over a single connection at the server.
+ * The state file, which lets a restarted controller reattach to its ZooKeeper session and keep the
+ * lock and the role. Anyone who can read it can take over the session, so it has mode 0600. Its
+ * temporary file is created exclusively, so that a leftover with wider permissions is never reused.
+ * `<path>.lock` is locked for the life of the process, because two controllers with the same
+ * session would keep taking the connection from each other.
  *
- * What is read back is used only if it is whole (checksum) and about the very same thing: cluster,
- * nameservice, NameNode, quorum, boot of this host. Anything else is as good as no file, with a
- * warning that names it. Age is not judged by the clock: a session stays alive as long as its
- * controller pings, the file is written once per session, and only the server knows whether it
- * still lives. A wrong guess costs one refused re-attach; a wrong clock must not cost the role.
+ * The file is used only if its checksum is correct and the cluster, nameservice, NameNode, quorum
+ * and boot id all match. Otherwise it is ignored with a warning. Its age does not matter: it is
+ * written once per session, and only the server knows whether that session is still alive. An
+ * expired session costs one refused reattach, whereas a wrong clock must not cost the role.
  *
- * Where the directory cannot be written the controller runs without: a restart then waits for the
- * old lock to expire, and a second instance is not noticed here.
+ * If the directory is not writable, the controller runs without the file. A restart then waits for
+ * the old lock to expire, and a second instance is not detected here.
  */
 
-/** What a stored session is bound to; all must match. */
+/** The fields that must all match before a stored session is used. */
 export interface SessionKey {
-  /** Any text that tells clusters apart, such as the shared edits URI. */
+  /** Any text that identifies the cluster, such as the shared edits URI. */
   readonly cluster: string
   readonly nameserviceId: string
   readonly namenodeId: string
   /** `ha.zookeeper.quorum` with the parent znode, as configured; one server in common is enough. */
   readonly quorum: string
-  /** The kernel's boot id: after a reboot the NameNode the role was held for is gone. */
+  /**
+   * The kernel's boot id. After a reboot, the NameNode process that was active no longer exists.
+   */
   readonly bootId: string
 }
 
 export interface StoredSession extends SessionKey {
   readonly sessionId: bigint
   readonly password: Uint8Array
-  /** As negotiated, ms. */
+  /** The negotiated session timeout. */
   readonly sessionTimeoutMs: number
-  /** Wall time of the write, for people. */
+  /** The wall-clock time of the write, only for information. */
   readonly savedAt: number
 }
 
@@ -67,7 +68,7 @@ const PASSWORD_BYTES_MAX = 256
 
 export class SessionStore {
   readonly path: string
-  /** False: the directory cannot be used, nothing is kept and nothing found. */
+  /** False if the directory cannot be used. Nothing is then stored or loaded. */
   readonly usable: boolean
   readonly #runtime: Pick<Runtime, 'disk' | 'logger'>
   readonly #lock: DiskLock | undefined
@@ -85,8 +86,8 @@ export class SessionStore {
   }
 
   /**
-   * Makes the directory where needed and takes the lock. Rejects with `SecondInstanceError`. A file
-   * that an earlier version left at `formerPath` is moved here.
+   * Creates the directory if necessary and takes the lock, or rejects with `SecondInstanceError`. A
+   * file that an earlier version left at `formerPath` is moved to `path`.
    */
   static async open(
     runtime: Pick<Runtime, 'disk' | 'logger'>,
@@ -110,7 +111,7 @@ export class SessionStore {
     }
   }
 
-  /** The session stored for exactly this key, or undefined; a file that is no use is warned of. */
+  /** Returns the session that is stored for this key, if any. Warns about an unusable file. */
   load(key: SessionKey): Promise<StoredSession | undefined> {
     return this.#oneByOne(async () => {
       if (!this.usable) return undefined
@@ -125,7 +126,7 @@ export class SessionStore {
     })
   }
 
-  /** Durable once it resolves true. False: it could not be written, which was warned of. */
+  /** Stores the session durably. After a disk error it logs a warning and resolves to false. */
   save(stored: StoredSession): Promise<boolean> {
     return this.#oneByOne(async () => {
       if (!this.usable) return false
@@ -138,7 +139,7 @@ export class SessionStore {
     })
   }
 
-  /** Forgets the session; durable once it resolves true. */
+  /** Deletes the stored session durably. Resolves to false after a disk error. */
   clear(): Promise<boolean> {
     return this.#oneByOne(async () => {
       if (!this.usable) return false
@@ -152,7 +153,7 @@ export class SessionStore {
     })
   }
 
-  /** Releases the lock, after what was begun has ended. The file stays. */
+  /** Releases the lock once the pending operations have finished. The file stays. */
   close(): Promise<void> {
     return this.#oneByOne(async () => {
       try {
@@ -201,9 +202,9 @@ export class SessionStore {
 }
 
 /**
- * The same place at a server of both lists: the role stays where the controllers change to the ports
- * with TLS, or a server is replaced. Should it be another service all the same, that does not know
- * the session, and a new one begins.
+ * Whether two quorums have the same path and at least one host in common. This keeps the role when
+ * the controllers switch to the TLS ports or a server is replaced. If it is a different ensemble
+ * after all, that ensemble rejects the session and a new one is opened.
  */
 function isSameService(stored: string, own: string): boolean {
   const [, list = '', place] = SERVICE.exec(stored) ?? []
@@ -212,7 +213,7 @@ function isSameService(stored: string, own: string): boolean {
   return place === ownPlace && hostsOf(ownList).some(host => hosts.includes(host))
 }
 
-/** The list of servers, then chroot and parent znode. */
+/** Splits a quorum into the list of servers and the rest: the chroot and the parent znode. */
 const SERVICE = /^([^/]*)(.*)$/
 
 function hostsOf(list: string): readonly string[] {
@@ -223,8 +224,8 @@ function hostsOf(list: string): readonly string[] {
 const KEY_FIELDS = ['cluster', 'nameserviceId', 'namenodeId', 'quorum', 'bootId'] as const
 
 /**
- * By its content: the two may be on different file systems. It replaces what is there: the earlier
- * version was the last to run, as after a way back to it and forward again.
+ * Moves the file of an earlier version by copying it, because the paths may be on different file
+ * systems. It overwrites the target: the earlier version ran last, as after a rollback.
  */
 async function moveFormer(
   { disk, logger }: Pick<Runtime, 'disk' | 'logger'>,
@@ -233,7 +234,7 @@ async function moveFormer(
 ): Promise<void> {
   const content = await readFile(disk, from, FILE_BYTES_MAX)
   if (content === undefined) return
-  // The earlier version itself may still run, and holds the lock there.
+  // The earlier version may still be running, in which case it holds this lock.
   const lock = await disk.lock(`${from}.lock`)
   await replaceExclusively(disk, to, content)
   await disk.remove(from)
@@ -242,7 +243,7 @@ async function moveFormer(
   logger.info({ from, to }, `the state file of an earlier version was moved from ${from} to ${to}`)
 }
 
-/** Durable once it resolves: the file then holds `content`, and until then what it held. */
+/** Replaces the file atomically and durably, through a temporary file that is always new. */
 export async function replaceExclusively(
   disk: Disk,
   path: string,
@@ -276,7 +277,7 @@ function encode(stored: StoredSession): Uint8Array {
   return new TextEncoder().encode(text + '\n')
 }
 
-/** The session, or why it is none. Takes any bytes. */
+/** Returns the session, or a message that says why the data is invalid. */
 function decode(bytes: Uint8Array): StoredSession | string {
   const outer = decodeJson<{
     format: string
@@ -324,7 +325,7 @@ function isSessionFields(raw: Partial<SessionFields>): raw is SessionFields {
   )
 }
 
-/** CRC-32 (IEEE): against torn writes and careless editing, not against an attacker. */
+/** CRC-32 (IEEE). It detects torn writes and careless edits, not an attacker's changes. */
 function checksumOf(session: SessionFields): string {
   const crc = CRC32.buf(new TextEncoder().encode(JSON.stringify(session)))
   return (crc >>> 0).toString(16).padStart(8, '0')

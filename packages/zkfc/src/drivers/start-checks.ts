@@ -65,7 +65,7 @@ export async function resolveTargets(
   return { local, others: await createOtherTargets(conf, identity, runtime.network) }
 }
 
-/** As the NameNode itself. The others are called in a failover, when no KDC may be waited for. */
+/** Logs in as the NameNode. Tickets for peers are fetched now, so a failover needs no KDC. */
 export function logIn(
   { local, others }: Targets,
   runtime: Runtime,
@@ -100,8 +100,9 @@ export function zooKeeperUnreachable(config: ZkfcConfig): StartError {
 }
 
 /**
- * `siblings`: the nameservices that have a znode. Beside them ours is misspelt more often than new,
- * and a znode of its own would begin a second election for the same NameNodes.
+ * Builds the error for a missing parent znode. `siblings` are the nameservices that have one. If
+ * there are any, our nameservice is more likely misspelt than new, and formatting would start a
+ * second election for the same NameNodes.
  */
 export function parentMissing(
   conf: Configuration,
@@ -124,9 +125,9 @@ export function parentMissing(
 }
 
 /**
- * A fencer for each NameNode of the nameservice, from its own suffixed keys. Without one for our own
- * the start is refused, as by Java. Of another it is warned: it can be no active one, whose own
- * controller would not have started, unless its host is configured otherwise; an observer needs none.
+ * Creates a fencer for each NameNode of the nameservice, from that NameNode's suffixed keys. As in
+ * Hadoop, the start fails if our own NameNode has none. For another NameNode there is only a
+ * warning: its own controller would not start with this configuration, and an observer needs none.
  */
 export function createFencers(
   targets: Targets,
@@ -156,7 +157,7 @@ export function createFencers(
 }
 
 const HADOOP_HEALTH_TIMEOUT_MS = 45_000
-/** A proof that comes before the time-out saves the fence. */
+/** A hang that is proven within this share of the health timeout needs no fencing. */
 const PROOF_SHARE = 0.8
 
 export function settingsOf(config: ZkfcConfig, targets: Targets): FailoverSettings {
@@ -166,7 +167,7 @@ export function settingsOf(config: ZkfcConfig, targets: Targets): FailoverSettin
     local: local.ref,
     localName: local.name,
     others: others.map(target => target.ref),
-    // Who asks for less patience than Hadoop has gets it, also with a NameNode that works.
+    // A health timeout below Hadoop's default is honored, even for a NameNode that is busy.
     hungLimitMs: Math.min(config.hungLimitMs, config.healthTimeoutMs * PROOF_SHARE),
     busyLimitMs: config.healthTimeoutMs < HADOOP_HEALTH_TIMEOUT_MS ? 0 : config.busyLimitMs,
     sharedEditsFenced: config.sharedEdits.startsWith('qjournal://'),
@@ -188,8 +189,8 @@ const BIND_FAILURES: Readonly<Record<string, (address: Address) => string>> = {
 }
 
 /**
- * Like Hadoop's, a controller listens where its NameNode does. Many a system gives its own name a
- * loopback address in /etc/hosts, and then the other hosts cannot ask it for a failover.
+ * Like Hadoop's, this controller listens on its NameNode's address. Many systems map their own host
+ * name to a loopback address in /etc/hosts, and other hosts then cannot request a failover.
  */
 export function loopbackWarning({ local, others }: Targets): string | undefined {
   const isOnLoopback = ({ name }: HaServiceTarget): boolean =>
@@ -204,7 +205,7 @@ export function loopbackWarning({ local, others }: Targets): string | undefined 
   )
 }
 
-/** That a process is gone is proof enough only where JournalNodes keep it from writing. */
+/** A dead process is exempt from fencing only if JournalNodes hold the shared edits. */
 export function sharedEditsWarning({
   sharedEdits,
 }: Pick<ZkfcConfig, 'sharedEdits'>): string | undefined {
@@ -215,7 +216,7 @@ export function sharedEditsWarning({
   )
 }
 
-/** `isJournalKnown`: JournalNodes hold the shared edits. */
+/** `isJournalKnown` says whether JournalNodes hold the shared edits. */
 export function leaseWarning(
   { leaseMs }: Pick<ZkfcConfig, 'leaseMs'>,
   isJournalKnown: boolean,
@@ -227,7 +228,7 @@ export function leaseWarning(
   )
 }
 
-/** What the operator is told, with Java's exit code. Rethrows our own mistakes. */
+/** Converts an error to a message with Hadoop's exit code. Rethrows programming errors. */
 export function asStartError(error: unknown): StartError {
   if (error instanceof StartError) return error
   if (error instanceof ConfigurationError) return new StartError(1, error.message)

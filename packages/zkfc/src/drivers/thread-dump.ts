@@ -1,4 +1,6 @@
-/** What is read at the web port of our NameNode, where its process does not answer otherwise. */
+/**
+ * Reads from the web port of our NameNode, which works even when its RPC server does not answer.
+ */
 import { HttpError, requestHttp } from '@baton/runtime'
 import type { GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config.ts'
@@ -7,11 +9,11 @@ import type { HaServiceTarget } from '../ha-service-target.ts'
 
 export interface NameNodeWeb {
   readonly access: HttpAccess
-  /** `scheme://host:port` */
+  /** The URL of the web port, as `scheme://host:port`. */
   readonly url: string
 }
 
-/** `ticketFor`: undefined where Kerberos is off. */
+/** `ticketFor` is undefined if Kerberos is off. */
 export function nameNodeWeb(
   { clock, network }: Pick<Runtime, 'clock' | 'network'>,
   { web: url }: HaServiceTarget,
@@ -28,9 +30,9 @@ interface Limits {
 }
 
 /**
- * The NameNode's stacks, `GET /stacks` on its web port: a last look at a process that does not
- * answer. Asked for after the election was left, awaited by nobody, and small: at most `bytesMax`
- * bytes are kept, within `timeoutMs` in all. Undefined where nothing came.
+ * Fetches the NameNode's thread dump from `/stacks`, to help diagnose why it does not answer. This
+ * runs in the background after the controller has left the election. It keeps at most `bytesMax`
+ * bytes, and resolves to undefined if nothing arrives within `timeoutMs`.
  */
 export function fetchThreadDump(web: NameNodeWeb, limits: Limits): Promise<string | undefined> {
   return fetchText(web, '/stacks', limits)
@@ -39,7 +41,7 @@ export function fetchThreadDump(web: NameNodeWeb, limits: Limits): Promise<strin
 const TXID_LIMITS: Limits = { timeoutMs: 500, bytesMax: 4096 }
 const TXID_BEAN = '/jmx?get=Hadoop:service=NameNode,name=NameNodeInfo::JournalTransactionInfo'
 
-/** Of the newest edit that it wrote or read. It needs no lock for that, nor a thread that serves RPC. */
+/** Fetches the txid of the last edit written or applied. This needs no lock and no RPC handler. */
 export async function fetchTxid(
   web: NameNodeWeb,
   limits = TXID_LIMITS,
@@ -72,7 +74,7 @@ async function fetchNumber(
   return digits === undefined ? undefined : Number(digits)
 }
 
-/** What has come of it will do, where the time or the bytes run out. */
+/** Returns the part of the body that has arrived if the time or size limit is reached. */
 async function fetchText(
   { access, url }: NameNodeWeb,
   path: string,

@@ -1,8 +1,8 @@
 const ESTABLISHED = '01'
 
 /**
- * Whether a connection from another host to one of `ports` has bytes that nobody has read. `table`
- * is the text of `/proc/net/tcp` or `tcp6`, which also lists the connections that wait for `accept`.
+ * Whether a connection from another host to one of `ports` has unread data. `table` is the text of
+ * `/proc/net/tcp` or `tcp6`, which also lists the connections that wait for `accept`.
  */
 export function hasUnreadBytes(table: string, ports: readonly number[]): boolean {
   return table.split('\n').some(line => {

@@ -14,14 +14,14 @@ interface WebPortOptions {
   readonly runtime: Runtime
   readonly startHttp: StartHttp
   readonly address: Address
-  /** Beside this controller. */
+  /** The local NameNode. */
   readonly nameNode: Pick<HaServiceTarget, 'conf'>
   readonly answer: (target: string) => HttpAnswer
 }
 
 /**
- * The controller's port for metrics and health. Failovers do not depend on it: a port that cannot be
- * had is told, and the controller does its work all the same.
+ * The controller's HTTP port for metrics and health. Failovers do not depend on it, so a failure to
+ * open it is logged and the controller continues.
  */
 export class WebPort {
   readonly #options: WebPortOptions
@@ -63,7 +63,7 @@ export class WebPort {
   }
 }
 
-/** The port asks for a ticket where the web port of the NameNode does, by the same keys. */
+/** Requires a Kerberos ticket if the NameNode's web port does, according to the same keys. */
 async function startOf({ runtime, startHttp, nameNode }: WebPortOptions): Promise<StartHttp> {
   const { conf } = nameNode
   if (!asksForWebTicket(conf)) return startHttp

@@ -27,8 +27,8 @@ const FOLLOW_AFTER_MS = 10_000
 export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'logger'>
 
 /**
- * Carries the elector's requests to one ZooKeeper session at a time, and what comes back to the
- * core in wire order. Nothing is decided here.
+ * Sends the elector's requests on one ZooKeeper session at a time, and passes replies and events to
+ * the core in the order in which they arrive.
  */
 export class ZkSessionIo {
   /** Sends a write of the breadcrumb. The lease replaces this, to add its own znode to the write. */
@@ -42,7 +42,7 @@ export class ZkSessionIo {
   #handle = 0
   #stopFollowing: Cancel = () => {}
 
-  /** `nodes`: all NameNodes of the nameservice. `onConnected` may ask in the session before the core. */
+  /** `nodes` are all NameNodes. `onConnected` can send its requests before the core does. */
   constructor(
     runtime: SessionRuntime,
     config: ZkfcConfig,
@@ -57,13 +57,13 @@ export class ZkSessionIo {
     this.#step = step
   }
 
-  /** When the newest request left that the server answered: what "heard" safely means. */
+  /** The time of the last contact: when the newest request that the server answered was sent. */
   get heardMs(): number | undefined {
     const heard = this.#client?.lastAcknowledgedSendMs
     return heard === undefined || heard === -Infinity ? undefined : heard
   }
 
-  /** Of the present session. */
+  /** The client of the current session. */
   get client(): ZooKeeper | undefined {
     return this.#client
   }
@@ -89,7 +89,7 @@ export class ZkSessionIo {
     this.#followEnsemble(client)
   }
 
-  /** Its servers may be replaced while this controller runs. The election goes first. */
+  /** Follows changes of the ensemble's servers, after a delay that lets the election go first. */
   #followEnsemble(client: ZooKeeper): void {
     const { clock, logger } = this.#runtime
     const { quorum: connectString } = this.#config
@@ -103,14 +103,16 @@ export class ZkSessionIo {
     })
   }
 
-  /** The core hears `closed` once the server has answered, or the client's own limit is out. */
+  /**
+   * Closes the session. The core gets `closed` after the server's reply or the client's timeout.
+   */
   close(handle: number): void {
     const client = this.#client
     if (client === undefined || handle !== this.#handle) return
     void client.close().then(() => this.#step({ kind: 'session', handle, state: 'closed' }))
   }
 
-  /** The nameservices that have a znode beside ours; none where they may not be listed. */
+  /** Lists the nameservices that have a parent znode. Empty if ZooKeeper refuses the request. */
   async siblings(): Promise<readonly string[]> {
     try {
       const found = await this.#client?.getChildren(parentDirectory(this.#config.parentPath))
@@ -121,7 +123,7 @@ export class ZkSessionIo {
     }
   }
 
-  /** Pings, so that the server's clock begins anew, then leaves the session standing. */
+  /** Pings to restart the session timeout, then disconnects without closing the session. */
   async leaveStanding(): Promise<boolean> {
     const client = this.#client
     if (client === undefined) return false
@@ -137,7 +139,7 @@ export class ZkSessionIo {
     return answered
   }
 
-  /** Ends the session without the core's hearing of it. */
+  /** Closes the session without notifying the core. */
   async closeNow(): Promise<void> {
     this.#handle = 0
     await this.#client?.close()
@@ -198,7 +200,9 @@ export class ZkSessionIo {
     }
   }
 
-  /** One function for all watches of a session: the client then keeps one of it for each path. */
+  /**
+   * Returns the same function for all watches of a session, so that the client deduplicates them.
+   */
   #watch(handle: number): (event: WatchedEvent) => void {
     if (this.#watcher?.handle !== handle) {
       const run = (event: WatchedEvent): void => {
@@ -226,9 +230,9 @@ export class ZkSessionIo {
   }
 
   #onState(handle: number, client: ZooKeeper, state: SessionState): void {
-    // What is left running would keep the controller's process alive, and so its restart waiting.
+    // A leftover timer would keep the process alive and delay its restart.
     if (state === 'closed' && client === this.#client) this.#stopFollowing()
-    // `closed` comes with the end of `close`; `connecting` changes nothing for the core.
+    // `close` reports `closed` itself, and the core has no use for `connecting`.
     if (state === 'connecting' || state === 'closed' || handle !== this.#handle) return
     const session = client.session
     if (state === 'connected') this.#onConnected(client)

@@ -37,49 +37,49 @@ import { ZkfcRpcServer } from './zkfc-rpc-server.ts'
 
 export interface ZkfcOptions {
   readonly runtime: Runtime
-  /** As loaded; the driver promotes the suffixed keys itself. */
+  /** The configuration as loaded. The controller promotes the suffixed keys itself. */
   readonly conf: Configuration
   readonly identity: Identity
   readonly localProcesses: LocalProcesses
   readonly listeners?: readonly EventListener[]
-  /** Where the session is kept for a restart; absent: `baton.zkfc.state-dir`. */
+  /** Where the session is stored for a restart. The default is `baton.zkfc.state-dir`. */
   readonly stateDirectory?: string
-  /** Who we say we are to NameNodes and controllers, and who may administer us. */
+  /** The user name for calls to NameNodes and controllers. This user is also an administrator. */
   readonly user: string
-  /** For `baton.zkfc.http-address`; absent: it is not served. */
+  /** Starts the server for `baton.zkfc.http-address`. Without it, that address is not served. */
   readonly startHttp?: StartHttp
-  /** How many events the listeners lost, by the name of each. */
+  /** Returns the number of events that each listener has dropped, by the listener's name. */
   readonly droppedEvents?: () => Readonly<Record<string, number>>
-  /** Reads the configuration files again; without it fencing stays as it was at the start. */
+  /** Reads the configuration files again. Without it, fencing keeps its initial configuration. */
   readonly reload?: () => Promise<Configuration>
-  /** The JournalNodes that hold the shared edits; undefined: none do. */
+  /** Opens the JournalNodes of the shared edits. Resolves to undefined if there are none. */
   readonly openJournal?: (
     conf: Configuration,
     nameserviceId: string,
   ) => Promise<JournalQuorum | undefined>
-  /** For `id -Gn` alone. */
+  /** The environment for commands that the controller runs, such as `id -Gn`. */
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** What is known, and open, before the controller is made. */
+/** The settings and open resources that exist before the controller is created. */
 export interface StartedWith {
   readonly config: ZkfcConfig
   readonly targets: Targets
   readonly journal: JournalQuorum | undefined
-  /** undefined: Kerberos is off. */
+  /** Undefined if Kerberos is off. */
   readonly kerberos: KerberosService | undefined
-  /** Of all files that a restart finds, without their endings. */
+  /** The common path of all state files, without their extensions. */
   readonly statePath: string
   readonly store: SessionStore
   readonly key: SessionKey
-  /** The session to take up again. */
+  /** The stored session to reattach to. */
   readonly resume: SessionCredentials | undefined
 }
 
-/** Who runs the core. */
+/** The object that runs the core. */
 export interface CoreOwner {
   readonly core: ZkFailoverController
-  /** Gives the core an input, with the times that go with it. */
+  /** Passes an input to the core, together with the current times. */
   step(input: InputBody): void
   onParentChecked(exists: boolean): void
   onFatal(text: string): void
@@ -87,8 +87,8 @@ export interface CoreOwner {
 }
 
 /**
- * What the controller consists of, beside its core. Each part is given what it uses. What happens to a
- * part is an input of the core, given to it by `step`, so that no part has to know who needs it.
+ * Creates and connects the components around the core. Each component gets only its own
+ * dependencies, and reports to the core through `step`, so that it need not know its consumers.
  */
 export function createParts(options: ZkfcOptions, start: StartedWith, owner: CoreOwner) {
   const step = (input: InputBody): void => owner.step(input)
@@ -101,14 +101,14 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
   const nodes = allTargets.map(({ ref }) => ref)
   const nodeIds = nodes.map(node => node.namenodeId)
 
-  // What happened, for people.
+  // Events and their listeners.
   const counts = new ControllerCounts()
   const eventFile = new EventFile(runtime, statePath)
   const listeners = [eventFile.listener, counts.listener, ...(options.listeners ?? [])]
   const events = new EventSender(runtime, identity, nodeIds, listeners)
   const heartbeat = new Heartbeat(runtime, statePath, identity)
 
-  // The coordination service.
+  // ZooKeeper.
   const { parentPath, acl } = config
   const pauses = new PauseStore({ runtime, path: `${statePath}.pauses`, parentPath, acl, step })
   const zk = new ZkSessionIo(runtime, config, nodes, step, client => pauses.follow(client))
@@ -164,7 +164,7 @@ export function createParts(options: ZkfcOptions, start: StartedWith, owner: Cor
     whyLockedOut: () => kerberos?.whyLockedOut(),
   })
 
-  // What others may see, and ask for.
+  // The status report, the RPC server and the web port.
   const reporter = new Reporter(identity, {
     core: owner.core,
     targets: allTargets,

@@ -14,14 +14,14 @@ import type {
   ServiceRequest,
 } from '../core/inputs-and-effects.ts'
 
-/** Requests waiting for the core's answer; Java has three handlers and a queue before them. */
+/** The limit on requests that wait for the core. Hadoop has three handlers and a queue. */
 const REQUESTS_MAX = 64
-/** Refusals that become events within a minute; the log has all. Else anybody could drown the others. */
+/** At most this many refusals per minute become events, so that they cannot flood the history. */
 const REFUSALS_MAX = 10
 const MINUTE_MS = 60_000
-/** Of a name in events: with simple authentication it is whatever the caller says. */
+/** The limit on a user name in events. With simple authentication, the caller chooses the name. */
 const USER_LENGTH_MAX = 100
-/** Reads of the event file that wait for each other. */
+/** The limit on queued reads of the event file. */
 const READS_MAX = 8
 
 export interface ZkfcRpcServerOptions {
@@ -31,31 +31,31 @@ export interface ZkfcRpcServerOptions {
   readonly nodes: readonly string[]
   readonly logIn: IpcServerOptions['logIn'] | undefined
   readonly authorize: IpcServerOptions['authorize'] | undefined
-  /** Rejects with `ServiceException` where the caller may not. */
+  /** `check` rejects with `ServiceException` if the caller is not an administrator. */
   readonly access: { check(caller: CallContext): Promise<void> }
   readonly step: (request: ServiceRequest) => void
   readonly events: Pick<EventSender, 'send'>
   readonly report: () => ControllerReport
-  /** Resolves once a restart of this controller would know them, or could not. */
+  /** Resolves when the pauses have been written to disk, or when that has failed. */
   readonly whenPausesWritten: () => Promise<void>
   readonly readEvents: (request: EventsRequest) => Promise<EventsPage>
 }
 
 /**
- * Serves ZKFCProtocol to other controllers and to `haadmin`, Java's and ours, and beside it what
- * Baton's own programs ask.
+ * Serves ZKFCProtocol to controllers and `haadmin`, both Hadoop's and Baton's. The same port also
+ * serves Baton's own control protocol.
  */
 export class ZkfcRpcServer {
   readonly #options: ZkfcRpcServerOptions
   readonly #server: IpcServer
   readonly #waiting = new Map<number, (error: ServiceAnswerError | undefined) => void>()
   #lastRequest = 0
-  /** When those of the last minute came. */
+  /** The times of the refusals in the last minute. */
   #refusedMs: readonly number[] = []
   #readCount = 0
   /**
-   * Reads wait for each other. On a disk that hangs each would else keep one of the few threads that
-   * also look up hosts, and a failover would wait for those who only watch.
+   * Reads run one at a time. On a hung disk each read would block one of Node's few I/O threads,
+   * which also resolve host names, and monitoring clients could then delay a failover.
    */
   readonly #readOneByOne = oneByOne()
   #open = false
@@ -108,12 +108,12 @@ export class ZkfcRpcServer {
     })
   }
 
-  /** The address really bound. */
+  /** Starts listening and resolves to the bound address. */
   listen(): Promise<Address> {
     return this.#server.listen()
   }
 
-  /** The start is complete: requests are taken from now on. */
+  /** Begins to accept requests, once the controller has started. */
   start(): void {
     this.#open = true
   }
@@ -130,7 +130,7 @@ export class ZkfcRpcServer {
     return this.#server.close()
   }
 
-  /** Answered with how the controller stands afterwards. */
+  /** Serves a request and answers with the controller's report afterwards. */
   async #act(
     name: string,
     context: CallContext,
@@ -183,7 +183,9 @@ export class ZkfcRpcServer {
     return {}
   }
 
-  /** Whose role is meant. Throws `ServiceException`: a wrong id must not come to mean all of them. */
+  /**
+   * Returns the NameNode of a request. An unknown id throws, so that it never means all NameNodes.
+   */
   #subjectOf({ namenodeId }: ResumeRequest): { readonly namenodeId?: string } {
     if (namenodeId === undefined) return {}
     const { nodes } = this.#options
@@ -217,7 +219,7 @@ function refuse(why: string): never {
   throw new ServiceException('java.lang.IllegalArgumentException', why)
 }
 
-/** Throws `ServiceException` where a field is not as it has to be. */
+/** Validates a pause request. Throws `ServiceException` for an invalid field. */
 function checkedPause(
   { reason, untilMs }: Partial<PauseRequest>,
   nowMs: number,

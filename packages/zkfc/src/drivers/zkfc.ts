@@ -30,23 +30,23 @@ export type StopMode = 'keep' | 'handOver' | 'abort'
 const STOP_EXTRA_MS = 5000
 
 /**
- * The failover controller, from its start to its end. `zkfc-parts.ts` shows what it consists of, and
- * every decision is that of the core, `ZkFailoverController`.
+ * Starts and stops the failover controller. `zkfc-parts.ts` creates its components, and the core,
+ * `ZkFailoverController`, makes all decisions.
  */
 export class Zkfc {
   readonly #options: ZkfcOptions
-  /** Calls the start off, with the reason. */
+  /** Aborts the start, with the error as the reason. */
   readonly #startAbort = new AbortController()
-  /** undefined: Kerberos is off. */
+  /** Undefined if Kerberos is off. */
   #kerberos: KerberosService | undefined
   #stopTickets: Cancel = () => {}
   #store: SessionStore | undefined
   #controller: RunningController | undefined
-  /** The start is complete. */
+  /** Whether the start is complete. */
   #hasBegun = false
   #isOver = false
   #end: (ended: { exitCode: number; text?: string }) => void = () => {}
-  /** Resolves once, when the controller has come to its end, however that was. */
+  /** Resolves when the controller has stopped, for whatever reason. */
   readonly whenEnded: Promise<{ readonly exitCode: number; readonly text?: string }>
 
   constructor(options: ZkfcOptions) {
@@ -70,7 +70,7 @@ export class Zkfc {
       await this.#enterElection(this.#controller)
     } catch (error) {
       this.#isOver = true
-      // A session taken up again is left standing: the role is not lost to a failed start.
+      // A reattached session stays open, so that a failed start does not cost the role.
       const isResumed = this.#controller?.parts.start.resume !== undefined
       await this.#close(!isResumed)
       this.#controller?.parts.events.close()
@@ -79,7 +79,7 @@ export class Zkfc {
     }
   }
 
-  /** Reads the configuration, logs in, and finds what an earlier run has left. */
+  /** Reads the configuration, logs in, and loads the state of the previous run. */
   async #prepare(): Promise<StartedWith> {
     const { runtime, conf, identity, localProcesses } = this.#options
     const { nameserviceId, namenodeId } = identity
@@ -104,13 +104,13 @@ export class Zkfc {
       quorum: `${config.quorum} ${config.parentPath}`,
       bootId: bootId ?? 'unknown',
     }
-    // Without a boot id nothing tells a restart of the controller from one of the host.
+    // Without a boot id, a restart of the controller looks the same as a reboot of the host.
     const stored = bootId === undefined ? undefined : await store.load(key)
     const resume = stored && { id: stored.sessionId, password: stored.password }
     return { config, targets, journal, kerberos, statePath, store, key, resume }
   }
 
-  /** A name server that is not up yet does not keep the controller from starting. */
+  /** Opens the JournalNodes. A DNS failure is logged and does not prevent the start. */
   async #openJournal(conf: Configuration): Promise<JournalQuorum | undefined> {
     const { openJournal, identity, runtime } = this.#options
     try {
@@ -132,7 +132,7 @@ export class Zkfc {
     const earlier = await parts.heartbeat.earlier()
     controller.step({ kind: 'pausesTold', records: await parts.pauses.load() })
     if (config.isUnattended) {
-      // Says meanwhile that the process lives.
+      // Open the port early, so that liveness probes succeed while the controller waits.
       parts.web?.open()
       const nodes = [targets.local, ...targets.others].map(({ ref }) => ref)
       await formatUnattended(runtime, config, nodes, signal)
@@ -157,7 +157,7 @@ export class Zkfc {
     this.#hasBegun = true
     parts.fence.start()
     const rpcAddress = formatAddress(address)
-    // Whether the role is kept is known later, and told by `sessionReattach`.
+    // A later `sessionReattach` event says whether the role was kept.
     const reattached = false
     const seen = earlier === undefined ? {} : { earlier }
     parts.events.send({ kind: 'controllerStarted', reattached, rpcAddress, ...seen })
@@ -169,7 +169,7 @@ export class Zkfc {
     void this.#rememberLastFailover(parts)
   }
 
-  /** Of an earlier run. Nobody waits for it. */
+  /** Loads the last failover of an earlier run in the background. */
   async #rememberLastFailover({ reporter, eventFile }: ZkfcParts): Promise<void> {
     const { disk, logger } = this.#options.runtime
     try {
@@ -181,9 +181,13 @@ export class Zkfc {
   }
 
   /**
-   * `keep`: leave the role to our restart, if it is held and the NameNode is well, else leave the
-   * election. `handOver`: standby, breadcrumb, session, in this order, or `keep` if no successor is
-   * ready. `abort`: end as if killed. Absent: as `baton.zkfc.on-stop` says.
+   * Stops the controller. The default mode is the value of `baton.zkfc.on-stop`.
+   *
+   * - `keep` keeps the role for a restart if the NameNode is active and healthy. Otherwise the
+   *   controller leaves the election.
+   * - `handOver` sends the NameNode to standby, deletes the breadcrumb and closes the session, in
+   *   that order. It acts like `keep` if no successor is ready.
+   * - `abort` stops as if the process had been killed.
    */
   async stop(wanted?: StopMode): Promise<{ readonly exitCode: number; readonly text?: string }> {
     const controller = this.#controller
@@ -208,7 +212,9 @@ export class Zkfc {
     return ended
   }
 
-  /** After a hand-over the controller may stay away, and nobody else keeps what it promised. */
+  /**
+   * After a hand-over the controller may not come back, so it has to see its lease through first.
+   */
   async #onEnded(exitCode: number): Promise<void> {
     const { core, parts } = this.#controller ?? {}
     if (core?.state.stopping === 'handOver' && parts?.lease !== undefined) {
@@ -224,7 +230,7 @@ export class Zkfc {
     void this.#finish(1, message)
   }
 
-  /** Ends everything, closing nothing that was not closed on purpose. */
+  /** Stops all components. A session that the core has not closed stays open. */
   async #finish(exitCode: number, text?: string): Promise<void> {
     if (this.#isOver) return
     this.#isOver = true
@@ -242,7 +248,7 @@ export class Zkfc {
     await this.#store?.close()
   }
 
-  /** Where it stands in the election. */
+  /** Returns the controller's state in the election. */
   status(): Readonly<Record<'role' | 'task' | 'expected' | 'session', string>> {
     const core = this.#controller?.core
     return {

@@ -3,14 +3,14 @@ import type { Runtime } from '@baton/runtime'
 import { namedIn, znodeData } from '../core/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 
-/** A name server is away just when a rack is: then the address counts as another. */
+/** DNS may be down together with a rack. After this time the hosts count as different. */
 const LOOKUP_LIMIT_MS = 200
 
 /**
- * Lock and breadcrumb name a host as their writer spells it: Java's controller writes `nn1`,
- * `nn1.example.com.` or `192.0.2.1` for one and the same, by `hadoop.security.token.service.use_ip`
- * and by release. The core compares texts, so it is given our own spelling of every address that is
- * one of the configured (Java: the comparison in DFSZKFailoverController.dataToTarget).
+ * Normalizes the host names in the lock and the breadcrumb. For the same host, Hadoop's controller
+ * writes `nn1`, `nn1.example.com.` or `192.0.2.1`, depending on its release and on
+ * `hadoop.security.token.service.use_ip`. The core compares strings, so each configured address is
+ * converted to our own spelling (Java: the comparison in DFSZKFailoverController.dataToTarget).
  */
 export class ZnodeSpelling {
   readonly #runtime: Pick<Runtime, 'clock' | 'network'>
@@ -21,7 +21,7 @@ export class ZnodeSpelling {
     this.#nodes = nodes
   }
 
-  /** At once where there is nothing to look up, which is the rule. */
+  /** Returns the data in our own spelling. It is synchronous unless a DNS lookup is needed. */
   ours(data: Uint8Array): Uint8Array | Promise<Uint8Array> {
     const stored = namedIn(data)
     if (typeof stored === 'string') return data
@@ -48,13 +48,14 @@ export class ZnodeSpelling {
   }
 }
 
-/** Whether two names, or IP literals, have an address in common; no where that takes too long. */
+/** Whether two host names or IP literals share an address. False if the lookup takes too long. */
 export async function isOneHost(
   { clock, network }: Pick<Runtime, 'clock' | 'network'>,
   a: string,
   b: string,
 ): Promise<boolean> {
-  const lookUp = (host: string): Promise<readonly string[]> => network.resolve(host).catch(() => []) // no such name, so no such host
+  // A name that does not resolve has no addresses.
+  const lookUp = (host: string): Promise<readonly string[]> => network.resolve(host).catch(() => [])
   const found = await within(clock, LOOKUP_LIMIT_MS, Promise.all([lookUp(a), lookUp(b)]))
   const [ipsOfA, ipsOfB] = found ?? [[], []]
   return ipsOfA.some(ip => ipsOfB.includes(ip))

@@ -4,46 +4,45 @@ import { decodeJson } from '../stored-json.ts'
 import type { ControllerEvent, EventListener } from '../events.ts'
 
 /*
- * The events of a controller in a file beside its state file, a line of JSON each, so that the reason
- * of a failover is still there after `kill -9` and a restart. At `BYTES_MAX` the file becomes the
- * older one of two, in place of the one before.
+ * Appends the controller's events to a file next to its state file, one JSON line each, so that the
+ * cause of a failover survives `kill -9` and a restart. At `BYTES_MAX` the file is rotated, and one
+ * older file is kept.
  *
- * Nobody waits for it: the listener queues a line and returns, one batch is written at a time, and
- * what a disk refuses waits in memory for the next event. Nothing is synced, which would hold up
- * whoever else needs that disk: the loss of power may take the last lines, or half of one, which a
- * reader passes over.
+ * The listener only queues a line. One batch is written at a time, and after a disk error the lines
+ * wait in memory for the next event. The file is never synced, because that would delay other users
+ * of the disk. A power loss may therefore drop the last lines or tear one, which readers skip.
  */
 const BYTES_MAX = 8 * 1024 * 1024
 const QUEUE_LENGTH_MAX = 1000
 const NEWLINE = 10
 
-/** Ends the name of the older of the two files. */
+/** The suffix of the rotated file. */
 export const OLDER = '.old'
 const ENDING = '.events'
 
 export class EventFile {
-  /** Give this one to the controller. */
+  /** The listener that has to receive the controller's events. */
   readonly listener: EventListener = event => this.#take(event)
   readonly #runtime: Pick<Runtime, 'disk' | 'logger'>
   readonly path: string
   #queue: string[] = []
   #last: ControllerEvent | undefined
   #droppedCount = 0
-  /** Since the start. */
+  /** The number of events dropped since the controller started. */
   droppedTotal = 0
   #isWriting = false
   #hasFailed = false
-  /** The last line may be torn: by a crash before our time, or by a write that failed. */
+  /** Whether the last line may be incomplete, after an earlier crash or a failed write. */
   #mayBeTorn = true
 
-  /** `name`: of the state file, without its ending. */
+  /** `name` is the path of the state file, without its extension. */
   constructor(runtime: Pick<Runtime, 'disk' | 'logger'>, name: string) {
     this.#runtime = runtime
     this.path = `${name}${ENDING}`
   }
 
   #take(event: ControllerEvent): void {
-    // A dump is long, and stands in the log.
+    // A thread dump is long, and the log has it already.
     const kept = event.kind === 'threadDump' ? { ...event, text: '' } : event
     this.#queue.push(lineOf(kept))
     this.#last = kept
@@ -63,7 +62,7 @@ export class EventFile {
         this.#queue = []
         const droppedCount = this.#droppedCount
         await this.#write(this.#droppedLine() + lines.join(''))
-        // Some more may have gone meanwhile.
+        // More events may have been dropped during the write.
         this.#droppedCount -= droppedCount
         this.#worked()
       }
@@ -104,7 +103,7 @@ export class EventFile {
     this.#hasFailed = false
   }
 
-  /** Told once: a full disk would else be filled by the log. */
+  /** Logs only the first failure, so that the log does not fill a disk that is nearly full. */
   #failed(error: unknown): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
@@ -129,8 +128,8 @@ async function endLastLine(file: DiskFile): Promise<void> {
 }
 
 /**
- * What the controllers that keep their state in `directory` told, the oldest first; nothing where
- * there is no such directory. Lines that are torn or written twice are passed over.
+ * Reads the events of all controllers that keep their state in `directory`, the oldest first. A
+ * missing directory has no events. Torn and duplicate lines are skipped.
  */
 export async function readEventFiles(
   disk: Pick<Disk, 'list' | 'open'>,
@@ -149,7 +148,7 @@ async function readText(disk: Pick<Disk, 'open'>, path: string): Promise<string>
   return new TextDecoder().decode(bytes)
 }
 
-/** undefined: a line that a crash has torn, or none of ours. */
+/** Parses one line. Returns undefined if it is torn or is not an event. */
 export function eventOf(line: string): ControllerEvent | undefined {
   const parsed = decodeJson<ControllerEvent>(line)
   const isEvent = typeof parsed?.at === 'number' && typeof parsed.kind === 'string'

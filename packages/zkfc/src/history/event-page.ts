@@ -4,30 +4,30 @@ import type { ControllerEvent } from '../events.ts'
 import { eventOf, OLDER } from './event-file.ts'
 
 /*
- * The event file piece by piece, for those on other hosts: whoever asks costs the controller one
- * short read, however long the file is. A place in it is named by the file's first event and a byte
- * offset, so that it is still good after the file became the older of the two.
+ * Reads the event file in pages for remote clients, so that a request costs one short read however
+ * long the file is. A position consists of the time of the file's first event and a byte offset, so
+ * it stays valid when the file is rotated.
  */
 const PAGE_BYTES = 128 * 1024
-/** Longer than a line is, but for some with much output. */
+/** Enough for any line, except for a few with a lot of command output. */
 const LINE_BYTES = 16 * 1024
 
-/** Without either: the newest page. */
+/** A request with neither field gets the newest page. */
 export interface EventsRequest {
-  /** `next` of the answer before: what was told since then. */
+  /** The `next` of the previous page, to get the events that followed it. */
   readonly after?: string
-  /** Wall time: nothing that was told before it. */
+  /** Skips the events before this wall-clock time. */
   readonly sinceMs?: number
 }
 
 export interface EventsPage {
   /** Oldest first. */
   readonly events: readonly ControllerEvent[]
-  /** For the request that goes on from here. */
+  /** The value of `after` for the next request. */
   readonly next: string
-  /** More was told already: ask again at once. */
+  /** Whether more events can be read at once. */
   readonly hasMore: boolean
-  /** Events between `after` and the first of these are not kept any more. */
+  /** Whether events between `after` and this page have been lost to rotation. */
   readonly hasGap: boolean
 }
 
@@ -42,7 +42,7 @@ interface Place {
   readonly offset: number
 }
 
-/** `path`: of the event file. Rejects with `DiskError`. */
+/** Reads one page from the event file at `path`. Rejects with `DiskError`. */
 export async function readEventPage(
   disk: Pick<Disk, 'open'>,
   path: string,
@@ -78,7 +78,7 @@ async function readFrom(parts: readonly Part[], request: EventsRequest): Promise
       continue
     }
     const lines = new TextDecoder().decode(bytes.subarray(0, end)).split('\n')
-    // Longer than a page is no line of ours.
+    // A line that is longer than a page cannot be an event, so it is skipped.
     const readBytes = end === 0 && bytes.length === PAGE_BYTES ? PAGE_BYTES : end
     const next = place.offset + readBytes
     return {
@@ -92,9 +92,9 @@ async function readFrom(parts: readonly Part[], request: EventsRequest): Promise
 
 const NEWLINE = 10
 
-/** The older file first. */
+/** Opens the rotated file and the current file, and returns them in that order. */
 async function openParts(disk: Pick<Disk, 'open'>, path: string): Promise<readonly Part[]> {
-  // In this order: should the file become the older one meanwhile, it is opened twice, not missed.
+  // In this order, a concurrent rotation makes us open one file twice instead of missing it.
   const current = await openPart(disk, path)
   const older = await openPart(disk, `${path}${OLDER}`)
   if (older !== undefined && older.id === current?.id) {
@@ -112,7 +112,7 @@ async function openPart(disk: Pick<Disk, 'open'>, path: string): Promise<Part | 
   return { id, file, size }
 }
 
-/** Every line of ours begins with its time. */
+/** Reads the time with which every event's line begins. */
 function timeIn(line: string): number | undefined {
   const [, digits] = /^\{"at":(\d+)/.exec(line) ?? []
   return digits === undefined ? undefined : Number(digits)
@@ -126,7 +126,7 @@ async function newestPage(parts: readonly Part[]): Promise<Place> {
   return { index, offset: found?.offset ?? 0 }
 }
 
-/** A page at most before the first event that was told since `sinceMs`. */
+/** Finds a position at most one page before the first event at or after `sinceMs`. */
 async function placeBefore(parts: readonly Part[], sinceMs: number): Promise<Place> {
   for (let index = parts.length - 1; index >= 0 && sinceMs > -Infinity; index -= 1) {
     const part = parts[index]
@@ -139,7 +139,7 @@ async function placeBefore(parts: readonly Part[], sinceMs: number): Promise<Pla
   return { index: 0, offset: 0 }
 }
 
-/** The first whole line from `from` on. */
+/** Finds the first complete line after the offset `from`. */
 async function lineAfter(
   { file }: Part,
   from: number,

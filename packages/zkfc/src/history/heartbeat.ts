@@ -4,15 +4,16 @@ import type { Identity, ServiceState } from '@baton/hadoop'
 import type { LastSeen } from '../events.ts'
 
 /*
- * When a controller lived last, and when its NameNode last said that it was active: a small file beside
- * the state file, written over every two seconds. After everything was killed at once it alone knows
- * when an outage began. Nothing is synced, so the loss of power may take the last half minute of it.
+ * Records when the controller was last running and when its NameNode last reported active. The
+ * small file next to the state file is overwritten every two seconds. If all processes are killed
+ * at once, only this file shows when the outage began. It is never synced, so a power loss may lose
+ * the last half minute.
  */
 const EVERY_MS = 2_000
 const ENDING = '.alive'
 const VERSION = 1
 const BYTES_MAX = 1_000
-/** All records have this length, so that a later one leaves nothing of the one before. */
+/** Records are padded to this length, so that each one overwrites the previous one completely. */
 const LENGTH = 250
 
 export interface HeartbeatRecord extends Identity, LastSeen {}
@@ -25,14 +26,14 @@ export class Heartbeat {
   #isWriting = false
   #cancel: Cancel = () => {}
 
-  /** `name`: of the state file, without its ending. */
+  /** `name` is the path of the state file, without its extension. */
   constructor(runtime: Pick<Runtime, 'clock' | 'disk'>, name: string, owner: Identity) {
     this.#runtime = runtime
     this.#path = `${name}${ENDING}`
     this.#owner = owner
   }
 
-  /** Of the run before; to be read before this one begins. */
+  /** Reads the record of the previous run. Call this before `begin`. */
   async earlier(): Promise<LastSeen | undefined> {
     const { aliveAtMs, activeAtMs } = (await readOne(this.#runtime.disk, this.#path)) ?? {}
     if (aliveAtMs === undefined) return undefined
@@ -40,7 +41,7 @@ export class Heartbeat {
     return { aliveAtMs, ...(activeAtMs === undefined ? {} : { activeAtMs }) }
   }
 
-  /** What the NameNode said of itself. */
+  /** Records a state that the NameNode has reported. */
   heard(state: ServiceState): void {
     if (state === 'active') this.#activeAtMs = this.#runtime.clock.wallTime()
   }
@@ -54,7 +55,7 @@ export class Heartbeat {
     this.#cancel()
   }
 
-  /** Nobody waits for it. On a disk that hangs one write waits, and no second one. */
+  /** Writes the record in the background. On a hung disk, only one write is pending at a time. */
   async #beat(): Promise<void> {
     if (this.#isWriting) return
     this.#isWriting = true
@@ -69,7 +70,7 @@ export class Heartbeat {
       const bytes = new TextEncoder().encode(`${text.padEnd(LENGTH)}\n`)
       await withFile(disk, this.#path, 'write', file => file.write(0, bytes))
     } catch (error) {
-      // The event file beside it says what is wrong with the disk.
+      // The event file is on the same disk, and its writer logs the error.
       if (!(error instanceof DiskError)) throw error
     } finally {
       this.#isWriting = false
@@ -77,7 +78,7 @@ export class Heartbeat {
   }
 }
 
-/** Of the controllers that keep their state in `directory`. */
+/** Reads the records of all controllers that keep their state in `directory`. */
 export async function readHeartbeats(
   disk: Disk,
   directory: string,
@@ -91,7 +92,7 @@ export async function readHeartbeats(
   return found.flatMap(one => one ?? [])
 }
 
-/** undefined: there is none, none of ours, or a newer release's. */
+/** Returns undefined if the file is missing, is invalid, or has another format version. */
 async function readOne(disk: Disk, path: string): Promise<HeartbeatRecord | undefined> {
   try {
     const bytes = await readFile(disk, path, BYTES_MAX)

@@ -4,22 +4,22 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 const SOCKET_WITHIN_MS = 3000
 const SOCKET_LOOK_MS = 20
-/** A virtual machine that collects garbage answers afterwards, however long that takes. */
+/** A JVM answers only after a garbage collection has finished, which can take minutes. */
 const ANSWER_WITHIN_MS = 600_000
-/** Protocol version, command, three arguments. Its option `-l` would halt a large heap for minutes. */
+/** The protocol version, the command and three arguments. `-l` would halt a large heap too long. */
 const REQUEST = '1\0threaddump\0\0\0\0'
 
 /**
- * What `jstack PID` prints, without a JDK: HotSpot's own protocol. The virtual machine opens a socket
- * once it gets SIGQUIT and finds a file; without that file it would print its threads to its own
- * output.
+ * Takes a thread dump like `jstack PID`, but without a JDK, through HotSpot's attach protocol. The
+ * JVM opens the attach socket when it gets SIGQUIT and finds a trigger file. Without that file it
+ * would print the threads to its own output.
  */
 export class JavaAttach {
   #isAsked = false
 
   /**
-   * Undefined: it did not come within `limitMs`, or a former one is still awaited; each halts all
-   * threads, so they must not pile up. Rejects with the system's error, or one of a time-out.
+   * Resolves to undefined after `limitMs`, or if an earlier dump is still pending. Each dump halts
+   * all threads, so requests must not pile up. Rejects with a system error or a timeout.
    */
   async dumpThreads(pid: number, limitMs: number): Promise<string | undefined> {
     if (this.#isAsked) return undefined

@@ -6,8 +6,8 @@ import type { LocalProcesses } from '../drivers/local-processes.ts'
 import { JavaAttach } from './java-attach.ts'
 
 /**
- * Reads the kernel's files as they are: their size is 0 in `stat` and their descriptors are links,
- * neither of which `Disk` is made for, hence the one place of this package that opens `node:fs`.
+ * Reads /proc directly with `node:fs`. `Disk` is unsuitable, because these files report a size of 0
+ * and the descriptors are symbolic links.
  */
 const procReader: ProcReader = {
   read: path => readFile(path, 'latin1'),
@@ -28,7 +28,7 @@ const SIGNALS: Readonly<Record<ProcessSignal, NodeJS.Signals | 0>> = {
 
 const DUMP_WITHIN_MS = 1000
 
-/** What the kernel of this host knows of its processes; knows nothing where there is no /proc. */
+/** Creates the `LocalProcesses` for this host. Without /proc it finds no process. */
 export function createProcLocalProcesses(): LocalProcesses {
   const java = new JavaAttach()
   return new ProcessScan(procReader, pid => java.dumpThreads(pid, DUMP_WITHIN_MS))

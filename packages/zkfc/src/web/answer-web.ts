@@ -1,4 +1,4 @@
-/** What a controller tells over HTTP, by the same paths as the coordination server. */
+/** The controller's HTTP routes. The coordination server uses the same paths. */
 import { PROMETHEUS_TYPE, textAnswer } from '@baton/runtime'
 import type { HttpAnswer } from '@baton/runtime'
 import { controllerMetrics } from './controller-metrics.ts'
@@ -7,7 +7,7 @@ import { isActive, readiness } from './health.ts'
 
 const PATHS = '/metrics, /health/live, /health/ready and /health/active'
 
-/** `target`: path and query of a GET. */
+/** Answers a GET request. `target` is its path and query. */
 export function answerWeb(target: string, sources: () => MetricSources): HttpAnswer {
   switch (target.replace(/[?#].*/, '')) {
     case '/metrics':

@@ -5,18 +5,18 @@ export interface PhaseTime {
   totalMs: number
 }
 
-/** What happened since the controller started, as Prometheus wants it: numbers that only grow. */
+/** Prometheus counters for the events since the controller started. */
 export class ControllerCounts {
-  /** Give this one to the controller. */
+  /** The listener that has to receive the controller's events. */
   readonly listener: EventListener = event => this.#take(event)
-  /** `request`: somebody asked for it. */
+  /** Failovers by result and cause. `request` counts the graceful failovers. */
   readonly failovers = {
     success: { request: 0, automatic: 0 },
     failure: { request: 0, automatic: 0 },
   }
-  /** Of failovers that came to their end. */
+  /** The time spent in each phase of the successful failovers. */
   readonly phases = new Map<FailoverStep['name'], PhaseTime>()
-  /** By NameNode: fences that ran the configured methods. */
+  /** The results of running the fencing methods, by target NameNode. */
   readonly fences = new Map<string, { success: number; failure: number }>()
   #isRequested = false
 

@@ -11,11 +11,11 @@ const ROLES = ['init', 'neutral', 'waiting', 'standby', 'active']
 export interface MetricSources {
   readonly report: ControllerReport
   readonly counts: ControllerCounts
-  /** Events that a full queue lost, by where they should have gone. */
+  /** The number of events that were dropped from a full queue, by sink. */
   readonly droppedEvents: Readonly<Record<string, number>>
 }
 
-/** Each sample names nameservice and NameNode, so that rules need not know how they are scraped. */
+/** Every sample has nameservice and NameNode labels, so rules do not depend on the scrape setup. */
 export function controllerMetrics({ report, counts, droppedEvents }: MetricSources): string {
   const { nameserviceId: nameservice, namenodeId: namenode } = report
   const own = { nameservice, namenode }

@@ -1,14 +1,14 @@
 import type { ControllerReport } from '../report.ts'
 
-/** What a load balancer or Kubernetes asks: 200 or 503, and why in a few words. */
+/** The answer to a probe from a load balancer or Kubernetes: 200 or 503, with a short reason. */
 export interface HealthAnswer {
   readonly ok: boolean
   readonly text: string
 }
 
 /**
- * Whether the NameNode beside this controller is the active one. It says so itself, once a second;
- * for the second after an activation the lock counts, in a session that is heard.
+ * Whether the local NameNode is active. The NameNode reports its state once a second. Between an
+ * activation and the next report, holding the lock on a connected session counts instead.
  */
 export function isActive({ health, nameNode, role, session }: ControllerReport): boolean {
   if (health.state !== 'healthy' && health.state !== 'unhealthy') return false
@@ -16,7 +16,7 @@ export function isActive({ health, nameNode, role, session }: ControllerReport):
   return nameNode.expected === 'active' && role === 'active' && session.state === 'connected'
 }
 
-/** Whether it does its work: it watches a NameNode that is well, and takes part in the election. */
+/** The controller is ready if its NameNode is healthy and it takes part in the election. */
 export function readiness({ health, role, session, why }: ControllerReport): HealthAnswer {
   if (health.state !== 'healthy') return { ok: false, text: `its NameNode is ${health.state}` }
   if (session.state !== 'connected') {

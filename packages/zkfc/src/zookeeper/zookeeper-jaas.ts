@@ -1,7 +1,7 @@
 /**
- * The login to the coordination service that Java's controller takes from the section `Client` of a
- * JAAS file, which properties of its JVM name. Here they are keys like any other, by `-D` or from
- * the variables with options of that JVM.
+ * The ZooKeeper login from the `Client` section of a JAAS file. Hadoop's controller finds that file
+ * through JVM system properties. Baton reads the same properties as configuration keys, from `-D`
+ * or from the environment variables with the JVM's options.
  */
 import { jaasLogin, type BeginSaslLogin } from '@baton/client'
 import type { Configuration } from '@baton/hadoop'
@@ -15,7 +15,7 @@ const OTHERS = [
   ...['sasl.client.canonicalize.hostname', 'server.principal'],
 ]
 
-/** undefined: no file is named, or it has no such section. */
+/** Resolves to undefined if no JAAS file is configured or it has no client section. */
 export async function readJaasLogin(
   conf: Configuration,
   disk: Runtime['disk'],
@@ -38,10 +38,10 @@ export async function readJaasLogin(
   }
 }
 
-/** Of the variables that Hadoop's scripts have for the options of a controller, the stronger last. */
+/** The variables in which Hadoop's scripts pass JVM options to a controller. Later ones win. */
 const VARIABLES = ['HADOOP_OPTS', 'HADOOP_ZKFC_OPTS', 'HDFS_ZKFC_OPTS']
 
-/** What stands there of a login. */
+/** Extracts the `-D` properties for the ZooKeeper login from those variables. */
 export function loginProperties(
   env: Readonly<Record<string, string | undefined>>,
 ): readonly (readonly [string, string])[] {

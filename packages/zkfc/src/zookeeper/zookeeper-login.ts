@@ -9,23 +9,23 @@ import type { ZkfcConfig } from '../config.ts'
 import { StartError } from '../drivers/start-checks.ts'
 
 /**
- * Whether the ACL of the controllers' znodes asks for a login: it names `sasl:`, or whoever made
- * them, and no other way to be known is configured.
+ * Whether the configured ACL requires a SASL login: it has a `sasl:` entry, or it has an `auth:`
+ * entry and `ha.zookeeper.auth` is not set.
  */
 function asksForLogin({ acl, auth }: ZkfcConfig): boolean {
   const schemes = acl.map(({ id }) => id.scheme)
   return schemes.includes('sasl') || (schemes.includes('auth') && auth.length === 0)
 }
 
-/** For those who only look at the znodes of a cluster with Kerberos: the ticket of whoever runs this. */
+/** For commands that only read the znodes: logs in with the current user's Kerberos ticket. */
 export function withTicketLogin(config: ZkfcConfig): ZkfcConfig {
   if (config.sasl !== undefined || !asksForLogin(config)) return config
   return { ...config, sasl: kerberosLogin() }
 }
 
 /**
- * Why no login to ZooKeeper can begin before a KDC answers; undefined where it can, or is not asked
- * for. Rejects with a `StartError` where a JAAS file has neither ticket nor key for it.
+ * Returns why a login to ZooKeeper has to wait for a KDC, or undefined if it can begin or is not
+ * needed. Rejects with `StartError` if the JAAS file provides neither a ticket nor a key.
  */
 export async function whyNoLogin(
   config: ZkfcConfig,
@@ -35,7 +35,7 @@ export async function whyNoLogin(
   const [server] = parseConnectString(config.quorum).servers
   if (config.sasl === undefined) return asksForLogin(config) ? kerberos?.whyLockedOut() : undefined
   if (server === undefined) return undefined
-  // Begun and given up: the ticket is there afterwards.
+  // Start a login and abandon it, only to fetch the ticket.
   const login = config.sasl(server, runtime)
   try {
     await login.evaluate()
@@ -43,7 +43,7 @@ export async function whyNoLogin(
   } catch (error) {
     const isOfNetwork = error instanceof NetworkError
     if (!isOfNetwork && !(error instanceof GssError)) throw error
-    // What else is wrong may be so of this server alone, and the session tells.
+    // Any other error may concern only this server. The session will report it.
     if (isOfNetwork || !(error.isKdcSilent || error.lacksCredential)) return undefined
     if (error.isKdcSilent) return error.message
     throw new StartError(1, `cannot log in to ZooKeeper: ${error.message}`)
@@ -52,12 +52,12 @@ export async function whyNoLogin(
   }
 }
 
-/** How soon the start goes on once there are tickets. */
+/** How often to check for tickets. */
 const TICKET_LOOK_MS = 1_000
 
 /**
- * Without Kerberos tickets a start would end as if ZooKeeper were away: so this waits until a login can
- * begin. Rejects when `signal` aborts.
+ * Waits until a login can begin. Without Kerberos tickets the start would fail as if ZooKeeper were
+ * down. Rejects if `signal` aborts.
  */
 export async function untilLogin(
   config: ZkfcConfig,
@@ -78,8 +78,8 @@ export async function untilLogin(
 }
 
 /**
- * The controller logs in to ZooKeeper as its JAAS file says, else, with Kerberos on, with its keytab
- * where that is asked for.
+ * Adds the ZooKeeper login to `config`. The JAAS file has priority. Without one, the controller
+ * uses its keytab if Kerberos is on and the ACL requires a login.
  */
 export function withZooKeeperLogin(
   config: ZkfcConfig,
@@ -100,8 +100,8 @@ function loginOf(
 }
 
 /**
- * Has tickets for every ZooKeeper server fetched ahead: another one may be met only in an outage,
- * when no KDC may be waited for. Until the call of what it resolves with.
+ * Keeps tickets for all ZooKeeper servers in advance. The controller may first connect to a server
+ * during an outage, when it cannot wait for a KDC. Resolves to a function that stops this.
  */
 export async function keepTickets(
   config: ZkfcConfig,
@@ -116,7 +116,7 @@ export async function keepTickets(
     try {
       services.push(await saslServerPrincipal(server, runtime.network, login))
     } catch (error) {
-      // A server whose host has no name any more is not needed for a start.
+      // The start does not need a server whose host name no longer resolves.
       if (!(error instanceof NetworkError)) throw error
     }
   }
@@ -133,9 +133,9 @@ export async function keepTickets(
 }
 
 /**
- * The client takes a login that fails for final, and the controller ends with it. For want of a
- * ticket, or of an answer about a host's name, nobody has to end: this login does not come back, so that the next server is tried, and by
- * then there may be new tickets.
+ * A login that survives temporary failures. The client treats a failed login as final, which stops
+ * the controller. So if a ticket is missing or a DNS lookup fails, this login never settles. The
+ * client then tries the next server, by which time there may be new tickets.
  */
 class PatientLogin implements SaslLogin {
   readonly #login: SaslLogin

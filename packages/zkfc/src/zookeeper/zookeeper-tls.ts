@@ -1,4 +1,4 @@
-/** TLS to the coordination service, by the keys that Hadoop's controller has for it. */
+/** TLS for the connection to ZooKeeper, configured by the same keys as in Hadoop's controller. */
 import { getPassword, openTls, type Configuration, type TlsRuntime } from '@baton/hadoop'
 import type { Runtime, TlsSource } from '@baton/runtime'
 import type { StoreSettings } from '@baton/security'
@@ -6,12 +6,12 @@ import type { StoreSettings } from '@baton/security'
 const ENABLED = 'hadoop.zk.ssl.enabled'
 const ENABLED_HERE = 'dfs.ha.zkfc.client.ssl.enabled'
 
-/** undefined: without TLS. */
+/** Resolves to undefined if TLS is off. */
 export async function openZooKeeperTls(
   conf: Configuration,
   runtime: TlsRuntime,
 ): Promise<TlsSource | undefined> {
-  // The general key, once it says anything, beats the controller's own.
+  // If the general key is set, it overrides the controller's own key.
   if (!(isOn(conf, ENABLED) ?? isOn(conf, ENABLED_HERE) ?? false)) return undefined
   const [keyStore, trustStore] = await Promise.all(
     ['keystore', 'truststore'].map(kind => storeOf(conf, kind, runtime.disk)),
@@ -22,7 +22,7 @@ export async function openZooKeeperTls(
   return openTls(runtime, { keyStore, trustStore })
 }
 
-/** What is neither on nor off must not be taken for off because of a typing error. */
+/** Rejects any value but true or false, so that a typing error cannot turn TLS off. */
 function isOn(conf: Configuration, key: string): boolean | undefined {
   const value = (conf.getTrimmed(key) ?? '').toLowerCase()
   if (value === '') return undefined

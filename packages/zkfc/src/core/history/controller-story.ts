@@ -21,7 +21,7 @@ export class ControllerStory {
     return this.#view
   }
 
-  /** The change of the active NameNode that this event has completed. */
+  /** Applies an event. Returns the change of the active NameNode that it completes, if any. */
   take(event: ControllerEvent): RoleChange | undefined {
     this.#view ??= viewOf(event)
     updateView(this.#view, event)
