@@ -11,7 +11,7 @@ function read(entries: Readonly<Record<string, string>>): Promise<ZkfcConfig> {
   })
 }
 
-test('the state is below a directory that may be given as a file: URI', async () => {
+test('the state directory may be given as a file: URI', async () => {
   const tmp = await read({ 'hadoop.tmp.dir': 'file:/srv/tmp' })
   expect(tmp.stateDirectory).toBe('/srv/tmp/baton')
   expect(tmp.literalStateDirectory).toBe('file:/srv/tmp/baton')
@@ -20,7 +20,7 @@ test('the state is below a directory that may be given as a file: URI', async ()
   await expect(remote).rejects.toThrow(
     'baton.zkfc.state-dir = "file://host/a" (-D): names the host',
   )
-  // Java's controller does not read it, and starts.
+  // Hadoop's controller ignores this key, so an invalid value must not prevent the start.
   expect((await read({ 'hadoop.tmp.dir': 'file://srv/tmp' })).stateDirectory).toBe('/tmp/baton')
 })
 

@@ -100,11 +100,11 @@ const examples: readonly (readonly [ControllerEvent, string])[] = [
   ],
 ]
 
-test.each(examples)('event %# is told in plain words', (event, text) => {
+test.each(examples)('example event %# is described with the expected text', (event, text) => {
   expect(describeEvent(event)).toBe(text)
 })
 
-test('a listener that throws keeps the event from nobody', () => {
+test('a listener that throws does not keep the event from the other listeners', () => {
   const seen: string[] = []
   const errors: unknown[] = []
   const event: ControllerEvent = { ...base, kind: 'lockAcquired' }

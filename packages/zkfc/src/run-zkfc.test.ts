@@ -18,7 +18,7 @@ interface Given {
   readonly signal?: StopSignal
 }
 
-/** One run of the command on nn1's host, to its end. */
+/** Runs the command on nn1's host and waits for it to exit. */
 async function run(world: World, given: Given = {}): Promise<Ran> {
   let exitCode: number | undefined
   let stdout = ''
@@ -69,7 +69,7 @@ const misspelt = [
   ['dfs.namenode.rpc-address.mycluter.nn2', 'nn2:8020'],
 ] as const
 
-test('help is help only as the one argument', async () => {
+test('-help prints the usage only if it is the only argument', async () => {
   const world = new World()
   for (const arg of ['-h', '-help', '--help']) {
     const { exitCode, stdout } = await run(world, { args: [arg] })
@@ -103,7 +103,7 @@ describe('exit codes', () => {
     [1, 'a bad argument', { args: ['-formatZK', '-nope'] }, 'Bad argument: -nope'],
     [
       1,
-      'a number that is none',
+      'an invalid number',
       { entries: [['ha.health-monitor.rpc-timeout.ms', 'x']] },
       'rpc-tim',
     ],
@@ -132,7 +132,7 @@ describe('exit codes', () => {
     ],
   ]
   for (const [expected, name, given, text] of cases) {
-    test(`${expected}: ${name}`, async () => {
+    test(`the exit code is ${expected} for: ${name}`, async () => {
       const { exitCode, stderr } = await run(await formatted(), given)
       expect(stderr).toContain(text)
       expect(stderr).not.toContain('secret')
@@ -140,7 +140,7 @@ describe('exit codes', () => {
     })
   }
 
-  test('a missing parent znode is named, with the nameservices there and where ours is from', async () => {
+  test('the error for a missing parent znode lists the existing nameservices and the source of ours', async () => {
     const { stderr } = await run(await formatted(), { entries: misspelt })
     expect(stderr).toContain(
       'There is no /hadoop-ha/mycluter at zk:2181. Below /hadoop-ha there is',
@@ -148,14 +148,14 @@ describe('exit codes', () => {
     expect(stderr).toContain('mycluster. Is the name misspelt? dfs.nameservices = "mycluter" (-D)')
   })
 
-  test('the key that does not enable automatic failover is named', async () => {
+  test('the error names the key that disables automatic failover', async () => {
     const entries = [['dfs.ha.automatic-failover.enabled.mycluster', 'no']] as const
     const { exitCode, stderr } = await run(await formatted(), { entries })
     expect(exitCode).toBe(5)
     expect(stderr).toContain('dfs.ha.automatic-failover.enabled.mycluster = "no" (-D): set it to')
   })
 
-  test('an ACL that the server refuses is called that', async () => {
+  test('the error says that the server refused the ACL', async () => {
     const entries = [
       ['ha.zookeeper.acl', 'nonsense:x:rwcda'],
       ['ha.zookeeper.parent-znode', '/a'],
@@ -172,13 +172,13 @@ describe('exit codes', () => {
     expect(exitCode).toBe(0)
   })
 
-  test('methods that are wrong for another NameNode do not hold this one up, as in Java', async () => {
+  test('invalid fencing methods for another NameNode do not prevent the start, as in Hadoop', async () => {
     const entries = [['dfs.ha.fencing.methods.mycluster.nn2', 'sshfence()']] as const
     const { exitCode } = await run(await formatted(), { entries, signal: 'SIGTERM' })
     expect(exitCode).toBe(0)
   })
 
-  test('1: the RPC port is taken, and the session is not left behind', async () => {
+  test('the exit code is 1 if the RPC port is in use, and the session is closed', async () => {
     const world = await formatted()
     let taken = false
     world.sim.host('nn1').spawn('other', async runtime => {
@@ -194,7 +194,7 @@ describe('exit codes', () => {
     )
   })
 
-  test('every problem of the configuration is told at once', async () => {
+  test('all problems of the configuration are reported together', async () => {
     const entries = [
       ['ha.zookeeper.acl', 'bad'],
       ['ha.health-monitor.check-interval.ms', '-1'],
@@ -208,7 +208,7 @@ describe('exit codes', () => {
 describe('-formatZK', () => {
   const fresh = [['ha.zookeeper.parent-znode', '/a/b/c']] as const
 
-  test('makes every prefix, and again only by force', async () => {
+  test('creates all ancestors, and formats an existing znode only with -force', async () => {
     const world = await formatted()
     expect((await run(world, { args: ['-formatZK'], entries: fresh })).exitCode).toBe(0)
     const again = { args: ['-formatZK', '-nonInteractive'], entries: fresh }
@@ -221,14 +221,14 @@ describe('-formatZK', () => {
     expect((await run(world, forced)).exitCode).toBe(0)
   })
 
-  test('by force while a controller holds the lock names its holder first', async () => {
+  test('warns about the holder of the lock before it formats with -force', async () => {
     const world = await withActive('nn2')
     const { exitCode, stderr } = await run(world, { args: ['-formatZK', '-force'] })
     expect(exitCode).toBe(0)
     expect(stderr).toMatch(/^WARNING: the failover controller of nn2 \(nn2:8020\) holds the lock/)
   })
 
-  test('asks once more where a controller holds the lock', async () => {
+  test('asks a second time if a controller holds the lock', async () => {
     const world = await withActive('nn2')
     const denied = await run(world, { args: ['-formatZK'], stdin: ['Y', 'N'] })
     expect(denied.exitCode).toBe(2)
@@ -236,7 +236,7 @@ describe('-formatZK', () => {
     expect((await run(world, { args: ['-formatZK'], stdin: ['Y', 'Y'] })).exitCode).toBe(0)
   })
 
-  test('makes no second election for the same NameNodes under a misspelt nameservice', async () => {
+  test('does not start a second election for the same NameNodes under a misspelt nameservice', async () => {
     const world = await withActive('nn2')
     const given = { args: ['-formatZK', '-nonInteractive'], entries: misspelt }
     const denied = await run(world, given)
@@ -255,7 +255,7 @@ describe('-formatZK', () => {
     ['a closed input', [], 2],
   ]
   for (const [name, stdin, expected] of answers) {
-    test(`asks, and takes ${name}`, async () => {
+    test(`prompts for confirmation and handles ${name}`, async () => {
       const { exitCode, stderr } = await run(await formatted(), { args: ['-formatZK'], stdin })
       expect(exitCode).toBe(expected)
       expect(stderr).toContain('The configured parent znode /hadoop-ha/mycluster already exists.')
@@ -265,14 +265,14 @@ describe('-formatZK', () => {
   }
 })
 
-test('signals end a standby controller with 0', async () => {
+test('a standby controller exits with code 0 on a signal', async () => {
   for (const signal of ['SIGTERM', 'SIGUSR2'] as const) {
     const world = await formatted()
     expect((await run(world, { signal })).exitCode).toBe(0)
   }
 })
 
-test('SIGTERM leaves the role to a restart, or hands it over where on-stop says so', async () => {
+test('SIGTERM keeps the role for a restart or hands it over, as on-stop says', async () => {
   for (const [onStop, state] of [
     ['keep', 'active'],
     ['hand-over', 'standby'],

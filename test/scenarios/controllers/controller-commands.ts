@@ -9,10 +9,10 @@ import { parseMs } from '../parse-ms.ts'
 const QUIET = new Set(['standbyStarted', 'activationStarted', 'electionJoined'])
 
 /**
- * The commands of a scenario, on the simulated cluster with all its checkers. Every scenario begins
- * with nn1 active, nn2 standby, fences that really fence and a NameNode that stays down once it is
- * dead. What a command leads to is told in the controllers' own words, without durations. The
- * controllers offer leases if the scenario's text has the line "The controllers offer leases.".
+ * The commands of a scenario. They run on the simulated cluster with all its checkers. Every
+ * scenario begins with nn1 active and nn2 standby. Fencing works, and a dead NameNode is not
+ * restarted. A command's output is the controllers' events, without durations. The controllers
+ * offer leases if the scenario has the line "The controllers offer leases.".
  */
 export async function openControllers(text) {
   const told = []
@@ -43,12 +43,12 @@ export async function openControllers(text) {
         ? cluster.pauseNameNode(id, parseMs(time))
         : slotOf(what, id).process?.stall(parseMs(time)),
     stop: ([id, mode]) => void runningControllers.get(id).stop(mode === 'keep' ? mode : 'handOver'),
-    /** No controller may look at the process of its NameNode: one that hangs has to be fenced. */
+    /** Keeps controllers from inspecting their NameNodes, so that a hung one has to be fenced. */
     blind: () => void (cluster.isBlind = true),
     fences: ([mode]) => void (cluster.fenceMode = () => mode),
     lose: ([id]) => (id === 'server' ? cluster.loseData() : sim.host(id).disk.wipe()),
     format: () => cluster.format(formatZkMain),
-    /** A transition takes longer than its time-out: every sync of the JournalNodes is slow. */
+    /** Slows down every sync of the JournalNodes, so that a transition exceeds its timeout. */
     slow: ([_edits, time]) => {
       const latency = { syncMinMs: parseMs(time), syncMaxMs: parseMs(time) }
       for (const { host } of cluster.journalNodes.values()) host.disk.setLatency(latency)
@@ -89,7 +89,7 @@ export async function openControllers(text) {
 
 const ASK_OPTIONS = { rpcTimeoutMs: 60_000 }
 
-/** Somebody else's hands in the tree. */
+/** Overwrites the lock or the breadcrumb from another client. */
 async function put(cluster, znode, whose) {
   const isForeign = whose === 'foreign'
   const node = {
@@ -120,7 +120,7 @@ async function asOperator(cluster, change) {
   await cluster.sim.runUntil(() => isDone)
 }
 
-/** Who did what, without the numbers that change with every change of the code. */
+/** Describes an event without the numbers that would change with every change of the code. */
 function inWords(event) {
   return describeEvent(event)
     .replace(/ (in|after) \d+ ms/g, '')

@@ -1,17 +1,19 @@
 /**
- * At most one NameNode's edits are acknowledged, whatever the fences do (design, section 4):
+ * Checks that only one NameNode at a time gets edits acknowledged, even if fencing does nothing:
  *
- * - every acknowledged edit is in the final log;
- * - an edit begun after a higher epoch was in force is not acknowledged in an older one;
- * - an edit begun after an acknowledgement in epoch e is not acknowledged in an epoch before e.
+ * - Every acknowledged edit is in the final log.
+ * - An edit that begins after a new epoch took effect is not acknowledged in an older epoch.
+ * - An edit that begins after an acknowledgement in epoch e is not acknowledged in an epoch before
+ *   e.
  *
- * "Begun after", because an answer may be late on the wire: an edit made safe in time may be heard
- * of after the next epoch has begun. The epoch of an edit is known once the logs are read.
+ * The rules use the start of an edit because replies can be delayed: an edit that became durable in
+ * time may be acknowledged after the next epoch has begun. The epoch of an edit is known only after
+ * the logs have been read.
  */
 export class AcknowledgedEditsChecker {
   #violation
   #epoch = 0
-  /** Acknowledged so far, in order of acknowledgement. */
+  /** The acknowledged edits, in the order of their acknowledgement. */
   #acknowledged = []
   #begun = new Map()
 
@@ -46,7 +48,7 @@ export class AcknowledgedEditsChecker {
     const epochs = new Map(entries.map(({ entry, epoch }) => [entry, epoch]))
     if (epochs.size !== entries.length) this.#violation('the final log holds an edit twice')
     let highest = 0
-    /** Highest epoch among the first n acknowledged. */
+    /** Element n is the highest epoch among the first n acknowledged edits. */
     const highestOf = [0]
     for (const entry of this.#acknowledged) {
       const epoch = epochs.get(entry)

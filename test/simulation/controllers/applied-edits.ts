@@ -1,10 +1,10 @@
 /**
- * What a NameNode applies because it read it in the journal stands in the final log, at the same
- * place: nobody takes an edit that is given up later, or takes one twice.
+ * Checks that every edit that a NameNode reads from the journal and applies is at the same position
+ * in the final log. So no NameNode applies an edit twice, or applies an edit that is later dropped.
  */
 export class AppliedEditsChecker {
   #violation
-  /** By their place in the log, from 1. */
+  /** The applied edits by their position in the log, counted from 1. */
   #applied = new Map()
 
   constructor(violation) {

@@ -1,29 +1,29 @@
 /**
- * The breadcrumb is never skipped:
+ * Checks that no controller bypasses the breadcrumb:
  *
- * - transitionToActive leaves for NameNode X only while X's controller holds the lock and the
- *   breadcrumb holds X's bytes;
- * - the name of Y leaves the breadcrumb only after the controller that holds the lock made Y safe, in the
- *   life of that lock: a fencing program that ended well, or transitionToStandby read by a Y that is not
- *   active any more, or the question what it is (of its own NameNode it knows that), or the promise of a
- *   newer epoch by a majority of JournalNodes: whether it was waited for long enough, `OneActiveChecker`
- *   sees;
- * - the breadcrumb of Y is deleted only by the session that owns the lock, itself Y's, and only
- *   while no process of Y is active: standby was confirmed, or the process is really gone.
+ * - transitionToActive is sent to NameNode X only while X's controller holds the lock and the
+ *   breadcrumb names X.
+ * - NameNode Y is removed from the breadcrumb only after the current holder of the lock has fenced
+ *   Y or seen it inactive. That means a successful fencing command, a transitionToStandby or a
+ *   state query that reached Y when it was no longer active, or a newer epoch at a majority of the
+ *   JournalNodes. A controller needs no query for its own NameNode. `OneActiveChecker` checks that
+ *   the controller waited long enough after raising the epoch.
+ * - The breadcrumb of Y is deleted only by Y's controller while it holds the lock, and only while
+ *   no process of Y is active.
  */
 export class BreadcrumbChecker {
   #violation
   #tree = { lock: undefined, crumb: undefined }
-  /** Alive NameNode processes: pid -> what it is and in which state. */
+  /** The id and state of each running NameNode process, by pid. */
   #processes = new Map()
-  /** `by target` for every target made safe since the lock or the breadcrumb changed hands. */
+  /** A `by target` entry for each NameNode fenced since the lock or the breadcrumb last changed. */
   #fenced = new Set()
   #asked = new Set()
   #isEpochPromised = false
   #byHand = false
   #hasLease
 
-  /** `hasLease`: the promises of controllers count. */
+  /** `hasLease` says whether a newer epoch counts as fencing. */
   constructor(violation, hasLease = false) {
     this.#violation = violation
     this.#hasLease = hasLease

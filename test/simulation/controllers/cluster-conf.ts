@@ -2,8 +2,8 @@ import { Configuration } from '@baton/hadoop'
 import { SHARED_EDITS } from './journal-quorum.ts'
 
 /*
- * One nameservice in which everything is due soon, so that a minute of virtual time holds many
- * failovers: sessions of 4 s, health calls given up after 4 s, fencing programs after 3 s.
+ * One nameservice with short timeouts, so that many failovers fit into a minute of virtual time: 4
+ * s for sessions and health calls, and 3 s for fencing commands.
  */
 export const NAMESERVICE = 'mycluster'
 export const ZOOKEEPER_PORT = 2181

@@ -25,16 +25,16 @@ import { runWriter } from './writer.ts'
 const CONVERGES_MS = 60_000
 const POLL_MS = 250
 const WRITER_RESTART_MS = 1000
-/** A controller that is back needs so long to freeze its NameNode. */
+/** The time that a restarted or resumed controller needs to freeze its NameNode. */
 const BACK_MS = 1500
 const FORCED = { source: 'userForced' }
 const BY_HAND_MS = 3000
-/** Longer than a call to a NameNode takes that was begun before. */
+/** Long enough for any call to a NameNode that has already begun to end. */
 const BEGUN_ENDS_MS = 7000
 
 /**
- * A whole cluster in virtual time: a server, JournalNodes, NameNodes, a controller beside each, and
- * one writer.
+ * A cluster in virtual time: a coordination server, JournalNodes, NameNodes with their controllers,
+ * and one client that writes.
  */
 export class Cluster {
   sim
@@ -45,7 +45,7 @@ export class Cluster {
   journalNodes = new Map()
   nameNodes = new Map()
   controllers = new Map()
-  /** What runs inside, for those that are alive. */
+  /** The objects inside the processes that are running. */
   runningNameNodes = new Map()
   runningControllers = new Map()
   /** When each NameNode was last stalled by a fault. */
@@ -53,19 +53,19 @@ export class Cluster {
   count
   #checkers
   fenceMode
-  /** No controller may look at the process of its NameNode. */
+  /** Whether controllers are unable to inspect the processes of their NameNodes. */
   isBlind
   options
   acknowledgedCount = 0
-  /** The newest write begun and acknowledged. */
+  /** When the newest acknowledged write was begun. */
   lastAcknowledgedMs = -Infinity
   #servingJournalNodes = new Set()
   #stopSpying = []
 
   /**
-   * `first`: whose controller is started first, so that its NameNode is the active one;
-   * `wrapRuntime` puts something between a process and its world; `mayLie`: a fence that says it
-   * fenced may have done nothing, so that two active NameNodes are no broken promise.
+   * `first` is the NameNode whose controller starts first, so that it becomes active. `wrapRuntime`
+   * wraps the runtime of each process. `mayLie` means that fencing may report success without any
+   * effect, so that two active NameNodes are not a violation.
    */
   constructor(options) {
     this.options = options
@@ -95,7 +95,7 @@ export class Cluster {
       runWriter(runtime, this.nodes, seen => this.#onWriter(seen)),
     )
     for (const name of JOURNAL_HOSTS) this.#addJournalNode(name)
-    // What a JournalNode has to say does not decide which controller hears of a lock first.
+    // Traffic of the JournalNodes must not influence which controller learns of a free lock first.
     for (const host of [...JOURNAL_HOSTS, 'client']) this.sim.network.setApart(host)
     this.sim.onLog = ({ process, message, fields }) => {
       if (message === 'edit log segment begun') {
@@ -109,9 +109,9 @@ export class Cluster {
   }
 
   /**
-   * What is seen from outside of the code under test: bytes on the wires, the server's tree, the
-   * JournalNodes' disks, processes, what fencing programs really did. The checkers judge these
-   * facts and nothing else; what a controller says of itself is no fact.
+   * Passes a fact to the checkers. Facts are observed from outside the code under test: network
+   * traffic, the server's tree, the JournalNodes' disks, processes, and the real effects of
+   * fencing. The checkers never rely on what a controller reports about itself.
    */
   observe(seen) {
     this.count(seen.kind)
@@ -138,7 +138,7 @@ export class Cluster {
     return this.options.wrapRuntime?.(runtime, label) ?? runtime
   }
 
-  /** Server, znodes, NameNodes, controllers, writer; returns once a NameNode takes writes. */
+  /** Formats and starts the whole cluster. Resolves once a NameNode accepts writes. */
   async start() {
     this.#stopSpying = [spyOnTree(applied => this.#onTree(applied)), this.#spyOnJournal()]
     for (const slot of [this.server, ...this.journalNodes.values()]) slot.start()
@@ -156,7 +156,7 @@ export class Cluster {
     await this.sim.runUntil(() => this.acknowledgedCount > 0)
   }
 
-  /** As an operator does; resolves when it is done. */
+  /** Formats the cluster as an operator would. */
   async format(main = formatMain) {
     let isFormatted = false
     this.sim.host('admin').spawn('format', async runtime => {
@@ -166,14 +166,14 @@ export class Cluster {
     await this.sim.runUntil(() => isFormatted)
   }
 
-  /** Of the coordination service: what it knew before, nobody deleted. */
+  /** Wipes the coordination server's disk. The lost znodes do not count as deleted by a client. */
   loseData() {
     this.server.host.disk.wipe()
     this.#isTreeLost = true
   }
   #isTreeLost = false
 
-  /** Fences work from now on, or still lie; those that fail or hang forbid a failover for ever. */
+  /** Waits for the cluster to recover. Fencing no longer fails or hangs, but it may still lie. */
   async settle() {
     const { sim } = this
     this.#pauses.clear()
@@ -192,7 +192,7 @@ export class Cluster {
     await this.end()
   }
 
-  /** The world is over: nobody is left but JournalNodes, and what they hold is read and judged. */
+  /** Stops everything but the JournalNodes, then reads their log and checks it. */
   async end() {
     this.dispose()
     const isJournalNode = slot => this.journalNodes.get(slot.host.name) === slot
@@ -217,7 +217,7 @@ export class Cluster {
     for (const stop of this.#stopSpying) stop()
   }
 
-  /** Asks a controller from the outside, as haadmin would; the answer is noted in the trace. */
+  /** Sends a request to a controller as haadmin would, and notes the answer in the trace. */
   ask(what, run) {
     this.sim.host('admin').spawn(what, async (runtime, self) => {
       const ipc = new IpcClient(runtime, { user: 'hdfs', callerContext: 'CLI' })
@@ -234,7 +234,7 @@ export class Cluster {
     })
   }
 
-  /** Tells every controller, again and again until it has heard; `run` answers for one of them. */
+  /** Sends a request to every controller until each has answered. `run` makes one call. */
   tellControllers(what, run, onTold = () => {}) {
     this.sim.host('admin').spawn(what, async (runtime, self) => {
       const ipc = new IpcClient(runtime, { user: 'hdfs', callerContext: 'CLI' })
@@ -253,7 +253,7 @@ export class Cluster {
     })
   }
 
-  /** `durationMs` from now on, or until the answer is called. One at a time. */
+  /** Pauses for `durationMs`, or until the returned function is called. One pause at a time. */
   pauseRoles(durationMs) {
     const { sim } = this
     const endMs = sim.now + durationMs
@@ -265,7 +265,7 @@ export class Cluster {
       this.observe({ kind: 'pauseOver' })
     }
     const begin = reports => {
-      // One that only memory holds promises less.
+      // A pause that is not on disk may be lost in a restart, so it is not checked strictly.
       const isKept = reports.every(({ problems }) => problems.length === 0)
       if (!isStrict || !isKept) return
       this.observe({ kind: 'paused' })
@@ -290,8 +290,8 @@ export class Cluster {
   }
 
   /**
-   * As people do by `haadmin --forcemanual`, which makes none active while another is, or does not say:
-   * first the old active steps down.
+   * Moves the role as an operator does with `haadmin --forcemanual`. That command refuses to
+   * activate a NameNode while another is active or unreachable, so the old active steps down first.
    */
   #moveByHand() {
     const from = this.activeControllers()[0]
@@ -317,10 +317,10 @@ export class Cluster {
   }
   #isMovedByHand = false
   isPaused = false
-  /** Called for the fault of a clock or a disk, too: it may end a pause early for one of them. */
+  /** Also called after a clock or disk fault, which may end a pause early on one controller. */
   endStrictPause = () => {}
 
-  /** Power loss; everything of the host is started again `downMs` later. */
+  /** Cuts the host's power, and restarts all its processes after `downMs`. */
   crashHost(host, downMs) {
     if (!host.up) return
     host.crash()
@@ -363,7 +363,7 @@ export class Cluster {
     }
   }
 
-  /** Stops `target` before its first turn for which `isIt` holds. */
+  /** Stalls `target` before its first turn for which `isIt` is true. */
   pauseAt(target, isIt, durationMs) {
     this.#pauses.add({ target, isIt, durationMs })
     this.sim.beforeTurn = (process, kind) => {
@@ -392,13 +392,15 @@ export class Cluster {
     return this.nodes.filter(id => this.runningControllers.get(id)?.status().role === 'active')
   }
 
-  /** What the controller had promised for the process that runs now, it knows no more. */
+  /**
+   * Notes that the controller has lost its record of the lease for the running NameNode process.
+   */
   forgetPromise(id) {
     this.#unkept.add(this.nameNodes.get(id)?.process)
   }
   #unkept = new Set()
 
-  /** The controller does not run, stands still, or did so a moment ago; or it lost its files. */
+  /** Whether the controller is down or stalled, was so a moment ago, or has lost its files. */
   #isAway(id) {
     if (this.#unkept.has(this.nameNodes.get(id)?.process)) return true
     const process = this.controllers.get(id)?.process
@@ -508,7 +510,7 @@ export class Cluster {
   #promises = new Map()
   #promised = 0
 
-  /** A segment is begun after a majority promised its epoch, and recovered what was before. */
+  /** A segment starts only after a majority has promised its epoch and recovery is complete. */
   #onWriterEpoch(epoch) {
     if (epoch <= this.#epoch) return
     this.#epoch = epoch
@@ -516,7 +518,9 @@ export class Cluster {
   }
   #epoch = 0
 
-  /** Its first op is on a majority, so no other epoch's segment begins with that txid. */
+  /**
+   * The segment's first op is on a majority, so no other epoch may start a segment at that txid.
+   */
   #onSegment(txid, epoch) {
     const other = this.#segmentEpochs.get(txid)
     this.#segmentEpochs.set(txid, epoch)

@@ -3,7 +3,7 @@ import { sampleWithin, hostFaults } from '../inject-faults.ts'
 import { RPC_PORT, ZKFC_PORT } from './cluster-conf.ts'
 import { JOURNAL_HOSTS } from './journal-quorum.ts'
 
-/** Half of them about the active, where most is at stake. */
+/** Picks a NameNode, mostly the active one, where a fault matters most. */
 function anyNode({ world, random }) {
   const active = world.activeControllers()[0] ?? world.activeNameNodes()[0]
   if (active !== undefined && random.chance(0.6)) return active
@@ -31,7 +31,7 @@ function anyJournalHost(random) {
   return random.pick(JOURNAL_HOSTS)
 }
 
-/** Mostly short, sometimes longer than any time-out of the cluster. */
+/** Picks a duration: mostly short, but sometimes longer than any timeout of the cluster. */
 function sampleMs(random) {
   return sampleWithin(random, RANGES_MS)
 }
@@ -43,7 +43,7 @@ const RANGES_MS = [
   [7000, 15_000],
 ]
 
-/** Two hosts that talk: mostly a NameNode's host and another that it needs. */
+/** Picks two hosts that communicate: mostly a NameNode's host and one that it depends on. */
 function anyPair(context) {
   const { world, random } = context
   const node = anyNode(context)
@@ -54,13 +54,13 @@ function anyPair(context) {
 
 const TURN_KINDS = ['timer', 'data', 'connect', 'accept', 'disk', 'exec', 'close']
 
-/** So many turns a controller takes from the death of the active to its own activation. */
+/** The number of turns that a controller takes from the active's death to its own activation. */
 const FAILOVER_TURNS = 60
 
-/** Longer than health call and graceful fence are waited for. */
+/** Longer than the timeouts of a health call and of graceful fencing together. */
 const HANG_MS = 9000
 
-/** Ends a process and lets its supervisor start it again after so long. */
+/** Kills a process, which its supervisor restarts after `afterMs`. */
 function kill(context, which, afterMs) {
   const slot = context.world[which].get(anyNode(context))
   if (slot?.process === undefined) return false
@@ -82,19 +82,19 @@ function stopController(context, mode) {
   return true
 }
 
-/** Stops the controller at one of its next turns of a kind: at every step it can be caught. */
+/** Stalls a controller at one of its next turns of some kind, so that any step can be hit. */
 function pauseAtStep(context) {
   const { world, random } = context
   const target = controllerOf(context, anyNode(context))
   if (target === undefined) return false
   const kind = random.pick(TURN_KINDS)
-  // Rare kinds are taken at the first chance, else they would hardly ever be.
+  // A rare kind of turn is taken at its first occurrence, or it would hardly ever be hit.
   let left = kind === 'timer' || kind === 'data' ? random.int(6) : 0
   world.pauseAt(target, turn => turn === kind && left-- === 0, sampleMs(random))
   return true
 }
 
-/** Stopped when the fencing program has ended: the active one hangs, and all others are watched. */
+/** Makes the active NameNode hang, and stalls a controller just as its fencing command ends. */
 function pauseAfterFence(context) {
   const { world, random } = context
   const active = world.activeControllers()[0]
@@ -108,7 +108,7 @@ function pauseAfterFence(context) {
   return true
 }
 
-/** A failover is on its way, and the controller that does it is caught at one of its turns. */
+/** Causes a failover, and stalls the controller that carries it out at a random turn. */
 function pauseDuringFailover(context) {
   const { world, random } = context
   const active = world.activeControllers()[0]
@@ -126,7 +126,7 @@ function pauseDuringFailover(context) {
   return true
 }
 
-/** The host stands still as a whole, as a virtual machine that is moved. */
+/** Stalls a whole host, as the migration of a virtual machine does. */
 function freezeHost(context) {
   const { world, random } = context
   const id = anyNode(context)
@@ -151,7 +151,7 @@ function loseState(context) {
 
 const HOST_FAULTS = hostFaults({ anyPair, anyHost, anyDisk, sampleMs })
 
-/** What may happen, each with a seed's chance; true: it did. */
+/** The faults that a seed can choose from. Each returns whether it was applied. */
 export const CONTROLLER_FAULTS = {
   ...HOST_FAULTS,
   stepClock: c => {
@@ -237,7 +237,7 @@ export const CONTROLLER_FAULTS = {
     c.undoAfter(sampleMs(c.random), disk.fail({ code, pathPart: '/data' }))
     return true
   },
-  /** In safe mode, of which this cluster's controllers are told as bad health. */
+  /** Puts a NameNode into safe mode, which this cluster reports as unhealthy. */
   unhealthy: c => {
     const node = c.world.runningNameNodes.get(anyNode(c))
     node?.setSafeMode(true)
@@ -266,7 +266,9 @@ export const CONTROLLER_FAULTS = {
     )
     return true
   },
-  /** Refused by the NameNode: failover is automatic. It must change nothing. */
+  /**
+   * A manual transition. With automatic failover the NameNode refuses it, so nothing may change.
+   */
   askByHand: c => {
     const address = { host: anyNode(c), port: RPC_PORT }
     const method = c.random.chance(0.5)

@@ -1,6 +1,6 @@
-/** What must hold some time after everything was healed. */
+/** The state that the cluster must reach after all faults have been healed. */
 
-/** One role, one active NameNode, all others standby, writes go on. Undefined: it holds. */
+/** Returns undefined if one NameNode is active, the rest are standby, and writes succeed. */
 export function whyNotConverged(facts, healedMs) {
   const { nodes, runningNameNodes, runningControllers } = facts
   const states = nodes.map(node => ({
@@ -14,7 +14,7 @@ export function whyNotConverged(facts, healedMs) {
   if (active.length !== 1 || standby.length !== nodes.length - 1) {
     return `no single active NameNode with all others standby (NameNode/controller: ${inWords})`
   }
-  // A write acknowledged just after the healing may be an answer that was under way.
+  // An acknowledgement just after the healing may have been in transit before it.
   const settledMs = healedMs + 1
   if (facts.lastAcknowledgedMs > settledMs) return undefined
   return `no write was acknowledged since the healing (${inWords})`

@@ -1,7 +1,11 @@
 /**
- * What a fencing program does when it is run:
- * `really` kills the NameNode, wherever it is; `lies` exits 0 and does nothing, like
- * `shell(/bin/true)`; `fails` exits 1; `hangs` until it is killed; `halfDone` kills and exits 1.
+ * The behaviors of the simulated fencing command:
+ *
+ * - `really` kills the NameNode, even if its host is cut off.
+ * - `lies` exits with 0 and does nothing, like `shell(/bin/true)`.
+ * - `fails` exits with 1.
+ * - `hangs` runs until it is killed.
+ * - `halfDone` kills the NameNode and exits with 1.
  */
 export const FENCE_MODES = ['really', 'lies', 'fails', 'hangs', 'halfDone']
 

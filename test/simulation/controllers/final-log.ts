@@ -3,17 +3,17 @@ import { NAMESERVICE } from './cluster-conf.ts'
 import { SHARED_EDITS } from './journal-quorum.ts'
 
 /*
- * Reads back what the JournalNodes hold, as the next writer would: recovered, then from the first
- * edit to the last. What an op says is looked up apart from the code that wrote it.
+ * Reads the JournalNodes' log as the next writer would: it recovers the log, then reads it from the
+ * first edit to the last. The ops are decoded independently of the code that wrote them.
  */
 const READ_MS_MAX = 60_000
 const RETRY_MS = 500
 const START_LOG_SEGMENT = 24
 const SET_XATTR = 43
-/** The attribute's name, the tag of its value, the length, the text. */
+/** Matches the xattr's name, the tag and length of its value, and the value. */
 const ENTRY = /entry\.\d+\x1a[\x00-\x7f](e\d+)/
 
-/** `segmentEpochs`: who began the segment of a txid; `keepUp`: starts JournalNodes that ended. */
+/** `segmentEpochs` maps a segment's first txid to its epoch. `keepUp` restarts JournalNodes. */
 export async function readFinalLog(sim, conf, segmentEpochs, keepUp) {
   let entries
   let why = 'nothing was tried'
@@ -60,7 +60,7 @@ class Entries {
     this.#segmentEpochs = segmentEpochs
   }
 
-  /** Opcode, length of the rest but the checksum, txid, body, checksum. */
+  /** An op consists of the opcode, a length, the txid, the body and a checksum. */
   take(records) {
     const view = new DataView(records.buffer, records.byteOffset, records.length)
     for (let at = 0; at < records.length;) {
@@ -72,7 +72,7 @@ class Entries {
     }
   }
 
-  /** 0 for one of which nobody heard: its writer ended before it could write an edit into it. */
+  /** An unknown segment gets epoch 0: its writer exited before it could write an edit. */
   #begin(txid) {
     this.#epoch = this.#segmentEpochs.get(txid) ?? 0
   }

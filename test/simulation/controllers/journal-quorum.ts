@@ -2,21 +2,21 @@ import { Configuration } from '@baton/hadoop'
 import { httpFetch, JournalNode, readJournalNodeConfig } from '@baton/journal'
 import { simHttp } from '../journal/sim-http.ts'
 
-/* Three JournalNodes on hosts of their own, under the worlds that need a journal. */
+/* Three JournalNodes on separate hosts, for the simulated worlds that need a journal. */
 export const JOURNAL_HOSTS = ['j1', 'j2', 'j3']
 const RPC_PORT = 8485
 const HTTP_PORT = 8480
 const EDITS_DIRECTORY = '/data'
 const JOURNAL_ID = 'mycluster'
-/** What NameNodes are told of them. */
+/** The configuration entry that points NameNodes to these JournalNodes. */
 export const SHARED_EDITS = [
   'dfs.namenode.shared.edits.dir',
   `qjournal://${JOURNAL_HOSTS.map(host => `${host}:${RPC_PORT}`).join(';')}/${JOURNAL_ID}`,
 ]
-/** A mebibyte, as on a real disk, is most of what a run would be busy with. */
+/** The real preallocation of one mebibyte would take most of a run's time. */
 const GROWTH_BYTES = 4 * 1024
 
-/** Resolves once it serves; rejects as `JournalNode.start`. */
+/** Resolves once the JournalNode is serving. Rejects like `JournalNode.start`. */
 export async function startJournalNode(name, runtime) {
   const conf = Configuration.fromEntries([
     ['dfs.journalnode.edits.dir', EDITS_DIRECTORY],
@@ -42,7 +42,7 @@ export async function startJournalNode(name, runtime) {
   return node
 }
 
-/** All three, for a world in which nothing happens to them. */
+/** Starts all three JournalNodes, for a world in which they suffer no faults. */
 export async function startJournalNodes(sim) {
   let started = 0
   for (const name of JOURNAL_HOSTS) {
@@ -54,7 +54,7 @@ export async function startJournalNodes(sim) {
   await sim.runUntil(() => started === JOURNAL_HOSTS.length)
 }
 
-/** `writer`: the highest epoch in which a segment was begun here, `promised`: any; 0: none. */
+/** Reads a JournalNode's last `writer` epoch or last `promised` epoch. 0 means none. */
 export function epochOn({ disk }, which) {
   const file = `${EDITS_DIRECTORY}/${JOURNAL_ID}/current/last-${which}-epoch`
   return Number(new TextDecoder().decode(disk.peek(file)))

@@ -3,16 +3,16 @@ import { EditLogTailer } from '../../../packages/reference-namenode/src/edit-log
 import { Namespace } from '../../../packages/reference-namenode/src/core/namespace.ts'
 
 /*
- * Sees the entries that NameNodes apply because they read them in the journal, and what no journal
- * may say, whatever happens to JournalNodes: that they contradict each other, that finalized edits
- * are missing, that it is used wrongly. Who is told so may try again, or end and not say of what.
+ * Observes the edits that NameNodes read from the journal and apply. It also observes the errors
+ * that no fault of a JournalNode may cause: inconsistent JournalNodes, missing finalized edits, and
+ * misuse. A NameNode might hide such an error by retrying or by exiting.
  */
 let listener
 let installed = false
 /** An active NameNode applies its own edits, before a majority has them. */
 let ownDepth = 0
 
-/** One world at a time: the answer ends the listening. */
+/** Observes one world at a time. Call the returned function to stop. */
 export function spyOnJournal(told) {
   install()
   listener = told
@@ -62,7 +62,7 @@ function installOnJournal(prototype) {
   }
 }
 
-/** Beside a writer two JournalNodes may tell of different moments, so that edits seem missing. */
+/** During writes, two JournalNodes may report different moments, so that edits seem missing. */
 async function watched(work, hasNoGap = true) {
   try {
     return await work

@@ -1,7 +1,7 @@
 import { HUNG_LIMIT_MS } from './cluster-conf.ts'
 
 const CLIENTS_WAITING_MS = 20_000
-/** A controller acts on an answer that may have been under way for this long. */
+/** A controller may act on an answer that was in transit for this long. */
 const ANSWER_MS = 2500
 
 /**

@@ -1,7 +1,7 @@
 /**
- * A controller that is started again while its NameNode is active and its lock still stands keeps
- * the role without a transition call, in either direction, until it has the role or the lock is
- * gone. A NameNode that was stopped, ended or asked to go in between excuses a call.
+ * Checks that a controller that restarts while its NameNode is active and its lock still exists
+ * requests no transition until it has resumed the role or the lock is gone. A transition is allowed
+ * if the NameNode was stalled, killed or asked to step down meanwhile.
  */
 export class KeptRoleChecker {
   #violation
@@ -10,7 +10,7 @@ export class KeptRoleChecker {
   #processes = new Map()
   #restarts = new Map()
 
-  /** `onKept` counts: a batch in which no role was ever kept checked nothing. */
+  /** `onKept` counts the kept roles. A batch of runs without any has checked nothing. */
   constructor(violation, onKept = () => {}) {
     this.#violation = violation
     this.#onKept = onKept

@@ -1,7 +1,7 @@
 /**
- * The lock lives and dies with one session: nobody else deletes it, and it is never granted to a
- * session that was closed or has expired (such a lock would never go away). Who asks for a session
- * gets that one or none.
+ * Checks that the lock belongs to one session. No other session deletes it, and it is never granted
+ * to a closed or expired session, because such a lock would never go away. A client that asks to
+ * resume a session gets that session or none.
  */
 export class LockOwnerChecker {
   #violation

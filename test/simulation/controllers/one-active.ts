@@ -1,17 +1,16 @@
 /**
- * Where the fences really fence: no two NameNode processes that are alive (stopped ones count) and
- * active once the second one was told to be. Not claimed, and not checked, where a fencing method lies.
- *
- * One that its own controller froze, as it had promised, does not count until it goes on.
+ * Checks that no two NameNode processes are active at the same time. A stalled process counts as
+ * active, but one that its controller has frozen under the lease does not, until it is thawed. This
+ * is guaranteed and checked only if no fencing method lies.
  */
 export class OneActiveChecker {
   #violation
-  /** Active processes that have not ended: pid -> NameNode. */
+  /** The NameNode id of each active process, by pid. */
   #active = new Map()
   #frozen = new Set()
   #isExcused
 
-  /** `isExcused`: nobody is there to keep what was promised for this NameNode. */
+  /** `isExcused` says whether a NameNode's controller is unable to honor its lease. */
   constructor(violation, isExcused) {
     this.#violation = violation
     this.#isExcused = isExcused

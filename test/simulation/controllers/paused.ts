@@ -1,7 +1,7 @@
 /**
- * While every controller knows of a pause, none tells a NameNode to become anything, and none
- * fences, whatever dies and however often they are restarted. Where none is active when it is set, a
- * failover that had begun may still make one so.
+ * Checks that no controller requests a transition or fences while all controllers know of a pause,
+ * despite crashes and restarts. If no NameNode is active when the pause begins, a failover that is
+ * already running may still activate one.
  */
 export class PausedChecker {
   #violation

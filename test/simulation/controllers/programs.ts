@@ -11,7 +11,7 @@ import { CallFinder, tapNetwork } from './wire-tap.ts'
 
 const ASK = 'getServiceStatus'
 
-/* The programs of the cluster: the very drivers that run in production. */
+/* The programs of the cluster. They use the same drivers as in production. */
 
 export async function serverMain(cluster, runtime, self) {
   const config = parseZooCfg(ZOO_CFG, 'zoo.cfg')
@@ -30,8 +30,7 @@ export async function journalNodeMain(name, runtime, self, onServing) {
   })
 }
 
-/** The journal and the znode, as an administrator makes them. */
-/** `zkfc -formatZK` alone. */
+/** Formats only the znode, like `zkfc -formatZK`. */
 export async function formatZkMain(conf, runtime) {
   const config = await readZkfcConfig(conf, NAMESERVICE, runtime)
   const confirm = () => Promise.resolve(false)
@@ -45,12 +44,12 @@ export async function formatMain(conf, runtime) {
   if (!made) throw new Error('the JournalNodes hold data already')
 }
 
-/** Controllers may be told of other shared edits; the journal is there all the same. */
+/** The journal always exists, even if the controllers are configured with other shared edits. */
 function withJournal(conf) {
   return conf.with([SHARED_EDITS])
 }
 
-/** So that segments end and begin in most runs. */
+/** Small, so that most runs roll the edit log. */
 const SEGMENT_TXNS_MAX = 40
 
 export async function nameNodeMain(cluster, id, runtime, self) {
@@ -110,7 +109,7 @@ const EXPECTED = new Set([
   'JournalError',
 ])
 
-/** Of these kinds are bugs, whatever happened to JournalNodes: `journal-spy.ts` tells of others. */
+/** No fault of a JournalNode may cause these kinds of error. See also `journal-spy.ts`. */
 const NEVER_EXPECTED = new Set(['inconsistent', 'gap', 'misuse'])
 
 function isExpected(error) {
@@ -119,7 +118,7 @@ function isExpected(error) {
   return !('kind' in error && NEVER_EXPECTED.has(String(error.kind)))
 }
 
-/** What a daemon may die of ends its process; anything else ends the run. */
+/** An expected error ends only this process. Any other error fails the run. */
 async function orEnd(self, run) {
   try {
     await run()
@@ -139,7 +138,7 @@ function transitionsSent(cluster, by) {
     onReceive: (bytes, link) => sessions.onReceive(bytes, link),
     onSend(bytes, link) {
       sessions.onSend(bytes, link)
-      // The answer to an operator may name these calls, too.
+      // A reply to an operator may also contain the names of these calls.
       if (link.remote.port !== RPC_PORT) return
       for (const call of finderOf(finders, link).find(bytes)) {
         const to = hostOf(cluster.sim, link.remote.host)
@@ -153,7 +152,7 @@ function transitionsReceived(cluster, node) {
   const finders = new WeakMap()
   return {
     onReceive(bytes, link) {
-      // Not what JournalNodes answer.
+      // Ignore the replies from JournalNodes.
       if (link.local.port !== RPC_PORT) return
       for (const call of finderOf(finders, link).find(bytes)) {
         const by = hostOf(cluster.sim, link.remote.host)
@@ -180,7 +179,7 @@ const SIGNALS = {
   kill: process => process.kill(),
 }
 
-/** What the kernel of the host knows, truthfully. */
+/** A fake `LocalProcesses` that reports the true state of the simulated host. */
 function localProcesses(cluster, id) {
   const host = cluster.sim.host(id)
   const bootId = () => `boot-${host.bootCount}`

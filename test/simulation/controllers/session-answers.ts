@@ -3,7 +3,7 @@ import { ZOOKEEPER_PORT } from './cluster-conf.ts'
 
 const LENGTH_BYTES = 4
 
-/** Reads the first frame each way of a client's link: which session was asked for, and given. */
+/** Reads the handshake of each client connection: the session requested and the one granted. */
 export class SessionAnswers {
   #onAnswer
   #asked = new WeakMap()
@@ -13,7 +13,7 @@ export class SessionAnswers {
     this.#onAnswer = onAnswer
   }
 
-  /** A client sends its connect request in one piece, and first. */
+  /** The connect request is a client's first write, and is never split. */
   onSend(bytes, link) {
     if (link.remote.port !== ZOOKEEPER_PORT || this.#asked.has(link)) return
     const { sessionId } = ConnectRequest.read(new Reader(bytes.subarray(LENGTH_BYTES)))

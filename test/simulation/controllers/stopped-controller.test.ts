@@ -3,12 +3,12 @@ import { afterEach, expect, test } from 'vitest'
 import { RPC_PORT } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
 
-/* What becomes of the promise of a controller that hands the role over and is not started again. */
+/* What happens to the lease of a controller that hands over and is not started again. */
 
 let cluster
 afterEach(() => cluster.dispose())
 
-/** nn1 is active, and its controller has promised. No fence works, and nothing restarts by itself. */
+/** Starts a cluster in which nn1 is active with a lease. Fencing fails, and nothing restarts. */
 async function promised() {
   const told = []
   cluster = new Cluster({
@@ -30,7 +30,7 @@ async function handOver(id) {
 
 const untilActive = id => cluster.sim.runUntil(() => cluster.activeNameNodes().includes(id))
 
-test('a NameNode that got the role back meanwhile is not ended when its controller returns', async () => {
+test('a NameNode that has become active again is not killed when its controller restarts', async () => {
   const told = await promised()
   const { process } = cluster.nameNodes.get('nn1')
   await handOver('nn1')

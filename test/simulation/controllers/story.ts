@@ -3,7 +3,7 @@ import { FaultPoints, HOWS } from '../fault-points.ts'
 import { ZKFC_PORT } from './cluster-conf.ts'
 import { Cluster } from './cluster.ts'
 
-/** One failover, with chosen points of it failing: what the controllers ask of their world. */
+/** Runs one failover in which chosen I/O operations of the controllers fail. */
 export class ControllerStory {
   #faults
 
@@ -25,7 +25,7 @@ export class ControllerStory {
       seed: `story ${story}`,
       nodes: ['nn1', 'nn2'],
       traceMax: 300,
-      // The proof that the process is gone would spare the fence, and its points.
+      // With a proof that the process is gone there would be no fencing, and no fault points in it.
       entries: FILE_EDITS,
       fenceMode: () => 'really',
       wrapRuntime: faults.wrap.bind(faults),

@@ -4,9 +4,9 @@ import { FinalRequestProcessor } from '../../../packages/server/src/core/request
 import { PARENT } from './cluster-conf.ts'
 
 /*
- * Sees every txn at the moment the server applies it, and with it lock and breadcrumb before and
- * after. A server that was started again may have found txns in its log that nobody was told of:
- * what they changed is seen before it answers the first request.
+ * Observes every txn as the server applies it, with the lock and the breadcrumb before and after. A
+ * restarted server may replay txns that were never applied before the crash. Their changes are
+ * reported before the server answers its first request.
  */
 const LOCK = `${PARENT}/ActiveStandbyElectorLock`
 const CRUMB = `${PARENT}/ActiveBreadCrumb`
@@ -18,7 +18,7 @@ let seen = NOTHING
 /** Which versions of the two znodes `seen` shows. */
 let seenKey = ''
 
-/** One world at a time: the answer ends the listening. */
+/** Observes one world at a time. Call the returned function to stop. */
 export function spyOnTree(run) {
   install()
   listener = run
@@ -48,7 +48,7 @@ function install() {
   }
 }
 
-/** Whose txn it was is not known any more: the owner of the lock is given the benefit of that. */
+/** The session of a replayed txn is unknown, so it is assumed to be the owner of the lock. */
 function lookForRecovered(tree) {
   const before = seen
   if (!look(tree)) return
@@ -56,7 +56,7 @@ function lookForRecovered(tree) {
   listener?.({ session, before, after: seen, closesSession: false })
 }
 
-/** True: something changed since the last look. */
+/** Reads the two znodes, and returns whether they have changed since the last call. */
 function look(tree) {
   const lock = tree.get(LOCK)
   const crumb = tree.get(CRUMB)
@@ -70,7 +70,7 @@ function look(tree) {
   return true
 }
 
-/** `nn2`, or `nn2+nn1` where both may be active. */
+/** Returns the ids in a znode's data: `nn2`, or `nn2+nn1` if both may be active. */
 function namesIn(data) {
   try {
     const { namenodeId, unfenced = [] } = decodeActiveNodeInfo(data ?? new Uint8Array(0))

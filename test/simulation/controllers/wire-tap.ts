@@ -1,4 +1,4 @@
-/** A network that shows a tap what passes, and changes nothing. */
+/** Wraps a network so that `tap` sees all traffic, without changing it. */
 export function tapNetwork(network, tap) {
   return {
     listen: (address, onConnection) =>
@@ -10,7 +10,9 @@ export function tapNetwork(network, tap) {
   }
 }
 
-/** Handlers are set on the link itself, so what waits there is not given out too early. */
+/**
+ * Handlers are set on the underlying link, so that its buffered data is not delivered too early.
+ */
 class TappedConnection {
   #link
   #tap
@@ -78,7 +80,7 @@ const CALLS = ['transitionToActive', 'transitionToStandby', 'getServiceStatus']
 const WORDS = CALLS.map(call => Buffer.from(call))
 const WORD_BYTES_MAX = Math.max(...WORDS.map(word => word.length))
 
-/** Finds method names in a stream of Hadoop's RPC, where they stand in plain text. */
+/** Finds method names in a Hadoop RPC stream, where they appear as plain text. */
 export class CallFinder {
   #rest = Buffer.alloc(0)
 

@@ -29,17 +29,17 @@ export const controllers = {
       nodes: random.chance(0.65) ? ['nn1', 'nn2'] : ['nn1', 'nn2', 'nn3'],
       meanPauseMs: random.pick([600, 1500, 4000]),
       durationMs: random.between(10_000, 25_000),
-      /** Equal chances for each entry. */
+      /** Each entry has the same probability. */
       fences: random.pick(FENCES),
       journal: random.chance(0.6),
       /** It doubles the calls to the JournalNodes, and with them the time of a run. */
       updateCommittedTxid: random.chance(0.3),
-      /** No fence ever works: only what controllers promise lets another NameNode take over. */
+      /** In these runs fencing always fails, so that only the lease allows a takeover. */
       lease: random.chance(0.25),
-      /** One that hangs is fenced, as nothing proves that it does. */
+      /** Controllers cannot prove a hang, so a hung NameNode has to be fenced. */
       isBlind: random.chance(0.5),
     }),
-  /** Where shared edits are a file, the proof that a process is gone spares nobody the fence. */
+  /** With shared edits in a file, a NameNode is fenced even if its process is proven gone. */
   open: ({ fences, journal, lease, random, ...options }) =>
     new Cluster({
       ...options,

@@ -7,8 +7,8 @@ const RPC_TIMEOUT_MS = 1500
 const FILE = '/log'
 
 /**
- * Writes one entry after another, each with text of its own, to whichever NameNode takes it. An
- * entry that was not acknowledged is never written again: what became of it is open.
+ * Writes unique entries one after another to whichever NameNode accepts them. An entry that was not
+ * acknowledged is never retried, so it may or may not be in the log.
  */
 export async function runWriter(runtime, nodes, observe) {
   const ipc = new IpcClient(runtime, { user: 'writer', connectTimeoutMs: RPC_TIMEOUT_MS })

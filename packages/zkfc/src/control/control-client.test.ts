@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { World } from '../../test/support/world.ts'
 import { ask } from '../../test/support/ask.ts'
 
-test('a controller tells everybody how it stands, and what it told', async () => {
+test('any client can read the status and the events of a controller', async () => {
   const world = new World()
   await world.startAll('nn1')
   await world.sim.runFor(2000)
@@ -27,7 +27,7 @@ test('a controller tells everybody how it stands, and what it told', async () =>
     expect.arrayContaining(['controllerStarted', 'lockAcquired', 'failoverEnded']),
   )
 
-  // What the last failover was is known after a restart, too.
+  // The last failover is still reported after a restart.
   world.controllers.get('nn1').process.kill()
   world.startController('nn1')
   await world.sim.runUntil(() => world.isActive('nn1'))
@@ -35,7 +35,7 @@ test('a controller tells everybody how it stands, and what it told', async () =>
   expect(again.value.lastFailover).toEqual(report.lastFailover)
 })
 
-test("Hadoop's own controller is told from none at all", async () => {
+test("the client distinguishes Hadoop's controller from one that is down", async () => {
   const sim = new Simulation({ seed: 1 })
   sim.host('java').spawn('zkfc', async runtime => {
     const server = new IpcServer(runtime, { address: { host: 'java', port: 8019 } })

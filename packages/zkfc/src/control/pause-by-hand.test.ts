@@ -6,7 +6,7 @@ import { World } from '../../test/support/world.ts'
 const FORCED = { source: 'userForced' }
 const LIMITS = { rpcTimeoutMs: 5000, connectTimeoutMs: 1000 }
 
-/** nn1 is active, and a pause holds. `before`: what happens until then. */
+/** Starts a cluster in which nn1 is active, runs `before`, and then pauses the nameservice. */
 async function paused(forMs = 3_600_000, options = {}, before = async () => {}) {
   const world = new World(options)
   await world.startAll('nn1')
@@ -17,7 +17,9 @@ async function paused(forMs = 3_600_000, options = {}, before = async () => {}) 
   for (const id of world.nodes) {
     await ask(sim, control => control.pause(at(id), { reason: 'disks', untilMs }), 'hdfs')
   }
-  /** What `haadmin -transitionToStandby` and `-transitionToActive` with --forcemanual do. */
+  /**
+   * Makes the call of `haadmin -transitionToStandby` or `-transitionToActive` with --forcemanual.
+   */
   const tell = (id, call) =>
     ask(
       sim,
@@ -29,7 +31,7 @@ async function paused(forMs = 3_600_000, options = {}, before = async () => {}) 
   return { world, tell, stop, resume }
 }
 
-/** Which NameNodes were asked to step down, or fenced, before `id` was told to be active. */
+/** Returns the NameNodes that were asked to step down or were fenced before `id` was activated. */
 function madeSafeBefore(world, id) {
   const end = world.events.findLastIndex(
     event => event.kind === 'activationStarted' && event.namenodeId === id,
@@ -38,14 +40,14 @@ function madeSafeBefore(world, id) {
   return safe.filter(({ ok }) => ok).map(({ target }) => target.namenodeId)
 }
 
-/** People make nn2 active in place of nn1. */
+/** Moves the active role from nn1 to nn2, as an operator would. */
 async function moveByHand({ tell, world }) {
   await tell('nn1', 'transitionToStandby')
   await tell('nn2', 'transitionToActive')
   await world.sim.runFor(20_000)
 }
 
-test('moved by hand while the controller of the old active is down: the next knows whom to fence', async () => {
+test("after a manual move while the old active's controller is down, the right NameNode is fenced", async () => {
   const { world, stop, resume, ...rest } = await paused()
   stop('nn1')
   await moveByHand({ world, ...rest })
@@ -57,7 +59,7 @@ test('moved by hand while the controller of the old active is down: the next kno
   expect(madeSafeBefore(world, 'nn1')).toEqual(['nn2'])
 })
 
-test('the same while that of the new active is down, which hangs later', async () => {
+test("after a manual move while the new active's controller is down, a later hang is fenced", async () => {
   const { world, stop, resume, ...rest } = await paused()
   stop('nn2')
   await moveByHand({ world, ...rest })
@@ -67,7 +69,7 @@ test('the same while that of the new active is down, which hangs later', async (
   expect(world.fenced).toEqual(['nn2'])
 })
 
-test('the same while none runs: the first that is back asks who is active', async () => {
+test('after a manual move while no controller runs, the first to restart finds the active NameNode', async () => {
   const { world, stop, ...rest } = await paused(25_000)
   for (const id of ['nn1', 'nn2']) stop(id)
   await moveByHand({ world, ...rest })
@@ -77,7 +79,7 @@ test('the same while none runs: the first that is back asks who is active', asyn
   expect(madeSafeBefore(world, 'nn1')).toEqual(['nn2'])
 })
 
-test('set while a failover fails, it fences nobody, and still ends the outage', async () => {
+test('a pause during a failing failover stops the fencing, but lets the failover complete', async () => {
   const world = new World({ onFence: () => 1 })
   await world.startAll('nn1')
   const { sim } = world
@@ -94,7 +96,7 @@ test('set while a failover fails, it fences nobody, and still ends the outage', 
     reason: expect.stringMatching(/Held back by a pause: nn1 may still be active/),
     advice: expect.stringMatching(/baton resume/),
   })
-  // Started anew on a host that is back, nn1 says that it is none any more.
+  // After its host is back, the restarted nn1 reports that it is not active.
   world.controllers.get('nn1').process.kill()
   world.nameNodes.get('nn1').process.kill()
   sim.network.healAll()
@@ -103,7 +105,7 @@ test('set while a failover fails, it fences nobody, and still ends the outage', 
   expect(world.fenced).toHaveLength(fencedCount)
 })
 
-test('made active by hand as the old active cannot be fenced, it stays active after the pause', async () => {
+test('a NameNode that was activated by hand because fencing failed stays active after the pause', async () => {
   const dead = ({ sim }) => {
     sim.host('nn1').crash()
     return sim.runFor(20_000)

@@ -24,7 +24,7 @@ async function started() {
   }
   const resume = ids => tellAll(ids, (c, to) => c.resume(to))
   const stop = id => world.controllers.get(id).process.kill()
-  /** What was told to a NameNode, and who was fenced. */
+  /** Returns the transitions that were requested and the NameNodes that were fenced. */
   const moves = () => [
     ...world.events.filter(e => /^(standby|activation|fencing|gracefulFence)Started/.test(e.kind)),
     ...world.fenced,
@@ -32,7 +32,7 @@ async function started() {
   return { world, tell, pause, resume, stop, moves }
 }
 
-test('while a pause holds a NameNode may die and nothing moves; afterwards all goes on', async () => {
+test('a NameNode that dies during a pause is replaced only after the pause', async () => {
   const { world, tell, pause, resume, moves } = await started()
   const [first] = await pause(['nn1', 'nn2'], 60)
   expect(first.value.pauses).toEqual([
@@ -47,12 +47,12 @@ test('while a pause holds a NameNode may die and nothing moves; afterwards all g
   await world.sim.runUntil(() => world.isActive('nn2'))
 })
 
-test('all controllers are down for long, and the role stays when the pause ends by itself', async () => {
+test('the active NameNode keeps its role if all controllers restart and the pause then expires', async () => {
   const { world, pause, stop, moves } = await started()
   await pause(['nn1', 'nn2'], 2)
   for (const id of ['nn1', 'nn2']) stop(id)
   await world.sim.runFor(MINUTE_MS)
-  // The standby's first: the lock is free, and it leaves it so.
+  // The standby's controller starts first. It finds the lock free and does not take it.
   world.startController('nn2')
   await world.sim.runFor(10_000)
   world.startController('nn1')
@@ -62,7 +62,7 @@ test('all controllers are down for long, and the role stays when the pause ends 
   expect(moves().filter(({ namenodeId }) => namenodeId !== 'nn2')).toEqual([])
 })
 
-test('a controller that was down when it was set learns of it from the coordination service', async () => {
+test('a controller that was down when the pause began learns of it from ZooKeeper', async () => {
   const { world, pause, stop, moves } = await started()
   stop('nn2')
   await pause(['nn1'], 60)
@@ -74,7 +74,7 @@ test('a controller that was down when it was set learns of it from the coordinat
   expect(moves()).toEqual([])
 })
 
-test('set while the coordination service is away, it holds when that is back', async () => {
+test('a pause that is set during a ZooKeeper outage still applies afterwards', async () => {
   const { world, pause, moves } = await started()
   for (const id of ['nn1', 'nn2']) world.sim.network.cut(id, 'zk')
   await world.sim.runFor(MINUTE_MS)

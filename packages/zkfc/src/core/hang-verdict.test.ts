@@ -11,7 +11,7 @@ const IDLE: NameNodeLook = {
 
 type Change = (secondsSilent: number) => Partial<NameNodeLook>
 
-/** Asked at 0, looked at each second since, judged at the last look. */
+/** Judges a silence that began at time 0, with one sample per second, at the last sample. */
 function judged(seconds: number, change: Change, isSeen = (_second: number) => true): HangVerdict {
   const all = Array.from({ length: seconds }, (_, at) => at + 1).filter(isSeen)
   const looks = all.map(at => ({ ...IDLE, atMs: at * 1000, ...change(at) }))
@@ -23,7 +23,7 @@ const stuck: Change = () => ({ diskWaits: ['7/30'] })
 const dump = (second: number, ...deadlock: string[]): Partial<NameNodeLook> =>
   second % 4 === 0 ? { deadlock } : {}
 
-describe('hangs', () => {
+describe('a hang is proven', () => {
   const rows: readonly (readonly [string, Change, string])[] = [
     ['is stopped', stopped, 'stopped'],
     ['waits for a dead disk', stuck, 'disk'],
@@ -34,7 +34,7 @@ describe('hangs', () => {
       'deadlock',
     ],
     [
-      'waits below a frozen file system',
+      'waits for a frozen file system',
       at => ({ ...stuck(at), disks: [{ ...DISK, waitingCount: 0 }] }),
       'disk',
     ],
@@ -44,7 +44,7 @@ describe('hangs', () => {
       'disk',
     ],
   ]
-  test.each(rows)('one that %s, after the limit and not before', (_name, change, how) => {
+  test.each(rows)('for a NameNode that %s, but only after the limit', (_name, change, how) => {
     expect(judged(12, change)).toEqual({ kind: 'hung', how })
     expect(judged(11, change).kind).not.toBe('hung')
     const busyUntil =
@@ -56,7 +56,7 @@ describe('hangs', () => {
   })
 })
 
-describe('does not hang', () => {
+describe('no hang is proven', () => {
   const rows: readonly (readonly [string, Change, string])[] = [
     ['holds a lock and works', at => ({ cpuMs: at * 990 }), 'busy'],
     [
@@ -66,7 +66,7 @@ describe('does not hang', () => {
     ],
     ['writes edits through slow JournalNodes', at => ({ txid: at }), 'busy'],
     ['waits for something unknown', at => ({ cpuMs: at * 10, txid: 7 }), 'idle'],
-    ['was stopped and goes on', at => ({ isStopped: at < 12 }), 'idle'],
+    ['was stopped and has continued', at => ({ isStopped: at < 12 }), 'idle'],
     [
       'waits for a slow disk',
       at => ({ ...stuck(at), disks: [{ ...DISK, finishedCount: at }] }),
@@ -74,10 +74,10 @@ describe('does not hang', () => {
     ],
     ['waits for a disk again and again', at => ({ diskWaits: [`7/${at}`] }), 'idle'],
     ['has a dead disk nobody waits for', () => ({}), 'idle'],
-    ['has no disk that can be counted', at => ({ ...stuck(at), disks: [] }), 'idle'],
-    ['was deadlocked for a time limit', at => dump(at, ...(at === 4 ? ['a', 'b'] : [])), 'idle'],
+    ['has no disk with counters', at => ({ ...stuck(at), disks: [] }), 'idle'],
+    ['was deadlocked only until a lock timed out', at => dump(at, ...(at === 4 ? ['a', 'b'] : [])), 'idle'],
   ]
-  test.each(rows)('one that %s', (_name, change, kind) => {
+  test.each(rows)('for a NameNode that %s', (_name, change, kind) => {
     expect(judged(12, change)).toEqual({ kind })
   })
 })
@@ -86,7 +86,7 @@ test('one dump alone proves no deadlock', () => {
   expect(judged(12, at => (at === 12 ? { deadlock: ['a'] } : {}))).toEqual({ kind: 'idle' })
 })
 
-test('nothing is known where nobody looked: we stood still, or it cannot be seen', () => {
+test('no hang is proven if samples are missing', () => {
   expect(judged(20, stopped, at => at < 6 || at > 15).kind).toBe('idle')
   expect(judged(20, stopped, at => at < 6)).toEqual({ kind: 'unknown' })
   expect(judged(20, stopped, () => false)).toEqual({ kind: 'unknown' })

@@ -13,11 +13,11 @@ const IDENTITY: ProcessIdentity = {
 const SETTLED_MS = 5000
 const silent = { health: false, namespace: false }
 
-/** A health monitor beside an active NameNode that does as the test says. */
+/** A health monitor with a fake active NameNode that the test controls. */
 class Beside {
   now = 0
   answers = { health: true, namespace: true }
-  /** How it looks now; undefined: it cannot be seen. */
+  /** Returns a sample of the process. Undefined if the process cannot be inspected. */
   look: ((nowMs: number) => Partial<NameNodeLook>) | undefined = () => ({})
   activeProcess: ProcessIdentity | null = IDENTITY
   hasSuccessor = true
@@ -97,7 +97,7 @@ class Beside {
     this.now = endMs
   }
 
-  /** What waited in its queues is answered now. */
+  /** Answers the requests that were queued. */
   goOn(): void {
     this.answers = { health: true, namespace: true }
     for (const answer of this.#late.splice(0)) answer()
@@ -113,7 +113,7 @@ beforeEach(() => {
   beside = new Beside()
 })
 
-describe('an active NameNode is ended', () => {
+describe('an active NameNode is killed', () => {
   test('13 s after it was stopped', () => {
     beside.answers = silent
     beside.look = () => ({ isStopped: true })
@@ -125,7 +125,7 @@ describe('an active NameNode is ended', () => {
     expect(beside.told).toEqual(['health stopped'])
   })
 
-  test('when its threads wait for each other, also while health is answered', () => {
+  test('when its threads are deadlocked, even if it answers health checks', () => {
     beside.answers = { health: true, namespace: false }
     beside.look = () => ({ deadlock: ['a', 'b'] })
     beside.run(13_100)
@@ -133,7 +133,7 @@ describe('an active NameNode is ended', () => {
     expect(beside.told).toEqual(['namespace deadlock'])
   })
 
-  test('when its disk is dead, also while it answers all that is asked', () => {
+  test('when its disk is dead, even if it answers every request', () => {
     const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 1 }]
     beside.look = () => ({ diskWaits: ['5/1'], disks })
     beside.run(14_100)
@@ -141,7 +141,7 @@ describe('an active NameNode is ended', () => {
     expect(beside.told).toEqual(['disk disk'])
   })
 
-  test('sooner where the health time-out of the operator is shorter', () => {
+  test('sooner if the configured health timeout is shorter', () => {
     beside = new Beside({ healthTimeoutMs: 3000, hungLimitMs: 2400 })
     beside.answers = silent
     beside.look = () => ({ isStopped: true })
@@ -151,7 +151,7 @@ describe('an active NameNode is ended', () => {
 })
 
 describe('an active NameNode keeps its role', () => {
-  test('while it works, whatever it does not answer', () => {
+  test('while it is busy, even if it answers nothing', () => {
     beside.answers = silent
     beside.look = nowMs => ({ cpuMs: nowMs })
     beside.run(100_000)
@@ -161,7 +161,7 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.told).toEqual(['health busy', 'answers after 99 s'])
   })
 
-  test('while others read, and what needs the namespace waits for long', () => {
+  test('while it answers health checks and only the namespace request is slow', () => {
     beside.answers = { health: true, namespace: false }
     beside.run(100_000)
     expect(beside.verdicts).toEqual([])
@@ -209,7 +209,7 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.endedAt).toBe(0)
   })
 
-  test('while this controller has it frozen, and for its whole time after that', () => {
+  test('while this controller has frozen it, and for a full timeout afterwards', () => {
     beside.setFrozen(true)
     beside.answers = silent
     beside.look = () => ({ isStopped: true })
@@ -222,19 +222,19 @@ describe('an active NameNode keeps its role', () => {
   })
 })
 
-describe('silence for the whole time-out is taken for death', () => {
+describe('a NameNode that is silent for the whole timeout counts as dead', () => {
   const rows: readonly (readonly [string, (of: Beside) => void, number])[] = [
     ['does nothing', () => {}, 46],
-    ['cannot be looked at', of => (of.look = undefined), 46],
+    ['cannot be inspected', of => (of.look = undefined), 46],
     ['is not active, or paused', of => (of.activeProcess = null), 46],
     [
       'worked until a moment ago',
       of => (of.look = nowMs => ({ cpuMs: Math.min(nowMs, 35_000) })),
       79,
     ],
-    ['works for ever', of => (of.look = nowMs => ({ cpuMs: nowMs })), 300],
+    ['stays busy beyond the busy limit', of => (of.look = nowMs => ({ cpuMs: nowMs })), 300],
   ]
-  test.each(rows)('where it %s', (_name, arrange, atSecond) => {
+  test.each(rows)('if it %s', (_name, arrange, atSecond) => {
     beside.answers = silent
     arrange(beside)
     beside.run(400_000)

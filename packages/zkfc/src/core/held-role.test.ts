@@ -24,7 +24,7 @@ const ELECTED = [
 test('the role is held from the moment at which the breadcrumb is about to be written', () => {
   const player = new Player()
   expect(kindsOf(player, ELECTED).slice(-2)).toEqual(['released', 'held'])
-  // The breadcrumb is written; the NameNode is told; it is active; the lock was read again.
+  // The steps: write the breadcrumb, connect, activate, read the lock again, get a report.
   const lines = ['zk ok', 'called ok', 'called ok', 'zk ok owner=me', '+1000 status active']
   expect(kindsOf(player, lines)).toEqual(lines.map(() => 'held'))
 })

@@ -15,7 +15,7 @@ function at(wallMs) {
 }
 const asked = hours => ({ reason: 'disks', owner: 'hdfs', untilMs: NOW_MS + hours * HOUR_MS })
 
-test('a pause that was ended is over everywhere, also where the clock is behind', () => {
+test('a resumed pause is over on every host, even on one whose clock is behind', () => {
   const ahead = at(NOW_MS + 300_000)
   const behind = at(NOW_MS)
   ahead.pause(asked(2))
@@ -26,7 +26,7 @@ test('a pause that was ended is over everywhere, also where the clock is behind'
   expect(behind.ours).toBeUndefined()
 })
 
-test('a clock that was set back by weeks revives no pause, and one of a few minutes keeps it', () => {
+test('a clock that is set back by weeks revives no pause, and one set back by minutes keeps it', () => {
   const then = at(NOW_MS)
   then.pause(asked(7 * 24))
   for (const [wallMs, isPaused] of [

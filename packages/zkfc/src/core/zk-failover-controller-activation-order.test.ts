@@ -2,15 +2,15 @@ import { describe, expect, test } from 'vitest'
 import { ACTIVATING, ACTIVE, last, played, SENT, STANDBY, WON } from '../../test/support/moves.ts'
 
 /*
- * Requests that cross an activation: what is queued for our NameNode, and what of it may still be
- * sent once the go-ahead was given or taken back.
+ * Requests that arrive during an activation: which calls are queued for our NameNode, and which of
+ * them may still be sent after the lock was checked or the activation was revoked.
  */
 const REWON = ['session connected session=0x11', 'zk ok', 'zk ok data=own version=0', 'zk ok']
 
-describe('a call that stands between the go-ahead and transitionToActive', () => {
+describe('a call that is queued between the lock check and transitionToActive', () => {
   const ceding = [...ACTIVATING, 'cede 10000']
 
-  test('goes first, and the go-ahead is asked for again', () => {
+  test('is sent first, and the lock is checked again afterwards', () => {
     const player = played(ceding)
     const opened = player.play('called ok').join('\n')
     expect(opened).toContain('call=transitionToStandby')
@@ -26,7 +26,7 @@ describe('a call that stands between the go-ahead and transitionToActive', () =>
     expect(effects).toContain('answer 900 ok')
   })
 
-  test('neither where the lock was read again in between', () => {
+  test('a cede during a second read of the lock also prevents transitionToActive', () => {
     const player = played([...ACTIVATING, 'pause 900', 'called ok', 'cede 10000', 'zk ok'])
     const effects = ['zk ok owner=me', 'called ok', 'called ok', 'called ok']
       .flatMap(line => player.play(line))
@@ -34,10 +34,10 @@ describe('a call that stands between the go-ahead and transitionToActive', () =>
     expect(effects).not.toContain('transitionToActive')
   })
 
-  test('a mere question delays it, and then it is sent on a new go-ahead', () => {
+  test('a status query delays transitionToActive, which is sent after a new lock check', () => {
     const asked = [...STANDBY, 'failover', 'activeRead ok data=nn2', 'ceded ok', 'ceded ok']
     const active = ['watch deleted', 'zk ok', 'zk noNode', 'zk ok', 'called ok', 'called ok']
-    // Active, but its lock is lost before the other controllers have answered the release.
+    // The NameNode is active, but the lock is lost before the other controllers have rejoined.
     const lost = [...asked, ...active, 'zk ok owner=me', 'session expired', ...REWON]
     const player = played([...lost, 'ceded ok', 'ceded ok'])
     const opened = player.play('called ok').join('\n')
@@ -48,15 +48,15 @@ describe('a call that stands between the go-ahead and transitionToActive', () =>
   })
 })
 
-describe('a connect given up with its activation', () => {
+describe('the pending connect of an aborted activation', () => {
   const lost = [...ACTIVATING, 'session expired', '+3000', ...REWON]
 
-  test('is called off at once', () => {
+  test('is canceled at once', () => {
     expect(last([...ACTIVATING, 'session expired'])).toContain('closeForActive')
     expect(last([...ACTIVATING, 'cede 10000', 'session expired'])).toContain('closeForActive')
   })
 
-  test('does not take the next activation with it when it ends late', () => {
+  test('does not disturb the next activation if it ends late', () => {
     for (const end of ['called ok', 'called noAnswer "aborted"', 'called refused "x"']) {
       const player = played([...lost, end])
       expect(player.core.nameNode.state.current?.call).toBe('open')
@@ -64,21 +64,21 @@ describe('a connect given up with its activation', () => {
     }
   })
 
-  test('does not hold up the end of a controller that stops', () => {
+  test('does not delay the exit of a stopping controller', () => {
     const player = played([...ACTIVATING, 'stop keep', 'session closed'])
     expect(player.play('called noAnswer "aborted"').join('\n')).toContain('ended')
   })
 })
 
-test('a state asked for in an activation given up is not taken for the state in the next', () => {
+test('the next activation ignores the reply to a status query of an aborted one', () => {
   const again = ['session expired', ...REWON]
   const player = played([...ACTIVE, ...again, 'session expired', '+3000', ...REWON])
   expect(player.play('called ok active').join('\n')).toBe('call call=getServiceStatus limitMs=5000')
   expect(player.play('called ok active').join('\n')).toContain('zk exists lock')
 })
 
-test('a NameNode that is about to be taken back is not taken for active', () => {
-  // Its connection broke, the election was left and won anew, and the call is still out.
+test('a NameNode whose activation is about to be revoked does not count as active', () => {
+  // The connection broke, the controller left and won again, and the call is still pending.
   const left = [...SENT, '+10 ended reset', 'connectFailed refused', 'session closed']
   const back = ['+1000', 'connected', 'status active', 'healthy', ...REWON]
   const player = played([...left, ...back])
@@ -88,13 +88,13 @@ test('a NameNode that is about to be taken back is not taken for active', () => 
   expect(player.play('called ok standby').join('\n')).toContain('openForActive')
 })
 
-test('a session that takes longer to close than the back-off does not make ticks pile up', () => {
+test('ticks do not pile up if closing the session takes longer than the backoff', () => {
   const player = played([...ACTIVATING, 'called remote "x"'])
   expect(() => player.play('+3000')).not.toThrow()
   expect(player.play('session closed').join('\n')).toContain('openSession')
 })
 
-describe('while our own lock of an earlier session is waited out', () => {
+describe('while the controller waits for the lock of its earlier session to expire', () => {
   const waiting = [
     ...STANDBY.slice(0, 5),
     'status active',
@@ -104,13 +104,13 @@ describe('while our own lock of an earlier session is waited out', () => {
     'zk ok owner=0x9 data=own',
   ]
 
-  test('the same lock is waited for', () => {
+  test('it keeps waiting as long as the owner is the same', () => {
     const player = played([...waiting, 'zk ok owner=0x9', 'watch changed'])
     expect(player.play('zk ok owner=0x9')).toEqual([])
     expect(player.core.elector.state.role).toBe('waiting')
   })
 
-  test('a lock that changed hands unseen is read, and decides', () => {
+  test('it demotes its NameNode if the lock has passed to another controller', () => {
     for (const seen of [['zk ok owner=0x9', 'watch changed'], []]) {
       const player = played([...waiting, ...seen])
       expect(player.play('zk ok owner=0x20').join('\n')).toContain('zk sync lock')
@@ -120,13 +120,13 @@ describe('while our own lock of an earlier session is waited out', () => {
     }
   })
 
-  test('and so does one that changed hands while the connection was lost', () => {
+  test('it verifies a lock whose owner changed during a connection loss', () => {
     const lost = ['zk ok owner=0x9', 'session disconnected', '+50 session connected']
     expect(last([...waiting, ...lost, 'zk ok owner=0x20'])).toContain('zk sync lock')
   })
 })
 
-test('a ZooKeeper under load is asked again, a second later, after reading back', () => {
+test('a request that ZooKeeper rejects under load is read back after a second', () => {
   for (const error of ['throttledOp', 'requestTimeout', 'operationTimeout']) {
     const player = played([...STANDBY, '+10 watch deleted', `zk ${error}`])
     expect(player.play('+900').join('\n')).not.toContain('zk ')
@@ -134,7 +134,7 @@ test('a ZooKeeper under load is asked again, a second later, after reading back'
   }
 })
 
-test('a breadcrumb is left where the lock was not read again since the activation', () => {
+test('the breadcrumb is kept if the lock has not been read since the activation', () => {
   // Standby is confirmed, but whether the lock is still ours is not known yet.
   const player = played([...SENT, 'cede 10000', 'called ok'])
   const effects = player.play('called ok').join('\n')
@@ -150,7 +150,7 @@ test('a lock deleted during the fence is noticed before the breadcrumb is writte
   expect(last([...lines, 'zk ok', 'zk noNode'])).not.toContain('setData')
 })
 
-test('the end of a fence called off is not taken for the end of the one that runs', () => {
+test('the result of aborted fencing is not mistaken for the result of the current fencing', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
   const player = played(fencing)
   const old = player.core.activation.state.fencing

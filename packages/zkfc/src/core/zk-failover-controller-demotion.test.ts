@@ -2,24 +2,24 @@ import { describe, expect, test } from 'vitest'
 import { ACTIVE, played, SENT, last } from '../../test/support/moves.ts'
 
 /*
- * A NameNode that is active and well is told standby only on proof; requests in any number neither
- * crash the controller nor hide what it owes its NameNode.
+ * A healthy active NameNode is demoted only on proof. No number of requests crashes the controller
+ * or keeps it from making the calls that its NameNode needs.
  */
 describe('right after the activation, before the NameNode has reported active once', () => {
   const expired = [...ACTIVE, 'session expired', 'session connected session=0x11']
 
-  test('a lost lock is proven lost before the NameNode is demoted', () => {
+  test('the loss of the lock is verified before the NameNode is demoted', () => {
     const found = last([...expired, 'zk nodeExists'])
     expect(found).toContain('zk sync lock')
     expect(found).not.toContain('transitionToStandby')
   })
 
-  test('a lock with our own data demotes nobody', () => {
+  test('a lock with our own data does not cause a demotion', () => {
     const player = played([...expired, 'zk nodeExists', 'zk ok', 'zk ok owner=0x9 data=own'])
     expect(player.core.elector.state.role).toBe('waiting')
   })
 
-  test('a report that was under way during the activation is not believed', () => {
+  test('a status report that was in transit during the activation is not trusted', () => {
     const late = [...SENT.slice(0, -1), '+900', 'called ok', '+10 called ok', 'zk ok owner=me']
     const player = played([...late, 'status standby', 'healthy', 'session expired'])
     player.play('session connected session=0x11')
@@ -27,7 +27,7 @@ describe('right after the activation, before the NameNode has reported active on
   })
 })
 
-describe('as many cede requests as the RPC server lets in', () => {
+describe('as many cede requests as the RPC server admits', () => {
   const ceding = Array.from({ length: 64 }, (_, at) => `cede 1000 request=${1000 + at}`)
 
   test('do not crash a controller that still has an unanswered activation to settle', () => {
@@ -49,7 +49,7 @@ describe('as many cede requests as the RPC server lets in', () => {
   })
 })
 
-test('an activation confirmed and not yet verified is taken back when the session is lost', () => {
+test('a confirmed activation is revoked if the session is lost before the lock is verified', () => {
   const lost = [...SENT, 'called ok', 'session expired']
   expect(last(lost)).toContain('call=transitionToStandby')
   expect(last([...lost, 'called ok'])).toContain('retryScheduled')

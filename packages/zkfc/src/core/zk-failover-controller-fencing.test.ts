@@ -3,13 +3,13 @@ import { World } from '../../test/support/world.ts'
 import type { NodeId } from '../../test/support/world.ts'
 
 /*
- * What happens to a fence, or to an activation, when the controller that runs it is stopped, and
- * when the controller of the NameNode being fenced comes back meanwhile.
+ * What happens to fencing or an activation when the controller that runs it is stopped, and when
+ * the controller of the fenced NameNode restarts meanwhile.
  */
 const FENCE_MS = 20_000
 
 interface Fences {
-  /** Programs begun, by the host they run on. */
+  /** The hosts on which a fencing command was started. */
   readonly begun: string[]
   readonly killed: string[]
 }
@@ -41,7 +41,7 @@ async function fencing(fenceMs = FENCE_MS): Promise<{ world: World; fences: Fenc
 const activated = (world: World): readonly string[] =>
   world.events.filter(event => event.kind === 'activationStarted').map(event => event.namenodeId)
 
-test('a controller back while its NameNode is fenced takes nothing up again', async () => {
+test('a controller that restarts while its NameNode is being fenced does not resume the role', async () => {
   const { world, by } = await fencing()
   world.startController('nn1')
   await world.sim.runUntil(() => world.isActive(by))
@@ -50,7 +50,7 @@ test('a controller back while its NameNode is fenced takes nothing up again', as
   expect(world.status('nn1')?.role).not.toBe('active')
 })
 
-test('a controller stopped while it fences ends at once, and another fences', async () => {
+test('a controller that is stopped during fencing exits at once, and another controller fences', async () => {
   const { world, fences, by } = await fencing()
   const before = world.sim.now
   void world.zkfc(by).stop('keep')
@@ -62,7 +62,7 @@ test('a controller stopped while it fences ends at once, and another fences', as
   expect(activated(world)).toEqual([other])
 })
 
-test('a NameNode told active by a controller that was stopped is fenced by the next', async () => {
+test('the next controller fences a NameNode whose controller was stopped after activating it', async () => {
   const { world, by } = await fencing(1000)
   const other = by === 'nn2' ? 'nn3' : 'nn2'
   await world.sim.runUntil(() => {

@@ -4,8 +4,9 @@ import { play } from '../../../../test/scenarios/play.ts'
 import { Player } from '../../test/support/golden.ts'
 
 /*
- * Golden decisions: an input, below it what the core decided. `use name` plays the inputs of another
- * file first, `set name=value` changes a setting. UPDATE_SCENARIOS=1 rewrites the files.
+ * Each golden file lists inputs, each followed by the core's effects. `use name` first plays the
+ * inputs of another file, and `set name=value` changes a setting. UPDATE_SCENARIOS=1 rewrites the
+ * files.
  */
 const DIRECTORY = new URL('../../test/golden/', import.meta.url)
 const textOf = name => readFileSync(new URL(`${name}.txt`, DIRECTORY), 'utf8')

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { ACTIVATING, ACTIVE, last, played, STANDBY } from '../../test/support/moves.ts'
 
-/* A failover on request that crosses one that happens by itself. */
+/* A graceful failover that overlaps with an automatic one. */
 const asked = [...STANDBY, 'failover', 'activeRead ok data=nn2']
 
-test('holding the lock is not being active: the state is read before done is said', () => {
+test('a controller that already holds the lock reads the state before it reports success', () => {
   for (const where of [ACTIVE, ACTIVATING]) {
     const lines = [...where, 'failover', 'activeRead ok data=own']
     expect(last(lines)).not.toContain('answer')
@@ -15,29 +15,29 @@ test('holding the lock is not being active: the state is read before done is sai
   expect(last([...lines, 'called ok standby'])).toContain('answer 901 ServiceFailedException')
 })
 
-test('the role that came while a third controller was asked counts', () => {
+test('an activation that completes while a third controller is asked to cede counts as success', () => {
   const won = ['watch deleted', 'zk ok', 'zk noNode', 'zk ok', 'called ok', 'called ok']
   const player = played([...asked, ...won, 'zk ok owner=me'])
-  // The third answers, the old active's controller is gone with its host.
+  // The third controller answers. The old active's controller is down, together with its host.
   player.play('ceded ok')
   expect(player.play('ceded refused "gone"').join('\n')).not.toContain('answer')
   player.play('ceded ok')
   expect(player.play('called ok active').join('\n')).toContain('answer 901 ok')
 })
 
-test('an attempt that failed before the old active was asked does not decide', () => {
+test('an activation that failed before the old active was asked to cede does not fail the request', () => {
   const failed = ['watch deleted', 'zk ok', 'zk noNode', 'zk badVersion', 'session closed']
   const player = played([...asked, ...failed])
   const effects = ['ceded ok', 'ceded ok'].flatMap(line => player.play(line)).join('\n')
   expect(effects).not.toContain('gracefulFailoverEnded')
 })
 
-test('those that ceded are released also when the request fails', () => {
+test('the controllers that ceded are released even if the request fails', () => {
   const effects = last([...asked, 'ceded ok', 'ceded refused "gone"'])
   expect(effects.match(/cedeRemote .*periodMs=-1/g)?.length).toBe(2)
 })
 
-test('a request whose question went down with the session is answered', () => {
+test('a request is answered even if the session closes during its read of the lock', () => {
   const reading = [...ACTIVE, 'failover', 'cede 10000', 'called ok', 'zk noNode']
   expect(last([...reading, 'session closed'])).toContain('answer 901')
 })

@@ -3,9 +3,8 @@ import { expect, test } from 'vitest'
 import { Player } from '../../test/support/golden.ts'
 
 /*
- * Any inputs in any order: what a peer, ZooKeeper, the kernel or the clock says may be wrong or
- * come at a bad time, but it never crashes the core, and the promises that can be read off the
- * effects alone hold.
+ * Plays arbitrary inputs in arbitrary order. An input may be wrong or badly timed, but it must
+ * never crash the core or break a guarantee that can be checked from the effects alone.
  */
 const LINES = [
   'begin',
@@ -81,7 +80,7 @@ const LINES = [
 
 const ENDS = ['stop keep', 'stop handOver']
 
-/** Breaks of a promise that show in the effects, in order. */
+/** Lists the violations of guarantees that are visible in the effects. */
 function breaches(effects: readonly string[]): readonly string[] {
   const found: string[] = []
   let crumbWritten = false
@@ -97,7 +96,7 @@ function breaches(effects: readonly string[]): readonly string[] {
   return found
 }
 
-test('no order of inputs crashes the core or breaks what can be seen from outside', () => {
+test('no order of inputs crashes the core or violates a guarantee', () => {
   const line = fc.constantFrom(...LINES)
   const lines = fc.array(line, { minLength: 20, maxLength: 120 })
   const run = fc.tuple(fc.boolean(), lines, fc.constantFrom('', ...ENDS))

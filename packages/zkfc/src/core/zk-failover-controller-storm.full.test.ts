@@ -5,7 +5,7 @@ import { CoreWorld } from '../../test/support/core-world.ts'
 const SEEDS = Number(process.env['CORE_STORM_SEEDS'] ?? 200)
 const FIRST = Number(process.env['CORE_STORM_FIRST'] ?? 1)
 
-test('after any storm the NameNode is active again and every request was answered', () => {
+test('after any sequence of random faults the NameNode is active again and every request is answered', () => {
   const problems: string[] = []
   const totals = { activations: 0, asked: 0 }
   for (let seed = FIRST; seed < FIRST + SEEDS; seed += 1) {

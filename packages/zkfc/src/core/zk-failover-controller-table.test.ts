@@ -13,83 +13,76 @@ import {
 } from '../../test/support/moves.ts'
 
 /*
- * What the controller does, and only after what. Here each promise stands alone, with each of its
- * conditions taken away one by one. In parentheses are whole courses of events that show it: those before
- * the semicolon in `test/golden`, the others in `test/scenarios/controllers`.
+ * The guarantees of the controller. Each is tested on its own, with its conditions removed one at a
+ * time. The names in parentheses are longer examples: golden files in `test/golden` before the
+ * semicolon, and scenarios in `test/scenarios/controllers` after it.
  *
- * - `transitionToActive`: it holds the lock in this session; the one the breadcrumb names is
- *   fenced, or nobody, or ourselves; the breadcrumb is rewritten at the version read; ZooKeeper
- *   answered something sent within a third of the session time-out, and this process did not stand
- *   still since; else `sync` and a read of the owner. Afterwards the lock is read: standby if it
- *   is not ours
- *   (`lost`, `activation-*`, `pause-*`, `fence-late`, `suspended*`;
- *   `breadcrumb-of-another-cluster`, `clock-step`)
- * - take a timed-out `transitionToActive` for failed: never: the state is read, standby sent, the
- *   breadcrumb kept, the lock released; no clean hand-over before the next success, because the
- *   call may still be carried out
- *   (`activation-unknown`, `activation-hung`, `cede-after-unknown`; `activation-times-out`)
- * - give up on an activation: the configured limit is over, or the default one since the NameNode's
- *   last progress
- *   (`activation-catching-up`, `activation-stuck`, `activation-only-busy`, `activation-limit-set`)
- * - leave its NameNode to be fenced in a switchover: it has not worked for the busy limit, or another
- *   request to cede has come
- *   (`switchover-*`)
- * - demote its NameNode when it is stopped: another NameNode and its controller are ready
- *   (`stop-hand-over`, `stop-while-activating`)
- * - the next step after a lost ZooKeeper write: it was read back
- *   (`create-lost`, `crumb-write-lost`; `connection-loss`)
- * - go on with a fence or an activation: the session lives: each stage asks anew. Its loss stops
- *   the fence, and a call that was sent is followed by standby
- *   (`fence-session-lost`, `fence-silent-zookeeper`, `fence-reconnect`, `activation-expired`;
- *   `session-expires-while-fencing`)
- * - the fencing methods: the graceful step ended or hit its limit; then in order, one at a time
- *   (`hang`)
- * - call a fencing method successful: the method's own proof
- *   (`fencing-fails-everywhere`)
- * - leave the election at once: the health connection ended and the connect is refused, or the
- *   next call after an accepted one fails; one that is cut is asked again first, for 200 ms
- *   (`health`, `health-refused`, `health-reset-*`, `health-cut-by-us`; `failover`)
- * - delete its breadcrumb: standby is confirmed; or the process recorded at its activation is
- *   proven gone. Its own bytes, at the version read, in the session that owns the lock
- *   (`process-*`, `cede*`; `failover`, `killed-right-after-activation`, `stop-hand-over`)
- * - keep the role after a restart: the same session, `sync`, lock and breadcrumb ours, first
- *   verdict healthy in time
- *   (`resume*`; `controller-restart`, `stop-keep`)
- * - delete a lock: never; it goes with its session
- *   (`lost-state-file`)
- * - demote a healthy active unasked: `sync` and a read show another's owner and data
- *   (`expired-active`, `expired-twice`, `waits-for-own-lock`; `lost-state-file`, `zookeeper-down`,
- *   `foreign-lock-owner`)
- * - take over where the service may have lost the breadcrumb (it lost its data, or our last
- *   session ended unasked): the others said what they are, and who is active was made safe. One
- *   that cannot be reached is passed over: nobody knows whether it was the active one, and the
- *   journals refuse its writes. Whose NameNode is active gets 3 s to take the lock first
- *   (`data-loss-*`, `parent-deleted`; `service-loses-data`)
- * - call a NameNode dead: evidence, or silence for the whole time-out; not while our own
- *   transition keeps it busy, nor while it works
- *   (`health-silence`, `health-busy`, `activation-hung`, `health-own-pause`, `health-always-late`;
- *   `hang`)
- * - end the process of its NameNode: a proof that it hangs, for 12 s, while another NameNode is
- *   ready; the one that was recorded while it answered active
- *   (`core/hang-watch.test.ts`; `hang-proven`)
- * - move no role while a pause holds: neither fence, nor activate, nor demote, nor leave the lock
- *   of an active NameNode: what had begun when it was told is brought to its end; if that fails,
- *   it goes on without a fence. Its end comes by itself, and who is active gets the lock first
- *   (`maintenance-*`; `control/pause*.test.ts`)
- * - report a failover done: our NameNode's state was read back
- *   (`failover`; `swap`)
+ * - It sends `transitionToActive` only if its session holds the lock, every other NameNode in the
+ *   breadcrumb is fenced, and the breadcrumb was rewritten at the version that was read. ZooKeeper
+ *   must have answered within a third of the session timeout, with no stall of this process since;
+ *   otherwise the lock is verified first. Afterwards it reads the lock again, and sends the
+ *   NameNode to standby if the lock is lost (`lost`, `activation-*`, `pause-*`, `fence-late`,
+ *   `suspended*`; `breadcrumb-of-another-cluster`, `clock-step`).
+ * - It treats a `transitionToActive` that timed out as unknown, not as failed. It reads the state,
+ *   sends the NameNode to standby, keeps the breadcrumb and releases the lock. The call may still
+ *   take effect, so there is no clean hand-over until an activation has succeeded
+ *   (`activation-unknown`, `activation-hung`, `cede-after-unknown`; `activation-times-out`).
+ * - It gives up on an activation only after the configured limit, or after the default limit
+ *   without progress (`activation-catching-up`, `activation-stuck`, `activation-only-busy`,
+ *   `activation-limit-set`).
+ * - In a switchover it leaves its NameNode to be fenced only if the NameNode has been idle for the
+ *   busy limit, or another cede request arrives (`switchover-*`).
+ * - When it is stopped, it demotes its NameNode only if another NameNode and its controller are
+ *   ready (`stop-hand-over`, `stop-while-activating`).
+ * - After a lost ZooKeeper write it reads the znode back before the next step (`create-lost`,
+ *   `crumb-write-lost`; `connection-loss`).
+ * - It checks the session before each stage of fencing and activation. Losing the session aborts
+ *   the fencing and revokes an activation that was sent (`fence-session-lost`,
+ *   `fence-silent-zookeeper`, `fence-reconnect`, `activation-expired`;
+ *   `session-expires-while-fencing`).
+ * - It runs the fencing methods only after graceful fencing has failed, one at a time and in order
+ *   (`hang`).
+ * - It counts a NameNode as fenced only if a method has succeeded (`fencing-fails-everywhere`).
+ * - It leaves the election at once if the health connection ends and the reconnect is refused or
+ *   the next call fails. A connection that is closed without an answer is first retried for 200 ms
+ *   (`health`, `health-refused`, `health-reset-*`, `health-cut-by-us`; `failover`).
+ * - It deletes its breadcrumb only if standby is confirmed or the recorded process is proven gone.
+ *   It deletes only its own data, at the version that was read, while its session holds the lock
+ *   (`process-*`, `cede*`; `failover`, `killed-right-after-activation`, `stop-hand-over`).
+ * - After a restart it keeps the role only if the same session holds the lock, the lock and the
+ *   breadcrumb are its own, and the NameNode is found healthy within the session timeout
+ *   (`resume*`; `controller-restart`, `stop-keep`).
+ * - It never deletes a lock. The lock ends with its session (`lost-state-file`).
+ * - Without a request, it demotes a healthy active NameNode only if a `sync` and a read show
+ *   another owner and other data in the lock (`expired-active`, `expired-twice`,
+ *   `waits-for-own-lock`; `lost-state-file`, `zookeeper-down`, `foreign-lock-owner`).
+ * - If ZooKeeper may have lost the breadcrumb, it queries the other NameNodes and fences an active
+ *   one before it takes over. It skips an unreachable NameNode, whose writes the JournalNodes will
+ *   refuse. The controller of an active NameNode gets 3 s to take the lock first (`data-loss-*`,
+ *   `parent-deleted`; `service-loses-data`).
+ * - It declares a NameNode dead only on evidence or after the whole timeout, and not while the
+ *   NameNode is working or in a transition (`health-silence`, `health-busy`, `activation-hung`,
+ *   `health-own-pause`, `health-always-late`; `hang`).
+ * - It kills a hung NameNode only after 12 s of proof and while another NameNode is ready, and only
+ *   the process that it recorded as active (`core/hang-watch.test.ts`; `hang-proven`).
+ * - During a pause it does not fence, activate, demote, or release the lock of an active NameNode.
+ *   A failover that has already begun is completed, and is retried without fencing if it fails.
+ *   When the pause expires, the controller of the active NameNode gets the lock first
+ *   (`maintenance-*`; `control/pause*.test.ts`).
+ * - It reports a graceful failover as done only after reading its NameNode's state (`failover`;
+ *   `swap`).
  */
 const goldenDirectory = new URL('../../test/golden/', import.meta.url)
 
 const REFUSED = [...RECORDED, '+10 ended reset', 'connectFailed refused']
 const RESUMED = ['start resume', 'session connected session=0x10', 'zk ok', 'begin']
 
-describe('transitionToActive is sent only after', () => {
-  test('all of it: lock, nobody left to fence, breadcrumb, a fresh sign of ZooKeeper', () => {
+describe('transitionToActive', () => {
+  test('is sent once the lock is held, fencing is done, the breadcrumb is written and ZooKeeper has just answered', () => {
     expect(last(SENT)).toContain('transitionToActive')
   })
 
-  test('the old active was fenced', () => {
+  test('waits until the old active is fenced', () => {
     const fencing = [...WON, 'zk ok data=nn2 version=3']
     expect(last(fencing)).toContain('gracefulFence nn2@nn2:8020')
     expect(last([...fencing, 'fenced no "refused"'])).not.toContain('setData crumb')
@@ -99,13 +92,13 @@ describe('transitionToActive is sent only after', () => {
     expect(last(fenced)).toContain('zk setData crumb own version=3')
   })
 
-  test('the breadcrumb was rewritten at the version that was read', () => {
+  test('waits until the breadcrumb is rewritten at the version that was read', () => {
     const lines = [...WON, 'zk ok data=own version=7']
     expect(last(lines)).toContain('zk setData crumb own version=7')
     expect(last([...lines, 'zk badVersion'])).toContain('closeSession')
   })
 
-  test('ZooKeeper was heard within a third of the session time-out, else the lock is read', () => {
+  test('waits for a read of the lock if ZooKeeper was silent for a third of the session timeout', () => {
     const late = [...ACTIVATING, 'deaf', '+3400 called ok']
     expect(last(late)).toContain('zk sync lock')
     expect(last(late)).not.toContain('transitionToActive')
@@ -113,7 +106,7 @@ describe('transitionToActive is sent only after', () => {
     expect(last(intime)).toContain('transitionToActive')
   })
 
-  test('no lag of this process came between, else the lock is read, and read again', () => {
+  test('waits for a read of the lock after every stall of the controller', () => {
     const paused = [...ACTIVATING, 'pause 900', 'called ok']
     expect(last(paused)).toContain('zk sync lock')
     const verified = [...paused, '+1 zk ok', '+1 zk ok owner=me']
@@ -123,7 +116,7 @@ describe('transitionToActive is sent only after', () => {
     expect(last([...paused, '+1 zk ok', '+1 zk ok owner=0x99'])).not.toContain('transitionToActive')
   })
 
-  test('and after success the lock is read: standby if it is not ours', () => {
+  test('is followed by a read of the lock, and by transitionToStandby if the lock is lost', () => {
     expect(last([...SENT, '+100 called ok'])).toContain('zk exists lock watch')
     const lost = last([...SENT, '+100 called ok', 'zk ok owner=0x99'])
     expect(lost).toContain('call call=transitionToStandby')
@@ -131,7 +124,7 @@ describe('transitionToActive is sent only after', () => {
   })
 })
 
-test('a transitionToActive without an answer is unknown, never failed', () => {
+test('an unanswered transitionToActive counts as unknown, not as failed', () => {
   const player = played([...SENT, '+900 called noAnswer "time-out"'])
   expect(player.play('called ok standby').join()).toContain('transitionToStandby')
   const settled = player.play('called ok').join()
@@ -142,14 +135,14 @@ test('a transitionToActive without an answer is unknown, never failed', () => {
 
 describe('a ZooKeeper write lost with its connection is read back before the next step', () => {
   const back = ['session disconnected', '+50 session connected']
-  test('the lock', () => {
+  test('a lost create of the lock is read back', () => {
     const lines = [...STANDBY, '+10 watch deleted', 'zk connectionLoss', ...back]
     expect(last(lines)).toContain('zk getData lock')
     expect(last([...lines, 'zk ok owner=me data=own'])).toContain('lockAcquired')
     expect(last([...lines, 'zk noNode'])).toContain('zk create lock')
   })
 
-  test('the breadcrumb', () => {
+  test('a lost write of the breadcrumb is read back', () => {
     const lines = [...WON, 'zk noNode', 'zk connectionLoss', ...back, 'zk ok', 'zk ok owner=me']
     expect(last(lines)).toContain('zk getData crumb')
     expect(last([...lines, 'zk noNode'])).toContain('zk create crumb')
@@ -157,7 +150,7 @@ describe('a ZooKeeper write lost with its connection is read back before the nex
     expect(last([...lines, 'zk ok data=nn2 version=0'])).toContain('closeSession')
   })
 
-  test('the delete of the breadcrumb', () => {
+  test('a lost delete of the breadcrumb is read back', () => {
     const quitting = [...ACTIVE, 'cede 10000', 'called ok', 'zk ok data=own version=0']
     const lines = [...quitting, 'zk connectionLoss', ...back]
     expect(last(lines)).toContain('zk getData crumb')
@@ -167,19 +160,19 @@ describe('a ZooKeeper write lost with its connection is read back before the nex
 
 describe('losing the session aborts the sequence before the next effect', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
-  test('a fence under way is stopped, and its success leads to nothing', () => {
+  test('running fencing is aborted, and its late success is ignored', () => {
     const player = played(fencing)
     const id = player.core.activation.state.fencing
     expect(player.play('session expired').join()).toContain('abortFencing')
     expect(player.play(`fenced ok "exit 0" id=${id}`)).toEqual([])
   })
 
-  test('a transitionToActive under way is followed by standby', () => {
+  test('a pending transitionToActive is followed by transitionToStandby', () => {
     const player = played([...SENT, 'session expired'])
     expect(player.play('called ok').join()).toContain('transitionToStandby')
   })
 
-  test('meanwhile health checks, cede requests and watches go on', () => {
+  test('health checks and cede requests are still handled during fencing', () => {
     const player = played(fencing)
     expect(player.play('+1000').join()).toContain('getStatus')
     expect(player.play('cede 10000').join()).toContain('transitionToStandby')
@@ -187,31 +180,31 @@ describe('losing the session aborts the sequence before the next effect', () => 
   })
 })
 
-test('the fencing methods begin only when the graceful step has ended', () => {
+test('the fencing methods start only after graceful fencing has failed', () => {
   const lines = [...WON, 'zk ok data=nn2 version=3']
   expect(last(lines)).not.toContain('runFencing')
   expect(last([...lines, '+5000'])).not.toContain('runFencing')
   expect(last([...lines, 'fenced no "refused"'])).toContain('runFencing')
 })
 
-describe('the election is left at once', () => {
-  test('when the connection ended and the connect is refused', () => {
+describe('after the health connection ends, the controller', () => {
+  test('leaves the election at once if the reconnect is refused', () => {
     expect(last([...ACTIVE, 'ended reset', 'connectFailed refused'])).toContain('closeSession')
     expect(last([...ACTIVE, 'ended end', 'connectFailed refused'])).toContain('closeSession')
   })
 
-  test('but not when the connect is accepted, times out, or the connection merely ended', () => {
+  test('stays in the election if the reconnect is pending, is accepted or times out', () => {
     for (const next of ['ended end', 'ended end|connected', 'ended end|connectFailed timeout']) {
       expect(last([...ACTIVE, ...next.split('|')])).not.toContain('closeSession')
     }
   })
 
-  test('or when the next health call after an accepted connect fails', () => {
+  test('leaves the election if the first call on the new connection fails', () => {
     const failed = [...ACTIVE, 'ended end', 'connected', 'callFailed error']
     expect(last(failed)).toContain('closeSession')
   })
 
-  test('a connect that is cut is asked again for 200 ms, then a verdict, not evidence', () => {
+  test('retries a reset connection for 200 ms, then leaves without trying to prove the process gone', () => {
     const cut = [...RECORDED, '+10 ended end', 'connected', 'ended reset']
     expect(last([...cut, '+10', 'connectFailed refused'])).toContain('proveGone')
     const forLong = last([...cut, '+10', 'connected', '+190', 'ended reset'])
@@ -220,14 +213,14 @@ describe('the election is left at once', () => {
   })
 })
 
-describe('the breadcrumb is deleted', () => {
+describe('the breadcrumb', () => {
   const gone = [...REFUSED, 'evidence gone']
-  test('when standby is confirmed', () => {
+  test('is deleted when standby is confirmed', () => {
     const lines = [...ACTIVE, 'cede 10000', 'called ok', 'zk ok data=own version=4']
     expect(last(lines)).toContain('zk delete crumb version=4')
   })
 
-  test('when the process is proven gone, before the session closes', () => {
+  test('is deleted before the session closes when the process is proven gone', () => {
     const lines = [...gone, 'zk ok data=own version=4']
     expect(last(lines)).toContain('zk delete crumb version=4')
     expect(last([...lines, 'zk ok'])).toContain('closeSession')
@@ -239,7 +232,7 @@ describe('the breadcrumb is deleted', () => {
     ['nothing is known of the process', [...REFUSED, 'evidence unknown'], {}],
     ['the process was never recorded', [...ACTIVE, 'ended end', 'connectFailed refused'], {}],
     ['the shared edits have no epochs', REFUSED, { sharedEditsFenced: false }],
-    ['the breadcrumb is not our own bytes', [...gone, 'zk ok data=nn2 version=4'], {}],
+    ['it does not contain our own data', [...gone, 'zk ok data=nn2 version=4'], {}],
     ['the version changed meanwhile', [...gone, 'zk ok data=own version=4', 'zk badVersion'], {}],
     ['ZooKeeper is too slow', [...gone, '+100'], {}],
     ['the NameNode is only unhealthy', [...ACTIVE, '+900', 'callFailed unhealthy x'], {}],
@@ -247,7 +240,7 @@ describe('the breadcrumb is deleted', () => {
     ['the connection to ZooKeeper is lost', [...REFUSED, 'session disconnected', '+100'], {}],
   ]
   for (const [name, lines, overrides] of kept) {
-    test(`not when ${name}`, () => {
+    test(`is kept when ${name}`, () => {
       const player = new Player(overrides)
       const all = lines.flatMap(line => player.play(line))
       const deleted = all.filter(effect => effect.includes('breadcrumbDeleted'))
@@ -256,17 +249,17 @@ describe('the breadcrumb is deleted', () => {
     })
   }
 
-  test('not by a controller that started after the death', () => {
+  test('is kept by a controller that started after the NameNode died', () => {
     const lines = [...RESUMED, 'zk ok', 'zk ok owner=me data=own', 'zk ok data=own version=1']
     expect(last([...lines, 'connectFailed refused'])).not.toContain('delete crumb')
   })
 })
 
-describe('the role is kept after a restart only if', () => {
+describe('a restarted controller', () => {
   const read = [...RESUMED, 'zk ok']
   const proven = [...read, 'zk ok owner=me data=own', 'zk ok data=own version=4', 'connected']
 
-  test('all of it holds: then the NameNode is asked nothing', () => {
+  test('keeps the role without a transition if the lock, the breadcrumb and the health are in order', () => {
     const player = played([...proven, 'status active'])
     const effects = player.play('healthy').join('\n')
     expect(effects).toContain('sessionReattach {"ok":true')
@@ -275,16 +268,16 @@ describe('the role is kept after a restart only if', () => {
   })
 
   const refused: readonly (readonly [string, readonly string[]])[] = [
-    ['the lock is of another session', [...read, 'zk ok owner=0x99 data=own']],
+    ['another session holds the lock', [...read, 'zk ok owner=0x99 data=own']],
     ['the lock is gone', [...read, 'zk noNode']],
-    ['the lock holds other bytes', [...read, 'zk ok owner=me data=nn2']],
+    ['the lock contains other data', [...read, 'zk ok owner=me data=nn2']],
     ['the breadcrumb is gone', [...read, 'zk ok owner=me data=own', 'zk noNode']],
-    ['the breadcrumb is another', [...read, 'zk ok owner=me data=own', 'zk ok data=nn2 version=1']],
-    ['the verdict comes too late', [...proven, '+10000']],
-    ['the first verdict is bad', [...proven, 'status active', 'callFailed unhealthy "x"']],
+    ['the breadcrumb names another NameNode', [...read, 'zk ok owner=me data=own', 'zk ok data=nn2 version=1']],
+    ['the first health check comes too late', [...proven, '+10000']],
+    ['the first health check fails', [...proven, 'status active', 'callFailed unhealthy "x"']],
   ]
   for (const [name, lines] of refused) {
-    test(`not when ${name}`, () => {
+    test(`gives the role up when ${name}`, () => {
       const effects = last(lines)
       expect(effects).toContain('closeSession')
       expect(effects).not.toContain('transition')
@@ -298,14 +291,14 @@ test('a lock is never deleted, not even our own', () => {
   }
 })
 
-describe('a healthy active NameNode is demoted unasked only when', () => {
+describe('after a session expiry, a healthy active NameNode', () => {
   const expired = [
     ...RECORDED,
     'session expired',
     'session connected session=0x11',
     'zk nodeExists',
   ]
-  test('sync and a read show a lock with the owner and the data of another', () => {
+  test('is demoted if a sync and a read show another owner and other data in the lock', () => {
     expect(last(expired)).toContain('zk sync lock')
     expect(last([...expired, 'zk ok'])).toContain('zk getData lock')
     expect(last([...expired, 'zk ok', 'zk ok owner=0x20 data=nn2'])).toContain(
@@ -313,7 +306,7 @@ describe('a healthy active NameNode is demoted unasked only when', () => {
     )
   })
 
-  test('not when the lock is absent, unreadable or holds our own data', () => {
+  test('is not demoted if the lock is absent, is unreadable or contains our own data', () => {
     expect(last([...expired, 'zk ok', 'zk noNode'])).toContain('zk create lock')
     for (const reply of ['zk ok owner=0x20 data=own', 'zk connectionLoss', 'zk noNode']) {
       expect(last([...expired, 'zk ok', reply])).not.toContain('transitionToStandby')
@@ -326,13 +319,13 @@ describe('an active whose session expired and whose controller won the lock agai
   const asked = [...RECORDED, ...again, 'zk ok data=own version=0', 'zk ok']
   const lost: readonly (readonly [string, readonly string[]])[] = [
     ['before the lock was read back', ['called ok active', 'session expired']],
-    ['by silence', ['called ok active', 'session disconnected', 'deaf', '+10000']],
-    ['while the call to it is out', ['session expired', 'called ok active']],
+    ['because ZooKeeper is silent', ['called ok active', 'session disconnected', 'deaf', '+10000']],
+    ['while the status call is pending', ['session expired', 'called ok active']],
     ['and the lock is gone when it is read back', ['called ok active', 'zk noNode']],
     ['and another session holds the lock', ['called ok active', 'zk ok owner=0x20']],
   ]
   for (const [name, lines] of lost) {
-    test(`is not demoted when that one is lost, too: ${name}`, () => {
+    test(`is not demoted when the new lock is lost too, ${name}`, () => {
       const player = played(asked)
       const effects = [...lines, '+2000'].flatMap(line => player.play(line)).join('\n')
       expect(effects).not.toMatch(/transitionTo/)
@@ -340,7 +333,7 @@ describe('an active whose session expired and whose controller won the lock agai
     })
   }
 
-  test('is told active, and taken back, if it says that it is not active any more', () => {
+  test('is activated again if it reports standby, and that is revoked if the lock is lost', () => {
     const told = [...asked, 'called ok standby', 'called ok']
     expect(last(told)).toContain('transitionToActive')
     expect(last([...told, 'called ok', 'session expired'])).toContain('transitionToStandby')
@@ -349,14 +342,14 @@ describe('an active whose session expired and whose controller won the lock agai
   })
 })
 
-describe('a NameNode is called dead only on evidence, or after the whole silence', () => {
-  test('silence is the whole time-out', () => {
+describe('a silent NameNode', () => {
+  test('counts as not responding only after the whole timeout', () => {
     const asked = [...ACTIVE, '+900']
     expect(last([...asked, '+44900'])).not.toContain('notResponding')
     expect(last([...asked, '+45000'])).toContain('notResponding')
   })
 
-  test('busy with our own transition is not dead', () => {
+  test('does not count as not responding while it carries out our transition', () => {
     expect(last([...SENT, '+1000', '+58000'])).not.toContain('notResponding')
     const done = [...SENT, '+1000', '+50000', 'called ok', 'zk ok owner=me']
     expect(last([...done, '+40000'])).not.toContain('notResponding')
@@ -364,7 +357,7 @@ describe('a NameNode is called dead only on evidence, or after the whole silence
   })
 })
 
-test('a failover on request is reported done only after the state was read back', () => {
+test('a graceful failover is reported as done only after the state was read back', () => {
   const asked = [...STANDBY, 'failover', 'activeRead ok data=nn2', 'ceded ok', 'ceded ok']
   const won = ['watch deleted', 'zk ok', 'zk noNode', 'zk ok', 'called ok', 'called ok']
   const lines = [...asked, ...won, 'zk ok owner=me', 'ceded ok', 'ceded ok']

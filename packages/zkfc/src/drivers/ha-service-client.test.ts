@@ -6,7 +6,7 @@ import { HaServiceClient } from './ha-service-client.ts'
 
 const ADDRESS: Address = { host: '127.0.0.1', port: 8020 }
 
-/** As the real one: the end of a link that has ended already is told the moment it is asked for. */
+/** Like a real connection that has already closed, it calls `onClose` as soon as that is set. */
 class EndedConnection implements IpcConnection {
   readonly remote = ADDRESS
   readonly local = ADDRESS
@@ -22,7 +22,7 @@ class EndedConnection implements IpcConnection {
   close(): void {}
 }
 
-/** What a health connect to a NameNode leads to whose connect ends as `open` says. */
+/** Returns the inputs that a health connect produces if `open` supplies the connection. */
 async function reportsOf(open: () => Promise<IpcConnection>) {
   const reports = []
   const addresses = { address: ADDRESS, healthAddress: ADDRESS }
@@ -36,7 +36,7 @@ async function reportsOf(open: () => Promise<IpcConnection>) {
 }
 
 describe('the health connection', () => {
-  test('one that is over when it is handed over is told as new first, as ended then', async () => {
+  test('is reported as connected and then as ended if it closes immediately', async () => {
     expect(await reportsOf(() => Promise.resolve(new EndedConnection()))).toEqual([
       { kind: 'healthConnected', id: 1 },
       { kind: 'healthConnectionEnded', id: 1, how: 'reset' },
@@ -50,7 +50,7 @@ describe('the health connection', () => {
     ['unreachable', 'other'],
     ['unknownHost', 'other'],
   ] as const
-  test.each(failures)('a connect that fails with %s is told as %s', async (code, how) => {
+  test.each(failures)('reports the connect error %s as %s', async (code, how) => {
     const error = new IpcError(code, ADDRESS, 'why')
     expect(await reportsOf(() => Promise.reject(error))).toEqual([
       { kind: 'healthConnectFailed', id: 1, how, text: 'why' },

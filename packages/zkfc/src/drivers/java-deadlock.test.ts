@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { deadlockIn } from './java-deadlock.ts'
 
-/** As OpenJDK 17 prints them; what is left out here says nothing about locks. */
+/** A thread as OpenJDK 17 prints it, without the lines that do not concern locks. */
 const thread = (name: string, ...lines: string[]): string =>
   `"${name}" #12 prio=5 os_prio=0 cpu=0.49ms tid=0x00007f04e80ab970 nid=0x4444 waiting  [0x1]\n` +
   `   java.lang.Thread.State: BLOCKED\n\tat X.run(X.java:6)\n` +
@@ -41,17 +41,17 @@ const CYCLE =
   )
 const handler = (...lines: string[]): string => thread('IPC Server handler 3 on 8020', ...lines)
 
-test('threads that wait for each other are told where a request waits for one of them', () => {
+test('deadlocked threads are reported if an RPC handler waits for one of them', () => {
   const dump = CYCLE + handler('parking to wait for  <0x00000006874861a0>') + FOUND
   expect(deadlockIn(dump)).toEqual(['editor', 'holder of "M"'])
 })
 
-test('also where it waits for somebody who waits for them', () => {
+test('a deadlock is reported if an RPC handler waits for it through another thread', () => {
   const between = thread('between', 'waiting to lock <0x00000006874863b0>', 'locked <0xbee>')
   expect(deadlockIn(CYCLE + between + handler('waiting to lock <0xbee>') + FOUND)).toHaveLength(2)
 })
 
-test('not where no request waits for them, nor where none wait for each other', () => {
+test('nothing is reported without a deadlock, or if no RPC handler waits for it', () => {
   const waits = thread('waits', 'waiting on <0xbee>', 'locked <0xbee>', 'waiting to lock <0xbad>')
   const idle = handler('parking to wait for  <0xbee>')
   expect(deadlockIn(CYCLE + waits + idle + FOUND)).toEqual([])

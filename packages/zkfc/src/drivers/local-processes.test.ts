@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { ProcessScan } from './local-processes.ts'
 import type { ProcReader } from './proc-files.ts'
 
-/** A /proc of plain objects: a string is a file or link, an Error is thrown, the keys are names. */
+/** A fake /proc, keyed by path. A string is a file or link, and an Error is thrown on access. */
 type Files = Record<string, string | NodeJS.ErrnoException>
 
 const failure = (code: string): NodeJS.ErrnoException => Object.assign(new Error(code), { code })
@@ -91,7 +91,7 @@ const GONE: Files = Object.fromEntries(
 )
 const CLOSED: Files = { '/proc/net/tcp': HEAD }
 const KILLED = { killed: true }
-/** Its first thread has ended, and so shows no descriptors; the second has them. */
+/** The main thread has exited and shows no descriptors. The second thread still has them. */
 const ENDING: Files = {
   ...thread(100, 'Z'),
   '/proc/100/fd/7': '(absent)',
@@ -158,7 +158,7 @@ describe('the owner of the listening socket', () => {
     expect(problem?.cause).toContain(cause)
   })
 
-  test('must hold every port asked for', async () => {
+  test('is found only if it holds all of the requested ports', async () => {
     const both = { '/proc/net/tcp': row('00000000:1F54', '0A', 4711) + row('0:1F55', '0A', 4712) }
     expect(await new ProcessScan(world(both)).listener([PORT, 8021])).toBeUndefined()
     const one = new ProcessScan(
@@ -186,12 +186,12 @@ describe('the process is', () => {
     ['alive', 'only its first thread has ended', { ...ENDING, ...thread(101, 'S') }],
     [
       'alive',
-      'one thread was not told to end',
+      'one thread has no SIGKILL pending',
       { ...ENDING, ...thread(101, 'D', KILLED), ...thread(102, 'D') },
     ],
     [
       'alive',
-      'it was killed, and another listens',
+      'it was killed, and another process listens',
       { ...thread(100, 'Z'), ...thread(101, 'D', KILLED) },
     ],
     ['alive', 'somebody else listens', GONE],
@@ -202,11 +202,11 @@ describe('the process is', () => {
     ['unknown', 'the controller moved', { ...GONE, ...CLOSED, '/proc/self/ns/net': 'net:[3]' }],
     ['unknown', 'the pid space differs', { ...GONE, ...CLOSED, '/proc/self/ns/pid': 'pid:[3]' }],
   ]
-  test.each(cases)('%s where %s', async (verdict, _what, changes) => {
+  test.each(cases)('%s if %s', async (verdict, _what, changes) => {
     expect(await new ProcessScan(world(changes)).gone(IDENTITY, [PORT])).toBe(verdict)
   })
 
-  test('not gone while a port recorded then, and not asked for now, has a listener', async () => {
+  test('not gone while one of its recorded ports has a listener', async () => {
     expect(await new ProcessScan(world(GONE)).gone(IDENTITY, [])).toBe('alive')
   })
 

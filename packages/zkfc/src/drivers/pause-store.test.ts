@@ -17,7 +17,7 @@ function started(disk) {
   return { store: new PauseStore({ ...options, step: () => {} }), timers }
 }
 
-test('who sets a pause is answered while the disk hangs, and told that a restart forgets it', async () => {
+test('a pause request is answered even if the disk hangs, with a warning that it is not stored', async () => {
   const { store, timers } = started({ makeDirectory: () => new Promise(() => {}) })
   store.keep([RECORD])
   const written = store.whenWritten()
@@ -27,7 +27,7 @@ test('who sets a pause is answered while the disk hangs, and told that a restart
   expect(store.problem).toMatch(/the disk does not answer/)
 })
 
-test('the znode is asked for again, and not at once, where the server is busy or has no parent', () => {
+test('the znode is read again after a delay if the server is busy or the parent is missing', () => {
   const { store, timers } = started({ makeDirectory: () => new Promise(() => {}) })
   const asked = []
   const client = { submit: (request, reply) => asked.push({ request, reply }) }

@@ -9,7 +9,7 @@ const IDENTITY = {
 const stat = (state: string, name = 'java (x)'): string =>
   `9 (${name}) ${state} 1 1 1 0 -1 0 0 0 0 0 300 40 0 0 20 0 3 0 77 9 9\n`
 
-/** As the kernel writes them: two storage directories on two disks, a log on a third. */
+/** Files in the kernel's format: two storage directories on two disks, and a log on a third. */
 const FILES: Record<string, string> = {
   '/proc/9/stat': stat('S'),
   '/proc/9/io': 'rchar: 7\nwchar: 8\nread_bytes: 4096\nwrite_bytes: 8192\n',
@@ -32,7 +32,7 @@ const FILES: Record<string, string> = {
     '   8      32 sdc 1 0 0 0 0 0 0 0 0 0 0\n',
 }
 
-/** `dumped`: whose threads were asked for. */
+/** `dumped` collects the pids for which a thread dump was requested. */
 function world(changed: Record<string, string> = {}): { looks: ProcessLooks; dumped: number[] } {
   const files = { ...FILES, ...changed }
   const readNow = (path: string): string => {
@@ -59,7 +59,7 @@ function world(changed: Record<string, string> = {}): { looks: ProcessLooks; dum
   return { looks: new ProcessLooks(proc, dump), dumped }
 }
 
-test('the kernel says what a process did, what it waits for, and what its own disks do', async () => {
+test('a sample has the CPU time, the disk waits and the counters of the storage disks', async () => {
   expect(await world().looks.look(IDENTITY, false)).toEqual({
     isStopped: false,
     cpuMs: 3400,
@@ -87,7 +87,7 @@ test('deadlocks are still detected after an update has replaced the JDK', async 
   expect(dumped).toEqual([9])
 })
 
-test('its threads are asked for only where it is Java, runs, and does not end by that', async () => {
+test('a thread dump is requested only from a running JVM that handles SIGQUIT', async () => {
   const asked = async (changed: Record<string, string>): Promise<unknown> => {
     const { looks, dumped } = world(changed)
     return [dumped, (await looks.look(IDENTITY, true))?.deadlock]
@@ -98,7 +98,7 @@ test('its threads are asked for only where it is Java, runs, and does not end by
   expect(await asked({ '/proc/9/status': 'SigCgt:\t0000000181005ccb\n' })).toEqual([[], undefined])
 })
 
-test('nothing is said of another process with its number, nor of one that has ended', async () => {
+test('there is no sample if the process has exited or its pid was reused', async () => {
   const { looks, dumped } = world()
   expect(await looks.look({ ...IDENTITY, startTicks: '78' }, true)).toBeUndefined()
   expect(await looks.look({ ...IDENTITY, pid: 8 }, true)).toBeUndefined()

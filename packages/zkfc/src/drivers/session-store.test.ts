@@ -61,7 +61,7 @@ function failing(name: keyof Disk, code: string): Disk {
   })
 }
 
-test('what an earlier version left elsewhere is moved, unless that one still runs', async () => {
+test('the file of an earlier version is moved, unless that version is still running', async () => {
   const former = join(directory, 'file:', 'state', 'session.json')
   const runtime = { disk: new NodeDisk(), logger: recordingLogger(lines) }
   const beforeTheWayBack = await SessionStore.open(runtime, path, former)
@@ -77,7 +77,7 @@ test('what an earlier version left elsewhere is moved, unless that one still run
   expect(await readdir(join(directory, 'file:', 'state'))).toEqual([])
 })
 
-test('what was saved is loaded, also by the next process', async () => {
+test('a saved session can be loaded, also by the next process', async () => {
   const store = await open()
   expect(await store.load(KEY)).toBeUndefined()
   expect(await store.save(STORED)).toBe(true)
@@ -86,7 +86,7 @@ test('what was saved is loaded, also by the next process', async () => {
   expect(lines).toEqual([])
 })
 
-test('any session survives the file', async () => {
+test('any session is loaded exactly as it was saved', async () => {
   const store = await open()
   const session = fc.record({
     sessionId: fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
@@ -103,7 +103,7 @@ test('any session survives the file', async () => {
   )
 })
 
-test('the file is readable by its owner alone, also where a wider one lay in its way', async () => {
+test('only the owner can read the file, even if a leftover temporary file had wider permissions', async () => {
   const store = await open()
   await writeFile(`${path}.tmp`, 'left by somebody', { mode: 0o666 })
   await chmod(`${path}.tmp`, 0o666)
@@ -142,11 +142,11 @@ test.each(['cluster', 'nameserviceId', 'namenodeId', 'quorum', 'bootId'] as cons
 
 test.each([
   ['another port, as for TLS', 'zk1:2281/hadoop-ha', true],
-  ['a server more', 'zk2:2181,ZK1:2181/hadoop-ha', true],
+  ['an additional server', 'zk2:2181,ZK1:2181/hadoop-ha', true],
   ['another port and spaces', 'zk1:2281, zk2:2281/hadoop-ha', true],
   ['other servers', 'zk2:2181,zk3:2181/hadoop-ha', false],
-  ['another place', 'zk1:2181/other', false],
-])('a session is taken up with %s in the quorum: %s is %s', async (_, quorum, isTaken) => {
+  ['another parent znode', 'zk1:2181/other', false],
+])('the session is used only for the same ensemble: with %s (%s) it is used: %s', async (_, quorum, isTaken) => {
   const store = await open()
   await store.save(STORED)
   expect((await store.load({ ...KEY, quorum }))?.sessionId).toBe(
@@ -154,7 +154,7 @@ test.each([
   )
 })
 
-test('a file damaged in any byte is not used or says the same', async () => {
+test('a file with any damaged byte is either ignored or yields the same session', async () => {
   const store = await open()
   await store.save(STORED)
   const whole = await readFile(path)
@@ -183,7 +183,7 @@ test.each([
   expect(lines[0]?.message).toMatch(reason)
 })
 
-test.each(['EROFS', 'EACCES', 'ENOSPC'])('without a lock file (%s) it runs without', async code => {
+test.each(['the store is disabled if the lock file cannot be created (%s)', 'EACCES', 'ENOSPC'])('without a lock file (%s) it runs without', async code => {
   const store = await open(failing('lock', code))
   expect(store.usable).toBe(false)
   expect(lines[0]?.message).toMatch(/running without it.*wait for its old lock/)
@@ -192,7 +192,7 @@ test.each(['EROFS', 'EACCES', 'ENOSPC'])('without a lock file (%s) it runs witho
   expect(await store.clear()).toBe(false)
 })
 
-test('a full disk is warned of, and the old session stays whole', async () => {
+test('a full disk causes a warning and leaves the stored session intact', async () => {
   await (await open()).save(STORED)
   await stores.pop()?.close()
   const store = await open(failing('rename', 'ENOSPC'))
@@ -201,7 +201,7 @@ test('a full disk is warned of, and the old session stays whole', async () => {
   expect((await store.load(KEY))?.sessionId).toBe(STORED.sessionId)
 })
 
-test('a lock that cannot be given back does not keep the controller from ending', async () => {
+test('a failure to release the lock does not keep the controller from stopping', async () => {
   const disk = new Proxy<Disk>(new NodeDisk(), {
     get(target, property) {
       if (property !== 'lock') {

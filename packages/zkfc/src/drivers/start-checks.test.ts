@@ -23,7 +23,7 @@ async function warning(entries: Readonly<Record<string, string>>): Promise<strin
   return loopbackWarning({ local, others: await createOtherTargets(conf, identity, network) })
 }
 
-test('a controller that other hosts cannot reach says so, and what to set', async () => {
+test('a controller on a loopback address warns that other hosts cannot reach it', async () => {
   expect(await warning({})).toMatch(/^here is a loopback address here.*rpc-bind-host to 0\.0\.0\.0/)
   expect(await warning({ 'dfs.namenode.rpc-bind-host': '0.0.0.0' })).toBeUndefined()
   expect(await warning({ 'dfs.namenode.rpc-address.ns.nn1': '192.0.2.1:8020' })).toBeUndefined()
@@ -35,7 +35,7 @@ test.each([
   ['EADDRNOTAVAIL', /none of this host's own .*rpc-bind-host to 0\.0\.0\.0/],
   ['ENOTFOUND', /does not resolve here/],
   ['EADDRINUSE', /port 8019 \(dfs\.ha\.zkfc\.port\) is in use/],
-])('a port that cannot be bound for %s', (code, message) => {
+])('the bind error %s is explained', (code, message) => {
   const error = new NetworkError(code, { host: 'nn1', port: 8019 }, code)
   expect(asStartError(error).message).toMatch(message)
 })

@@ -21,7 +21,7 @@ const fetchTrusting = trusted => {
   return fetchThreadDump({ access: { clock, network, httpsNetwork }, url }, LIMITS)
 }
 
-test('the stacks of a NameNode come by HTTPS, from one that is trusted alone', async () => {
+test('a thread dump is fetched over HTTPS only from a trusted server', async () => {
   expect(await fetchTrusting(authority)).toBe(STACKS)
   expect(await fetchTrusting(foreign.certificates)).toBeUndefined()
 })

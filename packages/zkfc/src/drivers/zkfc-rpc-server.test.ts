@@ -4,7 +4,7 @@ import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, test } from 'vitest'
 import { ZkfcRpcServer } from './zkfc-rpc-server.ts'
 
-test('whoever is refused again and again does not drown the other events', async () => {
+test('repeated refusals do not flood the event history', async () => {
   const runtime = { ...createNodeRuntime(), logger: silentLogger }
   const callers = []
   const server = new ZkfcRpcServer({

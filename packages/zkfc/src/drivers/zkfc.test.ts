@@ -90,7 +90,7 @@ test('a killed NameNode is replaced at once, after fencing', async () => {
   expect(world.fenced).toEqual(['nn1'])
 })
 
-test('a NameNode that stands still is left alone until its silence is long enough', async () => {
+test('a silent NameNode is replaced only after the health timeout', async () => {
   const world = await started()
   const before = world.sim.now
   world.nameNodes.get('nn1')?.process.pause()
@@ -108,7 +108,7 @@ test('a killed controller loses the role, and the old active steps down', async 
   expect(await stateOf(world, 'nn1')).toBe('standby')
 })
 
-test('a controller killed and started at once keeps the role, and asks nothing', async () => {
+test('a controller that is killed and restarted at once keeps the role without a transition', async () => {
   const world = await started()
   world.controllers.get('nn1')?.process.kill()
   await world.sim.runFor(500)
@@ -120,7 +120,7 @@ test('a controller killed and started at once keeps the role, and asks nothing',
   expect(await stateOf(world, 'nn1')).toBe('active')
 })
 
-test('without its state file a controller waits for the old lock, demoting nobody', async () => {
+test('without its state file a controller waits for the old lock and does not demote its NameNode', async () => {
   const world = await started()
   world.controllers.get('nn1')?.process.kill()
   await world.sim.runFor(500)
@@ -134,7 +134,7 @@ test('without its state file a controller waits for the old lock, demoting nobod
   if (demoted >= 0) expect(kinds.indexOf('nn2 lockAcquired')).toBeLessThan(demoted)
 })
 
-test('a lock and breadcrumb that spell our host in another way are ours all the same', async () => {
+test('a lock and breadcrumb with another spelling of our host are recognized as our own', async () => {
   const world = await started()
   const [ip = ''] = await lookUp(world, 'nn1')
   const ours = { nameserviceId: 'mycluster', namenodeId: 'nn1', port: 8020, zkfcPort: 8019 }
@@ -167,7 +167,7 @@ test('SIGTERM keeps the role for a restart', async () => {
   expect(transitions(world)).toEqual([])
 })
 
-test('a hand-over leaves standby, no breadcrumb, no session: nobody is fenced', async () => {
+test('a hand-over demotes the NameNode and removes the breadcrumb, so that no fencing is needed', async () => {
   const world = await started()
   const before = world.sim.now
   void world.zkfc('nn1').stop('handOver')
@@ -208,7 +208,7 @@ test('a standby controller that stops closes its session', async () => {
   expect(world.isActive('nn1')).toBe(true)
 })
 
-test('a failover on request moves the role and is answered once it is done', async () => {
+test('a graceful failover moves the role and is answered once it is done', async () => {
   const world = await started({ nodes: ['nn1', 'nn2', 'nn3'] })
   expect(await ask(world, 'nn2', 'gracefulFailover')).toBe('ok')
   expect(await stateOf(world, 'nn2')).toBe('active')
@@ -219,7 +219,7 @@ test('a failover on request moves the role and is answered once it is done', asy
   expect(await ask(world, 'nn2', 'gracefulFailover')).toBe('ok')
 })
 
-test('a dead third controller does not stand in the way of a failover on request', async () => {
+test('a dead third controller does not prevent a graceful failover', async () => {
   const world = await started({ nodes: ['nn1', 'nn2', 'nn3'] })
   world.controllers.get('nn3')?.process.kill()
   expect(await ask(world, 'nn2', 'gracefulFailover')).toBe('ok')
@@ -234,7 +234,7 @@ test('a user who is no administrator may neither cede nor fail over', async () =
   expect(world.isActive('nn1')).toBe(true)
 })
 
-test('a ceded role comes back only after the period', async () => {
+test('a controller that has ceded takes the role again only after the cede period', async () => {
   const world = await started()
   world.controllers.get('nn2')?.process.kill()
   await world.sim.runFor(12_000)
@@ -245,7 +245,7 @@ test('a ceded role comes back only after the period', async () => {
   expect(world.sim.now - before).toBeGreaterThanOrEqual(5000)
 })
 
-describe('the process of the NameNode is proven gone', () => {
+describe('when the process of the NameNode exits', () => {
   const identity: ProcessIdentity = {
     pid: 4711,
     startTicks: '1',
@@ -274,19 +274,19 @@ describe('the process of the NameNode is proven gone', () => {
     return world
   }
 
-  test('then the breadcrumb goes before the lock, and nobody is fenced', async () => {
+  test('a proof that it is gone deletes the breadcrumb before the lock, and avoids fencing', async () => {
     const world = await withEvidence(['alive', 'alive', 'gone'])
     expect(world.fenced).toEqual([])
     const deleted = world.events.find(event => event.kind === 'breadcrumbDeleted')
     expect(deleted).toMatchObject({ proof: 'processGone', namenodeId: 'nn1' })
   })
 
-  test('a key has it fenced all the same, for a script that does more than fence', async () => {
+  test('fence-dead-process has it fenced despite the proof', async () => {
     const entries = [['baton.zkfc.fence-dead-process', 'true']] as const
     expect((await withEvidence(['gone'], { entries })).fenced).toEqual(['nn1'])
   })
 
-  test('what is unknown keeps the breadcrumb', async () => {
+  test('the breadcrumb is kept if the state of the process is unknown', async () => {
     const world = await withEvidence(['unknown'])
     expect(world.fenced).toEqual(['nn1'])
   })
@@ -297,7 +297,7 @@ describe('the process of the NameNode is proven gone', () => {
   })
 })
 
-test('a fence that fails is tried again with longer and longer pauses', async () => {
+test('failed fencing is retried with growing delays', async () => {
   const world = await started({ onFence: () => 1 })
   world.nameNodes.get('nn1')?.process.kill()
   await world.sim.runFor(120_000)
@@ -333,7 +333,7 @@ test('a second controller for the same NameNode refuses to start', async () => {
   expect(world.isActive('nn1')).toBe(true)
 })
 
-test('without shared edits it says once that a dead NameNode is always fenced', async () => {
+test('without shared edits the controller warns once that a dead NameNode is always fenced', async () => {
   const world = new World({ entries: [['dfs.namenode.shared.edits.dir', '']] })
   const said: string[] = []
   world.sim.onLog = ({ message }) => void said.push(message)
@@ -342,10 +342,10 @@ test('without shared edits it says once that a dead NameNode is always fenced', 
   expect(warnings).toHaveLength(world.nodes.length)
 })
 
-test('the core is shown the wall clock, so that a suspended host is noticed', async () => {
+test('the core receives the wall clock, so that it notices a suspended host', async () => {
   const world = await started()
   const steps = vi.spyOn(ZkFailoverController.prototype, 'step')
-  /** By how much the wall clock of each controller is ahead of its other one. */
+  /** The offset between the wall clock and the monotonic clock of each controller. */
   const ahead = async () => {
     await world.sim.runFor(2000)
     const { calls, contexts } = steps.mock
@@ -366,7 +366,7 @@ test('the core is shown the wall clock, so that a suspended host is noticed', as
   expect(transitions(world)).toEqual([])
 })
 
-test('an unattended controller waits for the coordination service, and makes its place there', async () => {
+test('an unattended controller waits for ZooKeeper and creates the parent znode', async () => {
   const world = new World({ entries: [['baton.zkfc.unattended', 'true']] })
   const paths: string[] = []
   world.startController('nn1')

@@ -18,7 +18,7 @@ function startHost() {
   const lines = []
   const log = level => (_fields, text) => void lines.push(`${level}: ${text}`)
   const logger = { info: log('info'), warn: log('warn') }
-  /** Tells events through a new writer, which is killed once all is quiet. */
+  /** Writes events through a new writer, which is killed once it is idle. */
   const tell = async (...events) => {
     const writer = host.spawn('writer', async ({ disk }) => {
       await disk.makeDirectory('/state')
@@ -39,7 +39,7 @@ function startHost() {
   return { sim, host, lines, tell, read }
 }
 
-test('what was told is there after a kill and a restart, oldest first', async () => {
+test('events survive a kill and a restart, and are read in order', async () => {
   const { tell, read } = startHost()
   expect(await read()).toEqual([])
   await tell(decision(1), decision(2))
@@ -47,7 +47,7 @@ test('what was told is there after a kill and a restart, oldest first', async ()
   expect(await read()).toEqual([decision(1), decision(2), decision(3)])
 })
 
-test('a line that the loss of power has torn is passed over, and the next begins anew', async () => {
+test('a line that a power loss has torn is skipped, and the next event starts a new line', async () => {
   const { host, tell, read } = startHost()
   await tell(decision(1), decision(2))
   const whole = host.disk.peek(FILE)
@@ -56,7 +56,7 @@ test('a line that the loss of power has torn is passed over, and the next begins
   expect(await read()).toEqual([decision(1), decision(3)])
 })
 
-test('at its limit the file becomes the older of two, and the one before goes', async () => {
+test('the file is rotated at its size limit, and only one older file is kept', async () => {
   const { host, tell, read } = startHost()
   const long = 'x'.repeat(5 * 1024 * 1024)
   for (const number of [1, 2, 3]) await tell(decision(number, long))
@@ -64,7 +64,7 @@ test('at its limit the file becomes the older of two, and the one before goes', 
   expect(host.disk.paths()).toEqual([FILE, `${FILE}.old`])
 })
 
-test('what a full disk refuses is written later, and told of once', async () => {
+test('events that a full disk refuses are written later, and the failure is logged once', async () => {
   const { sim, host, lines, read } = startHost()
   let listener
   host.spawn('writer', async ({ disk }) => {

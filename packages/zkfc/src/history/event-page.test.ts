@@ -5,7 +5,7 @@ import { readEventPage } from './event-page.ts'
 const PATH = '/state/zkfc-ns-nn1.events'
 const SECOND_MS = 1000
 
-/** Some hundred bytes a line, so that a thousand of them are several pages. */
+/** Each line has a few hundred bytes, so that a thousand lines fill several pages. */
 const lines = (from, to) => {
   const text = 'x'.repeat(300)
   const all = Array.from({ length: to - from }, (_, index) => ({
@@ -43,7 +43,7 @@ function startHost() {
 
 const numbers = (from, to) => Array.from({ length: to - from }, (_, index) => from + index)
 
-test('events are read from a moment on, over both files, and then what is new', async () => {
+test('events are read from a given time across both files, and then incrementally', async () => {
   const { disk, read, readAll } = startHost()
   disk.put(`${PATH}.old`, lines(1, 1000))
   disk.put(PATH, lines(1000, 2000))
@@ -51,13 +51,13 @@ test('events are read from a moment on, over both files, and then what is new', 
   const { seconds, next } = await readAll({ sinceMs: 700 * SECOND_MS })
   expect(seconds).toEqual(numbers(700, 2000))
   expect(await read({ after: next })).toEqual({ events: [], next, hasMore: false, hasGap: false })
-  // It became the older file meanwhile.
+  // The file is rotated between two requests.
   disk.put(`${PATH}.old`, lines(1000, 2003))
   disk.put(PATH, lines(2003, 2005))
   expect((await readAll({ after: next })).seconds).toEqual(numbers(2000, 2005))
 })
 
-test('without a place it is the newest page, and a place that is gone is said', async () => {
+test('a request without a position gets the newest page, and a lost position is reported as a gap', async () => {
   const { disk, read } = startHost()
   expect(await read({})).toEqual({ events: [], next: '', hasMore: false, hasGap: false })
   disk.put(PATH, lines(1, 2000))

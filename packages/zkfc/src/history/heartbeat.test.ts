@@ -4,7 +4,7 @@ import { Heartbeat, readHeartbeats } from './heartbeat.ts'
 
 const OWNER = { nameserviceId: 'ns', namenodeId: 'nn1' }
 
-/** One run of a controller that is killed after `forMs`; what it says of the run before. */
+/** Runs a controller and kills it after `forMs`. Returns the record of the previous run. */
 async function run(sim, host, forMs, state) {
   let earlier
   const program = host.spawn('controller', async ({ clock, disk }) => {
@@ -19,20 +19,20 @@ async function run(sim, host, forMs, state) {
   return earlier
 }
 
-test('a run that follows a kill knows when its NameNode was active last', async () => {
+test('after a kill, the next run knows when its NameNode was last active', async () => {
   const sim = new Simulation({ seed: 1 })
   const host = sim.host('nn1')
   const startMs = sim.wallTimeAtStartMs
   expect(await run(sim, host, 60_000, 'active')).toBeUndefined()
   await sim.runFor(30_000)
-  // This one ends before it could see anything.
+  // This run is killed before its NameNode has reported anything.
   const earlier = await run(sim, host, 5_000)
   expect(earlier.activeAtMs - startMs).toBeGreaterThan(56_000)
   expect(earlier.activeAtMs - startMs).toBeLessThanOrEqual(60_000)
   expect((await run(sim, host, 1_000)).activeAtMs).toBe(earlier.activeAtMs)
 })
 
-test('a file that is torn or of a newer release tells nothing', async () => {
+test('a file that is torn or from a newer release is ignored', async () => {
   const sim = new Simulation({ seed: 1 })
   const host = sim.host('nn1')
   await run(sim, host, 10_000, 'active')

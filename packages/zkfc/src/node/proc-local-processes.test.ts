@@ -10,7 +10,7 @@ server.listen(0, '127.0.0.1', () => process.send(server.address()))
 let child
 afterEach(() => child?.kill('SIGKILL'))
 
-test('the kernel names the process that listens, and says when it is gone', async () => {
+test('/proc identifies a real listening process and shows when it is gone', async () => {
   const processes = createProcLocalProcesses()
   child = execa(process.execPath, ['-e', LISTENER], { ipc: true, reject: false })
   const { port } = await child.getOneMessage()

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { World } from '../../test/support/world.ts'
 import { isActive, readiness } from './health.ts'
 
-/** Asks the web port of a controller, without one. */
+/** Replaces the HTTP server, so that the test can call a controller's routes directly. */
 function serve(answers) {
   return id => (_address, answer) => {
     answers.set(id, async path => {
@@ -53,7 +53,7 @@ test('health and metrics follow a failover', async () => {
   ]) {
     expect(metrics).toContain(`${line}\n`)
   }
-  // Every line is one that Prometheus reads.
+  // Every line is valid in the Prometheus text format.
   const readable = /^(# (TYPE|HELP) \w+ .+|\w+(\{\w+="[^"]*"(,\w+="[^"]*")*\})? [\d.]+)$/
   expect(
     metrics
@@ -73,11 +73,11 @@ const well = {
 }
 
 test.each([
-  ['active, and the service is away', { session: { state: 'disconnected' } }, true],
-  ['active, and it has told so of itself before', { role: 'neutral' }, true],
-  ['active since a moment', { nameNode: { reported: 'standby', expected: 'active' } }, true],
+  ['active while ZooKeeper is down', { session: { state: 'disconnected' } }, true],
+  ['active while the controller wins the lock again', { role: 'neutral' }, true],
+  ['just activated', { nameNode: { reported: 'standby', expected: 'active' } }, true],
   [
-    'made standby by another, while the service is away',
+    'sent to standby by another controller during a ZooKeeper outage',
     {
       nameNode: { reported: 'standby', expected: 'active' },
       session: { state: 'disconnected' },
@@ -89,13 +89,13 @@ test.each([
     { nameNode: { reported: 'active', expected: 'initializing' }, role: 'init' },
     false,
   ],
-  ['not heard', { health: { state: 'notResponding' } }, false],
+  ['not responding', { health: { state: 'notResponding' } }, false],
   [
-    'active while a lock of before the restart is waited out',
+    'active while its restarted controller waits for the old lock to expire',
     { nameNode: { reported: 'active', expected: 'initializing' }, role: 'waiting' },
     true,
   ],
-])('a NameNode that is %s', (_, difference, expected) => {
+])('/health/active is correct for a NameNode that is %s', (_, difference, expected) => {
   expect(isActive({ ...well, ...difference })).toBe(expected)
 })
 
@@ -103,6 +103,6 @@ test.each([
   [{}, true, 'active'],
   [{ session: { state: 'disconnected' } }, false, 'no session'],
   [{ role: 'init' }, false, 'it waits'],
-])('a controller is ready where it takes part: %o', (difference, ok, text) => {
+])('a controller is ready only if it takes part in the election: %o', (difference, ok, text) => {
   expect(readiness({ ...well, ...difference })).toEqual({ ok, text: expect.stringContaining(text) })
 })

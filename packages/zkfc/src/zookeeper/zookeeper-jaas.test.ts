@@ -11,7 +11,7 @@ function read(entries: Readonly<Record<string, string>>, jaas = CLIENT) {
   return readJaasLogin(conf, filesDisk({ '/jaas.conf': jaas }))
 }
 
-test('the controller logs in as the JAAS file says that is named, and only then', async () => {
+test('the controller uses a JAAS login only if a file with a client section is configured', async () => {
   expect(await read({})).toBeUndefined()
   expect(await read({ [FILE]: '/jaas.conf' })).toBeDefined()
   expect(await read({ [FILE]: '/jaas.conf' }, 'Server { x.DigestLoginModule required; };')).toBe(
@@ -22,7 +22,7 @@ test('the controller logs in as the JAAS file says that is named, and only then'
   await expect(read(named)).rejects.toThrow('has no section "Other"')
 })
 
-test('options of Java say so too, those of the controller before those of all', () => {
+test('login properties are read from the JVM options, and those of the controller take priority', () => {
   const env = {
     HADOOP_OPTS: `-Xmx1g -D${FILE}=/all.conf -Dother=1`,
     HDFS_ZKFC_OPTS: `-D${FILE}="/zkfc.conf" -Dzookeeper.sasl.client.username=zk`,

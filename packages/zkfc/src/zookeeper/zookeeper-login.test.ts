@@ -9,7 +9,7 @@ const CONFIG = {
   auth: [],
 }
 
-test('tickets for all ZooKeeper servers are fetched ahead, but for one whose name is gone', async () => {
+test('tickets are fetched in advance for every ZooKeeper server whose name resolves', async () => {
   const expected = []
   const kerberos = { credential, expect: services => expected.push(...services) }
   const network = {

@@ -15,7 +15,7 @@ const STORES = {
 const open = entries =>
   openZooKeeperTls(Configuration.fromEntries(Object.entries(entries)), createNodeRuntime())
 
-test('the general key beats the one of the controller, once it says anything', async () => {
+test('hadoop.zk.ssl.enabled overrides the key of the controller if it is set', async () => {
   const ofController = { ...STORES, 'dfs.ha.zkfc.client.ssl.enabled': 'true' }
   expect(await open(STORES)).toBeUndefined()
   expect(await open({ ...ofController, 'hadoop.zk.ssl.enabled': 'false' })).toBeUndefined()
@@ -26,7 +26,7 @@ test('the general key beats the one of the controller, once it says anything', a
   })
 })
 
-test('what keeps TLS from being had is told with its key', async () => {
+test('an error in the TLS configuration names its key', async () => {
   const on = { ...STORES, 'hadoop.zk.ssl.enabled': 'true' }
   await expect(open({ ...STORES, 'hadoop.zk.ssl.enabled': 'yes' })).rejects.toThrow(
     'expected true or false',

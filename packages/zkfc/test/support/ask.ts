@@ -1,7 +1,7 @@
 import { IpcClient } from '@baton/hadoop'
 import { ControlClient } from '../../src/control/control-client.ts'
 
-/** Asks from a host of its own. */
+/** Runs a client on a separate host and returns its result. */
 export async function ask(sim, run, user = 'guest') {
   let outcome
   sim.host('admin').spawn('baton', async runtime => {

@@ -5,11 +5,11 @@ import { CoreZooKeeper } from './core-zookeeper.ts'
 import { SETTINGS, DATA } from './golden.ts'
 
 /*
- * One core in a world that answers every effect: late, wrongly, or not at all while the storm
- * lasts, and correctly afterwards. Thousands of times faster than the simulation of whole
- * processes, which is what it takes to find the order of events after which nothing moves any more.
+ * Runs one core in a fake world. During the "storm", effects are answered late, wrongly or not at
+ * all; afterwards they are answered correctly. This is thousands of times faster than simulating
+ * whole processes, which is needed to find the rare orders of events that leave the core stuck.
  *
- * While a pause holds, people move the role by hand, too.
+ * During a pause, an operator also moves the active role by hand.
  */
 const LIMITS = {
   gracefulFenceTimeoutMs: 2000,
@@ -39,7 +39,7 @@ export class CoreWorld {
   now = 1000
   storming = true
   nameNode: 'standby' | 'active' = 'standby'
-  /** Another that people made active; empty: none. */
+  /** The id of another NameNode that an operator has activated, or an empty string. */
   #otherActive = ''
   problem = ''
   activations = 0
@@ -64,7 +64,7 @@ export class CoreWorld {
     this.#queue.push({ at: this.now + delayMs, run })
   }
 
-  /** An answer on its way: now and then it takes seconds. */
+  /** Delivers an answer after a random delay, which is sometimes several seconds. */
   later(run: () => void): void {
     this.after(this.random.between(1, this.chance(0.1) ? 5000 : 30), run)
   }
@@ -80,7 +80,7 @@ export class CoreWorld {
     if (body.kind === 'tick' && this.core.wakeAt <= this.now) this.problem = 'ticks pile up'
   }
 
-  /** What is wrong at the end; empty: nothing. */
+  /** Runs the storm and the recovery. Returns a description of any problem, or an empty string. */
   run(): string {
     this.input({ kind: 'start', resume: false, jitterSeed: this.random.int(1000) })
     this.after(50, () => this.input({ kind: 'begin', appData: DATA['own'] ?? new Uint8Array(0) }))
@@ -145,7 +145,7 @@ export class CoreWorld {
     this.input(make(this.asked))
   }
 
-  /** Whom a pause is for, or its end. */
+  /** Picks the scope of a pause or resume: one NameNode or the whole nameservice. */
   #anyScope(): { namenodeId?: string } {
     const namenodeId = this.random.pick(['', 'nn1', 'nn2', 'nn3'])
     return namenodeId === '' ? {} : { namenodeId }
@@ -171,7 +171,7 @@ export class CoreWorld {
     this.input({ kind: 'called', id, outcome })
   }
 
-  /** Health answers of a NameNode that is up, on the connection that was asked. */
+  /** Answers a health call on its own connection, unless the NameNode is down or silent. */
   #health(silence: number, run: () => void): void {
     const turn = this.#healthTurn
     if (this.chance(silence)) return

@@ -10,14 +10,14 @@ interface Link {
   readonly handle: number
   readonly id: bigint
   connected: boolean
-  /** Grows with each connection: what was asked on an old one is not answered on a new one. */
+  /** Counts the connections, so that a request is never answered on a later connection. */
   turn: number
   contactMs: number
   watching: boolean
   asked: number[]
 }
 
-/** The two znodes and the sessions, as one controller and a rival see them. */
+/** A fake ZooKeeper with the two znodes, used by one controller and a rival. */
 export class CoreZooKeeper {
   readonly #world: CoreWorld
   readonly #alive = new Set<bigint>()
@@ -31,7 +31,7 @@ export class CoreZooKeeper {
     this.#world = world
   }
 
-  /** When something was sent that was answered since; pings see to it each second. */
+  /** When the last answered request was sent. Pings advance this every second. */
   heardMs(): number | undefined {
     const { now } = this.#world
     const link = this.#link
@@ -79,7 +79,7 @@ export class CoreZooKeeper {
     const world = this.#world
     const link = this.#link
     if (link?.handle !== effect.handle) return
-    // The client sends it once the connection is back.
+    // The client sends the request after it has reconnected.
     if (!link.connected) return world.after(50, () => this.request(effect))
     const { turn } = link
     const sentMs = world.now
@@ -97,7 +97,7 @@ export class CoreZooKeeper {
     })
   }
 
-  /** The connection breaks: what was asked is lost, and the session may be, too. */
+  /** Breaks the connection. Pending requests are lost, and the session may expire. */
   drop(): void {
     const world = this.#world
     const link = this.#link

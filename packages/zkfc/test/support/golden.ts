@@ -12,11 +12,15 @@ import { znodeData } from '../../src/core/active-breadcrumb.ts'
 import { printEffect } from './print-effect.ts'
 
 /*
- * Scenario files: an input on a line that begins with `>`, below it what the core decided, prose
- * on lines that begin with `#`. `use name` first plays another file's inputs silently.
- * `+500` lets time go on, with a tick at every deadline; `pause 500` stops this process instead,
- * `suspend 500` the whole host with its monotonic clock; `deaf` makes ZooKeeper silent from here
- * on. Ids are filled in: a completion belongs to what is under way, unless `id=` says otherwise.
+ * Plays golden files. A line that begins with `>` is an input, and the core's effects follow it.
+ * Lines that begin with `#` are comments. `use name` first plays another file's inputs silently.
+ *
+ * - `+500` advances the time, with a tick at every deadline.
+ * - `pause 500` stalls the controller's process.
+ * - `suspend 500` suspends the whole host, including its monotonic clock.
+ * - `deaf` makes ZooKeeper silent from then on.
+ *
+ * A result gets the id of the pending operation, unless `id=` gives another one.
  */
 function node(namenodeId: string, host = namenodeId): NodeRef {
   return { nameserviceId: 'ns', namenodeId, host, port: 8020, zkfcPort: 8019 }
@@ -78,12 +82,12 @@ const IDENTITY = {
 
 type Args = readonly string[]
 
-/** Another NameNode that was asked what it is. */
+/** The id of the first pending state query to another NameNode. */
 function firstAsked({ keeper }: ZkFailoverController): number {
   return [...keeper.inquiry.state.asked.keys()][0] ?? 0
 }
 
-/** Another controller that was asked whether it is one of ours. */
+/** The id of the first pending query to another controller. */
 function firstReader({ keeper }: ZkFailoverController): number {
   return [...keeper.readers.inquiry.state.asked.keys()][0] ?? 0
 }
@@ -94,9 +98,9 @@ export class Player {
   readonly settings: FailoverSettings
   now = 1000
   heardMs: number | undefined
-  /** Of the wall clock, as a suspended host or somebody who sets it leaves it. */
+  /** The offset of the wall clock. It changes when the host is suspended or the clock is set. */
   wallAheadMs = 1_700_000_000_000
-  /** ZooKeeper answers nothing any more, not even pings. */
+  /** Whether ZooKeeper has stopped answering, even to pings. */
   deaf = false
 
   constructor(overrides: Partial<FailoverSettings> = {}) {
@@ -104,7 +108,7 @@ export class Player {
     this.core = new ZkFailoverController(this.settings)
   }
 
-  /** One input line; the effects, printed. Throws on a line that is none. */
+  /** Plays one input line and returns the printed effects. Throws for an invalid line. */
   play(line: string): readonly string[] {
     const args = line.match(/"[^"]*"|\S+/g)?.map(arg => arg.replaceAll('"', '')) ?? []
     const [first = '', ...rest] = args
@@ -137,7 +141,7 @@ export class Player {
     return printed
   }
 
-  /** As the driver does: a tick at every deadline, and ZooKeeper's answers to pings meanwhile. */
+  /** Advances the time as the driver would: a tick at every deadline, with pings answered. */
   #advance(until: number): readonly string[] {
     const printed: string[] = []
     while (this.core.wakeAt <= until) {
@@ -160,7 +164,7 @@ export class Player {
     return make(this.core, args.slice(1))
   }
 
-  /** The inputs that lead to other effects when all are stepped again, in a new core. */
+  /** Replays all inputs in a new core, and returns those whose effects differ. */
   differences(): readonly Input[] {
     const core = new ZkFailoverController(this.settings)
     return this.#steps

@@ -1,7 +1,7 @@
 import type { FailoverSettings } from '../../src/core/settings.ts'
 import { Player } from './golden.ts'
 
-/** How the tests begin; the inputs are those of the golden files. */
+/** Common openings for tests, in the input syntax of the golden files. */
 export const STANDBY = [
   'start',
   'session connected session=0x10',
@@ -15,7 +15,7 @@ export const STANDBY = [
   'zk ok owner=0x20',
 ]
 export const WON = [...STANDBY, '+10 watch deleted', 'zk ok']
-/** Nobody to fence, the breadcrumb written, the connection for transitionToActive being made. */
+/** The breadcrumb is written, and the connection for transitionToActive is being opened. */
 export const ACTIVATING = [...WON, 'zk noNode', 'zk ok']
 export const SENT = [...ACTIVATING, 'called ok']
 export const ACTIVE = [...SENT, '+100 called ok', 'zk ok owner=me']
@@ -30,7 +30,7 @@ export function played(
   return player
 }
 
-/** What the last of `lines` led to, one effect a line. */
+/** Plays `lines` and returns the effects of the last one, one effect per line. */
 export function last(lines: readonly string[], overrides: Partial<FailoverSettings> = {}): string {
   const player = played(lines.slice(0, -1), overrides)
   return player.play(lines.at(-1) ?? '').join('\n')

@@ -1,7 +1,7 @@
 import { FREEZE_PROBLEMS } from '../../src/drivers/freeze-problems.ts'
 import type { LocalProcesses } from '../../src/drivers/local-processes.ts'
 
-/** A host without /proc: nothing is known, so a breadcrumb always stays. */
+/** A host without /proc. No process can be proven gone, so a crash always leaves the breadcrumb. */
 export const noLocalProcesses: LocalProcesses = {
   listener: () => Promise.resolve(undefined),
   inspect: () => Promise.resolve({ problem: FREEZE_PROBLEMS.noProc }),

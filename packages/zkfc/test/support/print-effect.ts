@@ -1,7 +1,7 @@
 import type { CoreEvent, Effect, NodeRef } from '../../src/core/inputs-and-effects.ts'
 import { DATA } from './golden.ts'
 
-/** One line for one effect; znode contents by their names. */
+/** Prints an effect as one line. The contents of znodes are printed by name. */
 export function printEffect(effect: Effect): string {
   switch (effect.kind) {
     case 'event':

@@ -21,15 +21,15 @@ export interface WorldOptions {
   readonly seed?: number
   readonly nodes?: readonly NodeId[]
   readonly entries?: readonly (readonly [string, string])[]
-  /** Exit code of the fencing command, and what it does. */
+  /** Simulates the fencing command and returns its exit code. */
   readonly onFence?: (target: string) => number
-  /** Processes may end by an error: what is tested is what the others make of it. */
+  /** Lets processes exit with an error, for tests of how the other processes react. */
   readonly mayCrash?: boolean
 }
 
 const NS = 'mycluster'
 
-/** A whole cluster in virtual time: one server, NameNodes, a controller beside each. */
+/** A cluster in virtual time: one coordination server, and NameNodes with their controllers. */
 export class World {
   readonly sim: Simulation
   readonly nodes: readonly NodeId[]
@@ -38,7 +38,7 @@ export class World {
   readonly nameNodes = new Map<NodeId, { process: SimProcess; node?: ReferenceNameNode }>()
   readonly controllers = new Map<NodeId, { process: SimProcess; zkfc?: Zkfc }>()
   localProcesses: LocalProcesses = { ...noLocalProcesses, bootId: () => Promise.resolve('boot-1') }
-  /** Serves what a controller tells over HTTP. */
+  /** Starts the HTTP server of a controller. */
   startHttp: ((id: NodeId) => StartHttp) | undefined
   readonly #entries: readonly (readonly [string, string])[]
 
@@ -89,7 +89,7 @@ export class World {
     await this.sim.runUntil(() => started)
   }
 
-  /** The election znode, and a journal on JournalNodes that are started for it. */
+  /** Starts the JournalNodes, and formats the journal and the election's znode. */
   async format(): Promise<void> {
     await startJournalNodes(this.sim)
     let done = false
@@ -157,7 +157,7 @@ export class World {
     return entry.zkfc
   }
 
-  /** Server, format, NameNodes and controllers; returns once `first` is confirmed active. */
+  /** Formats and starts the whole cluster. Resolves once `first` is confirmed active. */
   async startAll(first: NodeId = 'nn1'): Promise<void> {
     await this.startServer()
     await this.format()
@@ -176,7 +176,7 @@ export class World {
     return this.status(id)?.role === 'active'
   }
 
-  /** In the election, its NameNode told standby, the lock watched. */
+  /** Whether the controller has sent its NameNode to standby and is watching the lock. */
   isStandby(id: NodeId): boolean {
     const status = this.status(id)
     return status?.role === 'standby' && status.task === 'none' && status.expected === 'standby'

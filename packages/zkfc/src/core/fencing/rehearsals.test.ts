@@ -30,14 +30,14 @@ test('the methods are tried at the start, then at intervals that vary by a tenth
   for (const pauseMs of pauses) expect(Math.abs(pauseMs - INTERVAL_MS)).toBeLessThanOrEqual(30_000)
 })
 
-test('with an interval of 0 they are tried at the start alone, and that proof does not grow old', () => {
+test('with an interval of 0 the methods are rehearsed only at startup, and the result stays valid', () => {
   const core = begun(0)
   rehearsed(core, 1_000, 'proven')
   expect(core.wakeAt).toBe(Infinity)
   expect(core.proofs(1e12)).toMatchObject([{ isOld: false }])
 })
 
-test('a fence calls a rehearsal off, none begins meanwhile, and what it found is forgotten', () => {
+test('real fencing cancels a rehearsal, discards its results and blocks new rehearsals', () => {
   const core = begun()
   expect(kinds(core.step({ kind: 'fenceBegan' }, 10))).toEqual(['callOff'])
   expect(rehearsed(core, 20, 'failed', 'killed')).toEqual([])
@@ -49,7 +49,7 @@ test('a fence calls a rehearsal off, none begins meanwhile, and what it found is
   expect(kinds(core.step({ kind: 'tick' }, core.wakeAt))).toEqual(['rehearse'])
 })
 
-test('one that does not end is called off once, and the proofs before it grow old', () => {
+test('a rehearsal that hangs is canceled once, and the earlier results become outdated', () => {
   const core = begun()
   rehearsed(core, 0, 'proven')
   const beganMs = core.wakeAt
@@ -60,7 +60,7 @@ test('one that does not end is called off once, and the proofs before it grow ol
   expect(core.proofs(beganMs + 3 * INTERVAL_MS)).toMatchObject([{ isOld: true }])
 })
 
-test('it is known since when a method fails, and told when that changes', () => {
+test('a change of outcome is reported, and the time since which a method fails is kept', () => {
   expect(rehearsed(begun(), 1, 'partly')).toEqual([])
   const core = begun()
   expect(kinds(rehearsed(core, 1, 'proven', 'process 7'))).toEqual(['tell'])

@@ -8,7 +8,7 @@ const NODES = { ns: ['nn1', 'nn2'] }
 const NN1 = { namenodeId: 'nn1', address: 'nn1:8020' }
 const SILENT = 'no answer for 45000 ms (status)'
 
-/** Rows: ms, whose controller, kind, more fields. */
+/** Builds events from rows of time in ms, NameNode id, kind and further fields. */
 const eventsOf = rows =>
   rows.map(([at, namenodeId, kind, more]) => ({
     at,
@@ -64,10 +64,10 @@ const FIRST = 'nn1 became active: no NameNode was active'
 const IS_ACTIVE = 'it is active'
 const of = (id, rows) => rows.filter(([, who]) => who === id)
 
-/** What is told, what that makes of the past, and why nothing happens now. */
+/** Each case has the events, the expected changes, and the expected findings at the end. */
 const CASES = [
   [
-    'the first start',
+    'the first start is a change without a previous active',
     NN1_ACTIVE,
     [FIRST],
     [
@@ -76,7 +76,7 @@ const CASES = [
     ],
   ],
   [
-    'a killed NameNode, by both controllers',
+    'a killed NameNode is explained from the events of both controllers',
     [...NN1_ACTIVE, ...NN1_DIES, ...NN2_TAKES_OVER],
     [
       FIRST,
@@ -88,7 +88,7 @@ const CASES = [
     ],
   ],
   [
-    'the same by the new active alone, which knows less',
+    'the events of the new active alone give a less precise explanation',
     of('nn2', [...NN1_ACTIVE, ...NN2_TAKES_OVER]),
     [
       'nn2 took over from nn1: the controller of nn1 gave the lock up after nn1 had ended or stepped ' +
@@ -97,13 +97,13 @@ const CASES = [
     [`nn2: ${IS_ACTIVE}`],
   ],
   [
-    'the same by the old active alone, which is started again later',
+    'the events of the old active alone show the takeover once it has restarted',
     [...of('nn1', [...NN1_ACTIVE, ...NN1_DIES]), [90_000, 'nn1', 'lockHeldByOther']],
     [FIRST, `nn2 took over from nn1: nn1 did not respond: ${REFUSED}`],
     undefined,
   ],
   [
-    'an old active that stood still, and hears late that it lost the lock',
+    'a change is found if a stalled controller learns late that it lost the lock',
     [
       ...NN1_ACTIVE,
       [60_010, 'nn2', 'lockAcquired'],
@@ -122,7 +122,7 @@ const CASES = [
     undefined,
   ],
   [
-    'a killed NameNode whose lock lives on, since the coordination service was away',
+    'the lock of a killed NameNode that outlives a ZooKeeper outage is not a takeover',
     [
       ...NN1_ACTIVE,
       ...NN1_DIES.slice(0, 2),
@@ -140,7 +140,7 @@ const CASES = [
     undefined,
   ],
   [
-    'fencing that fails',
+    'failed fencing is reported as an unfinished change',
     [...NN1_ACTIVE, ...FENCING_FAILS],
     [
       FIRST,
@@ -154,7 +154,7 @@ const CASES = [
     ],
   ],
   [
-    'an old active that is started anew while nobody can fence it',
+    'a change is explained if the old active restarts while fencing fails',
     [
       ...NN1_ACTIVE,
       ...FENCING_FAILS,
@@ -172,7 +172,7 @@ const CASES = [
     undefined,
   ],
   [
-    'fencing that works in the end',
+    'failed attempts are counted when fencing finally succeeds',
     [
       ...NN1_ACTIVE,
       ...FENCING_FAILS,
@@ -192,7 +192,7 @@ const CASES = [
     undefined,
   ],
   [
-    'a failover on request',
+    'a graceful failover names the caller',
     [
       ...NN1_ACTIVE,
       [7000, 'nn2', 'gracefulFailoverRequested', { caller: 'ann at 10.0.0.9:4711' }],
@@ -213,7 +213,7 @@ const CASES = [
     undefined,
   ],
   [
-    'a request that changes nothing',
+    'a failover request that changes nothing is still listed',
     [
       ...NN1_ACTIVE,
       [7000, 'nn2', 'gracefulFailoverRequested', { caller: 'ann at 10.0.0.9:4711' }],
@@ -227,7 +227,7 @@ const CASES = [
     undefined,
   ],
   [
-    'a session that expires while the NameNode goes on',
+    'a session expiry is explained while the NameNode stays active',
     [
       ...of('nn1', NN1_ACTIVE),
       [8000, 'nn1', 'sessionChanged', { state: 'disconnected' }],
@@ -242,7 +242,7 @@ const CASES = [
     [`nn1: ${IS_ACTIVE}`],
   ],
   [
-    'a pause in which the controllers are restarted: no change',
+    'restarting the controllers during a pause is not a change',
     [
       ...NN1_ACTIVE,
       [50_000, 'nn1', 'lockAcquired'],
@@ -256,7 +256,7 @@ const CASES = [
     undefined,
   ],
   [
-    'a NameNode that dies in that pause',
+    'a failover that a pause delayed is reported as such',
     [
       ...NN1_ACTIVE,
       [4000, 'nn1', 'lockAcquired'],
@@ -276,7 +276,7 @@ const CASES = [
     undefined,
   ],
   [
-    'an active that is started anew with its controller',
+    'a NameNode that restarts together with its controller is reported as active again',
     [
       ...NN1_ACTIVE,
       [50_000, 'nn1', 'lockAcquired'],
@@ -294,7 +294,7 @@ const CASES = [
     undefined,
   ],
   [
-    'ZooKeeper away',
+    'a ZooKeeper outage is reported as the reason why no failover is possible',
     [...of('nn1', NN1_ACTIVE), [8000, 'nn1', 'sessionChanged', { state: 'disconnected' }]],
     [FIRST],
     [
@@ -303,7 +303,7 @@ const CASES = [
     ],
   ],
   [
-    'ZooKeeper that lost its data',
+    'a loss of the data in ZooKeeper is reported',
     [
       ...of('nn1', NN1_ACTIVE),
       [8000, 'nn1', 'sessionChanged', { state: 'expired', cause: 'the service has lost data' }],
@@ -318,7 +318,7 @@ const CASES = [
     ],
   ],
   [
-    'a host that is cut off for long',
+    'a takeover from a host that is cut off names the freeze and the lease',
     [
       ...NN1_ACTIVE,
       [53_500, 'nn1', 'leaseChanged', CUT_OFF],
@@ -337,7 +337,7 @@ const CASES = [
     undefined,
   ],
   [
-    'a host that is cut off for a moment',
+    'a short freeze without a takeover is reported',
     [
       ...NN1_ACTIVE,
       [53_500, 'nn1', 'leaseChanged', CUT_OFF],
@@ -351,7 +351,7 @@ const CASES = [
     [`nn1: ${IS_ACTIVE}`, expect.stringMatching(/^nn2: the controller of nn1 holds the lock/)],
   ],
   [
-    'a NameNode that hangs',
+    'a hung NameNode is explained by the proof of the hang',
     [
       ...NN1_ACTIVE,
       [60_000, 'nn1', 'healthChanged', { to: 'notResponding', silentMs: 45_000, cause: SILENT }],
@@ -372,7 +372,7 @@ const CASES = [
     undefined,
   ],
   [
-    'one that is busy, and one that answers again',
+    'a busy NameNode is reported only until it answers again',
     [
       ...NN1_ACTIVE,
       [20_000, 'nn1', 'silenceJudged', { ...SILENCE, silentMs: 12_000 }],
@@ -388,7 +388,7 @@ const CASES = [
   ],
 ]
 
-/** Everything was killed while nn1 was active, and is started anew: nn1 takes the lock, or nn2. */
+/** Everything is killed while nn1 is active and then restarted. `winner` takes the lock. */
 const ALL_KILLED = (winner, seen, ...more) => [
   ...NN1_ACTIVE,
   [60_000, 'nn1', 'controllerStarted', { rpcAddress: 'nn1:8019', ...seen }],
@@ -413,20 +413,20 @@ const REFUSES = [
 ]
 
 test.each([
-  ['by the next start', ALL_KILLED('nn1', SEEN), 'between 1.5 s and 30.0 s'],
-  ['by another one', ALL_KILLED('nn2', SEEN), 'between 1.5 s and 30.0 s'],
+  ['the old active takes the lock again', ALL_KILLED('nn1', SEEN), 'between 1.5 s and 30.0 s'],
+  ['the other NameNode takes the lock', ALL_KILLED('nn2', SEEN), 'between 1.5 s and 30.0 s'],
   [
-    'where its session lived on',
+    'the old session has survived',
     ALL_KILLED('nn1', SEEN, [60_900, 'nn1', 'sessionReattach', { ok: true }]),
     'between 1.5 s and 30.0 s',
   ],
   [
-    'where its NameNode comes later',
+    'the NameNode starts later than its controller',
     ALL_KILLED('nn1', SEEN, ...REFUSES),
     'between 2.4 s and 30.0 s',
   ],
   [
-    'where its controller is started anew meanwhile, and finds it silent',
+    'the controller restarts and finds its NameNode silent',
     [
       ...NN1_ACTIVE,
       [60_000, 'nn2', 'lockAcquired'],
@@ -439,7 +439,7 @@ test.each([
     'between 30.0 s and 57.5 s',
   ],
   [
-    'where the host of the standby is back first, and the old one then steps down',
+    'the host of the standby is back first, and the old active then steps down',
     [
       ...NN1_ACTIVE,
       [60_000, 'nn2', 'controllerStarted', { rpcAddress: 'nn2:8019' }],
@@ -453,22 +453,22 @@ test.each([
     'between 1.5 s and 30.0 s',
   ],
   [
-    'where its session of before still holds the lock',
+    'the old session still holds the lock',
     ALL_KILLED('nn1', SEEN, [60_500, 'nn1', 'lockHeldByOther']),
     'between 1.5 s and 30.0 s',
   ],
   [
-    'where that session holds the lock, and another is faster then',
+    'the old session holds the lock, and the other controller then wins it',
     ALL_KILLED('nn2', SEEN, [60_500, 'nn1', 'lockHeldByOther'], [60_501, 'nn2', 'lockHeldByOther']),
     'between 1.5 s and 30.0 s',
   ],
-  ['by a release that kept nothing', ALL_KILLED('nn1', {}), 'at least 1.5 s'],
+  ['an earlier release stored no times', ALL_KILLED('nn1', {}), 'at least 1.5 s'],
   [
-    'when its host is back',
+    'the host of the old active comes back',
     [...of('nn2', ALL_KILLED('nn2', {})), [90_000, 'nn1', 'controllerStarted', SEEN]],
     'between 1.5 s and 30.0 s',
   ],
-])('an outage that nobody saw begin is a span: %s', (_name, rows, span) => {
+])('an outage whose start no controller saw is given as a range: %s', (_name, rows, span) => {
   const text = describeChange(roleChanges(eventsOf(rows), NODES).at(-1))
   expect(text).toMatch(/^nn1 is active again|^nn2 took over from nn1/)
   expect(text).toContain(`No NameNode was active for ${span}`)

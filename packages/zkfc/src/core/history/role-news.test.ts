@@ -10,13 +10,13 @@ const of = (kind, more = {}) => ({
   ...more,
 })
 
-test('without Kerberos tickets the advice is a KDC, and not a NameNode that could not log in', () => {
+test('if Kerberos tickets are missing, the advice is to start a KDC', () => {
   const reason =
     'Unable to fence ns/nn1: the Kerberos tickets of nn/h1@R expired at 2026-01-01T00:00:00.000Z'
   expect(adviceOn(reason)).toMatch(/^start a KDC /)
 })
 
-test('while a NameNode cannot be made active the log says so once a minute, with what to do', () => {
+test('while activation keeps failing, the log repeats the cause and the advice once a minute', () => {
   const news = new RoleNews({ ns: ['nn1', 'nn2'] })
   const lines = []
   const step = (input, now) => lines.push(...news.step(input, now).map(({ text }) => text))
