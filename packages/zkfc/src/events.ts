@@ -410,7 +410,7 @@ const SILENCE_WORDS: Readonly<Record<Silence['verdict'], (silence: Silence) => s
   unknown: () => 'Its process cannot be looked at from here',
 }
 
-const OWED_WORDS = {
+const OUTSTANDING_WORDS = {
   health: 'has not answered',
   namespace: 'has not answered what needs the namespace',
   disk: 'has waited for its disk',
@@ -421,7 +421,7 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 /** Describes the verdict on a NameNode that does not answer, and the reason for it. */
 export function describeSilence(silence: Silence): string {
   const { of, silentMs, pid, verdict } = silence
-  const who = `the NameNode (process ${pid}) ${OWED_WORDS[of]} for ${seconds(silentMs)}`
+  const who = `the NameNode (process ${pid}) ${OUTSTANDING_WORDS[of]} for ${seconds(silentMs)}`
   return `${who}. ${SILENCE_WORDS[verdict](silence)}`
 }
 

@@ -83,14 +83,14 @@ export async function formatUnattended(
   const no = (): Promise<boolean> => Promise.resolve(false)
   const tell = (text: string): void => runtime.logger.debug({}, text)
   const options = { force: false, interactive: false, confirm: no, ask: no, nodes, tell }
-  for (let isTold = false; ; isTold = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     signal.throwIfAborted()
     try {
       await formatZk(runtime, config, options)
       return
     } catch (error) {
       if (!(error instanceof StartError) || error.exitCode !== EXIT_NO_SERVICE) throw error
-      if (isTold) continue
+      if (hasWarned) continue
       runtime.logger.warn({}, `waits for the coordination service at ${config.quorum}`)
     }
   }

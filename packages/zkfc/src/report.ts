@@ -14,10 +14,10 @@ import type {
   HealthState,
 } from './events.ts'
 import type { FencingProof } from './fencing/index.ts'
-import { updateView, viewOf } from './core/history/controller-view.ts'
+import { updateView, createView } from './core/history/controller-view.ts'
 import type { ControllerView } from './core/history/controller-view.ts'
 import { holderOf } from './core/history/role-changes.ts'
-import { findingOf } from './core/history/why-not.ts'
+import { explainRole } from './core/history/why-not.ts'
 import type { HaServiceTarget } from './ha-service-target.ts'
 
 /**
@@ -186,7 +186,7 @@ export class Reporter {
   }
 
   #take(event: ControllerEvent): void {
-    this.#view ??= viewOf(event)
+    this.#view ??= createView(event)
     updateView(this.#view, event)
     if (event.kind === 'lockHeldByOther') {
       const nodes = this.#sources.targets.map(({ ref }) => ref.namenodeId)
@@ -208,7 +208,7 @@ export class Reporter {
     const { role } = elector.state
     const { link, sessionId } = elector.session.state
     const { names, found } = core.keeper.readers.state
-    const finding = this.#view && findingOf(this.#view)
+    const finding = this.#view && explainRole(this.#view)
     const why = finding ?? { since: this.#startedAtMs, reason: 'its controller starts' }
     return {
       ...{ nameserviceId, namenodeId },

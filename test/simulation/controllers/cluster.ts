@@ -395,7 +395,7 @@ export class Cluster {
   /**
    * Notes that the controller has lost its record of the lease for the running NameNode process.
    */
-  forgetPromise(id) {
+  forgetLease(id) {
     this.#unkept.add(this.nameNodes.get(id)?.process)
   }
   #unkept = new Set()

@@ -144,7 +144,7 @@ function loseState(context) {
   slot.restartAfterMs = random.between(0, 2000)
   slot.process.kill()
   world.endStrictPause()
-  world.forgetPromise(id)
+  world.forgetLease(id)
   world.sim.host(id).disk.wipe()
   return true
 }

@@ -218,7 +218,7 @@ function localProcesses(cluster, id) {
     isStopped: ({ pid }) => running()?.pid === pid && running().frozen,
     whyCannotFreeze: ({ pid }) => (running()?.pid === pid ? undefined : 'the process has ended'),
     hasWaitingRequests: () => Promise.resolve(cluster.hasWaitingRequests(id)),
-    look({ pid }) {
+    sample({ pid }) {
       const found = running()
       if (found?.pid !== pid || cluster.isBlind) return Promise.resolve(undefined)
       const idle = { cpuMs: 0, readBytes: 0, diskWaits: [], disks: [] }

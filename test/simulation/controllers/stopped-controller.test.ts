@@ -9,7 +9,7 @@ let cluster
 afterEach(() => cluster.dispose())
 
 /** Starts a cluster in which nn1 is active with a lease. Fencing fails, and nothing restarts. */
-async function promised() {
+async function startWithLease() {
   const told = []
   cluster = new Cluster({
     ...{ seed: 'stopped', nodes: ['nn1', 'nn2'], first: 'nn1', lease: true },
@@ -31,7 +31,7 @@ async function handOver(id) {
 const untilActive = id => cluster.sim.runUntil(() => cluster.activeNameNodes().includes(id))
 
 test('a NameNode that has become active again is not killed when its controller restarts', async () => {
-  const told = await promised()
+  const told = await startWithLease()
   const { process } = cluster.nameNodes.get('nn1')
   await handOver('nn1')
   await cluster.sim.runUntil(() => cluster.activeControllers().includes('nn2'))

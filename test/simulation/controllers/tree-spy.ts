@@ -42,7 +42,7 @@ function install() {
     lookForRecovered(this.tree)
     apply.call(this, header, txn, request)
     const before = seen
-    look(this.tree)
+    refresh(this.tree)
     const closesSession = header.type === OpCode.closeSession
     listener?.({ session: header.clientId, before, after: seen, closesSession })
   }
@@ -51,13 +51,13 @@ function install() {
 /** The session of a replayed txn is unknown, so it is assumed to be the owner of the lock. */
 function lookForRecovered(tree) {
   const before = seen
-  if (!look(tree)) return
+  if (!refresh(tree)) return
   const session = before.lock?.owner ?? 0n
   listener?.({ session, before, after: seen, closesSession: false })
 }
 
 /** Reads the two znodes, and returns whether they have changed since the last call. */
-function look(tree) {
+function refresh(tree) {
   const lock = tree.get(LOCK)
   const crumb = tree.get(CRUMB)
   const key = `${lock?.czxid} ${crumb?.czxid} ${crumb?.mzxid}`

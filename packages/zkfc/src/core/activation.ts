@@ -37,7 +37,7 @@ import type { SessionUser, ZkSession } from './zk-session.ts'
  * - The activation is complete when the NameNode has confirmed it and a later read shows that this
  *   session still owns the lock.
  *
- * "Recent contact" (`ZkSession.isFresh`) means that data arrived within a third of the negotiated
+ * "Recent contact" (`ZkSession.hasRecentContact`) means that data arrived within a third of the negotiated
  * session timeout and that this process has not stalled since. The server counts the timeout from
  * the last data that *we* sent, so two thirds of it are left for the step.
  *
@@ -77,7 +77,7 @@ export interface ActivationState {
   /** Grows when an attempt starts or is revoked, so that late replies can be recognized. */
   attempt: number
   startedMs: number
-  crumbVersion: number
+  breadcrumbVersion: number
   /** Whether the breadcrumb names our own NameNode together with others. */
   namesOwn: boolean
   /** The NameNodes that still have to be fenced, in order. */
@@ -92,18 +92,22 @@ export interface ActivationState {
   steps: FailoverStep[]
 }
 
-/** The value of `crumbVersion` if there was no breadcrumb. */
-const NO_CRUMB = -1
+/** The value of `breadcrumbVersion` if there was no breadcrumb. */
+const NO_BREADCRUMB = -1
 const NOTHING = new Uint8Array(0)
 
-const NEEDS_GOOD_TIME: ReadonlySet<Step> = new Set<Step>(['gracefulFence', 'fence', 'transition'])
+const NEEDS_RECENT_CONTACT: ReadonlySet<Step> = new Set<Step>([
+  'gracefulFence',
+  'fence',
+  'transition',
+])
 const WAITS_FOR_OTHERS: ReadonlySet<ActivationPhase> = new Set<Step>([
   'gracefulFence',
   'fence',
   'open',
   'transition',
 ])
-const CRUMB_WRITTEN: ReadonlySet<Step> = new Set<Step>([
+const BREADCRUMB_WRITTEN: ReadonlySet<Step> = new Set<Step>([
   'readBackCrumb',
   'open',
   'transition',
@@ -139,7 +143,7 @@ export class Activation implements SessionUser {
     next: 'readCrumb',
     attempt: 0,
     startedMs: 0,
-    crumbVersion: NO_CRUMB,
+    breadcrumbVersion: NO_BREADCRUMB,
     namesOwn: false,
     toFence: [],
     fencing: 0,
@@ -186,9 +190,9 @@ export class Activation implements SessionUser {
     return this.state.phase !== 'off' && this.state.next !== 'readCrumb'
   }
 
-  get ownsCrumb(): boolean {
+  get ownsBreadcrumb(): boolean {
     const { phase, next } = this.state
-    return phase !== 'off' && (!this.isUnderWay || CRUMB_WRITTEN.has(next))
+    return phase !== 'off' && (!this.isUnderWay || BREADCRUMB_WRITTEN.has(next))
   }
 
   /** Starts an attempt after the lock was won. */
@@ -196,7 +200,7 @@ export class Activation implements SessionUser {
     const s = this.state
     s.attempt += 1
     s.startedMs = this.#context.now
-    s.crumbVersion = NO_CRUMB
+    s.breadcrumbVersion = NO_BREADCRUMB
     s.namesOwn = false
     s.toFence = []
     s.fencing = 0
@@ -224,7 +228,9 @@ export class Activation implements SessionUser {
       s.phase = 'parked'
       return
     }
-    const isOurs = NEEDS_GOOD_TIME.has(step) ? this.#session.isFresh : this.#session.isSure
+    const isOurs = NEEDS_RECENT_CONTACT.has(step)
+      ? this.#session.hasRecentContact
+      : this.#session.isTrusted
     if (!isOurs) {
       s.phase = 'verifySync'
       return this.#session.ask({ op: 'sync', path: 'lock' })
@@ -296,9 +302,9 @@ export class Activation implements SessionUser {
     const s = this.state
     // This is the last check before the activation changes anything.
     if (!this.#owner.isBreadcrumbUpToDate(!isAbsent(result))) return this.#updateBreadcrumbFirst()
-    const verdict = this.#judgeCrumb(result)
+    const verdict = this.#judgeBreadcrumb(result)
     if (verdict.kind === 'refuse') return this.#fail(verdict.reason)
-    if (result.ok) s.crumbVersion = result.version ?? NO_CRUMB
+    if (result.ok) s.breadcrumbVersion = result.version ?? NO_BREADCRUMB
     const isOthers = verdict.kind === 'fence'
     const names = isOthers ? { names: verdict.names } : {}
     this.#context.event({ kind: 'breadcrumbRead', own: verdict.kind === 'own', ...names })
@@ -317,7 +323,7 @@ export class Activation implements SessionUser {
     this.#owner.onBreadcrumbOutdated()
   }
 
-  #judgeCrumb(result: ZkResult): BreadcrumbVerdict | { readonly kind: 'none' } {
+  #judgeBreadcrumb(result: ZkResult): BreadcrumbVerdict | { readonly kind: 'none' } {
     if (isAbsent(result)) return { kind: 'none' }
     if (!result.ok) {
       return { kind: 'refuse', reason: `could not read the breadcrumb: ${codeOf(result)}` }
@@ -375,31 +381,31 @@ export class Activation implements SessionUser {
   }
 
   #writeCrumb(): void {
-    const { crumbVersion: version } = this.state
+    const { breadcrumbVersion: version } = this.state
     const data = this.#ownData
-    if (version === NO_CRUMB) return this.#session.ask({ op: 'create', path: 'crumb', data })
+    if (version === NO_BREADCRUMB) return this.#session.ask({ op: 'create', path: 'crumb', data })
     this.#session.ask({ op: 'setData', path: 'crumb', data, version })
   }
 
   #onWriteCrumb(result: ZkResult): void {
     if (!result.ok) return this.#fail(`could not write the breadcrumb: ${codeOf(result)}`)
-    this.#onCrumbWritten()
+    this.#onBreadcrumbWritten()
   }
 
   /** Finds out whether a write that ended in a connection loss was applied. */
   #onReadBackCrumb(result: ZkResult): void {
-    const { crumbVersion } = this.state
+    const { breadcrumbVersion } = this.state
     if (isAbsent(result)) {
-      if (crumbVersion === NO_CRUMB) return this.#proceed('writeCrumb')
+      if (breadcrumbVersion === NO_BREADCRUMB) return this.#proceed('writeCrumb')
       return this.#fail('the breadcrumb was deleted by somebody while it was written')
     }
     if (!result.ok) return this.#fail(`could not read back the breadcrumb: ${codeOf(result)}`)
-    if (sameBytes(result.data ?? NOTHING, this.#ownData)) return this.#onCrumbWritten()
-    if (result.version === crumbVersion) return this.#proceed('writeCrumb')
+    if (sameBytes(result.data ?? NOTHING, this.#ownData)) return this.#onBreadcrumbWritten()
+    if (result.version === breadcrumbVersion) return this.#proceed('writeCrumb')
     this.#fail('the breadcrumb was changed by somebody while it was written')
   }
 
-  #onCrumbWritten(): void {
+  #onBreadcrumbWritten(): void {
     this.#context.event({ kind: 'breadcrumbWritten' })
     if (!this.#owner.isBreadcrumbUpToDate(true)) return this.#updateBreadcrumbFirst()
     this.#proceed('open')

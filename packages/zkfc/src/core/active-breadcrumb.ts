@@ -51,7 +51,7 @@ export function judgeBreadcrumb(
   const isKnown = (place: NodeRef): boolean => nodes.some(node => isSamePlace(node, place))
   const [active, ...unfenced] = named
   for (const stored of [...unfenced, active]) {
-    const places = placesOf(stored, local, others)
+    const places = addressesToFence(stored, local, others)
     if (typeof places === 'string') return { kind: 'refuse', reason: places }
     nodes.push(...places.filter(place => !isKnown(place)))
   }
@@ -62,7 +62,7 @@ export function judgeBreadcrumb(
 }
 
 /** Returns the addresses at which `stored` must be fenced, or the reason for a refusal. */
-function placesOf(
+function addressesToFence(
   stored: NodeRef,
   local: NodeRef,
   others: readonly NodeRef[],

@@ -30,7 +30,7 @@ export interface ActiveProcessState {
   /** The id of the running search, or 0. */
   recordingId: number
   /** The number of searches during this connection. */
-  lookCount: number
+  searchCount: number
   /** When the last search began. */
   searchedMs: number
   /** Set while the controller tries to prove that the process is gone. */
@@ -42,7 +42,7 @@ export class ActiveProcess {
     isLinked: false,
     identity: null,
     recordingId: 0,
-    lookCount: 0,
+    searchCount: 0,
     searchedMs: 0,
     proof: null,
   }
@@ -59,9 +59,9 @@ export class ActiveProcess {
     const s = this.state
     if (!s.isLinked || s.identity !== null || s.recordingId !== 0) return
     const { now } = this.#context
-    if (s.lookCount >= QUICK_SEARCHES_MAX && now < s.searchedMs + SEARCH_AGAIN_MS) return
+    if (s.searchCount >= QUICK_SEARCHES_MAX && now < s.searchedMs + SEARCH_AGAIN_MS) return
     s.searchedMs = now
-    s.lookCount += 1
+    s.searchCount += 1
     s.recordingId = this.#context.nextId()
     this.#context.emit({ kind: 'recordProcess', id: s.recordingId })
   }
@@ -89,18 +89,18 @@ export class ActiveProcess {
     // This may be another process, so the old record proves nothing about it.
     s.identity = null
     s.recordingId = 0
-    s.lookCount = 0
+    s.searchCount = 0
   }
 
   /**
    * Starts to prove that the process is gone. Returns false if a proof is impossible or useless.
-   * `isEnded` means that this controller killed the process, so a longer wait is worthwhile.
+   * `wasKilled` means that this controller killed the process, so a longer wait is worthwhile.
    */
-  prove(isEnded: boolean): boolean {
+  prove(wasKilled: boolean): boolean {
     const s = this.state
     const { sharedEditsFenced, processEvidenceMs, crumbDeleteMs } = this.#settings
     if (s.identity === null || !sharedEditsFenced || processEvidenceMs <= 0) return false
-    const limitMs = isEnded ? Math.max(processEvidenceMs, crumbDeleteMs) : processEvidenceMs
+    const limitMs = wasKilled ? Math.max(processEvidenceMs, crumbDeleteMs) : processEvidenceMs
     s.proof = { untilMs: this.#context.now + limitMs, waiting: 0, retryMs: Infinity }
     this.#ask()
     return true

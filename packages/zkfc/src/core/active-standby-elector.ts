@@ -1,7 +1,7 @@
 import { sameBytes, unreachable } from '@baton/runtime'
 import { nameOf } from './active-breadcrumb.ts'
 import { BreadcrumbRemoval } from './breadcrumb-removal.ts'
-import type { CrumbProof } from './breadcrumb-removal.ts'
+import type { InactivityProof } from './breadcrumb-removal.ts'
 import type { LocalNameNode } from './local-name-node.ts'
 import type { SessionChanged, ZkOperation, ZkResult, ZooKeeperInput } from './inputs-and-effects.ts'
 import { RoleResumption } from './role-resumption.ts'
@@ -96,7 +96,7 @@ export interface ElectorState {
    * fencing is needed. Set if a session ended unexpectedly since our NameNode was last active, or
    * if the parent znode was new when the controller started.
    */
-  mayMissCrumb: boolean
+  mayHaveLostBreadcrumb: boolean
   /** The id of the pending read that finds the active NameNode for a graceful failover, or 0. */
   activeRead: number
 }
@@ -128,7 +128,7 @@ export class ActiveStandbyElector {
     refusal: '',
     waitedOwner: 0n,
     newElection: 'no',
-    mayMissCrumb: false,
+    mayHaveLostBreadcrumb: false,
     activeRead: 0,
   }
   readonly session: ZkSession
@@ -304,7 +304,7 @@ export class ActiveStandbyElector {
     const wasClosing = this.session.state.link === 'closing'
     if (s.activeRead !== 0) this.#onActiveRead({ ok: false, error: 'sessionExpired' })
     if (wasClosing) return this.#onClosed()
-    s.mayMissCrumb = true
+    s.mayHaveLostBreadcrumb = true
     this.session.onGone()
     this.#resumption?.onSessionGone()
     this.#context.emit({ kind: 'clearSession' })
@@ -353,7 +353,7 @@ export class ActiveStandbyElector {
       const text = `Couldn't determine existence of znode '${this.#settings.parentPath}'`
       return this.#fatalReply(result, text)
     }
-    if (result.ok && result.childVersion === 0) this.state.mayMissCrumb = true
+    if (result.ok && result.childVersion === 0) this.state.mayHaveLostBreadcrumb = true
     this.#setTask('none')
     this.#context.emit({ kind: 'parentChecked', exists: result.ok })
   }
@@ -443,7 +443,7 @@ export class ActiveStandbyElector {
     if (result.error === 'nodeExists') return this.#onHeldByOther()
     if (result.error === 'noNode') {
       this.state.newElection = 'suspected'
-      this.state.mayMissCrumb = true
+      this.state.mayHaveLostBreadcrumb = true
       return this.#awaitParent()
     }
     const { lockPath } = this.#settings
@@ -511,7 +511,7 @@ export class ActiveStandbyElector {
   }
 
   #onHeldByOther(): void {
-    if (this.#nameNode.isSurelyInactive) this.#becomeStandby(undefined)
+    if (this.#nameNode.isInactiveAndNeverActivated) this.#becomeStandby(undefined)
     else this.#prove()
   }
 
@@ -533,7 +533,8 @@ export class ActiveStandbyElector {
     }
     this.state.role = 'waiting'
     this.state.waitedOwner = result.owner ?? 0n
-    const text = 'the lock belongs to an earlier session of this controller: waiting for it to expire, without a demotion'
+    const text =
+      'the lock belongs to an earlier session of this controller: waiting for it to expire, without a demotion'
     this.#context.event({ kind: 'decision', text })
     this.watchLock()
   }
@@ -582,7 +583,7 @@ export class ActiveStandbyElector {
   /** Keeps the lock and takes the role `active`. */
   keepLock(): void {
     this.state.role = 'active'
-    this.state.mayMissCrumb = false
+    this.state.mayHaveLostBreadcrumb = false
     this.#onWatched()
   }
 
@@ -652,12 +653,15 @@ export class ActiveStandbyElector {
    * Leaves the election (Java: quitElection). Closing the session releases the lock. The breadcrumb
    * is deleted first, but only if `proof` shows that our NameNode needs no fencing.
    */
-  quit(proof: CrumbProof | undefined, untilMs: number): void {
+  quit(proof: InactivityProof | undefined, untilMs: number): void {
     const { link, wanted } = this.session.state
     const user = this.#user
-    const ownsCrumb = this.isActive || user?.ownsCrumb === true
+    const ownsBreadcrumb = this.isActive || user?.ownsBreadcrumb === true
     if (wanted) {
-      this.#context.event({ kind: 'electionLeft', needFence: proof === undefined && ownsCrumb })
+      this.#context.event({
+        kind: 'electionLeft',
+        needFence: proof === undefined && ownsBreadcrumb,
+      })
     }
     this.session.want(false)
     user?.abandon?.()
@@ -669,7 +673,7 @@ export class ActiveStandbyElector {
       return this.#listener.onElectionLeft()
     }
     if (link !== 'connected' || !this.isActive || proof === undefined) {
-      if (ownsCrumb) this.#context.event({ kind: 'breadcrumbKept' })
+      if (ownsBreadcrumb) this.#context.event({ kind: 'breadcrumbKept' })
       return this.#closeSession()
     }
     this.lend(new BreadcrumbRemoval(this.#context, this, { proof, untilMs }))

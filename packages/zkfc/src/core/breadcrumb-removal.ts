@@ -5,7 +5,7 @@ import { isAbsent } from './zk-session.ts'
 import type { SessionLender, SessionUser } from './zk-session.ts'
 
 /** The evidence that our NameNode needs no fencing, which allows deleting our breadcrumb. */
-export type CrumbProof = 'standbyConfirmed' | 'processGone'
+export type InactivityProof = 'standbyConfirmed' | 'processGone'
 
 /*
  * Deletes our breadcrumb while the controller leaves the election and still holds the lock (Java:
@@ -15,18 +15,18 @@ export type CrumbProof = 'standbyConfirmed' | 'processGone'
  */
 export class BreadcrumbRemoval implements SessionUser {
   phase: 'quitRead' | 'quitWrite' = 'quitRead'
-  readonly ownsCrumb = true
+  readonly ownsBreadcrumb = true
   readonly deadline: number
   readonly #context: StepContext
   readonly #elector: SessionLender
-  readonly #proof: CrumbProof
+  readonly #proof: InactivityProof
   /** Whether the delete has been sent and not yet answered. */
   #isAsked = false
 
   constructor(
     context: StepContext,
     elector: SessionLender,
-    { proof, untilMs }: { readonly proof: CrumbProof; readonly untilMs: number },
+    { proof, untilMs }: { readonly proof: InactivityProof; readonly untilMs: number },
   ) {
     this.#context = context
     this.#elector = elector
@@ -63,15 +63,15 @@ export class BreadcrumbRemoval implements SessionUser {
   }
 
   #keep(): void {
-    this.#tellKept()
+    this.#reportKept()
     this.#elector.releaseLock()
   }
 
   onSessionGone(cause: string): void {
-    this.#tellKept(cause)
+    this.#reportKept(cause)
   }
 
-  #tellKept(cause?: string): void {
+  #reportKept(cause?: string): void {
     const isUnanswered = this.#isAsked ? { isUnanswered: true as const } : {}
     const why = cause === undefined ? {} : { cause }
     this.#context.event({ kind: 'breadcrumbKept', ...isUnanswered, ...why })

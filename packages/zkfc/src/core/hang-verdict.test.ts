@@ -1,26 +1,26 @@
 import { describe, expect, test } from 'vitest'
 import { judgeSilence } from './hang-verdict.ts'
-import type { HangVerdict, NameNodeLook } from './hang-verdict.ts'
+import type { HangVerdict, NameNodeSample } from './hang-verdict.ts'
 
 const LIMIT_MS = 12_000
 const DISK = { name: '8:0', finishedCount: 5, waitingCount: 1 }
-const IDLE: NameNodeLook = {
+const IDLE: NameNodeSample = {
   ...{ atMs: 0, isStopped: false, cpuMs: 100, readBytes: 0 },
   ...{ diskWaits: [], disks: [DISK] },
 }
 
-type Change = (secondsSilent: number) => Partial<NameNodeLook>
+type Change = (secondsSilent: number) => Partial<NameNodeSample>
 
 /** Judges a silence that began at time 0, with one sample per second, at the last sample. */
 function judged(seconds: number, change: Change, isSeen = (_second: number) => true): HangVerdict {
   const all = Array.from({ length: seconds }, (_, at) => at + 1).filter(isSeen)
-  const looks = all.map(at => ({ ...IDLE, atMs: at * 1000, ...change(at) }))
-  return judgeSilence(looks, { nowMs: seconds * 1000, sinceMs: 0, limitMs: LIMIT_MS })
+  const samples = all.map(at => ({ ...IDLE, atMs: at * 1000, ...change(at) }))
+  return judgeSilence(samples, { nowMs: seconds * 1000, sinceMs: 0, limitMs: LIMIT_MS })
 }
 
 const stopped: Change = () => ({ isStopped: true })
 const stuck: Change = () => ({ diskWaits: ['7/30'] })
-const dump = (second: number, ...deadlock: string[]): Partial<NameNodeLook> =>
+const dump = (second: number, ...deadlock: string[]): Partial<NameNodeSample> =>
   second % 4 === 0 ? { deadlock } : {}
 
 describe('a hang is proven', () => {
@@ -75,7 +75,11 @@ describe('no hang is proven', () => {
     ['waits for a disk again and again', at => ({ diskWaits: [`7/${at}`] }), 'idle'],
     ['has a dead disk nobody waits for', () => ({}), 'idle'],
     ['has no disk with counters', at => ({ ...stuck(at), disks: [] }), 'idle'],
-    ['was deadlocked only until a lock timed out', at => dump(at, ...(at === 4 ? ['a', 'b'] : [])), 'idle'],
+    [
+      'was deadlocked only until a lock timed out',
+      at => dump(at, ...(at === 4 ? ['a', 'b'] : [])),
+      'idle',
+    ],
   ]
   test.each(rows)('for a NameNode that %s', (_name, change, kind) => {
     expect(judged(12, change)).toEqual({ kind })

@@ -14,7 +14,7 @@
  * Only `hung` allows killing the process. Garbage collection uses a lot of CPU time, so it counts
  * as busy. The background work of a JVM whose threads all wait stays below `BUSY_SHARE`.
  */
-export interface NameNodeLook {
+export interface NameNodeSample {
   /** When the sample was taken, on the controller's monotonic clock. */
   readonly atMs: number
   readonly isStopped: boolean
@@ -36,7 +36,7 @@ export interface NameNodeLook {
   readonly hasSuccessor?: boolean
 }
 
-export interface DiskLook {
+export interface DiskSample {
   readonly name: string
   /** Reads, writes and flushes since the boot. */
   readonly finishedCount: number
@@ -62,22 +62,22 @@ const WORK_SPAN_MS = 5000
 const BUSY_SHARE = 0.05
 const BUSY_READ_BYTES_PER_MS = 1000
 
-type Proof = (looks: readonly NameNodeLook[]) => boolean
+type Proof = (samples: readonly NameNodeSample[]) => boolean
 
 const PROOFS: readonly (readonly ['stopped' | 'disk' | 'deadlock', Proof])[] = [
-  ['stopped', looks => looks.every(({ isStopped }) => isStopped)],
-  ['disk', looks => hasEndlessWait(looks) && hasDeadDisk(looks)],
+  ['stopped', samples => samples.every(({ isStopped }) => isStopped)],
+  ['disk', samples => hasEndlessWait(samples) && hasDeadDisk(samples)],
   ['deadlock', isDeadlocked],
 ]
 
 /** Judges a silence from all samples since the unanswered request, the oldest first. */
-export function judgeSilence(looks: readonly NameNodeLook[], silence: Silence): HangVerdict {
-  const seen = seenThroughout(looks, silence)
+export function judgeSilence(samples: readonly NameNodeSample[], silence: Silence): HangVerdict {
+  const seen = seenThroughout(samples, silence)
   const how = seen && PROOFS.find(([, holds]) => holds(seen))?.[0]
   if (how !== undefined) return { kind: 'hung', how }
-  const last = looks.at(-1)
+  const last = samples.at(-1)
   if (last === undefined || silence.nowMs - last.atMs > GAP_MAX_MS) return { kind: 'unknown' }
-  const first = looks.find(({ atMs }) => atMs >= last.atMs - WORK_SPAN_MS)
+  const first = samples.find(({ atMs }) => atMs >= last.atMs - WORK_SPAN_MS)
   if (first === undefined || first === last) return { kind: 'unknown' }
   return { kind: works(first, last) ? 'busy' : 'idle' }
 }
@@ -86,14 +86,14 @@ export function judgeSilence(looks: readonly NameNodeLook[], silence: Silence): 
  * Returns the samples that cover the limit, or undefined if it has not passed or there is a gap.
  */
 function seenThroughout(
-  looks: readonly NameNodeLook[],
+  samples: readonly NameNodeSample[],
   { nowMs, sinceMs, limitMs }: Silence,
-): readonly NameNodeLook[] | undefined {
+): readonly NameNodeSample[] | undefined {
   const fromMs = nowMs - limitMs
-  const seen = looks.slice(
+  const seen = samples.slice(
     Math.max(
       0,
-      looks.findLastIndex(({ atMs }) => atMs <= fromMs),
+      samples.findLastIndex(({ atMs }) => atMs <= fromMs),
     ),
   )
   const [first] = seen
@@ -104,19 +104,21 @@ function seenThroughout(
   return times.every((atMs, at) => atMs - (times[at - 1] ?? atMs) <= GAP_MAX_MS) ? seen : undefined
 }
 
-function hasEndlessWait(looks: readonly NameNodeLook[]): boolean {
-  const [first, ...more] = looks
-  return (first?.diskWaits ?? []).some(wait => more.every(look => look.diskWaits.includes(wait)))
+function hasEndlessWait(samples: readonly NameNodeSample[]): boolean {
+  const [first, ...more] = samples
+  return (first?.diskWaits ?? []).some(wait =>
+    more.every(sample => sample.diskWaits.includes(wait)),
+  )
 }
 
 /**
  * Whether one disk has pending requests and completes none, or no disk completes anything, as under
  * a frozen file system. A disk that is merely slow completes some requests.
  */
-function hasDeadDisk(looks: readonly NameNodeLook[]): boolean {
-  const disks = looks[0]?.disks ?? []
+function hasDeadDisk(samples: readonly NameNodeSample[]): boolean {
+  const disks = samples[0]?.disks ?? []
   const states = disks.map(({ name, finishedCount }) => {
-    const seen = looks.map(look => look.disks.find(disk => disk.name === name))
+    const seen = samples.map(sample => sample.disks.find(disk => disk.name === name))
     const isStill = seen.every(disk => disk?.finishedCount === finishedCount)
     return { isStill, hasWork: seen.every(disk => (disk?.waitingCount ?? 0) > 0) }
   })
@@ -125,15 +127,15 @@ function hasDeadDisk(looks: readonly NameNodeLook[]): boolean {
 }
 
 /** Requires the same threads in at least two dumps, because some lock waits have a timeout. */
-function isDeadlocked(looks: readonly NameNodeLook[]): boolean {
-  const dumps = looks.flatMap(({ deadlock }) =>
+function isDeadlocked(samples: readonly NameNodeSample[]): boolean {
+  const dumps = samples.flatMap(({ deadlock }) =>
     deadlock === undefined ? [] : [deadlock.join('\n')],
   )
   const [first] = dumps
   return dumps.length > 1 && first !== '' && dumps.every(dump => dump === first)
 }
 
-function works(first: NameNodeLook, last: NameNodeLook): boolean {
+function works(first: NameNodeSample, last: NameNodeSample): boolean {
   const spanMs = last.atMs - first.atMs
   return (
     last.cpuMs - first.cpuMs >= spanMs * BUSY_SHARE ||

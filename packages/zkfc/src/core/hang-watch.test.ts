@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { SETTINGS } from '../../test/support/golden.ts'
-import type { NameNodeLook } from './hang-verdict.ts'
+import type { NameNodeSample } from './hang-verdict.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import type { HealthCause } from './health-monitor.ts'
 import type { Effect, HangInput, HealthInput, ProcessIdentity } from './inputs-and-effects.ts'
@@ -18,7 +18,7 @@ class Beside {
   now = 0
   answers = { health: true, namespace: true }
   /** Returns a sample of the process. Undefined if the process cannot be inspected. */
-  look: ((nowMs: number) => Partial<NameNodeLook>) | undefined = () => ({})
+  sample: ((nowMs: number) => Partial<NameNodeSample>) | undefined = () => ({})
   activeProcess: ProcessIdentity | null = IDENTITY
   hasSuccessor = true
   readonly verdicts: string[] = []
@@ -62,7 +62,7 @@ class Beside {
   }
 
   #carryOut(effect: Effect): void {
-    if (effect.kind === 'endProcess') {
+    if (effect.kind === 'killProcess') {
       this.endedAt = this.now
       this.answers = silent
     }
@@ -79,13 +79,13 @@ class Beside {
     if (kind === 'getStatus') this.#answer('health', { kind: 'statusReplied', id, status })
     if (kind === 'checkHealth') this.#answer('health', { kind: 'healthReplied', id })
     if (kind === 'askNamespace') this.#answer('namespace', { kind: 'namespaceAnswered', id })
-    if (kind !== 'lookAtProcess') return
-    const seen = this.look?.(this.now)
-    const look = { isStopped: false, cpuMs: 0, readBytes: 0, diskWaits: [], disks: [], ...seen }
-    const more = { hasSuccessor: this.hasSuccessor, deadlock: look.deadlock ?? [] }
-    delete look.deadlock
-    const all = { ...look, ...(effect.isThorough && more) }
-    this.#input({ kind: 'processLooked', id, ...(seen && { look: all }) })
+    if (kind !== 'sampleProcess') return
+    const seen = this.sample?.(this.now)
+    const sample = { isStopped: false, cpuMs: 0, readBytes: 0, diskWaits: [], disks: [], ...seen }
+    const more = { hasSuccessor: this.hasSuccessor, deadlock: sample.deadlock ?? [] }
+    delete sample.deadlock
+    const all = { ...sample, ...(effect.isThorough && more) }
+    this.#input({ kind: 'processSampled', id, ...(seen && { sample: all }) })
   }
 
   run(durationMs: number): void {
@@ -116,7 +116,7 @@ beforeEach(() => {
 describe('an active NameNode is killed', () => {
   test('13 s after it was stopped', () => {
     beside.answers = silent
-    beside.look = () => ({ isStopped: true })
+    beside.sample = () => ({ isStopped: true })
     beside.run(12_900)
     expect(beside.verdicts).toEqual([])
     beside.run(200)
@@ -127,7 +127,7 @@ describe('an active NameNode is killed', () => {
 
   test('when its threads are deadlocked, even if it answers health checks', () => {
     beside.answers = { health: true, namespace: false }
-    beside.look = () => ({ deadlock: ['a', 'b'] })
+    beside.sample = () => ({ deadlock: ['a', 'b'] })
     beside.run(13_100)
     expect(beside.verdicts).toEqual(['notResponding: hung @13'])
     expect(beside.told).toEqual(['namespace deadlock'])
@@ -135,7 +135,7 @@ describe('an active NameNode is killed', () => {
 
   test('when its disk is dead, even if it answers every request', () => {
     const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 1 }]
-    beside.look = () => ({ diskWaits: ['5/1'], disks })
+    beside.sample = () => ({ diskWaits: ['5/1'], disks })
     beside.run(14_100)
     expect(beside.verdicts).toEqual(['notResponding: hung @13'])
     expect(beside.told).toEqual(['disk disk'])
@@ -144,7 +144,7 @@ describe('an active NameNode is killed', () => {
   test('sooner if the configured health timeout is shorter', () => {
     beside = new Beside({ healthTimeoutMs: 3000, hungLimitMs: 2400 })
     beside.answers = silent
-    beside.look = () => ({ isStopped: true })
+    beside.sample = () => ({ isStopped: true })
     beside.run(3500)
     expect(beside.verdicts).toEqual(['notResponding: hung @3'])
   })
@@ -153,7 +153,7 @@ describe('an active NameNode is killed', () => {
 describe('an active NameNode keeps its role', () => {
   test('while it is busy, even if it answers nothing', () => {
     beside.answers = silent
-    beside.look = nowMs => ({ cpuMs: nowMs })
+    beside.sample = nowMs => ({ cpuMs: nowMs })
     beside.run(100_000)
     beside.goOn()
     beside.run(10_000)
@@ -170,7 +170,7 @@ describe('an active NameNode keeps its role', () => {
 
   test('while its disk is slow', () => {
     const disk = (nowMs: number) => ({ name: '8:0', finishedCount: nowMs, waitingCount: 1 })
-    beside.look = nowMs => ({
+    beside.sample = nowMs => ({
       diskWaits: [`5/${Math.floor(nowMs / 20_000)}`],
       disks: [disk(nowMs)],
     })
@@ -181,7 +181,7 @@ describe('an active NameNode keeps its role', () => {
 
   test('though it was stopped, until another NameNode is ready', () => {
     beside.answers = silent
-    beside.look = () => ({ isStopped: true })
+    beside.sample = () => ({ isStopped: true })
     beside.hasSuccessor = false
     beside.run(20_000)
     expect(beside.verdicts).toEqual([])
@@ -202,7 +202,7 @@ describe('an active NameNode keeps its role', () => {
 
   test('if the successor was ready a moment ago, but is not ready now', () => {
     beside.answers = silent
-    beside.look = () => ({ isStopped: true })
+    beside.sample = () => ({ isStopped: true })
     beside.run(12_000)
     beside.hasSuccessor = false
     beside.run(20_000)
@@ -212,7 +212,7 @@ describe('an active NameNode keeps its role', () => {
   test('while this controller has frozen it, and for a full timeout afterwards', () => {
     beside.setFrozen(true)
     beside.answers = silent
-    beside.look = () => ({ isStopped: true })
+    beside.sample = () => ({ isStopped: true })
     beside.run(200_000)
     beside.setFrozen(false)
     beside.run(11_000)
@@ -225,14 +225,14 @@ describe('an active NameNode keeps its role', () => {
 describe('a NameNode that is silent for the whole timeout counts as dead', () => {
   const rows: readonly (readonly [string, (of: Beside) => void, number])[] = [
     ['does nothing', () => {}, 46],
-    ['cannot be inspected', of => (of.look = undefined), 46],
+    ['cannot be inspected', of => (of.sample = undefined), 46],
     ['is not active, or paused', of => (of.activeProcess = null), 46],
     [
       'worked until a moment ago',
-      of => (of.look = nowMs => ({ cpuMs: Math.min(nowMs, 35_000) })),
+      of => (of.sample = nowMs => ({ cpuMs: Math.min(nowMs, 35_000) })),
       79,
     ],
-    ['stays busy beyond the busy limit', of => (of.look = nowMs => ({ cpuMs: nowMs })), 300],
+    ['stays busy beyond the busy limit', of => (of.sample = nowMs => ({ cpuMs: nowMs })), 300],
   ]
   test.each(rows)('if it %s', (_name, arrange, atSecond) => {
     beside.answers = silent

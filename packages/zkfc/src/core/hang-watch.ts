@@ -1,6 +1,6 @@
 import { HANG_PROOFS } from '../events.ts'
 import { judgeSilence } from './hang-verdict.ts'
-import type { NameNodeLook } from './hang-verdict.ts'
+import type { NameNodeSample } from './hang-verdict.ts'
 import type { HangInput, ProcessIdentity } from './inputs-and-effects.ts'
 import { reasonToKill } from './kill-decision.ts'
 import type { FailoverSettings } from './settings.ts'
@@ -34,24 +34,24 @@ import type { StepContext } from './step-context.ts'
  * If `ha.health-monitor.rpc-timeout.ms` is shorter than Hadoop's default of 45 s, it still applies:
  * a hang then has to be proven within four fifths of it.
  */
-const OWED = ['health', 'namespace', 'disk'] as const
-type Owed = (typeof OWED)[number]
+const OUTSTANDING = ['health', 'namespace', 'disk'] as const
+type Outstanding = (typeof OUTSTANDING)[number]
 
 export interface HangWatchState {
   /** Since when each item has been outstanding, or Infinity if it is not. */
-  owed: Record<Owed, number>
+  outstanding: Record<Outstanding, number>
   /** The id of the pending namespace request, or 0. */
   namespaceId: number
   /** The recent samples, the oldest first. */
-  looks: NameNodeLook[]
+  samples: NameNodeSample[]
   /** The id of the pending sample, or 0. */
-  lookId: number
-  lookDueMs: number
+  sampleId: number
+  sampleDueMs: number
   lastThoroughMs: number
   /** When the process was last seen working while something was outstanding. */
   busyMs: number
   /** The start of the silence that has been reported, or Infinity if none has. */
-  toldOfMs: number
+  reportedSinceMs: number
 }
 
 export interface HangWatchOwner {
@@ -63,22 +63,22 @@ export interface HangWatchOwner {
 }
 
 const ROUTINE_INTERVAL_MS = 2000
-const LOOK_INTERVAL_MS = 1000
+const SAMPLE_INTERVAL_MS = 1000
 /** A thread dump halts all threads, so an answer that is only a little late does not trigger it. */
 const THOROUGH_AFTER_MS = 2000
 const THOROUGH_INTERVAL_MS = 4000
 /** More samples than any verdict needs. */
-const LOOKS_MAX = 60
+const SAMPLES_MAX = 60
 
 const newState = (): HangWatchState => ({
-  owed: { health: Infinity, namespace: Infinity, disk: Infinity },
+  outstanding: { health: Infinity, namespace: Infinity, disk: Infinity },
   namespaceId: 0,
-  looks: [],
-  lookId: 0,
-  lookDueMs: -Infinity,
+  samples: [],
+  sampleId: 0,
+  sampleDueMs: -Infinity,
   lastThoroughMs: -Infinity,
   busyMs: -Infinity,
-  toldOfMs: Infinity,
+  reportedSinceMs: Infinity,
 })
 
 export class HangWatch {
@@ -99,30 +99,30 @@ export class HangWatch {
 
   get deadline(): number {
     const isWatched = this.#settings.hungLimitMs > 0 && this.#owner.activeProcess !== null
-    return isWatched ? this.state.lookDueMs : Infinity
+    return isWatched ? this.state.sampleDueMs : Infinity
   }
 
   get #sinceMs(): number {
-    return Math.min(...Object.values(this.state.owed))
+    return Math.min(...Object.values(this.state.outstanding))
   }
 
   /** Marks an item as outstanding. An item that is outstanding already keeps its earlier time. */
-  onAsked(what: Owed): void {
+  onAsked(what: Outstanding): void {
     const s = this.state
-    s.owed[what] = Math.min(s.owed[what], this.#context.now)
-    s.lookDueMs = Math.min(s.lookDueMs, this.#context.now + LOOK_INTERVAL_MS)
+    s.outstanding[what] = Math.min(s.outstanding[what], this.#context.now)
+    s.sampleDueMs = Math.min(s.sampleDueMs, this.#context.now + SAMPLE_INTERVAL_MS)
   }
 
-  onAnswered(what: Owed): void {
+  onAnswered(what: Outstanding): void {
     const s = this.state
-    s.owed[what] = Infinity
+    s.outstanding[what] = Infinity
     if (what === 'namespace') s.namespaceId = 0
-    if (s.toldOfMs === Infinity || this.#sinceMs <= s.toldOfMs) return
+    if (s.reportedSinceMs === Infinity || this.#sinceMs <= s.reportedSinceMs) return
     this.#context.event({
       kind: 'silenceEnded',
-      silentMs: Math.round(this.#context.now - s.toldOfMs),
+      silentMs: Math.round(this.#context.now - s.reportedSinceMs),
     })
-    s.toldOfMs = Infinity
+    s.reportedSinceMs = Infinity
   }
 
   /** Forgets all outstanding items and samples. */
@@ -147,14 +147,14 @@ export class HangWatch {
     if (now < this.deadline || identity === null) return
     const sinceMs = this.#sinceMs
     const verdictMs = sinceMs + this.#settings.hungLimitMs
-    s.lookDueMs = now + (sinceMs === Infinity ? ROUTINE_INTERVAL_MS : LOOK_INTERVAL_MS)
-    if (verdictMs > now) s.lookDueMs = Math.min(s.lookDueMs, verdictMs)
-    if (s.lookId !== 0) return
+    s.sampleDueMs = now + (sinceMs === Infinity ? ROUTINE_INTERVAL_MS : SAMPLE_INTERVAL_MS)
+    if (verdictMs > now) s.sampleDueMs = Math.min(s.sampleDueMs, verdictMs)
+    if (s.sampleId !== 0) return
     const isThorough =
       now - sinceMs >= THOROUGH_AFTER_MS && now - s.lastThoroughMs >= THOROUGH_INTERVAL_MS
     if (isThorough) s.lastThoroughMs = now
-    s.lookId = this.#context.nextId()
-    this.#context.emit({ kind: 'lookAtProcess', id: s.lookId, identity, isThorough })
+    s.sampleId = this.#context.nextId()
+    this.#context.emit({ kind: 'sampleProcess', id: s.sampleId, identity, isThorough })
   }
 
   step(input: HangInput): void {
@@ -183,11 +183,11 @@ export class HangWatch {
 
   #onSeen(look: NameNodeLook): void {
     const s = this.state
-    const before = s.looks.at(-1)?.diskWaits ?? []
-    s.looks = [...s.looks.slice(1 - LOOKS_MAX), look]
+    const before = s.samples.at(-1)?.diskWaits ?? []
+    s.samples = [...s.samples.slice(1 - SAMPLES_MAX), sample]
     // None of the earlier disk waits is left, so they have ended.
-    if (!look.diskWaits.some(wait => before.includes(wait))) this.onAnswered('disk')
-    if (look.diskWaits.length > 0) this.onAsked('disk')
+    if (!sample.diskWaits.some(wait => before.includes(wait))) this.onAnswered('disk')
+    if (sample.diskWaits.length > 0) this.onAsked('disk')
   }
 
   #judge(): void {
@@ -195,36 +195,36 @@ export class HangWatch {
     const { now: nowMs } = this.#context
     const identity = this.#owner.activeProcess
     const sinceMs = this.#sinceMs
-    const looks = s.looks.filter(({ atMs }) => atMs >= sinceMs)
-    const verdict = judgeSilence(looks, { nowMs, sinceMs, limitMs: this.#settings.hungLimitMs })
+    const samples = s.samples.filter(({ atMs }) => atMs >= sinceMs)
+    const verdict = judgeSilence(samples, { nowMs, sinceMs, limitMs: this.#settings.hungLimitMs })
     if (verdict.kind === 'busy') s.busyMs = nowMs
     if (identity === null || nowMs - sinceMs < this.#settings.hungLimitMs) return
-    const successorLook = looks.findLast(look => look.hasSuccessor !== undefined)
-    const hasSuccessor = successorLook?.hasSuccessor === true
-    if (verdict.kind === 'hung' && hasSuccessor && successorLook.atMs < nowMs) {
+    const successorSample = samples.findLast(sample => sample.hasSuccessor !== undefined)
+    const hasSuccessor = successorSample?.hasSuccessor === true
+    if (verdict.kind === 'hung' && hasSuccessor && successorSample.atMs < nowMs) {
       // The successor was ready some seconds ago. It has to be ready now, so it is asked again.
       s.lastThoroughMs = -Infinity
-      s.lookDueMs = nowMs
+      s.sampleDueMs = nowMs
       return
     }
     const hung = verdict.kind === 'hung' && { proof: HANG_PROOFS[verdict.how], hasSuccessor }
     const reason = reasonToKill({ isPaused: this.#owner.isPaused, ...(hung && { hung }) })
-    const isEnded = reason !== undefined
-    if (isEnded || s.toldOfMs === Infinity) {
-      s.toldOfMs = sinceMs
+    const isKilled = reason !== undefined
+    if (isKilled || s.reportedSinceMs === Infinity) {
+      s.reportedSinceMs = sinceMs
       this.#context.event({
         kind: 'silenceJudged',
         verdict: verdict.kind === 'hung' ? verdict.how : verdict.kind,
-        isEnded,
-        of: OWED.find(what => s.owed[what] === sinceMs) ?? 'health',
+        isEnded: isKilled,
+        of: OUTSTANDING.find(what => s.outstanding[what] === sinceMs) ?? 'health',
         silentMs: Math.round(nowMs - sinceMs),
         pid: identity.pid,
-        cpuMs: (looks.at(-1)?.cpuMs ?? 0) - (looks[0]?.cpuMs ?? 0),
-        threads: looks.findLast(({ deadlock }) => deadlock !== undefined)?.deadlock ?? [],
+        cpuMs: (samples.at(-1)?.cpuMs ?? 0) - (samples[0]?.cpuMs ?? 0),
+        threads: samples.findLast(({ deadlock }) => deadlock !== undefined)?.deadlock ?? [],
       })
     }
-    if (!isEnded) return
-    this.#context.emit({ kind: 'endProcess', identity })
+    if (!isKilled) return
+    this.#context.emit({ kind: 'killProcess', identity })
     this.forget()
     this.#owner.onHung(reason, nowMs - sinceMs)
   }

@@ -61,7 +61,7 @@ export interface HealthMonitorState {
   /** How much the timeout has been extended because the controller itself was stalled. */
   graceMs: number
   /** The kind of the last reported connection failure. A repetition is not reported again. */
-  told: string
+  reportedFailure: string
   /** Silence is ignored until this time, because the NameNode is busy with our transition. */
   suspendedUntilMs: number
   /** Whether this controller has frozen the process, in which case silence is expected. */
@@ -116,7 +116,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     silentSinceMs: 0,
     retryAtOnceUntilMs: -Infinity,
     graceMs: 0,
-    told: '',
+    reportedFailure: '',
     suspendedUntilMs: -Infinity,
     isFrozen: false,
   }
@@ -155,7 +155,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
 
   step(input: HealthInput | HangInput): void {
     const s = this.state
-    if (input.kind === 'namespaceAnswered' || input.kind === 'processLooked') {
+    if (input.kind === 'namespaceAnswered' || input.kind === 'processSampled') {
       return this.watch.step(input)
     }
     if (input.kind === 'healthConnectionEnded') {
@@ -242,7 +242,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     this.state.silentSinceMs = this.#context.now
     this.state.graceMs = 0
     this.state.retryAtOnceUntilMs = -Infinity
-    this.state.told = ''
+    this.state.reportedFailure = ''
     this.watch.onAnswered('health')
   }
 
@@ -261,7 +261,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   }
 
   #onConnectFailed(how: ConnectFailure, text: string): void {
-    this.#tellOnce(how, text)
+    this.#reportOnce(how, text)
     if (how === 'refused') return this.#giveUp({ how: 'refused', text })
     if (how === 'login') {
       this.state.silentSinceMs = this.#context.now
@@ -292,11 +292,12 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     return this.#context.now < s.retryAtOnceUntilMs
   }
 
-  #tellOnce(how: 'end' | 'other' | ConnectFailure, text: string | undefined): void {
+  #reportOnce(how: 'end' | 'other' | ConnectFailure, text: string | undefined): void {
     const s = this.state
     const cause = text === undefined ? {} : { cause: text }
-    if (s.told !== how) this.#context.event({ kind: 'healthConnectionEnded', how, ...cause })
-    s.told = how
+    if (s.reportedFailure !== how)
+      this.#context.event({ kind: 'healthConnectionEnded', how, ...cause })
+    s.reportedFailure = how
   }
 
   #timeoutAtMs(): number {
@@ -315,7 +316,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     const s = this.state
     s.connection = 0
     if (s.fresh) {
-      this.#tellOnce(how, undefined)
+      this.#reportOnce(how, undefined)
       if (how !== 'other' && this.#mayAskAtOnce()) {
         return this.#connectAfter(QUICK_PAUSE_MS)
       }

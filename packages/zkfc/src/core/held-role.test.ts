@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { Player } from '../../test/support/golden.ts'
-import { heldRoleOf } from './held-role.ts'
+import { deriveHeldRole } from './held-role.ts'
 
 const kindsOf = (player, lines) =>
   lines.map(line => {
     player.play(line)
-    return heldRoleOf(player.core).kind
+    return deriveHeldRole(player.core).kind
   })
 
 const ELECTED = [

@@ -18,11 +18,11 @@ export type RoleStage = 'writingBreadcrumb' | 'activating' | 'active'
  * The role is held from the moment at which the breadcrumb is about to be written. From then on the
  * next controller has to fence this NameNode, so the lease is written together with the breadcrumb.
  */
-export function heldRoleOf(controller: ZkFailoverController): HeldRole {
+export function deriveHeldRole(controller: ZkFailoverController): HeldRole {
   const { elector, nameNode, process } = controller
   const stage = activationStage(controller) ?? (elector.isActive ? 'active' : undefined)
   // After a hand-over the NameNode is not polled any more, so its confirmation has to be enough.
-  const isInactive = nameNode.isProvenInactive || nameNode.state.hasSteppedDown
+  const isInactive = nameNode.reportsInactiveWithNoCallPending || nameNode.state.hasSteppedDown
   if (isInactive && (stage === undefined || stage === 'active')) return { kind: 'released' }
   if (stage === undefined) return { kind: 'lockLost' }
   const { identity, recordingId } = process.state
@@ -34,7 +34,7 @@ function activationStage({ activation }: ZkFailoverController): RoleStage | unde
   if (!activation.isUnderWay) return undefined
   const { next } = activation.state
   if (next === 'writeCrumb' || next === 'readBackCrumb') return 'writingBreadcrumb'
-  return activation.ownsCrumb ? 'activating' : undefined
+  return activation.ownsBreadcrumb ? 'activating' : undefined
 }
 
 /**

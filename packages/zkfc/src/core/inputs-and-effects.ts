@@ -1,7 +1,7 @@
 import type { ServiceState, ServiceStatus } from '@baton/hadoop'
 import type { Pause, PauseRecord } from '../control/pause-requests.ts'
 import type { EventDetails, EventKind } from '../events.ts'
-import type { NameNodeLook } from './hang-verdict.ts'
+import type { NameNodeSample } from './hang-verdict.ts'
 
 /*
  * The inputs and effects of the controller's core, as plain values.
@@ -109,9 +109,9 @@ export type HangInput =
   | { readonly kind: 'namespaceAnswered'; readonly id: number }
   /** The sample is absent if the process cannot be inspected. */
   | {
-      readonly kind: 'processLooked'
+      readonly kind: 'processSampled'
       readonly id: number
-      readonly look?: Omit<NameNodeLook, 'atMs'>
+      readonly sample?: Omit<NameNodeSample, 'atMs'>
     }
 
 /** The result of a call to a NameNode or to another controller. */
@@ -220,7 +220,7 @@ export type InputBody =
   | { readonly kind: 'successorFound'; readonly id: number; readonly isReady: boolean }
   | ServiceRequest
   /** Pause records from the state file or from the znode in which controllers share them. */
-  | { readonly kind: 'pausesTold'; readonly records: readonly PauseRecord[] }
+  | { readonly kind: 'pausesReceived'; readonly records: readonly PauseRecord[] }
 
 /** Facts that the driver attaches to every input. */
 export interface InputCircumstances {
@@ -249,13 +249,13 @@ export type Effect =
   /** Sends the NameNode a request that needs the namespace lock. */
   | { readonly kind: 'askNamespace'; readonly id: number }
   | {
-      readonly kind: 'lookAtProcess'
+      readonly kind: 'sampleProcess'
       readonly id: number
       readonly identity: ProcessIdentity
       /** Whether to check also for a deadlock, and for another NameNode that can take over. */
       readonly isThorough: boolean
     }
-  | { readonly kind: 'endProcess'; readonly identity: ProcessIdentity }
+  | { readonly kind: 'killProcess'; readonly identity: ProcessIdentity }
   | { readonly kind: 'openSession'; readonly handle: number; readonly resume: boolean }
   | { readonly kind: 'closeSession'; readonly handle: number }
   | { readonly kind: 'storeSession'; readonly handle: number }

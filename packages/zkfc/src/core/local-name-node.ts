@@ -151,13 +151,13 @@ export class LocalNameNode {
   /**
    * Whether the NameNode reports that it is not active, and no call of ours can still activate it.
    */
-  get isProvenInactive(): boolean {
+  get reportsInactiveWithNoCallPending(): boolean {
     const { reported, isReportOld, mayActLate } = this.state
     return reported !== 'active' && reported !== 'unknown' && !isReportOld && !mayActLate
   }
 
   /** Whether the NameNode reports that it is not active, and has not been under this controller. */
-  get isSurelyInactive(): boolean {
+  get isInactiveAndNeverActivated(): boolean {
     const { reported, wasActive } = this.state
     return !wasActive && reported !== 'active' && reported !== 'unknown'
   }

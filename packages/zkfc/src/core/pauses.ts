@@ -21,7 +21,7 @@ export interface PausesState {
   /** The pauses that were in effect when the clock was last checked. */
   holding: readonly PauseRecord[]
   /** Whether the controller has started. Only then are pauses reported as events. */
-  isTold: boolean
+  isReporting: boolean
 }
 
 /** More than any number of NameNodes. It bounds the records accepted from a znode or file. */
@@ -32,7 +32,7 @@ const LEFT_MS_MAX = PAUSE_MS_MAX + 24 * 3_600_000
 const OVER = 0
 
 export class Pauses {
-  readonly state: PausesState = { records: [], holding: [], isTold: false }
+  readonly state: PausesState = { records: [], holding: [], isReporting: false }
   readonly #settings: FailoverSettings
   readonly #context: StepContext
   readonly #isMoving: () => boolean
@@ -126,8 +126,8 @@ export class Pauses {
   /** Reports the pauses from before a restart again, because a new log begins. */
   begin(): void {
     const { holding } = this.state
-    this.state.isTold = true
-    this.#tell([], holding)
+    this.state.isReporting = true
+    this.#report([], holding)
   }
 
   /** Recomputes the pauses in effect, and reports those that have begun or ended. */
@@ -138,10 +138,10 @@ export class Pauses {
       ({ untilMs }) => untilMs > wallMs && untilMs <= wallMs + LEFT_MS_MAX,
     )
     this.state.holding = holding
-    if (this.state.isTold) this.#tell(before, holding)
+    if (this.state.isReporting) this.#report(before, holding)
   }
 
-  #tell(before: readonly PauseRecord[], holding: readonly PauseRecord[]): void {
+  #report(before: readonly PauseRecord[], holding: readonly PauseRecord[]): void {
     for (const pause of holding) {
       const known = before.find(other => other.namenodeId === pause.namenodeId)
       if (known?.untilMs === pause.untilMs && known.reason === pause.reason) continue
@@ -172,10 +172,10 @@ export function pauseOf({ namenodeId, reason, owner, sinceMs, untilMs }: PauseRe
  */
 export function mergeRecords(
   known: readonly PauseRecord[],
-  told: readonly PauseRecord[],
+  received: readonly PauseRecord[],
 ): readonly PauseRecord[] {
   const newest = new Map<string, PauseRecord>()
-  for (const record of [...known, ...told]) {
+  for (const record of [...known, ...received]) {
     const scope = record.namenodeId ?? ''
     const other = newest.get(scope)
     if (other === undefined || isNewer(record, other)) newest.set(scope, record)

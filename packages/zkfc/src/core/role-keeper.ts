@@ -10,7 +10,7 @@ import type { Called, NodeRef, ZkResult } from './inputs-and-effects.ts'
 import { retryAt } from './retry-backoff.ts'
 import type { RetryBackoff } from './retry-backoff.ts'
 import type { FailoverSettings } from './settings.ts'
-import { isProvenInactive, saysActive, seemsActive, StateInquiry } from './state-inquiry.ts'
+import { reportsInactive, saysActive, seemsActive, StateInquiry } from './state-inquiry.ts'
 import type { StateAnswer } from './state-inquiry.ts'
 import type { StepContext } from './step-context.ts'
 import { codeOf, isAbsent } from './zk-session.ts'
@@ -56,14 +56,14 @@ export interface RoleKeeperState {
   heard: readonly StateAnswer[]
   active: NodeRef | null
   startedMs: number
-  lookAtMs: number
+  pollAtMs: number
 }
 
 /** The start of the error message for a failover that only a pause keeps from completing. */
 export const HELD_BY_PAUSE = 'Held back by a pause'
 
-const LOOK_EVERY_MS = 1000
-const NO_CRUMB = { version: -1, data: new Uint8Array(0), names: [] }
+const POLL_EVERY_MS = 1000
+const NO_BREADCRUMB = { version: -1, data: new Uint8Array(0), names: [] }
 
 interface Parts {
   readonly context: StepContext
@@ -80,11 +80,11 @@ export class RoleKeeper implements SessionUser {
     isOutdated: false,
     isFailoverOpen: false,
     leftTo: '',
-    crumb: NO_CRUMB,
+    crumb: NO_BREADCRUMB,
     heard: [],
     active: null,
     startedMs: 0,
-    lookAtMs: 0,
+    pollAtMs: 0,
   }
   readonly inquiry: StateInquiry
   readonly readers: BreadcrumbReaders
@@ -177,7 +177,7 @@ export class RoleKeeper implements SessionUser {
     if (!result.ok && !isAbsent(result)) {
       return this.#fail(`could not read the breadcrumb: ${codeOf(result)}`)
     }
-    const { data = NO_CRUMB.data, version = -1 } = result.ok ? result : {}
+    const { data = NO_BREADCRUMB.data, version = -1 } = result.ok ? result : {}
     const { ownData } = this.#parts.elector.state
     const isUsable = judgeBreadcrumb(data, ownData, local, others).kind !== 'refuse'
     const names = isUsable ? namedIn(data) : []
@@ -208,7 +208,7 @@ export class RoleKeeper implements SessionUser {
     const answers = this.inquiry.onCalled(input)
     if (answers === undefined) return
     if (this.state.phase === 'ask') return this.#onAnswers(answers)
-    if (!this.#isLooking || !answers.some(saysActive)) return
+    if (!this.#isPolling || !answers.some(saysActive)) return
     this.state.heard = answers
     this.#parts.elector.lend(this)
   }
@@ -242,8 +242,8 @@ export class RoleKeeper implements SessionUser {
     const { nameNode } = this.#parts
     const { crumb, active } = this.state
     const isNamed = (node: NodeRef): boolean => crumb.names.some(one => isSamePlace(one, node))
-    const ours = nameNode.isProvenInactive ? [] : [local].filter(isNamed)
-    const inactive = answers.filter(isProvenInactive).map(({ node }) => node)
+    const ours = nameNode.reportsInactiveWithNoCallPending ? [] : [local].filter(isNamed)
+    const inactive = answers.filter(reportsInactive).map(({ node }) => node)
     const found = answers.filter(answer => !isNamed(answer.node) && seemsActive(answer))
     const first = nameNode.isActive ? local : active
     const all = [
@@ -340,20 +340,20 @@ export class RoleKeeper implements SessionUser {
 
   // Polling: our NameNode is no longer active, and an operator may activate another one
 
-  get #isLooking(): boolean {
+  get #isPolling(): boolean {
     const { nameNode, elector, pauses } = this.#parts
     const isIdle = elector.isActive && elector.isQuiet && elector.session.isConnected
     return isIdle && !nameNode.isActive && pauses.ours !== undefined
   }
 
-  get nextLookMs(): number {
-    return this.#isLooking ? this.state.lookAtMs : Infinity
+  get nextPollMs(): number {
+    return this.#isPolling ? this.state.pollAtMs : Infinity
   }
 
-  look(): void {
+  poll(): void {
     const { context } = this.#parts
-    if (context.now < this.nextLookMs) return
-    this.state.lookAtMs = context.now + LOOK_EVERY_MS
+    if (context.now < this.nextPollMs) return
+    this.state.pollAtMs = context.now + POLL_EVERY_MS
     if (!this.inquiry.isUnderWay) this.inquiry.ask(this.#settings.others)
   }
 }

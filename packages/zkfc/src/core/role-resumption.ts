@@ -86,21 +86,21 @@ export class RoleResumption implements SessionUser {
   /** Called when the controller joins the election, which means that the NameNode is healthy. */
   onHealthy(): void {
     if (this.phase !== 'resumeHold') return
-    this.#tell(true)
+    this.#report(true)
     this.#elector.onRoleProven()
   }
 
   #fail(cause: string): void {
-    this.#tell(false, cause)
+    this.#report(false, cause)
     this.#elector.releaseLock()
   }
 
   /** Called when ZooKeeper has expired the stored session. */
   onSessionGone(): void {
-    this.#tell(false, 'it expired before this controller was back')
+    this.#report(false, 'it expired before this controller was back')
   }
 
-  #tell(ok: boolean, cause?: string): void {
+  #report(ok: boolean, cause?: string): void {
     const sessionId = this.#session.name
     const why = cause === undefined ? {} : { cause }
     this.#context.event({ kind: 'sessionReattach', ok, sessionId, ...why })

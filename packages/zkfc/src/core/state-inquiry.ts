@@ -74,6 +74,6 @@ export function seemsActive({ outcome }: StateAnswer): boolean {
 }
 
 /** Only the NameNode's own answer proves that it is not active. */
-export function isProvenInactive({ outcome }: StateAnswer): boolean {
+export function reportsInactive({ outcome }: StateAnswer): boolean {
   return outcome.ok && outcome.state !== 'active'
 }

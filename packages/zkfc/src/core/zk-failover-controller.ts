@@ -8,7 +8,7 @@ import type { ActivationOwner } from './activation.ts'
 import { ActiveProcess } from './active-process.ts'
 import { ActiveStandbyElector, HEAD_START_MS } from './active-standby-elector.ts'
 import type { ElectionListener } from './active-standby-elector.ts'
-import type { CrumbProof } from './breadcrumb-removal.ts'
+import type { InactivityProof } from './breadcrumb-removal.ts'
 import { GracefulFailover, SERVICE_FAILED } from './graceful-failover.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import type { HealthCause, HealthListener } from './health-monitor.ts'
@@ -143,7 +143,7 @@ export class ZkFailoverController
       this.elector.deadline,
       this.graceful.deadline,
       this.pauses.deadline,
-      this.keeper.nextLookMs,
+      this.keeper.nextPollMs,
       this.keeper.readers.deadline,
     )
   }
@@ -191,7 +191,7 @@ export class ZkFailoverController
       case 'healthReplied':
       case 'healthCallFailed':
       case 'namespaceAnswered':
-      case 'processLooked':
+      case 'processSampled':
         return this.health.step(input)
       case 'called':
         return this.#onCalled(input)
@@ -219,7 +219,7 @@ export class ZkFailoverController
       case 'resumeRequested':
         this.pauses.resume(input.namenodeId)
         return this.#context.emit({ kind: 'answer', request: input.request })
-      case 'pausesTold':
+      case 'pausesReceived':
         return this.pauses.take(input.records)
       case 'retryRequested':
         return this.#refuseWhilePaused(input) ? undefined : this.#onRetryRequested(input)
@@ -241,7 +241,7 @@ export class ZkFailoverController
     if (overdue !== undefined) this.#onCalled(overdue)
     this.graceful.onTick()
     this.health.onTick()
-    this.keeper.look()
+    this.keeper.poll()
     this.keeper.readers.onTick()
   }
 
@@ -322,8 +322,8 @@ export class ZkFailoverController
     if (this.state.stopping !== 'no') return
     const { elector, nameNode } = this
     const { health } = this.health.state
-    const isIll = health === 'unhealthy' || health === 'notResponding'
-    if (isIll && elector.session.state.wanted) return this.#quit('health')
+    const isUnhealthy = health === 'unhealthy' || health === 'notResponding'
+    if (isUnhealthy && elector.session.state.wanted) return this.#quit('health')
     if (elector.isActive) {
       // Any other NameNode in the breadcrumb is fenced now.
       const isDone = nameNode.isActive && !this.keeper.namesOthers
@@ -393,7 +393,7 @@ export class ZkFailoverController
 
   isBreadcrumbUpToDate(isThere: boolean): boolean {
     // ZooKeeper may have lost the breadcrumb.
-    const isMissed = !isThere && this.elector.state.mayMissCrumb && !this.nameNode.isActive
+    const isMissed = !isThere && this.elector.state.mayHaveLostBreadcrumb && !this.nameNode.isActive
     return !isMissed && this.keeper.isBreadcrumbUpToDate
   }
 
@@ -443,7 +443,7 @@ export class ZkFailoverController
    *
    * In all other cases the breadcrumb stays, and the next active fences this NameNode.
    */
-  #quit(reason: Quit['reason'], proof?: CrumbProof, request?: number): void {
+  #quit(reason: Quit['reason'], proof?: InactivityProof, request?: number): void {
     const limitMs = this.#context.now + this.#settings.crumbDeleteMs
     const proven = proof === 'processGone' ? this.process.state.proof : null
     const needFence = proof === undefined
@@ -615,8 +615,13 @@ export class ZkFailoverController
   #keepRole(): void {
     const s = this.state
     s.stopping = 'keep'
-    const isWell = this.health.isHealthy && this.nameNode.state.expected === 'active'
-    if (!this.#holdsRole || !isWell || this.nameNode.isBusy || this.process.state.proof !== null) {
+    const isHealthyActive = this.health.isHealthy && this.nameNode.state.expected === 'active'
+    if (
+      !this.#holdsRole ||
+      !isHealthyActive ||
+      this.nameNode.isBusy ||
+      this.process.state.proof !== null
+    ) {
       return this.#quit('stop')
     }
     s.keepId = this.#context.nextId()

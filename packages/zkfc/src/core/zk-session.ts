@@ -193,15 +193,15 @@ export class ZkSession {
   }
 
   /** Whether nothing has happened since the last contact that could have cost us the lock. */
-  get isSure(): boolean {
+  get isTrusted(): boolean {
     const s = this.state
     return s.link === 'connected' && !s.suspect && s.heardMs > s.lagMs
   }
 
   /** Whether the session is trusted, and the last contact is within a third of its timeout. */
-  get isFresh(): boolean {
+  get hasRecentContact(): boolean {
     const s = this.state
-    return this.isSure && this.#context.now - s.heardMs <= s.timeoutMs / 3
+    return this.isTrusted && this.#context.now - s.heardMs <= s.timeoutMs / 3
   }
 
   /**
@@ -240,7 +240,7 @@ export interface SessionUser {
   /** The name of the current phase, for the status report. */
   readonly phase: string
   /** Whether our breadcrumb may exist, so that the next active has to fence our NameNode. */
-  readonly ownsCrumb?: boolean
+  readonly ownsBreadcrumb?: boolean
   start(): void
   /** Called when `deadline` is reached. */
   onTick?(): void

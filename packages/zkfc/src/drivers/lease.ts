@@ -2,7 +2,7 @@ import { HAServiceProtocol, IpcError, NamenodeProtocol, RemoteException } from '
 import type { IpcClient, NamespaceInfo } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import type { ZkfcConfig } from '../config.ts'
-import { heldRoleOf } from '../core/held-role.ts'
+import { deriveHeldRole } from '../core/held-role.ts'
 import type { ZkFailoverController } from '../core/zk-failover-controller.ts'
 import { LeaseFence } from '../fencing/lease-fence.ts'
 import type { HaServiceTarget } from '../ha-service-target.ts'
@@ -44,7 +44,7 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
     path: `${path}.lease`,
     own: targets.local.address,
     others: targets.others.map(({ address }) => address),
-    role: () => heldRoleOf(core),
+    role: () => deriveHeldRole(core),
     isPaused: () => core.isPaused,
   })
   const fence = new LeaseFence({

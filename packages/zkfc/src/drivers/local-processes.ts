@@ -4,8 +4,8 @@ import type { FreezeProblem } from '../report.ts'
 import { explainUnseenOwner, FREEZE_PROBLEMS } from './freeze-problems.ts'
 import { codeOf, hasSignal, ifReadable, isMissing, numbersOf, parseStat } from './proc-files.ts'
 import type { ProcessSignal, ProcReader, ProcStat } from './proc-files.ts'
-import { ProcessLooks } from './process-look.ts'
-import type { DumpJavaThreads, ProcessLook } from './process-look.ts'
+import { ProcessSampler } from './process-look.ts'
+import type { DumpJavaThreads, ProcessSample } from './process-look.ts'
 import { hasUnreadBytes } from './waiting-requests.ts'
 
 /*
@@ -77,7 +77,7 @@ export interface LocalProcesses {
    * undefined if the process has exited or cannot be inspected, and never rejects. The method is
    * absent where processes cannot be sampled at all.
    */
-  look?(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessLook | undefined>
+  sample?(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessSample | undefined>
 }
 
 /** A scan that exceeds these limits gives up. */
@@ -112,11 +112,11 @@ type Found =
 
 export class ProcessScan implements LocalProcesses {
   readonly #proc: ProcReader
-  readonly #looks: ProcessLooks
+  readonly #sampler: ProcessSampler
 
   constructor(proc: ProcReader, dumpJavaThreads: DumpJavaThreads) {
     this.#proc = proc
-    this.#looks = new ProcessLooks(proc, dumpJavaThreads)
+    this.#sampler = new ProcessSampler(proc, dumpJavaThreads)
   }
 
   async listener(ports: readonly number[]): Promise<ProcessIdentity | undefined> {
@@ -186,8 +186,8 @@ export class ProcessScan implements LocalProcesses {
     return (await this.#countOpen(folder, descriptors, sockets)) === sockets.length
   }
 
-  look(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessLook | undefined> {
-    return this.#looks.look(identity, withThreads)
+  sample(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessSample | undefined> {
+    return this.#sampler.sample(identity, withThreads)
   }
 
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused' {

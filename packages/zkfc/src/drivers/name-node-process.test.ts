@@ -6,7 +6,14 @@ const FOUND = { identity: { pid: 7 } }
 const HIDDEN = { problem: FREEZE_PROBLEMS.otherPidNamespace }
 
 function setUp(changes: object = {}) {
-  const host = { nowMs: 0, inspection: FOUND, look: {}, isShared: true, searchCount: 0, ...changes }
+  const host = {
+    nowMs: 0,
+    inspection: FOUND,
+    sample: {},
+    isShared: true,
+    searchCount: 0,
+    ...changes,
+  }
   const warnings: string[] = []
   const recordedPids: number[] = []
   const process = new NameNodeProcess({
@@ -20,7 +27,7 @@ function setUp(changes: object = {}) {
         return Promise.resolve(host.inspection)
       },
       listener: () => Promise.resolve({ pid: 8 }),
-      look: () => Promise.resolve(host.look),
+      sample: () => Promise.resolve(host.sample),
     },
     nameNode: { sharesHost: () => Promise.resolve(host.isShared) },
     ports: [8020],
@@ -36,7 +43,7 @@ function setUp(changes: object = {}) {
 test.each([
   ['the NameNode runs on another host. To fix this, run', { isShared: false }],
   ['another PID namespace than the controller. To fix this, run', { inspection: HIDDEN }],
-  ['the statistics in /proc/7 are not readable', { look: undefined }],
+  ['the statistics in /proc/7 are not readable', { sample: undefined }],
 ])('the log says once: %s', async (text, changes) => {
   const { host, warnings, reply } = setUp(changes)
   await reply(3)

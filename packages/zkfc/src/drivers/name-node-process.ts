@@ -62,7 +62,7 @@ export class NameNodeProcess {
   /**
    * Checks whether the NameNode can be frozen, so that operators learn of a problem while it is
    * still a standby. Call this after each health reply. A result counts only at the next reply,
-   * because a NameNode that exits during the search would look like one that is hidden.
+   * because a NameNode that exits during the search would sample like one that is hidden.
    */
   async checkAccess(): Promise<void> {
     const { runtime, localProcesses, nameNode, ports } = this.#options
@@ -91,7 +91,7 @@ export class NameNodeProcess {
       )
     }
     if (identity === undefined || config.hungLimitMs === 0) return
-    if ((await localProcesses.look?.(identity, false)) !== undefined) return
+    if ((await localProcesses.sample?.(identity, false)) !== undefined) return
     this.#warn(
       `cannot watch the NameNode's process: the statistics in /proc/${identity.pid} are not ` +
         `readable. If the NameNode hangs or is busy for ${config.healthTimeoutMs} ms, it is fenced`,
@@ -117,18 +117,18 @@ export class NameNodeProcess {
     step({ kind: 'evidence', id, verdict: await localProcesses.gone(identity, ports) })
   }
 
-  async look(effect: Extract<Effect, { kind: 'lookAtProcess' }>): Promise<void> {
+  async sample(effect: Extract<Effect, { kind: 'sampleProcess' }>): Promise<void> {
     const { id, identity, isThorough } = effect
     const { localProcesses, remoteNodes, web, step } = this.#options
     const others = isThorough ? remoteNodes.isAnyReady() : undefined
-    const look = await localProcesses.look?.(identity, isThorough)
-    if (look === undefined) return step({ kind: 'processLooked', id })
-    const txid = look.isStopped ? undefined : await fetchTxid(web)
+    const sample = await localProcesses.sample?.(identity, isThorough)
+    if (sample === undefined) return step({ kind: 'processSampled', id })
+    const txid = sample.isStopped ? undefined : await fetchTxid(web)
     const more = {
       ...(others && { hasSuccessor: await others }),
       ...(txid !== undefined && { txid }),
     }
-    step({ kind: 'processLooked', id, look: { ...look, ...more } })
+    step({ kind: 'processSampled', id, sample: { ...sample, ...more } })
   }
 
   /** Sends SIGKILL synchronously, because the next effect checks whether the process is gone. */

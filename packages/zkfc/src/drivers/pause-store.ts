@@ -113,7 +113,7 @@ export class PauseStore {
       if (error !== undefined && error.codeName !== 'noNode') return
       const records = (value?.data && decodePauses(value.data)) ?? []
       this.#shared = { records, version: value?.stat.version ?? NO_ZNODE }
-      if (records.length > 0) this.#options.step({ kind: 'pausesTold', records })
+      if (records.length > 0) this.#options.step({ kind: 'pausesReceived', records })
       this.#share()
     })
   }

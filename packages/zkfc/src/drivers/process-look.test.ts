@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ProcReader } from './proc-files.ts'
-import { ProcessLooks } from './process-look.ts'
+import { ProcessSampler } from './process-look.ts'
 
 const IDENTITY = {
   ...{ pid: 9, startTicks: '77', bootId: 'b', pidNamespace: 'p', networkNamespace: 'n' },
@@ -33,7 +33,10 @@ const FILES: Record<string, string> = {
 }
 
 /** `dumped` collects the pids for which a thread dump was requested. */
-function world(changed: Record<string, string> = {}): { looks: ProcessLooks; dumped: number[] } {
+function world(changed: Record<string, string> = {}): {
+  sampler: ProcessSampler
+  dumped: number[]
+} {
   const files = { ...FILES, ...changed }
   const readNow = (path: string): string => {
     const found = files[path]
@@ -56,11 +59,11 @@ function world(changed: Record<string, string> = {}): { looks: ProcessLooks; dum
     dumped.push(pid)
     return Promise.resolve('')
   }
-  return { looks: new ProcessLooks(proc, dump), dumped }
+  return { sampler: new ProcessSampler(proc, dump), dumped }
 }
 
 test('a sample has the CPU time, the disk waits and the counters of the storage disks', async () => {
-  expect(await world().looks.look(IDENTITY, false)).toEqual({
+  expect(await world().sampler.sample(IDENTITY, false)).toEqual({
     isStopped: false,
     cpuMs: 3400,
     readBytes: 4096,
@@ -77,20 +80,20 @@ test.each([
   ['IPC Server hand', ['10/55']],
   ["Timer for 'Name", []],
 ])('a wait for a disk counts only if the thread serves clients: %s', async (name, waits) => {
-  const { looks } = world({ '/proc/9/task/10/stat': stat('D', name) })
-  expect((await looks.look(IDENTITY, false)).diskWaits).toEqual(waits)
+  const { sampler } = world({ '/proc/9/task/10/stat': stat('D', name) })
+  expect((await sampler.sample(IDENTITY, false)).diskWaits).toEqual(waits)
 })
 
 test('deadlocks are still detected after an update has replaced the JDK', async () => {
-  const { looks, dumped } = world({ '/proc/9/exe': '/usr/lib/jvm/java-17/bin/java (deleted)' })
-  await looks.look(IDENTITY, true)
+  const { sampler, dumped } = world({ '/proc/9/exe': '/usr/lib/jvm/java-17/bin/java (deleted)' })
+  await sampler.sample(IDENTITY, true)
   expect(dumped).toEqual([9])
 })
 
 test('a thread dump is requested only from a running JVM that handles SIGQUIT', async () => {
   const asked = async (changed: Record<string, string>): Promise<unknown> => {
-    const { looks, dumped } = world(changed)
-    return [dumped, (await looks.look(IDENTITY, true))?.deadlock]
+    const { sampler, dumped } = world(changed)
+    return [dumped, (await sampler.sample(IDENTITY, true))?.deadlock]
   }
   expect(await asked({})).toEqual([[9], []])
   expect(await asked({ '/proc/9/stat': stat('T') })).toEqual([[], undefined])
@@ -99,8 +102,8 @@ test('a thread dump is requested only from a running JVM that handles SIGQUIT', 
 })
 
 test('there is no sample if the process has exited or its pid was reused', async () => {
-  const { looks, dumped } = world()
-  expect(await looks.look({ ...IDENTITY, startTicks: '78' }, true)).toBeUndefined()
-  expect(await looks.look({ ...IDENTITY, pid: 8 }, true)).toBeUndefined()
+  const { sampler, dumped } = world()
+  expect(await sampler.sample({ ...IDENTITY, startTicks: '78' }, true)).toBeUndefined()
+  expect(await sampler.sample({ ...IDENTITY, pid: 8 }, true)).toBeUndefined()
   expect(dumped).toEqual([])
 })

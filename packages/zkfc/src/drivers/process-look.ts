@@ -1,11 +1,11 @@
 import type { ProcessIdentity } from '../core/inputs-and-effects.ts'
-import type { NameNodeLook } from '../core/hang-verdict.ts'
+import type { NameNodeSample } from '../core/hang-verdict.ts'
 import { deadlockIn } from './java-deadlock.ts'
 import { codeOf, hasSignal, isMissing, parseStat } from './proc-files.ts'
 import type { ProcReader } from './proc-files.ts'
 
 /** One sample of the NameNode's process, read from /proc. */
-export type ProcessLook = Omit<NameNodeLook, 'atMs' | 'txid'>
+export type ProcessSample = Omit<NameNodeSample, 'atMs' | 'txid'>
 
 /** Returns the output of `jstack`, or undefined if it is late. Rejects with a system error. */
 export type DumpJavaThreads = (pid: number) => Promise<string | undefined>
@@ -27,7 +27,7 @@ const REQUEST_THREAD = /^\d+ \((IPC Ser|java\))/
  * Samples a process through `/proc`, which works even when a disk is dead. It opens none of the
  * process's files and waits for none of its threads.
  */
-export class ProcessLooks {
+export class ProcessSampler {
   readonly #proc: ProcReader
   readonly #dumpJavaThreads: DumpJavaThreads
   /**
@@ -40,15 +40,18 @@ export class ProcessLooks {
     this.#dumpJavaThreads = dumpJavaThreads
   }
 
-  /** Implements `LocalProcesses.look`. */
-  async look(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessLook | undefined> {
-    const look = this.#attempt(() => this.#look(identity))
-    if (look === undefined || !withThreads || look.isStopped) return look
+  /** Implements `LocalProcesses.sample`. */
+  async sample(
+    identity: ProcessIdentity,
+    withThreads: boolean,
+  ): Promise<ProcessSample | undefined> {
+    const sample = this.#attempt(() => this.#sample(identity))
+    if (sample === undefined || !withThreads || sample.isStopped) return sample
     const deadlock = await this.#deadlock(identity.pid)
-    return deadlock === undefined ? look : { ...look, deadlock }
+    return deadlock === undefined ? sample : { ...sample, deadlock }
   }
 
-  #look(identity: ProcessIdentity): ProcessLook | undefined {
+  #sample(identity: ProcessIdentity): ProcessSample | undefined {
     const { pid, startTicks } = identity
     const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
     if (stat?.startTicks !== startTicks) return undefined
@@ -138,7 +141,7 @@ function numberAfter(name: string, text: string): number {
 }
 
 /** See `Documentation/admin-guide/iostats.rst` of the kernel: fields 1, 5, 9, 12 and 16. */
-function diskIn(line: string, wanted: ReadonlySet<string>): ProcessLook['disks'] {
+function diskIn(line: string, wanted: ReadonlySet<string>): ProcessSample['disks'] {
   const [major, minor, , ...counts] = line.trim().split(/\s+/)
   const name = `${major}:${minor}`
   if (!wanted.has(name)) return []

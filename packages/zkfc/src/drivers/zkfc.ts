@@ -130,7 +130,7 @@ export class Zkfc {
     const { config, targets, journal } = parts.start
     await parts.lease?.keeper.load()
     const earlier = await parts.heartbeat.earlier()
-    controller.step({ kind: 'pausesTold', records: await parts.pauses.load() })
+    controller.step({ kind: 'pausesReceived', records: await parts.pauses.load() })
     if (config.isUnattended) {
       // Open the port early, so that liveness probes succeed while the controller waits.
       parts.web?.open()

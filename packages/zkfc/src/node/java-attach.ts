@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const SOCKET_WITHIN_MS = 3000
-const SOCKET_LOOK_MS = 20
+const SOCKET_POLL_MS = 20
 /** A JVM answers only after a garbage collection has finished, which can take minutes. */
 const ANSWER_WITHIN_MS = 600_000
 /** The protocol version, the command and three arguments. `-l` would halt a large heap too long. */
@@ -55,9 +55,9 @@ async function exists(path: string): Promise<boolean> {
 }
 
 async function untilExists(path: string): Promise<void> {
-  for (let waitedMs = 0; waitedMs < SOCKET_WITHIN_MS; waitedMs += SOCKET_LOOK_MS) {
+  for (let waitedMs = 0; waitedMs < SOCKET_WITHIN_MS; waitedMs += SOCKET_POLL_MS) {
     if (await exists(path)) return
-    await sleep(SOCKET_LOOK_MS)
+    await sleep(SOCKET_POLL_MS)
   }
   throw Object.assign(new Error('the virtual machine opens no socket'), { code: 'ETIMEDOUT' })
 }

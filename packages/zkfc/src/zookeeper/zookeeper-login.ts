@@ -53,7 +53,7 @@ export async function whyNoLogin(
 }
 
 /** How often to check for tickets. */
-const TICKET_LOOK_MS = 1_000
+const TICKET_POLL_MS = 1_000
 
 /**
  * Waits until a login can begin. Without Kerberos tickets the start would fail as if ZooKeeper were
@@ -65,15 +65,15 @@ export async function untilLogin(
   runtime: Pick<Runtime, 'clock' | 'network' | 'random' | 'logger'>,
   signal: AbortSignal,
 ): Promise<void> {
-  let told = ''
+  let lastWarning = ''
   for (;;) {
     const why = await whyNoLogin(config, kerberos, runtime)
     signal.throwIfAborted()
     if (why === undefined) return
     const text = `waits for Kerberos tickets, to log in to ZooKeeper: ${why}`
-    if (text !== told) runtime.logger.warn({}, text)
-    told = text
-    await sleep(runtime.clock, TICKET_LOOK_MS)
+    if (text !== lastWarning) runtime.logger.warn({}, text)
+    lastWarning = text
+    await sleep(runtime.clock, TICKET_POLL_MS)
   }
 }
 

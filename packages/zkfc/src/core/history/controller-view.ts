@@ -48,7 +48,7 @@ export interface ActivationFailure {
   readonly output: string
 }
 
-export function viewOf(first: ControllerEvent): ControllerView {
+export function createView(first: ControllerEvent): ControllerView {
   return {
     nameserviceId: first.nameserviceId,
     namenodeId: first.namenodeId,
@@ -78,7 +78,7 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
   view.last = event
   switch (event.kind) {
     case 'controllerStarted':
-      return void Object.assign(view, viewOf(event))
+      return void Object.assign(view, createView(event))
     case 'controllerStopped':
       view.stoppedAt = at
       return
@@ -138,8 +138,8 @@ export function updateView(view: ControllerView, event: ControllerEvent): void {
       return
     case 'retryScheduled': {
       if (!isFailedTry(event)) return
-      const told = before.kind === 'decision' ? before.text.replaceAll('\n', ': ') : undefined
-      const reason = told ?? view.failure?.reason ?? ''
+      const decided = before.kind === 'decision' ? before.text.replaceAll('\n', ': ') : undefined
+      const reason = decided ?? view.failure?.reason ?? ''
       view.failure = {
         since: view.failure?.since ?? at,
         reason,

@@ -284,11 +284,11 @@ class ChangeFinder {
     const { events } = draft
     // The breadcrumb is more reliable than the events, which may have gaps.
     const from = finderIn(events)('breadcrumbRead')?.names?.namenodeId ?? draft.from
-    const fencedBy = fencerOf(events)
+    const fencedBy = findFencingMethod(events)
     const start = draft.unseen ?? this.#nextStart(first, from)
     const seenAt = start?.earlier?.activeAtMs
     const isUnseen = draft.unseen !== undefined || this.#wasUnwatched(seenAt, first.at, to)
-    const withoutActive = withoutActiveOf(events, { from, to, seenAt, isUnseen })
+    const withoutActive = measureOutage(events, { from, to, seenAt, isUnseen })
     this.#changes.push({
       nameserviceId: first.nameserviceId,
       at: first.at,
@@ -296,7 +296,7 @@ class ChangeFinder {
       ...(from === undefined ? {} : { from }),
       ...(to === undefined ? {} : { to }),
       ...(isUnseen && seenAt !== undefined ? { lastActiveAt: seenAt } : {}),
-      why: whyOf(events, from, to) + heldBack(events, from, to),
+      why: describeCause(events, from, to) + heldBack(events, from, to),
       ...(withoutActive === undefined ? {} : { withoutActive }),
       failedCount: events.filter(isFailedTry).length,
       ...(fencedBy === undefined ? {} : { fencedBy }),
@@ -356,7 +356,7 @@ function finderIn(events: readonly ControllerEvent[]): Find {
 /**
  * Describes the cause: a request if there was one, or else what the old active's controller saw.
  */
-function whyOf(
+function describeCause(
   events: readonly ControllerEvent[],
   from: string | undefined,
   to: string | undefined,
@@ -420,7 +420,7 @@ function lockFree(from: string, events: readonly ControllerEvent[]): string {
   return `${freed}, died or was cut off${answered}`
 }
 
-function fencerOf(events: readonly ControllerEvent[]): string | undefined {
+function findFencingMethod(events: readonly ControllerEvent[]): string | undefined {
   const fenced = events.findLast(event => event.kind === 'fencingAttempt' && event.attempt.ok)
   return fenced?.kind === 'fencingAttempt' ? fenced.attempt.method : undefined
 }
@@ -445,12 +445,12 @@ interface Outage {
 }
 
 /** Measures the time from the end of the old active to the activation of the new one. */
-function withoutActiveOf(
+function measureOutage(
   events: readonly ControllerEvent[],
   { from, to, seenAt, isUnseen }: Outage,
 ): WithoutActive | undefined {
   const end = events.findLast(isServingAgain)
-  const begin = isUnseen ? firstSignOf(events) : beginOf(events, from)
+  const begin = isUnseen ? findFirstSign(events) : findOutageStart(events, from)
   if (end === undefined || end.namenodeId !== to || begin === undefined) return undefined
   const { precision } = begin
   const durationMs = Math.max(0, end.at - begin.at)
@@ -477,7 +477,10 @@ interface Begin {
  *   to a later request may come from a restarted NameNode.
  * - None of these is known: some time before the next controller got the lock.
  */
-function beginOf(events: readonly ControllerEvent[], from: string | undefined): Begin | undefined {
+function findOutageStart(
+  events: readonly ControllerEvent[],
+  from: string | undefined,
+): Begin | undefined {
   if (from === undefined) return undefined
   const find = finderIn(events)
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
@@ -504,7 +507,7 @@ function beginOf(events: readonly ControllerEvent[], from: string | undefined): 
 }
 
 /** After everything was restarted, the outage began at some time before the first event. */
-function firstSignOf(events: readonly ControllerEvent[]): Begin | undefined {
+function findFirstSign(events: readonly ControllerEvent[]): Begin | undefined {
   const [first] = events
   return first && { at: first.at, precision: 'least' }
 }

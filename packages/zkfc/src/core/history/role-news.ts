@@ -52,12 +52,12 @@ export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
       if (change !== undefined) this.#effects.emit({ level: 'info', text: describeChange(change) })
     } else if (this.#failingSinceMs === undefined) {
       this.#failingSinceMs = now
-      this.#tellNoneActive(now)
+      this.#logNoneActive(now)
     }
   }
 
   #repeat(now: number): void {
-    if (now >= this.#failureDueMs) this.#tellNoneActive(now)
+    if (now >= this.#failureDueMs) this.#logNoneActive(now)
     if (now >= this.#pauseDueMs) {
       this.#pauseDueMs = now + PAUSE_REPEAT_MS
       for (const pause of this.#pauses) {
@@ -70,7 +70,7 @@ export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
     return this.#story.view?.pauses ?? []
   }
 
-  #tellNoneActive(now: number): void {
+  #logNoneActive(now: number): void {
     const failure = this.#story.view?.failure
     if (failure === undefined) return
     this.#failureDueMs = now + REPEAT_MS

@@ -3,7 +3,7 @@ import { describeDeed, describePause, describeSilence, timeOfDay } from '../../e
 import type { ControllerEvent } from '../../events.ts'
 import { holderOf } from './role-changes.ts'
 import type { NameNodeIds } from './role-changes.ts'
-import { updateView, viewOf } from './controller-view.ts'
+import { updateView, createView } from './controller-view.ts'
 import type { ControllerView } from './controller-view.ts'
 
 /** Explains why a controller's NameNode is active now, or why it is not. */
@@ -158,7 +158,7 @@ export function whyNot(
   const views = new Map<string, ControllerView>()
   for (const event of events) {
     const name = `${event.nameserviceId} ${event.namenodeId}`
-    const view = views.get(name) ?? viewOf(event)
+    const view = views.get(name) ?? createView(event)
     views.set(name, view)
     updateView(view, event)
     if (event.kind === 'lockHeldByOther') view.holder = holderOf(event, nodes)
@@ -171,14 +171,14 @@ export function whyNot(
   return all.flatMap(view => {
     const { nameserviceId } = view
     const others = all.filter(other => other !== view && other.nameserviceId === nameserviceId)
-    return findingOf(view, others) ?? []
+    return explainRole(view, others) ?? []
   })
 }
 
 /**
  * Returns the finding for one controller. `others` are the other controllers of its nameservice.
  */
-export function findingOf(
+export function explainRole(
   view: ControllerView,
   others: readonly ControllerView[] = [],
 ): Finding | undefined {
