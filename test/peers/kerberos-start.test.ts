@@ -134,7 +134,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     const controller = start('zkfc', {}, byJaas())
     const says = (what: string) =>
       until(what, () => controller.log.includes(what), { watch: [controller] })
-    await says('waits for Kerberos tickets, to log in to ZooKeeper')
+    await says('waiting for Kerberos tickets to log in to ZooKeeper')
     await kdc.begin()
     await says('controllerStarted')
     // From then on, the controller renews its tickets.

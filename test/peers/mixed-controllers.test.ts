@@ -65,7 +65,8 @@ test("Baton's controller replaces Java's, whose lock spells the host name differ
   const before = await lock.read()
   await cluster.controllers.get('nn1')?.kill()
   const ours = cluster.startController('baton', 'nn1')
-  const waits = (): boolean => ours.log.includes('the lock is our own, of an earlier session')
+  const waits = (): boolean =>
+    ours.log.includes('the lock belongs to an earlier session of this controller')
   await until('our controller waits for the old lock', waits, { watch: [ours] })
   expect(await cluster.probe.active(ANSWER_MS)).toEqual(['nn1'])
   const isNew = async (): Promise<boolean> =>
@@ -96,7 +97,7 @@ test("a pause blocks a failover by Java's haadmin, and names Java's controller a
   expect(paused.exitCode).toBe(1)
   await cluster.controllers.get('nn1')?.kill()
   const restarted = cluster.startController('baton', 'nn1')
-  const isBack = (): boolean => restarted.log.includes('was taken up again')
+  const isBack = (): boolean => restarted.log.includes('was resumed')
   await until('our controller is back', isBack, { watch: [restarted] })
   const ask = () => cluster.haadmin('java', ['-failover', 'nn1', 'nn2'])
   const first = await ask()

@@ -172,8 +172,8 @@ function temporaryDirectory(conf: Configuration): string {
     return conf.getPath('hadoop.tmp.dir') ?? '/tmp'
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error
-    const instead = `so the state is kept in /tmp/baton; ${STATE_DIRECTORY.key} names another place`
-    conf.warn('hadoop.tmp.dir', `is no directory of this machine, ${instead}`)
+    const instead = `so the state is kept in /tmp/baton; ${STATE_DIRECTORY.key} selects another directory`
+    conf.warn('hadoop.tmp.dir', `is not a local directory, ${instead}`)
     return '/tmp'
   }
 }

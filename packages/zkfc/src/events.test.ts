@@ -71,7 +71,7 @@ const examples: readonly (readonly [ControllerEvent, string])[] = [
       attempt: 5,
       durationMs: 24,
     },
-    'nn2: tries becoming active again in 6240 ms (try 5)',
+    'nn2: retries becoming active in 6240 ms (attempt 5)',
   ],
   [
     {
@@ -91,8 +91,8 @@ const examples: readonly (readonly [ControllerEvent, string])[] = [
       ...{ ...base, kind: 'silenceJudged', verdict: 'deadlock', of: 'namespace', isEnded: true },
       ...{ silentMs: 12_040, pid: 42, cpuMs: 30, threads: ['editor', 'monitor'] },
     },
-    'nn2: the NameNode (process 42) has not answered what needs the namespace for 12.0 s. It hangs, and is ' +
-      'killed: threads of it wait for each other for ever, and requests for them (editor, monitor)',
+    'nn2: the NameNode (process 42) has not answered a request that needs the namespace lock for 12.0 s. It hangs, and is ' +
+      'killed: its threads are deadlocked, and requests are waiting for them (editor, monitor)',
   ],
   [
     { ...base, kind: 'cedeRequested', periodMs: -1, caller: 'hdfs' },

@@ -244,13 +244,13 @@ const ACTIVATION_WORDS = {
 
 const REHEARSAL_WORDS = {
   proven: 'would work now',
-  partly: 'would work now as far as can be told',
+  partly: 'would work now, as far as a rehearsal can show',
   failed: 'would fail now',
 } as const
 
 const LEASE_WORDS = {
   kept: 'its NameNode will be frozen if this host is cut off, so that another can take over',
-  problem: 'should this host be cut off, another NameNode can take over only by a fencing method',
+  problem: 'if this host is cut off, another NameNode can take over only by a fencing method',
   frozen: 'its NameNode is frozen',
   thawed: 'its NameNode continues',
   ended: 'its frozen NameNode was killed and has to be started again',
@@ -277,7 +277,7 @@ function methodWord({ attempt, number, methodCount }: EventOf<'fencingAttempt'>)
 const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string } = {
   controllerStarted: e =>
     `controller started on ${e.rpcAddress}` +
-    (e.reattached ? ' and took its session up again: the role is kept' : ''),
+    (e.reattached ? ' and resumed its session, so it keeps the role' : ''),
   controllerStopping: e =>
     `controller is stopping and ${STOP_WORDS[e.mode]}` +
     (e.returnByWallTime === undefined
@@ -290,17 +290,16 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
   processEvidence: e =>
     EVIDENCE_WORDS[e.verdict] + (e.pid === undefined ? '' : ` (process ${e.pid})`),
   silenceJudged: describeSilence,
-  silenceEnded: e => `the NameNode goes on, after ${seconds(e.silentMs)}`,
+  silenceEnded: e => `the NameNode responds again after ${seconds(e.silentMs)}`,
   stateMismatch: e =>
     `the NameNode reports ${e.reported}, expected ${e.expected} (${e.consecutiveCount} in a row)`,
   sessionChanged: e =>
     `ZooKeeper session ${e.state}` + (e.sessionId === undefined ? '' : ` (${e.sessionId})`),
   sessionReattach: e =>
-    `ZooKeeper session ${e.sessionId} ` +
-    okOr(e.ok, 'was taken up again', 'could not be taken up again'),
+    `ZooKeeper session ${e.sessionId} ` + okOr(e.ok, 'was resumed', 'could not be resumed'),
   electionZnodeMissing: e =>
     `the coordination service has no ${e.path}: run \`baton zkfc -formatZK\` on one host, and the ` +
-    'controllers go on by themselves',
+    'controllers continue by themselves',
   electionJoined: () => 'joined the election',
   electionLeft: e =>
     'left the election' +
@@ -319,7 +318,7 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
     (e.proof === 'processGone' ? 'the process is proven gone' : 'standby is confirmed'),
   breadcrumbKept: e =>
     e.isUnanswered
-      ? 'asked to delete its breadcrumb and heard nothing in time: where it still stands, the next active will fence this NameNode'
+      ? 'got no reply in time to the deletion of its breadcrumb: if it still exists, the next active will fence this NameNode'
       : 'left its breadcrumb in place: the next active will fence this NameNode',
   gracefulFenceStarted: e => `asks ${at(e.target)} to become standby`,
   gracefulFenceEnded: e =>
@@ -349,12 +348,12 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
   gracefulFailoverEnded: e => `the failover to this NameNode ${okOr(e.ok, 'is done', 'failed')}`,
   requestRefused: e => `refused ${e.request} of ${e.caller}`,
   paused: e => describePause(e.pause),
-  resumed: e => `the pause of ${e.of ?? 'the nameservice'} is over: roles move again`,
-  retryScheduled: e => `tries ${e.what} again in ${Math.round(e.delayMs)} ms (try ${e.attempt})`,
+  resumed: e => `the pause of ${e.of ?? 'the nameservice'} is over: failovers are possible again`,
+  retryScheduled: e => `retries ${e.what} in ${Math.round(e.delayMs)} ms (attempt ${e.attempt})`,
   leaseChanged: e => LEASE_WORDS[e.what],
   threadDump: () => 'got a thread dump of the NameNode',
   decision: e => e.text,
-  eventsDropped: e => `${e.count} events are missing here: they could not be kept`,
+  eventsDropped: e => `${e.count} events are missing here because they could not be stored`,
 }
 
 /** Formats a wall-clock time in ms since 1970 as `12:34:56 UTC`. */
@@ -383,10 +382,10 @@ export function pausedUntil({ untilMs, owner, reason }: Pause): string {
 }
 
 function describeReader({ namenodeId, isForeign, misses }: BreadcrumbReader): string {
-  const what = isForeign ? 'is one' : 'does not answer, and may be one'
+  const what = isForeign ? "is Hadoop's" : "does not answer, and may be Hadoop's"
   const todo =
     misses.length === 0 ? '' : `. Before it takes over, stop ${misses.join(' and ')} by hand`
-  return `that of ${namenodeId} ${what}${todo}`
+  return `the controller of ${namenodeId} ${what}${todo}`
 }
 
 type Silence = EventDetails['silenceJudged']
@@ -395,7 +394,7 @@ type Silence = EventDetails['silenceJudged']
 export const HANG_PROOFS = {
   stopped: 'its process was stopped, by a signal or a debugger',
   disk: 'its edits or requests wait for a disk that completes nothing',
-  deadlock: 'threads of it wait for each other for ever, and requests for them',
+  deadlock: 'its threads are deadlocked, and requests are waiting for them',
 } as const
 
 const hangs = (proof: string, { isEnded }: Silence): string =>
@@ -405,14 +404,14 @@ const SILENCE_WORDS: Readonly<Record<Silence['verdict'], (silence: Silence) => s
   stopped: e => hangs(HANG_PROOFS.stopped, e),
   disk: e => hangs(HANG_PROOFS.disk, e),
   deadlock: e => hangs(`${HANG_PROOFS.deadlock} (${e.threads.join(', ')})`, e),
-  busy: e => `It keeps its role, because it works: it used ${seconds(e.cpuMs)} of processor time`,
-  idle: () => 'Nothing proves that it hangs, nor that it works',
-  unknown: () => 'Its process cannot be looked at from here',
+  busy: e => `It keeps its role because it is busy: it used ${seconds(e.cpuMs)} of processor time`,
+  idle: () => 'There is no proof that it hangs, and no sign that it is busy',
+  unknown: () => 'The controller cannot inspect its process',
 }
 
 const OUTSTANDING_WORDS = {
   health: 'has not answered',
-  namespace: 'has not answered what needs the namespace',
+  namespace: 'has not answered a request that needs the namespace lock',
   disk: 'has waited for its disk',
 } as const
 
@@ -449,7 +448,7 @@ export function describeEvent(event: ControllerEvent): string {
 /** Like `describeEvent`, but without the NameNode's id. */
 export function describeDeed(event: ControllerEvent): string {
   const describe = DESCRIPTIONS[event.kind] as (event: ControllerEvent) => string
-  // A retry's duration belongs to the failed attempt: "again in 600 ms in 24 ms" would confuse.
+  // A retry's duration belongs to the failed attempt: "retries in 600 ms in 24 ms" would confuse.
   const timed = event.durationMs !== undefined && event.kind !== 'retryScheduled'
   const word = event.kind === 'leaseChanged' ? 'after' : 'in'
   const took = timed ? ` ${word} ${Math.round(event.durationMs)} ms` : ''

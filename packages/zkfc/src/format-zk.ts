@@ -91,7 +91,7 @@ export async function formatUnattended(
     } catch (error) {
       if (!(error instanceof StartError) || error.exitCode !== EXIT_NO_SERVICE) throw error
       if (hasWarned) continue
-      runtime.logger.warn({}, `waits for the coordination service at ${config.quorum}`)
+      runtime.logger.warn({}, `waiting for the coordination service at ${config.quorum}`)
     }
   }
 }
@@ -176,8 +176,8 @@ async function mayBegin(
         'znode for the same NameNodes can make two of them active',
     )
     if (options.force) return true
-    if (options.interactive) return options.ask(`Make ${parentPath} all the same?`)
-    options.tell?.(`${parentPath} was not made; -force makes it all the same`)
+    if (options.interactive) return options.ask(`Create ${parentPath} anyway?`)
+    options.tell?.(`${parentPath} was not created; use -force to create it anyway`)
     return false
   }
   return true
@@ -199,7 +199,7 @@ async function readNode(client: ZooKeeper, path: string): Promise<NodeRef | stri
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
     if (error.codeName === 'noNode') return undefined
-    if (error.codeName === 'noAuth') return 'a NameNode that we may not read'
+    if (error.codeName === 'noAuth') return 'an unknown NameNode (the ACL denies reading the lock)'
     throw error
   }
 }

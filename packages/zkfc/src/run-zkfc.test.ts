@@ -101,12 +101,7 @@ describe('exit codes', () => {
     [1, 'TLS', { entries: [['hadoop.zk.ssl.enabled', 'true']] }, 'hadoop.zk.ssl.enabled'],
     [1, 'an unknown id', { entries: [['dfs.ha.namenode.id', 'nn9']] }, 'dfs.ha.namenode.id'],
     [1, 'a bad argument', { args: ['-formatZK', '-nope'] }, 'Bad argument: -nope'],
-    [
-      1,
-      'an invalid number',
-      { entries: [['ha.health-monitor.rpc-timeout.ms', 'x']] },
-      'rpc-tim',
-    ],
+    [1, 'an invalid number', { entries: [['ha.health-monitor.rpc-timeout.ms', 'x']] }, 'rpc-tim'],
     [
       1,
       'a time-out of 0',
@@ -244,7 +239,7 @@ describe('-formatZK', () => {
     expect(denied.stderr).toMatch(
       /nn2:8020, one of the NameNodes here, is or was last active under .* mycluster/,
     )
-    expect(denied.stderr).toContain('was not made; -force makes it all the same')
+    expect(denied.stderr).toContain('was not created; use -force to create it anyway')
     expect((await run(world, { ...given, args: ['-formatZK'], stdin: ['Y'] })).exitCode).toBe(0)
   })
 

@@ -41,7 +41,7 @@ const baton = argv =>
 test('history prints one row for each change, as text and as JSON', async () => {
   expect((await baton(['history'])).stdout).toBe(
     `N  TIME (UTC)           ACTIVE      NONE FOR            WHY
-1  2026-12-21 03:00:00  nn1 -> nn2  at least 1 min 0 s  the controller of nn1 gave the lock up, died or was cut off; nn1 was asked to step down, and did not: refused
+1  2026-12-21 03:00:00  nn1 -> nn2  at least 1 min 0 s  the controller of nn1 released the lock, died or was cut off; nn1 was asked to step down, and did not: refused
 `,
   )
   const { changes } = JSON.parse((await baton(['history', '--json', '-ns', 'ns'])).stdout)
@@ -53,7 +53,7 @@ test('history prints one row for each change, as text and as JSON', async () => 
 test('explain shows the first and last of many attempts, and escapes control characters', async () => {
   const { stdout } = await baton(['explain'])
   expect(stdout).toMatch(/^2026-12-21 03:00:00 UTC, 1 min 0 s in all\nnn2 took over from nn1: /)
-  expect(stdout).toContain('nn1 was fenced by shell(off). Tries that failed: 3. ')
+  expect(stdout).toContain('nn1 was fenced by shell(off). Failed attempts: 3. ')
   expect(stdout.match(/holds the lock/g)).toHaveLength(2)
   expect(stdout).toContain('… 2 more tries, which --json shows …')
   expect(stdout).toContain('| \\x1b[2Jno answer')

@@ -91,13 +91,13 @@ test('only an administrator may pause, and a pause has a reason and an end', asy
   expect(refused.error.message).toMatch(/^Disallowed RPC access from guest/)
   for (const [request, message] of [
     [{ untilMs: wallTime(world) + 1000 }, 'a pause needs a reason'],
-    [{ reason: 'x' }, 'a pause needs an end'],
-    [{ reason: 'x', untilMs: wallTime(world) - 1 }, /over already/],
+    [{ reason: 'x' }, 'a pause needs an end time'],
+    [{ reason: 'x', untilMs: wallTime(world) - 1 }, /in the past/],
     [{ reason: 'x', untilMs: wallTime(world) + 8 * 24 * 60 * MINUTE_MS }, /7 days/],
   ]) {
     const { error } = await tell('nn1', (c, to) => c.pause(to, request))
     expect(error.message).toMatch(message)
   }
   const { error } = await tell('nn1', (c, to) => c.resume(to, { namenodeId: 'nn7' }))
-  expect(error.message).toBe('there is no such NameNode here, only nn1, nn2')
+  expect(error.message).toBe('unknown NameNode id; the ids of this nameservice are nn1, nn2')
 })

@@ -332,8 +332,8 @@ export class Activation implements SessionUser {
     const verdict = judgeBreadcrumb(result.data ?? NOTHING, this.#ownData, local, others)
     if (verdict.kind !== 'refuse') return verdict
     const reason =
-      `refusing to become active, and fencing nobody: ${parentPath}/ActiveBreadCrumb cannot be ` +
-      `acted on: ${verdict.reason}. If the NameNode it stands for is certainly stopped, ` +
+      `refusing to become active, and not fencing any NameNode: ${parentPath}/ActiveBreadCrumb cannot be ` +
+      `acted on: ${verdict.reason}. If you are sure that the NameNode it names is stopped, ` +
       'delete that znode or run zkfc -formatZK'
     return { kind: 'refuse', reason }
   }
@@ -397,12 +397,14 @@ export class Activation implements SessionUser {
     const { breadcrumbVersion } = this.state
     if (isAbsent(result)) {
       if (breadcrumbVersion === NO_BREADCRUMB) return this.#proceed('writeCrumb')
-      return this.#fail('the breadcrumb was deleted by somebody while it was written')
+      return this.#fail(
+        'another client deleted the breadcrumb while this controller was writing it',
+      )
     }
     if (!result.ok) return this.#fail(`could not read back the breadcrumb: ${codeOf(result)}`)
     if (sameBytes(result.data ?? NOTHING, this.#ownData)) return this.#onBreadcrumbWritten()
     if (result.version === breadcrumbVersion) return this.#proceed('writeCrumb')
-    this.#fail('the breadcrumb was changed by somebody while it was written')
+    this.#fail('another client changed the breadcrumb while this controller was writing it')
   }
 
   #onBreadcrumbWritten(): void {

@@ -388,7 +388,7 @@ export class ActiveStandbyElector {
   onRoleProven(): void {
     this.#resumption = undefined
     if (this.#nameNode.state.reported !== 'active') {
-      const cause = 'of the session that was taken up again'
+      const cause = 'the resumed session still owns it'
       this.#context.event({ kind: 'lockAcquired', cause })
       return this.useLock()
     }

@@ -220,9 +220,9 @@ export class RoleKeeper implements SessionUser {
     const names = this.#whoMayBeActive(answers)
     if (s.active !== null && !this.#isHeld) {
       const why = pauses.isUnsettled
-        ? 'may have been made active by hand in the pause'
+        ? 'may have been activated by hand during the pause'
         : 'may still be active, though no breadcrumb names it'
-      const text = `${s.active.namenodeId} ${why}: it is made safe first`
+      const text = `${s.active.namenodeId} ${why}, so it is fenced first`
       context.event({ kind: 'decision', text })
     }
     const [first = this.#settings.local, ...unfenced] = names
@@ -290,7 +290,9 @@ export class RoleKeeper implements SessionUser {
     if (active !== null || !this.#hasRole) return this.#releaseLock(active, others)
     if (!this.#isFailoverOurs) return elector.keepLock()
     if (others.length === 0) return elector.lend(activation)
-    this.#fail(`${HELD_BY_PAUSE}: ${idsOf(others)} may still be active, and a pause fences nobody`)
+    this.#fail(
+      `${HELD_BY_PAUSE}: ${idsOf(others)} may still be active, and fencing is not allowed during a pause`,
+    )
   }
 
   #keep(others: readonly NodeRef[]): void {
@@ -314,7 +316,7 @@ export class RoleKeeper implements SessionUser {
     const paused = others.find(({ namenodeId }) => pauses.of(namenodeId) !== undefined)
     this.state.leftTo = (active ?? paused)?.namenodeId ?? ''
     if (active !== null) {
-      const text = `${active.namenodeId} was made active by hand: the breadcrumb names it, and the lock is let go`
+      const text = `${active.namenodeId} was made active by hand: the breadcrumb now names it, and this controller releases the lock`
       context.event({ kind: 'decision', text })
     }
     nameNode.expect('initializing')

@@ -97,7 +97,7 @@ export class RoleResumption implements SessionUser {
 
   /** Called when ZooKeeper has expired the stored session. */
   onSessionGone(): void {
-    this.#report(false, 'it expired before this controller was back')
+    this.#report(false, 'it expired before this controller had restarted')
   }
 
   #report(ok: boolean, cause?: string): void {

@@ -272,7 +272,10 @@ describe('a restarted controller', () => {
     ['the lock is gone', [...read, 'zk noNode']],
     ['the lock contains other data', [...read, 'zk ok owner=me data=nn2']],
     ['the breadcrumb is gone', [...read, 'zk ok owner=me data=own', 'zk noNode']],
-    ['the breadcrumb names another NameNode', [...read, 'zk ok owner=me data=own', 'zk ok data=nn2 version=1']],
+    [
+      'the breadcrumb names another NameNode',
+      [...read, 'zk ok owner=me data=own', 'zk ok data=nn2 version=1'],
+    ],
     ['the first health check comes too late', [...proven, '+10000']],
     ['the first health check fails', [...proven, 'status active', 'callFailed unhealthy "x"']],
   ]

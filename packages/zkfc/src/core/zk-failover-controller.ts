@@ -349,7 +349,7 @@ export class ZkFailoverController
 
   #onRetryRequested({ request }: ServiceRequest): void {
     if (this.elector.retry()) return this.#context.emit({ kind: 'answer', request })
-    const message = 'nothing failed that it would try again later'
+    const message = 'there is no failed attempt to retry'
     this.#context.emit({ kind: 'answer', request, error: { className: SERVICE_FAILED, message } })
   }
 

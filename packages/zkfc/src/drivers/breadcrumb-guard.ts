@@ -60,7 +60,7 @@ export class BreadcrumbGuard {
     const { zk, ownData, events } = this.#options
     zk.createBreadcrumb(ownData(), result => {
       if (!result.ok) return this.#check()
-      events.send({ kind: 'breadcrumbWritten', cause: 'somebody had deleted it' })
+      events.send({ kind: 'breadcrumbWritten', cause: 'another client had deleted it' })
     })
   }
 

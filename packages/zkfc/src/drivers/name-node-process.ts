@@ -135,7 +135,7 @@ export class NameNodeProcess {
   end(identity: ProcessIdentity): void {
     const { localProcesses, events } = this.#options
     if (localProcesses.signal(identity, 'kill') !== 'refused') return
-    const text = `process ${identity.pid} hangs and cannot be ended from here: it has to be fenced`
+    const text = `process ${identity.pid} hangs, but this controller cannot kill it, so it has to be fenced`
     events.send({ kind: 'decision', text })
   }
 

@@ -55,10 +55,13 @@ export class PauseStore {
       if (bytes === undefined) return []
       const records = decodePauses(bytes)
       if (records !== undefined) return records
-      runtime.logger.warn({ path }, `${path} is damaged: pauses are known from the others alone`)
+      runtime.logger.warn(
+        { path },
+        `${path} is damaged: this controller will learn of pauses only from the coordination service`,
+      )
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      const text = `${path} cannot be read (${error.message}): pauses are known from the others alone`
+      const text = `${path} cannot be read (${error.message}): this controller will learn of pauses only from the coordination service`
       runtime.logger.warn({ path }, text)
     }
     return []
@@ -75,7 +78,7 @@ export class PauseStore {
     const { runtime, path } = this.#options
     const written = this.#written.then(() => true)
     if (await within(runtime.clock, WRITE_LIMIT_MS, written)) return
-    this.problem = `a pause is not yet written to ${path}: the disk does not answer`
+    this.problem = `the pause has not been written to ${path}: the disk does not answer`
   }
 
   async #write(records: readonly PauseRecord[]): Promise<void> {
@@ -87,7 +90,10 @@ export class PauseStore {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       this.problem = `a pause cannot be written to ${path} (${error.message})`
-      runtime.logger.warn({ path }, `${this.problem}: a restart may not know of it`)
+      runtime.logger.warn(
+        { path },
+        `${this.problem}: the pause may be lost if this controller restarts`,
+      )
     }
   }
 

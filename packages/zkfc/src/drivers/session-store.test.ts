@@ -146,13 +146,16 @@ test.each([
   ['another port and spaces', 'zk1:2281, zk2:2281/hadoop-ha', true],
   ['other servers', 'zk2:2181,zk3:2181/hadoop-ha', false],
   ['another parent znode', 'zk1:2181/other', false],
-])('the session is used only for the same ensemble: with %s (%s) it is used: %s', async (_, quorum, isTaken) => {
-  const store = await open()
-  await store.save(STORED)
-  expect((await store.load({ ...KEY, quorum }))?.sessionId).toBe(
-    isTaken ? STORED.sessionId : undefined,
-  )
-})
+])(
+  'the session is used only for the same ensemble: with %s (%s) it is used: %s',
+  async (_, quorum, isTaken) => {
+    const store = await open()
+    await store.save(STORED)
+    expect((await store.load({ ...KEY, quorum }))?.sessionId).toBe(
+      isTaken ? STORED.sessionId : undefined,
+    )
+  },
+)
 
 test('a file with any damaged byte is either ignored or yields the same session', async () => {
   const store = await open()
@@ -183,14 +186,17 @@ test.each([
   expect(lines[0]?.message).toMatch(reason)
 })
 
-test.each(['the store is disabled if the lock file cannot be created (%s)', 'EACCES', 'ENOSPC'])('without a lock file (%s) it runs without', async code => {
-  const store = await open(failing('lock', code))
-  expect(store.usable).toBe(false)
-  expect(lines[0]?.message).toMatch(/running without it.*wait for its old lock/)
-  expect(await store.save(STORED)).toBe(false)
-  expect(await store.load(KEY)).toBeUndefined()
-  expect(await store.clear()).toBe(false)
-})
+test.each(['the store is disabled if the lock file cannot be created (%s)', 'EACCES', 'ENOSPC'])(
+  'without a lock file (%s) it runs without',
+  async code => {
+    const store = await open(failing('lock', code))
+    expect(store.usable).toBe(false)
+    expect(lines[0]?.message).toMatch(/running without it.*wait for its old lock/)
+    expect(await store.save(STORED)).toBe(false)
+    expect(await store.load(KEY)).toBeUndefined()
+    expect(await store.clear()).toBe(false)
+  },
+)
 
 test('a full disk causes a warning and leaves the stored session intact', async () => {
   await (await open()).save(STORED)
@@ -213,5 +219,5 @@ test('a failure to release the lock does not keep the controller from stopping',
   })
   const store = await open(disk)
   await store.close()
-  expect(lines.at(-1)?.message).toContain('could not be given back')
+  expect(lines.at(-1)?.message).toContain('could not be released')
 })

@@ -162,7 +162,7 @@ export class SessionStore {
         // The process is about to end, and the kernel drops the lock with it.
         if (!(error instanceof DiskError)) throw error
         const fields = { path: this.path, code: error.code }
-        this.#runtime.logger.warn(fields, `the lock of ${this.path} could not be given back`)
+        this.#runtime.logger.warn(fields, `the lock of ${this.path} could not be released`)
       }
     })
   }

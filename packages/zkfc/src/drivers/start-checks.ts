@@ -149,7 +149,7 @@ export function createFencers(
             `You must configure a fencing method before using automatic failover.\n${error.message}`,
         )
       }
-      const text = `${namenodeId} could not be fenced, which only an observer bears`
+      const text = `${namenodeId} has no valid fencing configuration, which is acceptable only for an observer`
       runtime.logger.warn({ namenodeId }, `${text}: ${error.message}`)
     }
   }
@@ -182,7 +182,7 @@ const BIND_FAILURES: Readonly<Record<string, (address: Address) => string>> = {
   EADDRINUSE: address =>
     `port ${address.port} (dfs.ha.zkfc.port) is in use by another process (${formatAddress(address)})`,
   EADDRNOTAVAIL: ({ host }) =>
-    `${host} is the NameNode's address for others, and none of this host's own (is it behind NAT, ` +
+    `${host} is the NameNode's configured address, but not an address of this host (is it behind NAT, ` +
     `or in a container?): set ${ANY_ADDRESS}`,
   ENOTFOUND: ({ host }) =>
     `${host} does not resolve here: correct dfs.namenode.rpc-address or the name service`,
@@ -200,7 +200,7 @@ export function loopbackWarning({ local, others }: Targets): string | undefined 
   )
   if (isBoundElsewhere || !isOnLoopback(local) || others.every(isOnLoopback)) return undefined
   return (
-    `${local.address.host} is a loopback address here, so other hosts do not reach this controller ` +
+    `${local.address.host} is a loopback address here, so other hosts cannot reach this controller ` +
     `and cannot ask it for a failover: correct /etc/hosts, or set ${ANY_ADDRESS}`
   )
 }
@@ -212,7 +212,7 @@ export function sharedEditsWarning({
   if (sharedEdits !== '') return undefined
   return (
     'dfs.namenode.shared.edits.dir is not set; is it misspelt? Without it a dead NameNode is always' +
-    ' fenced, even where its process is known to be gone'
+    ' fenced, even if its process is known to be gone'
   )
 }
 
@@ -224,7 +224,7 @@ export function leaseWarning(
   if (isJournalKnown || leaseMs === 0) return undefined
   return (
     'no JournalNodes hold the shared edits: if the host of the active NameNode is cut off, another ' +
-    'takes over only where a fencing method succeeds'
+    'NameNode takes over only if a fencing method succeeds'
   )
 }
 

@@ -57,7 +57,7 @@ export class WebPort {
   #onFailed(address: Address, error: unknown): undefined {
     const isKnown = error instanceof NetworkError || error instanceof ConfigurationError
     if (!isKnown) throw error
-    const what = `${HTTP_ADDRESS.key}: nothing is served at ${formatAddress(address)}`
+    const what = `${HTTP_ADDRESS.key}: cannot serve metrics and health at ${formatAddress(address)}`
     const code = error instanceof NetworkError ? error.code : undefined
     this.#logger.error({ code }, `${what}: ${error.message}. Correct it and restart`)
   }

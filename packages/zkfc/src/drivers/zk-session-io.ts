@@ -94,7 +94,7 @@ export class ZkSessionIo {
     const { clock, logger } = this.#runtime
     const { quorum: connectString } = this.#config
     const onServers = (servers: string): void => {
-      const text = `the list of coordination servers was changed: ${servers}`
+      const text = `the membership of the coordination service has changed: ${servers}`
       logger.info({ configured: connectString }, text)
     }
     this.#stopFollowing()

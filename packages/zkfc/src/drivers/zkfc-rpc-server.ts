@@ -190,7 +190,7 @@ export class ZkfcRpcServer {
     if (namenodeId === undefined) return {}
     const { nodes } = this.#options
     if (nodes.includes(namenodeId)) return { namenodeId }
-    return refuse(`there is no such NameNode here, only ${nodes.join(', ')}`)
+    return refuse(`unknown NameNode id; the ids of this nameservice are ${nodes.join(', ')}`)
   }
 
   #onRefused(request: string, caller: string, { message }: ServiceException): void {
@@ -229,10 +229,11 @@ function checkedPause(
     return refuse(`the reason is longer than ${REASON_LENGTH_MAX} characters`)
   }
   if (typeof untilMs !== 'number' || !Number.isSafeInteger(untilMs)) {
-    return refuse('a pause needs an end')
+    return refuse('a pause needs an end time')
   }
-  if (untilMs <= nowMs) return refuse("the pause would be over already, by this host's clock")
-  if (untilMs > nowMs + PAUSE_MS_MAX) return refuse('a pause is 7 days long at most')
+  if (untilMs <= nowMs)
+    return refuse("the end of the pause is in the past according to this host's clock")
+  if (untilMs > nowMs + PAUSE_MS_MAX) return refuse('a pause can last at most 7 days')
   return { reason, untilMs }
 }
 
@@ -241,5 +242,5 @@ const SHUTTING_DOWN = { className: IO_EXCEPTION, message: 'this failover control
 const NOT_STARTED = { className: IO_EXCEPTION, message: 'this failover controller is starting' }
 const TOO_BUSY = {
   className: IO_EXCEPTION,
-  message: `this failover controller has ${REQUESTS_MAX} requests under way already; try later`,
+  message: `this failover controller has ${REQUESTS_MAX} pending requests already; try again later`,
 }

@@ -117,7 +117,7 @@ export class Zkfc {
       return await openJournal?.(conf, identity.nameserviceId)
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      const text = `nothing can be promised for the case that this host is cut off: ${error.message}`
+      const text = `the lease is disabled because the JournalNodes could not be looked up: ${error.message}`
       runtime.logger.warn({}, text)
       return undefined
     }

@@ -111,7 +111,7 @@ export class EventFile {
     this.#runtime.logger.warn(
       { path: this.path },
       `events cannot be written to ${this.path} (${reason}): the last ${QUEUE_LENGTH_MAX} are ` +
-        'kept in memory and tried again. Failover does not depend on it, `baton explain` does',
+        'kept in memory and retried. Failover still works, but `baton explain` may miss events',
     )
   }
 }

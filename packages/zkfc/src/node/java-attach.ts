@@ -59,7 +59,7 @@ async function untilExists(path: string): Promise<void> {
     if (await exists(path)) return
     await sleep(SOCKET_POLL_MS)
   }
-  throw Object.assign(new Error('the virtual machine opens no socket'), { code: 'ETIMEDOUT' })
+  throw Object.assign(new Error('the JVM did not open its attach socket'), { code: 'ETIMEDOUT' })
 }
 
 function ask(path: string): Promise<string> {

@@ -23,6 +23,6 @@ export function answerWeb(target: string, sources: () => MetricSources): HttpAns
       return isActive(report) ? textAnswer(200, 'active\n') : textAnswer(503, 'not active\n')
     }
     default:
-      return textAnswer(404, `there are ${PATHS}\n`)
+      return textAnswer(404, `not found; the paths are ${PATHS}\n`)
   }
 }

@@ -34,7 +34,7 @@ export function controllerMetrics({ report, counts, droppedEvents }: MetricSourc
   const metrics: readonly Metric[] = [
     {
       name: 'baton_zkfc_info',
-      help: 'The controller that answers.',
+      help: 'The version of the controller, as a label.',
       type: 'gauge',
       samples: [{ labels: { ...own, version: BUILD.version }, value: 1 }],
     },
@@ -46,43 +46,43 @@ export function controllerMetrics({ report, counts, droppedEvents }: MetricSourc
     },
     {
       name: 'baton_zkfc_namenode_active',
-      help: 'Whether its NameNode says that it is active, rightly or not.',
+      help: 'Whether the NameNode reports that it is active, even if it should not be.',
       type: 'gauge',
       samples: one(report.nameNode.reported === 'active' || isActive(report)),
     },
     {
       name: 'baton_zkfc_namenode_health',
-      help: 'How the NameNode is, by its own word and by its answering.',
+      help: 'The health of the NameNode: 1 for the current state, 0 for the others.',
       type: 'gauge',
       samples: states(HEALTH, report.health.state),
     },
     {
       name: 'baton_zkfc_election_role',
-      help: 'Its place in the election. standby: another one holds the lock.',
+      help: 'The role of the controller in the election. standby means that another controller holds the lock.',
       type: 'gauge',
       samples: states(ROLES, report.role),
     },
     {
       name: 'baton_zkfc_lock_held',
-      help: 'Whether it holds the lock of the election.',
+      help: 'Whether the controller holds the lock of the election.',
       type: 'gauge',
       samples: one(report.lockHolder === namenode),
     },
     {
       name: 'baton_zkfc_session_connected',
-      help: 'Whether the coordination service answers it. Without that nothing can fail over.',
+      help: 'Whether the controller is connected to the coordination service, which a failover needs.',
       type: 'gauge',
       samples: one(report.session.state === 'connected'),
     },
     {
       name: 'baton_zkfc_paused',
-      help: 'Whether somebody has paused failovers.',
+      help: 'Whether failovers are paused.',
       type: 'gauge',
       samples: one(report.pauses.length > 0),
     },
     {
       name: 'baton_zkfc_failovers_total',
-      help: 'Tries to make its NameNode the active one.',
+      help: 'Attempts of the controller to make its NameNode active.',
       type: 'counter',
       samples: (['success', 'failure'] as const).flatMap(result =>
         (['request', 'automatic'] as const).map(cause => ({
@@ -105,7 +105,7 @@ export function controllerMetrics({ report, counts, droppedEvents }: MetricSourc
     },
     {
       name: 'baton_zkfc_fences_total',
-      help: 'Fences of another NameNode by the configured methods.',
+      help: 'Attempts to fence another NameNode with the configured methods.',
       type: 'counter',
       samples: [...counts.fences].flatMap(([target, found]) =>
         (['success', 'failure'] as const).map(result => ({
@@ -116,7 +116,7 @@ export function controllerMetrics({ report, counts, droppedEvents }: MetricSourc
     },
     {
       name: 'baton_zkfc_fencing_would_work',
-      help: 'Whether the method would fence that NameNode, by a rehearsal that is not old.',
+      help: 'Whether a recent rehearsal showed that the method would fence the target NameNode.',
       type: 'gauge',
       samples: proofs.map(({ labels, outcome, isOld }) => ({
         labels,
@@ -125,7 +125,7 @@ export function controllerMetrics({ report, counts, droppedEvents }: MetricSourc
     },
     {
       name: 'baton_zkfc_fencing_last_success_timestamp_seconds',
-      help: 'When a rehearsal of the method succeeded last.',
+      help: 'When a rehearsal of the method last succeeded.',
       type: 'gauge',
       samples: proofs.flatMap(({ labels, workedAtMs }) =>
         workedAtMs === null ? [] : [{ labels, value: workedAtMs / 1000 }],
@@ -133,7 +133,7 @@ export function controllerMetrics({ report, counts, droppedEvents }: MetricSourc
     },
     {
       name: 'baton_zkfc_events_dropped_total',
-      help: 'Events that a full queue lost, so that the history has a hole.',
+      help: 'Events that were dropped from a full queue and are missing from the history.',
       type: 'counter',
       samples: Object.entries(droppedEvents).map(([sink, value]) => ({
         labels: { ...own, sink },

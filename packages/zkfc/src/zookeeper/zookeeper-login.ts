@@ -70,7 +70,7 @@ export async function untilLogin(
     const why = await whyNoLogin(config, kerberos, runtime)
     signal.throwIfAborted()
     if (why === undefined) return
-    const text = `waits for Kerberos tickets, to log in to ZooKeeper: ${why}`
+    const text = `waiting for Kerberos tickets to log in to ZooKeeper: ${why}`
     if (text !== lastWarning) runtime.logger.warn({}, text)
     lastWarning = text
     await sleep(runtime.clock, TICKET_POLL_MS)
@@ -154,7 +154,7 @@ class PatientLogin implements SaslLogin {
         error instanceof NetworkError ||
         (error instanceof GssError && (error.lacksCredential || error.isKdcSilent))
       if (!isPassing) throw error
-      const text = `cannot log in to ZooKeeper, and tries again: ${error.message}`
+      const text = `cannot log in to ZooKeeper, and will try again: ${error.message}`
       this.#runtime.logger.error({ error: error.message }, text)
       return new Promise(() => {})
     }

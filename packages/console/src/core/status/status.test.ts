@@ -264,7 +264,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     outcome: 'noneActive',
     says: 'NO NameNode says that it is active',
     finding: 'critical no-active mycluster',
-    advice: /^nn2 cannot become active: Couldn't make nn2\. the log of that NameNode says why/,
+    advice: /^nn2 cannot become active: Couldn't make nn2\. read the log of that NameNode/,
     never: FORCE,
   },
   'both NameNodes are down': {

@@ -9,7 +9,7 @@ export function describeChange(change: RoleChange): string {
   const { why, withoutActive, fencedBy, failedCount } = change
   const more = [
     ...(fencedBy === undefined ? [] : [fencedText(change.from, fencedBy)]),
-    ...(failedCount === 0 ? [] : [`Tries that failed: ${failedCount}`]),
+    ...(failedCount === 0 ? [] : [`Failed attempts: ${failedCount}`]),
     ...(withoutActive === undefined
       ? []
       : [`No NameNode was active for ${withoutActiveText(withoutActive)}`]),
@@ -19,7 +19,7 @@ export function describeChange(change: RoleChange): string {
 
 function fencedText(from = 'it', method: string): string {
   if (fencesNothing(method)) return `Nothing fenced ${from}: ${method} does nothing`
-  if (method === LEASE_METHOD) return `${from} was made safe by the promise of its own controller`
+  if (method === LEASE_METHOD) return `${from} was fenced by the lease of its own controller`
   return `${from} was fenced by ${method}`
 }
 

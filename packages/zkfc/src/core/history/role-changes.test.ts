@@ -82,16 +82,13 @@ const CASES = [
       FIRST,
       `nn2 took over from nn1: nn1 did not respond: ${REFUSED}. No NameNode was active for 250 ms`,
     ],
-    [
-      `nn1: the NameNode itself is not well, so it cannot be active: ${REFUSED}`,
-      `nn2: ${IS_ACTIVE}`,
-    ],
+    [`nn1: the NameNode is not healthy, so it cannot be active: ${REFUSED}`, `nn2: ${IS_ACTIVE}`],
   ],
   [
     'the events of the new active alone give a less precise explanation',
     of('nn2', [...NN1_ACTIVE, ...NN2_TAKES_OVER]),
     [
-      'nn2 took over from nn1: the controller of nn1 gave the lock up after nn1 had ended or stepped ' +
+      'nn2 took over from nn1: the controller of nn1 released the lock after nn1 had exited or stepped ' +
         'down. No NameNode was active for at least 230 ms',
     ],
     [`nn2: ${IS_ACTIVE}`],
@@ -116,7 +113,7 @@ const CASES = [
     ],
     [
       FIRST,
-      'nn2 took over from nn1: the controller of nn1 gave the lock up, died or was cut off; ' +
+      'nn2 took over from nn1: the controller of nn1 released the lock, died or was cut off; ' +
         'nn1 was asked to step down, and did not: no answer. No NameNode was active for at least 1.2 s',
     ],
     undefined,
@@ -144,8 +141,8 @@ const CASES = [
     [...NN1_ACTIVE, ...FENCING_FAILS],
     [
       FIRST,
-      'nn1 is not active any more: the controller of nn1 gave the lock up, died or was cut off; ' +
-        `nn1 was asked to step down, and did not: ${REFUSED}. Tries that failed: 1`,
+      'nn1 is not active any more: the controller of nn1 released the lock, died or was cut off; ' +
+        `nn1 was asked to step down, and did not: ${REFUSED}. Failed attempts: 1`,
     ],
     [
       'nn1: its controller has reported nothing since, and the controller of nn2 got the lock',
@@ -165,8 +162,8 @@ const CASES = [
     ],
     [
       FIRST,
-      'nn2 took over from nn1: the controller of nn1 gave the lock up, died or was cut off; ' +
-        `nn1 was asked to step down, and did not: ${REFUSED}. Tries that failed: 1. ` +
+      'nn2 took over from nn1: the controller of nn1 released the lock, died or was cut off; ' +
+        `nn1 was asked to step down, and did not: ${REFUSED}. Failed attempts: 1. ` +
         'No NameNode was active for at least 1 min 30 s',
     ],
     undefined,
@@ -185,8 +182,8 @@ const CASES = [
     ],
     [
       FIRST,
-      'nn2 took over from nn1: the controller of nn1 gave the lock up, died or was cut off; ' +
-        `nn1 was asked to step down, and did not: ${REFUSED}. nn1 was fenced by shell(power-off). Tries that failed: 1. ` +
+      'nn2 took over from nn1: the controller of nn1 released the lock, died or was cut off; ' +
+        `nn1 was asked to step down, and did not: ${REFUSED}. nn1 was fenced by shell(power-off). Failed attempts: 1. ` +
         'No NameNode was active for at least 4.0 s',
     ],
     undefined,
@@ -298,7 +295,7 @@ const CASES = [
     [...of('nn1', NN1_ACTIVE), [8000, 'nn1', 'sessionChanged', { state: 'disconnected' }]],
     [FIRST],
     [
-      'nn1: its controller does not reach the coordination service. Without it there is no failover, ' +
+      'nn1: its controller cannot reach the coordination service. Without it there is no failover, ' +
         'and the active NameNode stays active',
     ],
   ],
@@ -313,7 +310,7 @@ const CASES = [
     ],
     [FIRST, 'nobody took over from nn1: the controller of nn1 lost the lock: the session expired'],
     [
-      'nn1: the coordination service has lost /hadoop-ha/ns, where the controllers meet. Without it there is ' +
+      'nn1: the coordination service has lost /hadoop-ha/ns, the znode of the election. Without it there is ' +
         'no failover, and the active NameNode stays active',
     ],
   ],
@@ -332,7 +329,7 @@ const CASES = [
     [
       FIRST,
       'nn2 took over from nn1: the host of nn1 was cut off, so that its controller froze it: nobody ' +
-        'answers. nn1 was made safe by the promise of its own controller. No NameNode was active for 17.5 s',
+        'answers. nn1 was fenced by the lease of its own controller. No NameNode was active for 17.5 s',
     ],
     undefined,
   ],
@@ -381,8 +378,8 @@ const CASES = [
     ],
     [FIRST],
     [
-      'nn1: the NameNode (process 42) has not answered for 12.0 s. It keeps its role, because it ' +
-        'works: it used 11.5 s of processor time',
+      'nn1: the NameNode (process 42) has not answered for 12.0 s. It keeps its role because it ' +
+        'is busy: it used 11.5 s of processor time',
       'nn2: the controller of nn1 holds the lock. This one takes over once that is free',
     ],
   ],

@@ -412,8 +412,8 @@ function lockFree(from: string, events: readonly ControllerEvent[]): string {
   if (crumb === undefined)
     return `another NameNode took over while the controller of ${from} was away`
   if (crumb.own) return `the controller of ${from} was away, and ${from} had to become active again`
-  const freed = `the controller of ${from} gave the lock up`
-  if (crumb.names === undefined) return `${freed} after ${from} had ended or stepped down`
+  const freed = `the controller of ${from} released the lock`
+  if (crumb.names === undefined) return `${freed} after ${from} had exited or stepped down`
   const asked = find('gracefulFenceEnded')
   const answer = asked?.ok === true ? 'did' : `did not: ${asked?.cause}`
   const answered = asked === undefined ? '' : `; ${from} was asked to step down, and ${answer}`

@@ -61,7 +61,7 @@ export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
     if (now >= this.#pauseDueMs) {
       this.#pauseDueMs = now + PAUSE_REPEAT_MS
       for (const pause of this.#pauses) {
-        this.#effects.emit({ level: 'warn', text: `still: ${describePause(pause)}` })
+        this.#effects.emit({ level: 'warn', text: `reminder: ${describePause(pause)}` })
       }
     }
   }

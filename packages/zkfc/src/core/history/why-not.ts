@@ -56,7 +56,7 @@ const ROWS: readonly Row[] = [
       : {
           since: disconnectedAt,
           reason:
-            'its controller does not reach the coordination service. Without it there is no failover, ' +
+            'its controller cannot reach the coordination service. Without it there is no failover, ' +
             'and the active NameNode stays active',
           advice: '`baton zkcli -server HOST:2181,… ls /` shows what is wrong with each server',
         },
@@ -66,7 +66,7 @@ const ROWS: readonly Row[] = [
       : {
           since: missing.at,
           reason:
-            `the coordination service has lost ${missing.path}, where the controllers meet. Without it ` +
+            `the coordination service has lost ${missing.path}, the znode of the election. Without it ` +
             'there is no failover, and the active NameNode stays active',
           advice:
             '`baton zkfc -formatZK` on one host creates it again, and the controllers continue by themselves',
@@ -76,8 +76,8 @@ const ROWS: readonly Row[] = [
       ? undefined
       : {
           since: health.at,
-          reason: `the NameNode itself is not well, so it cannot be active: ${health.cause}`,
-          advice: `look at its log; \`baton haadmin -checkHealth ${namenodeId}\` asks it`,
+          reason: `the NameNode is not healthy, so it cannot be active: ${health.cause}`,
+          advice: `read its log, or run \`baton haadmin -checkHealth ${namenodeId}\``,
         },
   ({ failure }) =>
     failure === undefined
@@ -108,7 +108,7 @@ const ROWS: readonly Row[] = [
       ? undefined
       : {
           since: roleAt,
-          reason: `somebody moved the role away from it: it stays out until ${timeOfDay(cededUntil)}`,
+          reason: `its controller was asked to cede, and stays out of the election until ${timeOfDay(cededUntil)}`,
         },
   ({ role, roleAt, holder }) =>
     role === 'standby'
@@ -137,12 +137,12 @@ export function adviceOn(reason: string): string {
     )
   }
   if (reason.startsWith("Couldn't make")) {
-    return 'the log of that NameNode says why; `baton journal ls` whether enough JournalNodes run'
+    return 'read the log of that NameNode, and run `baton journal ls` to check that enough JournalNodes are running'
   }
   if (reason.startsWith(HELD_BY_PAUSE)) {
     return '`baton resume` ends the pause, and the failover continues with fencing'
   }
-  return 'deploy/trouble.md has the message, and what to do'
+  return 'look the message up in deploy/trouble.md'
 }
 
 /**
