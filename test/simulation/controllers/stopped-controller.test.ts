@@ -49,7 +49,7 @@ test('a NameNode that has become active again is not killed when its controller 
 })
 
 test('a controller that comes back without a lease deletes the one of its earlier run', async () => {
-  const told = await promised()
+  const told = await startWithLease()
   cluster.options.entries = [['baton.zkfc.lease.ms', '0']]
   cluster.controllers.get('nn1').process.kill()
   cluster.controllers.get('nn1').start()
@@ -61,7 +61,7 @@ test('a controller that comes back without a lease deletes the one of its earlie
 })
 
 test('a NameNode that is frozen during its activation continues once ZooKeeper is back', async () => {
-  const told = await promised()
+  const told = await startWithLease()
   const slow = { syncMinMs: 300, syncMaxMs: 300 }
   for (const { host } of cluster.journalNodes.values()) host.disk.setLatency(slow)
   cluster.options.entries = [['ha.failover-controller.new-active.rpc-timeout.ms', '600000']]
@@ -76,8 +76,8 @@ test('a NameNode that is frozen during its activation continues once ZooKeeper i
   expect(told.filter(event => /frozen|thawed/.test(event))).toEqual(['nn2 frozen', 'nn2 thawed'])
 })
 
-test('a NameNode that does not step down is gone before another is active', async () => {
-  await promised()
+test('a NameNode that does not step down is killed before another becomes active', async () => {
+  await startWithLease()
   const { process } = cluster.nameNodes.get('nn1')
   cluster.pauseNameNode('nn1', 60_000)
   await handOver('nn1')

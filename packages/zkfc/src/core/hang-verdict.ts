@@ -24,10 +24,10 @@ export interface NameNodeSample {
   readonly readBytes: number
   /** A unique name for each disk wait of a thread that writes edits or serves requests. */
   readonly diskWaits: readonly string[]
-  /** Those of `diskWaits` that hold up a single request, and not the edit log. */
+  /** The entries of `diskWaits` that block only a single request, not the edit log. */
   readonly requestDiskWaits?: readonly string[]
-  /** The disks below its storage directories. */
-  readonly disks: readonly DiskLook[]
+  /** The disks that hold the NameNode's storage directories. */
+  readonly disks: readonly DiskSample[]
   /** The deadlocked threads that block requests. Absent if there is no thread dump. */
   readonly deadlock?: readonly string[]
   /** The txid of the newest edit. Absent if the web port did not report it. */

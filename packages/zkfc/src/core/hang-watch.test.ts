@@ -192,7 +192,7 @@ describe('an active NameNode keeps its role', () => {
 
   test('while one request waits for a disk, until the other requests are stuck too', () => {
     const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 0 }]
-    beside.look = () => ({ diskWaits: ['5/1'], requestDiskWaits: ['5/1'], disks })
+    beside.sample = () => ({ diskWaits: ['5/1'], requestDiskWaits: ['5/1'], disks })
     beside.run(100_000)
     expect(beside.endedAt).toBe(0)
     beside.answers = silent

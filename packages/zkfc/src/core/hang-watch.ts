@@ -163,9 +163,9 @@ export class HangWatch {
       if (input.id === s.namespaceId) this.onAnswered('namespace')
       return
     }
-    if (input.id !== s.lookId || input.id === 0) return
-    s.lookId = 0
-    if (input.look !== undefined) this.#onSeen(this.#withoutHarmlessWaits(input.look))
+    if (input.id !== s.sampleId || input.id === 0) return
+    s.sampleId = 0
+    if (input.sample !== undefined) this.#onSeen(this.#withoutHarmlessWaits(input.sample))
     if (this.#sinceMs !== Infinity) this.#judge()
   }
 
@@ -173,15 +173,17 @@ export class HangWatch {
    * One request can wait for an unrelated disk while all others are served, as `refreshNodes` does
    * for its hosts file. Such a wait counts only while the controller's own requests are stuck too.
    */
-  #withoutHarmlessWaits(look: Omit<NameNodeLook, 'atMs'>): NameNodeLook {
+  #withoutHarmlessWaits(sample: Omit<NameNodeSample, 'atMs'>): NameNodeSample {
     const { now: atMs } = this.#context
-    const { health, namespace } = this.state.owed
-    if (atMs - Math.min(health, namespace) >= LOOK_INTERVAL_MS) return { ...look, atMs }
-    const diskWaits = look.diskWaits.filter(wait => look.requestDiskWaits?.includes(wait) !== true)
-    return { ...look, atMs, diskWaits }
+    const { health, namespace } = this.state.outstanding
+    if (atMs - Math.min(health, namespace) >= SAMPLE_INTERVAL_MS) return { ...sample, atMs }
+    const diskWaits = sample.diskWaits.filter(
+      wait => sample.requestDiskWaits?.includes(wait) !== true,
+    )
+    return { ...sample, atMs, diskWaits }
   }
 
-  #onSeen(look: NameNodeLook): void {
+  #onSeen(sample: NameNodeSample): void {
     const s = this.state
     const before = s.samples.at(-1)?.diskWaits ?? []
     s.samples = [...s.samples.slice(1 - SAMPLES_MAX), sample]

@@ -76,7 +76,7 @@ export class ProcessSampler {
       if (parseStat(stat)?.state !== 'D' || !(isRequest || EDIT_LOG_THREAD.test(stat))) return []
       const status = this.#ifThere(() => this.#proc.readNow(`${path}/status`))
       if (status === undefined) return []
-      // A thread that was woken in the meantime has gone to sleep once more, so its wait has a new name.
+      // The count of context switches changes when the thread wakes up, so it identifies one wait.
       return { name: `${thread}/${numberAfter('voluntary_ctxt_switches', status)}`, isRequest }
     })
   }
