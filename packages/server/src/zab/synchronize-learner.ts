@@ -20,6 +20,7 @@ export interface Synchronized {
   readonly cnxn: LearnerCnxn
   readonly peerZxid: number
   readonly peerBaseZxid: number
+  readonly needsSnapshot?: true
   readonly upToZxid: number
   readonly lists: readonly QuorumVerifier[]
   /** Called when the learner has accepted a chunk. */
@@ -41,7 +42,7 @@ export function synchronizeLearner(context: PeerContext, learner: Synchronized):
     logBytes: undefined,
     snapshotBytes: log.store.newestSnapshotBytes,
     snapshotSizeFactor: quorum.snapshotSizeFactor,
-    forceSnapshotSync: quorum.forceSnapshotSync,
+    forceSnapshotSync: quorum.forceSnapshotSync || learner.needsSnapshot === true,
   }
   if (!needsLog(peerZxid, view)) {
     const plan = planSync(peerZxid, view)

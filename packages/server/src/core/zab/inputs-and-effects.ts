@@ -66,6 +66,8 @@ export type LeaderEffect =
       readonly peerZxid: number
       /** The learner cannot truncate below this zxid. */
       readonly peerBaseZxid: number
+      /** Present if the learner must get SNAP, because it would not store a DIFF in time. */
+      readonly needsSnapshot?: true
       readonly upToZxid: number
       /** The configurations to send in the first packet. Java learners ignore them. */
       readonly lists: readonly QuorumVerifier[]

@@ -109,3 +109,31 @@ test('a server that is in no configuration may follow, but does not count', () =
   expect(world.from(9, packet(PacketType.ping))).toEqual(['fromLearner 9'])
   expect(world.from(3, ack(zxidOf(5, 1))).at(-1)).toBe('deliver 5:1')
 })
+
+test.each([
+  { who: 'a promoted Java observer', sid: 2, isObserver: true, needsSnapshot: true },
+  { who: 'a promoted Baton observer', sid: 2, isObserver: true, baseZxid: 0, needsSnapshot: false },
+  { who: 'a Java observer without a vote', sid: 4, isObserver: true, needsSnapshot: false },
+  { who: 'a Java follower', sid: 2, isObserver: false, needsSnapshot: false },
+])('$who must get a snapshot: $needsSnapshot', ({ sid, isObserver, baseZxid, needsSnapshot }) => {
+  const limits = { tickMs: 100, initLimitMs: 1_000, syncLimitMs: 500 }
+  const leader = Leader.begin(
+    { sid: 1, verifier: ensemble(3, 1), historyLists: [], reconfigEnabled: true, ...limits },
+    { acceptedEpoch: 4, currentEpoch: 4, lastLoggedZxid: E4 },
+    0,
+  )
+  const inputs: LeaderInput[] = [
+    { kind: 'connected', learner: sid },
+    { kind: 'packet', learner: sid, packet: hello(sid, 4, isObserver) },
+    { kind: 'connected', learner: 3 },
+    { kind: 'packet', learner: 3, packet: hello(3, 4) },
+    { kind: 'epochSaved', which: 'accepted', epoch: 5 },
+    { kind: 'packet', learner: sid, packet: ackEpoch(4, E4 - 2, baseZxid) },
+    { kind: 'packet', learner: 3, packet: ackEpoch(4, E4) },
+    { kind: 'listsSaved' },
+  ]
+  for (const input of inputs) leader.step(input, 0)
+  const effects = leader.step({ kind: 'epochSaved', which: 'current', epoch: 5 }, 0)
+  const effect = effects.find(({ kind, learner }) => kind === 'synchronize' && learner === sid)
+  expect(effect.needsSnapshot === true).toBe(needsSnapshot)
+})

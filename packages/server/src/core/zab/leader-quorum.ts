@@ -13,9 +13,9 @@
  * With `reconfigEnabled` there is one exception. Until the leader serves, it counts an observer that
  * its own configuration lists as a voter, since that server may have missed its promotion. This is
  * safe: an observer saves the accepted epoch before ACKEPOCH, and the history before the ACK of
- * NEWLEADER, exactly as a follower does. ZooKeeper counts that ACK too (3.9
- * `Leader.waitForNewLeaderAck`). The observer then reconnects as a follower. Proposals are committed
- * only by the ACKs of followers.
+ * NEWLEADER, exactly as a follower does (for Java's observers, see `needsSnapshot`). ZooKeeper counts
+ * that ACK too (3.9 `Leader.waitForNewLeaderAck`). The observer then reconnects as a follower.
+ * Proposals are committed only by the ACKs of followers.
  */
 import { epochOf } from '../tree/zxid.ts'
 import { currentList } from './leader-state.ts'
@@ -50,6 +50,21 @@ export function countedLists(
 export function mayHaveCommitted({ verifier, historyLists }: LeaderOptions, sid: number): boolean {
   const lists = historyLists.length === 0 ? [verifier] : historyLists
   return lists.some(list => list.weightOf(sid) > 0)
+}
+
+/**
+ * True for a Java observer that missed its promotion. It saves the new epoch and acknowledges
+ * NEWLEADER with the txns of a DIFF only in memory, and drops them when it changes its role (3.9
+ * `Learner.syncWithLeader`). With that epoch it could win an election and lose committed txns. It
+ * does save a snapshot before the epoch. A learner that is ahead of the leader gets TRUNC as usual.
+ */
+export function needsSnapshot(
+  options: LeaderOptions,
+  state: LeaderState,
+  { observer, isJava, sid, lastZxid }: LearnerState,
+): boolean {
+  if (options.reconfigEnabled !== true || !observer || !isJava) return false
+  return currentList(options, state).voters.has(sid) && lastZxid <= state.committedZxid
 }
 
 /** True if the leader and the learners that satisfy `when` are a quorum. */

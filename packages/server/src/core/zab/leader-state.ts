@@ -76,6 +76,8 @@ export interface LearnerState {
   lastZxid: number
   /** The lowest zxid that the learner can truncate to (see `AckEpoch`). */
   baseZxid: number
+  /** True if its ACKEPOCH lacked the fields that Baton adds. */
+  isJava: boolean
   ackedZxid: number
   syncBeganAt: number
   heardAt: number
@@ -191,6 +193,7 @@ export function newLearner(now: number): LearnerState {
     promised: false,
     lastZxid: 0,
     baseZxid: 0,
+    isJava: false,
     ackedZxid: 0,
     syncBeganAt: now,
     heardAt: now,

@@ -51,6 +51,7 @@ import {
   isQuorum,
   mayCount,
   mayHaveCommitted,
+  needsSnapshot,
 } from './leader-quorum.ts'
 import type {
   LeaderOptions,
@@ -239,6 +240,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     enterPhase(LEARNER_PHASES, learner, 'agreed')
     learner.lastZxid = zxid
     learner.baseZxid = said.baseZxid ?? 0
+    learner.isJava = said.baseZxid === undefined
     learner.promised = epoch === PROMISED_BEFORE
     learner.counts = !learner.promised && mayCount(this.state, learner, epoch)
     this.#answer(id, learner)
@@ -258,6 +260,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       learner: id,
       peerZxid: learner.lastZxid,
       peerBaseZxid: learner.baseZxid,
+      ...(needsSnapshot(this.#options, this.state, learner) && { needsSnapshot: true }),
       upToZxid: committedZxid,
       lists: countedLists(this.#options, this.state).map(list => {
         return epochOf(list.version) === newEpoch ? list : withoutVersion(list)

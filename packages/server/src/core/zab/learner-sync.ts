@@ -3,7 +3,7 @@
  * the learner's last zxid, and U is the leader's last committed zxid. The leader has the txns from
  * `min` on in memory.
  *
- *   forceSnapshotSync is set             SNAP
+ *   a snapshot is forced                 SNAP
  *   P = U                                an empty DIFF
  *   P > U                                TRUNC to U; the learner has uncommitted txns
  *   min <= P < U, the leader has P       DIFF from memory
@@ -93,7 +93,8 @@ export function needsLog(
 }
 
 export function planSync(peerZxid: number, view: SyncView): SyncPlan {
-  if (view.forceSnapshotSync) return snap('forceSnapshotSync is set')
+  if (view.forceSnapshotSync)
+    return snap('forceSnapshotSync is set, or a Java observer was promoted')
   const { upToZxid, recent } = view
   if (peerZxid === upToZxid) return { kind: 'diff', packetZxid: peerZxid, fromZxid: peerZxid }
   const isEpochZero = counterOf(peerZxid) === 0
