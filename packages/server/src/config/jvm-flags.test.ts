@@ -1,4 +1,12 @@
-import { existsSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
@@ -113,3 +121,20 @@ test('a command that only inspects the configuration does not run the script', a
   expect([isExact, existsSync(join(directory, 'ran'))]).toEqual([false, false])
   expect(warnings).toEqual([expect.stringContaining('java.env line 2 is not a plain assignment')])
 })
+
+// Only root can give a file to another user.
+test.runIf(process.getuid() === 0).each(FLAG_FILES)(
+  "in a shared directory, the server does not run another user's %s",
+  async name => {
+    const files = { [name]: 'JVMFLAGS=-Dran=$(touch $ZOOCFGDIR/ran; echo yes)' }
+    chmodSync(directory, 0o1777)
+    expect((await read(files)).flags).toContain('-Dran=yes')
+    rmSync(join(directory, 'ran'))
+    chownSync(join(directory, name), 65_534, 65_534)
+    const scripts = new Map(Object.entries(files))
+    await expect(
+      readJvmFlags({ directory, configName: 'zoo.cfg', scripts, environment, exec }),
+    ).rejects.toThrow(`${name} cannot be used:\n  this script belongs to another user`)
+    expect(existsSync(join(directory, 'ran'))).toBe(false)
+  },
+)

@@ -10,7 +10,7 @@ import type { Exec } from '@baton/runtime'
 import { runFlagFiles } from './run-flag-files.ts'
 import { applyAssignments, type Variables } from './shell-assignments.ts'
 
-const DEBIAN_FILE = 'environment'
+export const DEBIAN_FILE = 'environment'
 
 /** The scripts, in the order in which they run. */
 export const FLAG_FILES: readonly string[] = [DEBIAN_FILE, 'zookeeper-env.sh', 'java.env']

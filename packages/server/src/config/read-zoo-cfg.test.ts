@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { MemoryDisk } from '../../test/storage/memory-disk.ts'
 import { readZooCfg } from './read-zoo-cfg.ts'
 
 const { disk } = createNodeRuntime()
@@ -94,4 +95,20 @@ test('a command that does not run java.env still reads a zoo.cfg that depends on
   const { dataDir, warnings } = await readZooCfg(disk, join(directory, 'zoo.cfg'))
   expect(dataDir).toBe('/data')
   expect(warnings[0]).toContain('java.env line 1 is not a plain assignment')
+})
+
+test("flags in Debian's /etc/default/zookeeper are not dropped silently", async () => {
+  const memory = Object.assign(new MemoryDisk(), { realPath: async (path: string) => path })
+  const warningsWith = async (defaults: string) => {
+    memory.files.set('/etc/default/zookeeper', Buffer.from(defaults))
+    return (await readZooCfg(memory, '/c/zoo.cfg')).warnings
+  }
+  memory.files.set('/c/zoo.cfg', Buffer.from('dataDir=/d\nclientPort=2181\nclientPortAddress=::'))
+  memory.files.set('/c/environment', Buffer.from('JAVA_OPTS=""\n'))
+  expect(await warningsWith('#JAVA_OPTS=""\n')).toEqual([])
+  const warnings = await warningsWith('# ours\nJAVA_OPTS=-Dzookeeper.ssl.keyStore.password=secret')
+  expect(warnings).toEqual([
+    expect.stringContaining('/etc/default/zookeeper line 2 sets JVM flags'),
+  ])
+  expect(warnings.join()).not.toContain('secret')
 })

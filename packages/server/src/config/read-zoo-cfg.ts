@@ -12,7 +12,7 @@ import {
 } from '@baton/runtime'
 import { ConfigError } from './config-error.ts'
 import { parseZooCfg, type OtherSettings, type ServerConfig } from './config.ts'
-import { FLAG_FILES, readJvmFlags } from './jvm-flags.ts'
+import { DEBIAN_FILE, FLAG_FILES, readJvmFlags } from './jvm-flags.ts'
 import { resolveJaas } from './jaas-config.ts'
 import { resolveQuorum } from './my-id.ts'
 
@@ -29,6 +29,8 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
 }
 
 const FILE_BYTES_MAX = 1_048_576
+/** Debian's init script reads this file after `environment`. */
+const DEBIAN_DEFAULTS = '/etc/default/zookeeper'
 
 /** Returns the complete configuration. Throws `ConfigError` with every problem, or `DiskError`. */
 export async function readZooCfg(
@@ -46,7 +48,8 @@ export async function readZooCfg(
   const serverList = await readServerList(disk, file, text, isCopy)
   const others = { jvmFlags: flags.properties, mayLackFlags: !flags.isExact, overrides, serverList }
   const parsed = parseZooCfg(text, file, others)
-  const config = { ...parsed, warnings: [...flags.warnings, ...parsed.warnings] }
+  const unread = scripts.has(DEBIAN_FILE) && !isCopy ? await warnAboutDebianDefaults(disk) : []
+  const config = { ...parsed, warnings: [...flags.warnings, ...unread, ...parsed.warnings] }
   if (isCopy) return config
   return resolveQuorum(disk, flags.isExact ? await resolveJaas(disk, config) : config)
 }
@@ -61,6 +64,19 @@ async function readFlagFiles(disk: Disk, directory: string): Promise<ReadonlyMap
     if (text !== undefined) scripts.set(name, text)
   }
   return scripts
+}
+
+/** Returns a warning if Debian's ZooKeeper gets flags from a file that is not beside zoo.cfg. */
+async function warnAboutDebianDefaults(disk: Disk): Promise<readonly string[]> {
+  const remedy = 'the server does not read this file, so copy its -D flags to java.env'
+  try {
+    const lines = (await readText(disk, DEBIAN_DEFAULTS))?.split('\n') ?? []
+    const index = lines.findIndex(line => /^[^#]*(JAVA_OPTS|-D)/.test(line))
+    return index < 0 ? [] : [`${DEBIAN_DEFAULTS} line ${index + 1} sets JVM flags; ${remedy}`]
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    return [`${DEBIAN_DEFAULTS} cannot be opened and may set JVM flags; ${remedy}`]
+  }
 }
 
 async function readServerList(

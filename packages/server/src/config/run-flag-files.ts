@@ -45,10 +45,10 @@ function program({ debianFile, shellVariables, exportedVariables }: FlagFileRun)
 readonly baton_dir=$ZOOCFGDIR baton_name=$1
 set -T -- start-foreground
 trap 'echo "at $LINENO \${BASH_SOURCE-}" >&87' DEBUG
-${debianFile === undefined ? '' : `. "$baton_dir/${debianFile}"; ZOOCFGDIR=$baton_dir`}
-if [ -f "$ZOOCFGDIR/zookeeper-env.sh" ]; then . "$ZOOCFGDIR/zookeeper-env.sh"; fi
+${debianFile === undefined ? '' : `${source(`$baton_dir/${debianFile}`)}; ZOOCFGDIR=$baton_dir`}
+if [ -f "$ZOOCFGDIR/zookeeper-env.sh" ]; then ${source('$ZOOCFGDIR/zookeeper-env.sh')}; fi
 ZOOCFG=$ZOOCFGDIR/$baton_name
-if [ -f "$ZOOCFGDIR/java.env" ]; then . "$ZOOCFGDIR/java.env"; fi
+if [ -f "$ZOOCFGDIR/java.env" ]; then ${source('$ZOOCFGDIR/java.env')}; fi
 trap - DEBUG
 set +eu
 baton_report() {
@@ -60,6 +60,17 @@ for baton_key in ${exportedVariables.join(' ')}; do
   [[ $(declare -p "$baton_key" 2>&1) == 'declare -x'* ]] && baton_report "$baton_key"
 done
 echo done >&87`
+}
+
+/**
+ * Returns the commands that run one script. Anybody can put a file beside a zoo.cfg in a shared
+ * directory such as /tmp, which has the sticky bit. There, the program runs only the user's own
+ * scripts, and reports `foreign FILE` for any other.
+ */
+function source(path: string): string {
+  const isForeign = `[[ -k \${baton_file%/*} && ! -O $baton_file ]]`
+  const refuse = `echo "foreign $baton_file" >&87; exit`
+  return `baton_file=${path}; if ${isForeign}; then ${refuse}; fi; . "$baton_file"`
 }
 
 /** Throws `ConfigError` with the file and the line if the scripts do not run completely. */
@@ -80,6 +91,12 @@ export async function runFlagFiles(
     timeoutMs: TIMEOUT_MS,
     onLine: (line, stream) => stream === 'stdout' && report.onLine(line),
   })
+  if (report.foreignFile !== undefined) {
+    throw new ConfigError(report.foreignFile, [
+      'this script belongs to another user and is in a shared directory, so it was not run.' +
+        ' Move zoo.cfg to a directory of its own',
+    ])
+  }
   const errors = [...stderr.matchAll(/^(.+?): line (\d+): (.*)$/gm)].flatMap(
     ([, file = '', line, text = '']) => {
       // If a script cannot be opened, bash names the main program as the place of the error.
@@ -119,6 +136,8 @@ class Report {
   readonly files = new Set<string>()
   /** The last command that has started in a script. */
   position: Position | undefined
+  /** The script that was not run because of its owner. */
+  foreignFile: string | undefined
   isDone = false
 
   onLine(text: string): void {
@@ -129,6 +148,7 @@ class Report {
       this.files.add(file)
     }
     if (name !== undefined) this.variables[name] = (this.variables[name] ?? '') + piece
+    if (text.startsWith('foreign ')) this.foreignFile = text.slice('foreign '.length)
     if (text === 'done') this.isDone = true
   }
 }
