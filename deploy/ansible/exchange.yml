@@ -1,4 +1,4 @@
-# Not to be run itself: from-java.yml and to-java.yml say in which direction it goes.
+# Do not run this playbook directly. from-java.yml and to-java.yml import it and set the direction.
 - name: Install Baton where it is missing
   hosts: zookeeper:journalnodes:namenodes
   any_errors_fatal: true

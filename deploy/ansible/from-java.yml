@@ -1,4 +1,4 @@
-# Puts Baton in the place of Hadoop's controllers, JournalNodes and ZooKeeper: see README.md.
+# Replaces Hadoop's controllers, JournalNodes and ZooKeeper with Baton: see README.md.
 - name: Everything that Baton replaces
   ansible.builtin.import_playbook: exchange.yml
   vars:

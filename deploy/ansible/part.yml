@@ -1,4 +1,4 @@
-# One part of the cluster on all its hosts: exchange.yml says which.
+# Replaces one part on all its hosts. exchange.yml selects the part.
 - name: Look at the hosts
   hosts: '{{ baton_group }}'
   any_errors_fatal: true
@@ -12,7 +12,7 @@
         name: baton
         tasks_from: look
 
-# A host that does not come well ends the whole run.
+# If a host does not become healthy, the whole run stops.
 - name: Exchange one host after the other
   hosts:
     "{{ [] if hostvars is not defined else groups[baton_group] | default([]) | map('extract', hostvars)

@@ -1,4 +1,4 @@
-# The way back: see README.md.
+# Replaces Baton with the Java parts again: see README.md.
 - name: Everything that Baton replaced
   ansible.builtin.import_playbook: exchange.yml
   vars:

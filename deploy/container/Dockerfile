@@ -8,8 +8,8 @@ ARG VERSION=0.2.0
 # Set by docker and podman: amd64 or arm64.
 ARG TARGETARCH
 
-# A controller sees the process of its NameNode only as the same user, and 1000 is the user of
-# Apache's own image of Hadoop. Kerberos needs the system's library.
+# A controller can see its NameNode's process only if both run as the same user. Apache's image of
+# Hadoop uses user 1000. Kerberos needs the system's library.
 RUN --mount=type=bind,target=/packages \
     groupadd --gid 1000 hadoop \
  && useradd --uid 1000 --gid hadoop --home-dir /var/lib/hadoop --shell /usr/sbin/nologin hadoop \
@@ -29,11 +29,11 @@ VOLUME ["/var/lib/baton-server", "/var/lib/hadoop"]
 # Controller: other controllers, metrics.
 EXPOSE 2181 2888 3888 7000 8485 8480 8019 9872
 
-# Whichever part runs here. Kubernetes has its own probes.
+# Checks any part that runs in this container. Kubernetes uses its own probes instead.
 HEALTHCHECK --start-period=60s --interval=10s --timeout=5s \
   CMD curl -fs localhost:7000/health/ready || curl -fs localhost:8480/health/ready \
       || curl -fs localhost:9872/health/ready || exit 1
 
-# tini hands signals on, and buries what a fencing script leaves.
+# tini forwards signals, and reaps processes that a fencing script leaves behind.
 ENTRYPOINT ["tini", "-s", "--", "baton"]
 CMD ["server", "/etc/baton/zoo.cfg"]

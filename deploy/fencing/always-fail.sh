@@ -1,7 +1,7 @@
 #!/bin/bash
-# Never fences. As the only method: after an unclean end of the active NameNode nothing takes over
-# until a person has made sure that it is down and has looked. As the last method: the log says
-# plainly that every other one failed. It takes no rehearsal: it is meant to fail.
+# This script always fails. If it is the only method, no NameNode takes over after an unclean
+# failure until a person has made sure that the old one is down. If it is the last method, the log
+# says that all others have failed. It does not support rehearsals.
 echo "no automatic fencing for ${target_namenodeid:-$source_namenodeid} on" \
   "${target_host:-$source_host}: make sure by hand that it is down, then remove the" \
   "ActiveBreadCrumb of ${target_nameserviceid:-$source_nameserviceid}" >&2

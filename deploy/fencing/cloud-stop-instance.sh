@@ -28,7 +28,7 @@ ask() {
   aws ec2 describe-instances --output text "$@"
 }
 
-# An instance that was terminated may still show its address: only those that exist count.
+# A terminated instance may still show its address, so it is filtered out.
 instance=$(ask --filters "Name=private-ip-address,Values=$ip" \
   'Name=instance-state-name,Values=pending,running,stopping,stopped' \
   --query 'Reservations[].Instances[].InstanceId') || fail 'the cloud cannot be asked'
@@ -37,8 +37,8 @@ case $instance in
   *[[:space:]]*) fail "more than one instance has the address $ip: $instance" ;;
 esac
 
-# A rehearsal: the controller asks every few minutes whether this would work, and nothing may happen.
-# A dry run always ends as an error; one of them says that the command would have been taken.
+# In a rehearsal, the controller only tests whether fencing would work. Nothing may be changed.
+# A dry run always fails. The error DryRunOperation means that the command would have succeeded.
 if [ -n "${BATON_FENCING_REHEARSAL:-}" ]; then
   said=$(aws ec2 stop-instances --dry-run --force --instance-ids "$instance" 2>&1)
   case $said in

@@ -66,7 +66,7 @@ off() {
   [[ $state == *'Power is off'* ]]
 }
 
-# A rehearsal: the controller asks every few minutes whether this would work, and nothing may happen.
+# In a rehearsal, the controller only tests whether fencing would work. Nothing may be changed.
 if [ -n "${BATON_FENCING_REHEARSAL:-}" ]; then
   state=$(ipmi status) || fail "the BMC $bmc of $host does not answer as $user"
   echo "the BMC $bmc answers for $host: $state"

@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- For NameNodes, controllers and JournalNodes. A NameNode is called as its pod is. -->
+<!-- For NameNodes, controllers and JournalNodes. Each NameNode has the name of its pod. -->
 <configuration>
   <property>
     <name>dfs.nameservices</name>
@@ -29,7 +29,7 @@
     <name>dfs.namenode.http-address.mycluster.namenode-1</name>
     <value>namenode-1.namenode:9870</value>
   </property>
-  <!-- The pod's address changes with every start: listen on all, for controllers, too. -->
+  <!-- The pod's address changes with every start: NameNodes and controllers listen on all addresses. -->
   <property>
     <name>dfs.namenode.rpc-bind-host</name>
     <value>0.0.0.0</value>
@@ -65,7 +65,7 @@
   </property>
   <!--
     No method works from pod to pod: there is no sshd to log in to. The controller beside the old
-    active NameNode makes it safe, which needs none. Hadoop insists on a method, so this one fails.
+    active NameNode fences it without a method. Hadoop requires a method, so this one always fails.
   -->
   <property>
     <name>dfs.ha.fencing.methods</name>
@@ -76,7 +76,7 @@
     <name>baton.zkfc.unattended</name>
     <value>true</value>
   </property>
-  <!-- Whoever deletes the pod has the role handed over. -->
+  <!-- When the pod is deleted, the controller hands the active role over. -->
   <property>
     <name>baton.zkfc.on-stop</name>
     <value>hand-over</value>

@@ -54,14 +54,14 @@ spec:
           image: baton-ha
           args: [journalnode]
           env:
-            # Batches of several journals wait for the disk side by side.
+            # Several journals can wait for the disk in parallel.
             - { name: UV_THREADPOOL_SIZE, value: '12' }
-            # Threads share one memory arena: less memory.
+            # All threads share one malloc arena, which saves memory.
             - { name: MALLOC_ARENA_MAX, value: '1' }
           ports:
             - { name: rpc, containerPort: 8485 }
             - { name: http, containerPort: 8480 }
-          # It looks through its edits first, which may be many.
+          # A JournalNode scans its edits when it starts, which can take long.
           startupProbe:
             httpGet: { path: /health/live, port: http }
             periodSeconds: 5

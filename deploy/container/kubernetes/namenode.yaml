@@ -1,6 +1,6 @@
-# Two NameNodes, namenode-0 and namenode-1, each with its controller in the same pod. For NameNodes
-# that you have already: what their pods need is `shareProcessNamespace`, one user and group for both
-# containers, and the container `controller`.
+# Two NameNodes, namenode-0 and namenode-1, each with its controller in the same pod. The pods of
+# existing NameNodes need `shareProcessNamespace`, the same user and group for both containers, and
+# the container `controller`.
 apiVersion: v1
 kind: Service
 metadata:
@@ -46,8 +46,8 @@ spec:
               labelSelector:
                 matchLabels: { app: namenode }
       terminationGracePeriodSeconds: 60
-      # The controller proves from the process of its NameNode that this is gone, and freezes it if
-      # the pod is cut off. Without that, every such failover would wait for a person.
+      # The controller must see its NameNode's process, to prove that it has exited and to freeze it
+      # if the pod is cut off. Otherwise every such failover would wait for a person.
       shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
@@ -85,8 +85,8 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/hadoop }
             - { name: configuration, mountPath: /etc/hadoop/conf }
-        # Copies the other NameNode's data, or else, on namenode-0, makes a new file system. Hadoop
-        # refuses the latter if the JournalNodes have edits.
+        # Copies the other NameNode's data. If that fails, namenode-0 formats a new file system,
+        # which Hadoop refuses if the JournalNodes have edits.
         - name: format
           image: apache/hadoop:3.4.1
           command: [sh, -c]
@@ -118,8 +118,8 @@ spec:
           ports:
             - { name: rpc, containerPort: 8020 }
             - { name: http, containerPort: 9870 }
-          # No liveness probe: it would end a NameNode that is busy, or frozen while it is cut off.
-          # The controller ends one that hangs, and Kubernetes starts it again.
+          # There is no liveness probe, because it would kill a NameNode that is busy or frozen. The
+          # controller kills a NameNode that hangs, and Kubernetes restarts it.
           readinessProbe:
             tcpSocket: { port: rpc }
           resources:

@@ -5,7 +5,8 @@ metadata:
   name: baton-server
 spec:
   clusterIP: None
-  # A server is ready once it has found the others, so they need names before.
+  # A server becomes ready only after it has found the others, so their names must resolve before
+  # that.
   publishNotReadyAddresses: true
   selector: { app: baton-server }
   ports:
@@ -30,9 +31,9 @@ metadata:
 spec:
   serviceName: baton-server
   replicas: 3
-  # The pod's number is the server's id, and those begin with 1.
+  # The pod's ordinal is the server's id, and ids begin with 1.
   ordinals: { start: 1 }
-  # The first can't be ready before the second runs.
+  # The first server cannot become ready before the second one runs.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: baton-server }
@@ -59,14 +60,14 @@ spec:
           image: baton-ha
           args: [server, /etc/baton/zoo.cfg]
           env:
-            # Threads share one memory arena: less memory.
+            # All threads share one malloc arena, which saves memory.
             - { name: MALLOC_ARENA_MAX, value: '1' }
           ports:
             - { name: client, containerPort: 2181 }
             - { name: follower, containerPort: 2888 }
             - { name: election, containerPort: 3888 }
             - { name: metrics, containerPort: 7000 }
-          # It reads its data first, which may be a lot.
+          # A server loads its data when it starts, which can take long.
           startupProbe:
             httpGet: { path: /health/live, port: metrics }
             periodSeconds: 5
@@ -80,7 +81,7 @@ spec:
             failureThreshold: 6
           resources:
             requests: { cpu: 250m, memory: 256Mi }
-            # Half of it is for the znodes: Node's heap grows no further.
+            # Node limits its heap to half of this value.
             limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false

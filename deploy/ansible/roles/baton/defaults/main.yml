@@ -1,4 +1,4 @@
-# What depends on your hosts. Set it in the inventory, for all hosts or for one.
+# These variables depend on your hosts. Set them in the inventory, for all hosts or for one.
 
 # The .deb, .rpm or .tar.gz on the machine where the playbook runs. It is installed on hosts without
 # Baton, and starts nothing there. Empty: you have installed Baton yourself.
@@ -20,7 +20,7 @@ baton_hadoop_conf_dir: /etc/hadoop/conf
 baton_hdfs_user: hdfs
 # Empty: the units keep their own group. A controller needs the group that its NameNode runs with.
 baton_hdfs_group: ''
-# With Kerberos, what `baton status` needs there to ask the others: README.md has an example.
+# With Kerberos, the environment that `baton status` needs to log in. README.md has an example.
 baton_hdfs_environment: []
 
 # How long one host may take until it is safe to go on with the next.

@@ -1,5 +1,5 @@
-# ensemble.sh ZOO_CFG: asks every coordination server that the file names, Java's or Baton's, whether
-# it serves. Ends with 1 if one does not. Needs bash, and neither Java nor Baton.
+# ensemble.sh ZOO_CFG: checks that every coordination server in the file, Java's or Baton's, is
+# serving. Exits with 1 if one is not. Needs only bash.
 value() { sed -n "s/^ *$1 *= *//p" "$cfg" | tail -n 1; }
 
 ask() { # host, port

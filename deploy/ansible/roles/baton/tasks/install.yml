@@ -20,7 +20,7 @@
         dest: /var/tmp/{{ baton_package | basename }}
         mode: '0644'
 
-    # It brings an example of a coordination server's configuration, which `baton check` would read.
+    # The package installs a sample zoo.cfg, which `baton check` would read.
     - name: Install the package, without its example of a zoo.cfg
       ansible.builtin.shell: |
         set -e

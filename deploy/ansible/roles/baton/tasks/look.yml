@@ -8,12 +8,12 @@
 - name: Keep what was seen
   ansible.builtin.set_fact:
     baton_runs: '{{ baton_shown is search(baton_running) }}'
-    # Of a part without a unit nobody knows: it is taken to run if Baton does not.
+    # The state of a Java part without a unit is unknown. It counts as running if Baton is not.
     baton_java_runs: '{{ baton_java_shown is search(baton_running) if baton_java_unit else baton_shown is not search(baton_running) }}'
     baton_is_installed: "{{ baton_shown is search('LoadState=loaded') }}"
     baton_has_java: "{{ not baton_java_unit or baton_java_shown is search('LoadState=loaded') }}"
   vars:
-    # One that systemd starts again and again is `activating`.
+    # A unit that systemd keeps restarting is `activating`.
     baton_running: ActiveState=(active|reloading)
     baton_shown: "{{ baton_units_shown.stdout.split('\n\n') | first }}"
     baton_java_shown: "{{ baton_units_shown.stdout.split('\n\n') | last }}"
@@ -36,7 +36,7 @@
 - name: See who leads
   ansible.builtin.include_tasks: leads/{{ baton_part }}.yml
 
-# First where nothing runs, since nothing can be lost there, and last who leads.
+# Hosts where the part is down come first, because nothing can be lost there. The leader is last.
 - name: Give the host its turn
   ansible.builtin.set_fact:
     baton_turn: '{{ 0 if not (baton_runs or baton_java_runs) else 2 if baton_leads else 1 }}'

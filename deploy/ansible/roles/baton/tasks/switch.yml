@@ -16,7 +16,7 @@
     state: started
     enabled: true
     daemon_reload: true
-  # Before the first run there is none that --check could ask.
+  # With --check before the first run, Baton is not installed yet.
   when: baton_new_unit != '' and (baton_is_installed or baton_to == 'java')
 
 - name: Start the Java part by its command

@@ -4,7 +4,7 @@
   delegate_to: '{{ groups.namenodes | first }}'
   register: baton_journal
   changed_when: false
-  # One that is down is no reason to end: it comes first.
+  # A server that is down does not stop the run: it is replaced first.
   failed_when: baton_journal.stdout == ''
   check_mode: false
   when: not baton_is_done and baton_can_ask

@@ -1,4 +1,4 @@
-# Begun since one was restarted: before that, the NameNode may still leave this one out.
+# The segment must have begun after the restart. Until then, the NameNode may skip this JournalNode.
 - name: Wait until every JournalNode takes part in a new segment of edits
   ansible.builtin.command:
     argv: "{{ baton_as_hdfs + ['baton', 'journal', 'ls', '--json'] }}"
