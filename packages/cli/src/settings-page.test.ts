@@ -6,11 +6,12 @@ import { expect, test } from 'vitest'
 import { SITE_SETTINGS } from './known-keys.ts'
 
 const PAGE = readFileSync(new URL('../../../deploy/settings.md', import.meta.url), 'utf8')
+const CHANGES = readFileSync(new URL('../../../deploy/changes.md', import.meta.url), 'utf8')
 
 const isOwn = ({ key }: Setting): boolean => key.startsWith('baton.')
 const TABLES: readonly (readonly [string, readonly Setting[]])[] = [
-  ['Our own keys, in the site files', SITE_SETTINGS],
-  ['Our own keys, in zoo.cfg', SERVER_SETTINGS.filter(isOwn)],
+  ["Baton's keys in the site files", SITE_SETTINGS],
+  ["Baton's keys in zoo.cfg", SERVER_SETTINGS.filter(isOwn)],
   ["Hadoop's keys that are read", HADOOP_SETTINGS],
   ["ZooKeeper's keys that are read", SERVER_SETTINGS.filter(one => !isOwn(one))],
 ]
@@ -38,20 +39,20 @@ function settingsIn(cell = '', settings: readonly Setting[]): readonly Setting[]
   return settings.filter(({ key }) => patterns.some(pattern => pattern.test(key)))
 }
 
-test.each(TABLES)(
-  '%s: every key has a row, and the row of a newer key names its release',
-  (heading, settings) => {
-    const missing = new Set(settings)
-    for (const cells of tableBelow(heading)) {
-      const named = settingsIn(cells[0], settings)
-      for (const one of named) missing.delete(one)
-      const [first = '0.1'] = named.map(({ since }) => since).sort()
-      const [, said = '0.1'] = /Since (\S+)$/.exec(cells.at(-1) ?? '') ?? []
-      expect(said, `the last cell of ${cells[0]} is to end with "Since ${first}"`).toBe(first)
-    }
-    expect([...missing].map(({ key }) => key)).toEqual([])
-  },
-)
+test.each(TABLES)('%s: every key has a row', (heading, settings) => {
+  const named = tableBelow(heading).flatMap(cells => settingsIn(cells[0], settings))
+  expect(settings.filter(one => !named.includes(one)).map(({ key }) => key)).toEqual([])
+})
+
+test('the upgrade steps list every key that was added after the first release', () => {
+  const added = TABLES.flatMap(([, settings]) => settings).filter(({ since }) => since !== '0.1')
+  const lines = CHANGES.split('\n')
+  const missing = added.filter(one => {
+    const list = lines.find(line => line.startsWith(`- These keys are new in ${one.since},`))
+    return settingsIn(list, [one]).length === 0
+  })
+  expect(missing.map(({ key }) => key)).toEqual([])
+})
 
 test.each(TABLES.slice(0, 2))(
   '%s: the documented units and defaults match the code',
