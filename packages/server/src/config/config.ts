@@ -20,7 +20,7 @@ import { ZOOKEEPER_TLS_KEYS } from '@baton/security'
 import { FOUR_LETTER_WORDS } from '../clients/first-bytes.ts'
 import { buildAuthConfig, isAuthListKey, type AuthConfig } from './auth-config.ts'
 import { ConfigError } from './config-error.ts'
-import { standaloneHosts, type Hosts } from './default-hosts.ts'
+import { isLoopback, standaloneHosts, type Hosts } from './default-hosts.ts'
 import { isTolerant } from './java-values.ts'
 import { buildQuorumConfig, type QuorumConfig } from './quorum-config.ts'
 import { isServerKey, readServerLines, type ServerLines } from '../core/membership/server-lines.ts'
@@ -331,6 +331,7 @@ function finish(unchecked: Draft, { serverList, mayLackFlags }: OtherSettings): 
   })
   const quorum = readQuorum(draft, lines, version)
   const clients = clientAddress(draft, lines, quorum)
+  if (quorum === undefined) warnAboutOpenMetrics(draft)
   warnAboutMaxBuffer(draft)
   warnAboutIneffectiveKeys(draft)
   warnings.push(...draft.unknown.map(unknownText))
@@ -387,6 +388,17 @@ function metricsAddress({ values, warnings }: Checked, defaultHost: string): Add
     warnings.push(`metricsProvider.className: only PrometheusMetricsProvider is supported`)
   }
   return undefined
+}
+
+/** An operator who restricts the client port may not expect the metrics to be open to everybody. */
+function warnAboutOpenMetrics({ values: { server }, warnings }: Checked): void {
+  const isServed = server.metricsProvider?.endsWith('PrometheusMetricsProvider') === true
+  if (!isServed || server.metricsHost !== undefined) return
+  if (!isLoopback(server.clientPortAddress ?? '')) return
+  warnings.push(
+    'the metrics port is open on every interface, as in ZooKeeper, although clients are served' +
+      ' on loopback only; set metricsProvider.httpHost to choose its address',
+  )
 }
 
 /** Warns about settings that cannot have the intended effect. */

@@ -19,6 +19,15 @@ test.each([
   expect([...new Set(defaultHosts)]).toEqual(hosts)
 })
 
+test('a server warns if its metrics are open to other hosts while its client port is not', () => {
+  const lines = 'dataDir=/d\nclientPort=2181\nclientPortAddress=127.0.0.1\n'
+  const metrics = `${lines}metricsProvider.className=a.PrometheusMetricsProvider\n`
+  const warnings = text => parseZooCfg(text, 'zoo.cfg').warnings
+  expect(warnings(metrics)).toEqual([expect.stringContaining('metrics port is open')])
+  expect(warnings(`${metrics}metricsProvider.httpHost=0.0.0.0`)).toEqual([])
+  expect(warnings(lines)).toEqual([])
+})
+
 test('only localhost and loopback addresses count as loopback', () => {
   const loopback = ['localhost', '127.0.1.1', '::1', '0:0:0:0:0:0:0:1']
   expect([...loopback, '127.example.com', '128.0.0.1', '::'].filter(isLoopback)).toEqual(loopback)

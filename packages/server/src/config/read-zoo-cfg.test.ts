@@ -1,6 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DiskError } from '@baton/runtime'
 import { createNodeRuntime } from '@baton/runtime/node'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { MemoryDisk } from '../../test/storage/memory-disk.ts'
@@ -111,4 +112,19 @@ test("flags in Debian's /etc/default/zookeeper are not dropped silently", async 
     expect.stringContaining('/etc/default/zookeeper line 2 sets JVM flags'),
   ])
   expect(warnings.join()).not.toContain('secret')
+})
+
+test('a file named environment that belongs to another program does not stop the server', async () => {
+  await write('zoo.cfg', 'dataDir=/data\nclientPort=2181\nclientPortAddress=::\n')
+  await write('environment', 'GREETING=not (a shell) word\n')
+  const file = join(directory, 'zoo.cfg')
+  expect((await readZooCfg(disk, file)).warnings).toEqual([])
+  const open = (path, ...more) =>
+    path.endsWith('/environment')
+      ? Promise.reject(new DiskError('EACCES', path, 'permission denied'))
+      : disk.open(path, ...more)
+  const forbidding = { stat: path => disk.stat(path), open }
+  expect((await readZooCfg(forbidding, file)).warnings).toEqual([
+    expect.stringContaining('environment cannot be read (EACCES)'),
+  ])
 })

@@ -29,6 +29,8 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
 }
 
 const FILE_BYTES_MAX = 1_048_576
+/** Other programs have files named `environment` too, such as systemd and /etc/environment. */
+const DEBIAN_VARIABLE = /\b(JAVA_OPTS|JVMFLAGS|SERVER_JVMFLAGS|ZOO\w*)\b|^\s*(\.|source)\s/m
 /** Debian's init script reads this file after `environment`. */
 const DEBIAN_DEFAULTS = '/etc/default/zookeeper'
 
@@ -40,7 +42,7 @@ export async function readZooCfg(
 ): Promise<ServerConfig> {
   const text = await readText(disk, file)
   if (text === undefined) throw new DiskError('ENOENT', file, 'no such file')
-  const scripts = await readFlagFiles(disk, parentDirectory(file))
+  const { scripts, skipped } = await readFlagFiles(disk, parentDirectory(file))
   // A script may change the working directory, so it needs an absolute path.
   const directory = scripts.size === 0 ? '' : await disk.realPath(parentDirectory(file))
   const configName = file.replace(/^.*\//, '')
@@ -49,21 +51,33 @@ export async function readZooCfg(
   const others = { jvmFlags: flags.properties, mayLackFlags: !flags.isExact, overrides, serverList }
   const parsed = parseZooCfg(text, file, others)
   const unread = scripts.has(DEBIAN_FILE) && !isCopy ? await warnAboutDebianDefaults(disk) : []
-  const config = { ...parsed, warnings: [...flags.warnings, ...unread, ...parsed.warnings] }
+  const config = {
+    ...parsed,
+    warnings: [...skipped, ...flags.warnings, ...unread, ...parsed.warnings],
+  }
   if (isCopy) return config
   return resolveQuorum(disk, flags.isExact ? await resolveJaas(disk, config) : config)
 }
 
-async function readFlagFiles(disk: Disk, directory: string): Promise<ReadonlyMap<string, string>> {
+async function readFlagFiles(
+  disk: Disk,
+  directory: string,
+): Promise<{ readonly scripts: ReadonlyMap<string, string>; readonly skipped: readonly string[] }> {
   const scripts = new Map<string, string>()
+  const skipped: string[] = []
   for (const name of FLAG_FILES) {
     const path = `${directory}/${name}`
-    // /etc/environment belongs to the system, not to ZooKeeper.
-    if (path === '/etc/environment' || (await disk.stat(path))?.isDirectory) continue
-    const text = await readText(disk, path)
-    if (text !== undefined) scripts.set(name, text)
+    if ((await disk.stat(path))?.isDirectory) continue
+    try {
+      const text = await readText(disk, path)
+      const isForeign = name === DEBIAN_FILE && !DEBIAN_VARIABLE.test(text ?? '')
+      if (text !== undefined && !isForeign) scripts.set(name, text)
+    } catch (error) {
+      if (!(error instanceof DiskError) || name !== DEBIAN_FILE) throw error
+      skipped.push(`${path} cannot be read (${error.code}), so any JVM flags in it do not apply`)
+    }
   }
-  return scripts
+  return { scripts, skipped }
 }
 
 /** Returns a warning if Debian's ZooKeeper gets flags from a file that is not beside zoo.cfg. */
