@@ -22,6 +22,8 @@ import type { Shared } from './trial.ts'
 const PAUSE_NOISE_MS = 8_000
 /** A completed failover may make the pause longer by this much. */
 const FAILOVER_MS = 25_000
+/** It includes the wait for the rows that start first. */
+const ROW_MS_MAX = 1_200_000
 
 export function testRows(rows: readonly Row[]): void {
   const teardown = new Teardown()
@@ -30,11 +32,8 @@ export function testRows(rows: readonly Row[]): void {
   afterAll(() => teardown.run())
 
   for (const row of rows) {
-    test.concurrent(row.name, async ({ expect }) => {
-      const runs = [runRow(row, 'java', shared), runRow(row, 'baton', shared)] as const
-      // If one run fails, the other still has to remove its cluster.
-      await Promise.allSettled(runs)
-      const [hadoop, baton] = await Promise.all(runs)
+    test.concurrent(row.name, { timeout: ROW_MS_MAX }, async ({ expect }) => {
+      const [hadoop, baton] = await runRow(row, shared)
       process.stdout.write(`| ${row.name} | ${summary(hadoop)} | ${summary(baton)} |\n`)
       expectNoWorse(expect, row, { hadoop, baton })
     })
@@ -64,20 +63,33 @@ function expectNoWorse(
   soft(baton.failoverMs ?? Infinity, 'failover time').toBeLessThan(failoverWithinMs ?? FAILOVER_MS)
 }
 
-/** Clusters start one after the other, so that the running ones keep enough of the processors. */
+/** Rows start one after the other, so that the running clusters keep enough of the processors. */
 let lastStart: Promise<unknown> = Promise.resolve()
 
-async function runRow(row: Row, kind: ControllerKind, shared: Shared): Promise<Outcome> {
+/** Returns the outcomes with Hadoop's controllers and with Baton's. */
+async function runRow(row: Row, shared: Shared): Promise<readonly [Outcome, Outcome]> {
   const teardown = new Teardown()
-  try {
-    const start = lastStart.then(() => Trial.start(teardown, kind, shared, row.setup))
-    lastStart = Promise.allSettled([start])
-    const outcome = await observe(await start, row)
-    process.stdout.write(`${row.name} (${kind}): ${outcome.course}\n`)
+  const start = (kind: ControllerKind): Promise<Trial> =>
+    Trial.start(teardown, kind, shared, row.setup)
+  const watch = async (trial: Trial): Promise<Outcome> => {
+    const outcome = await observe(trial, row)
+    process.stdout.write(`${row.name} (${trial.kind}): ${outcome.course}\n`)
     return outcome
+  }
+  try {
+    const started = lastStart.then(() => both(start('java'), start('baton')))
+    lastStart = Promise.allSettled([started])
+    const [hadoop, baton] = await started
+    return await both(watch(hadoop), watch(baton))
   } finally {
     await teardown.run()
   }
+}
+
+/** Unlike `Promise.all`, waits for both even if one fails, so that the teardown misses no process. */
+async function both<T>(first: Promise<T>, second: Promise<T>): Promise<readonly [T, T]> {
+  await Promise.allSettled([first, second])
+  return Promise.all([first, second])
 }
 
 async function prepare(teardown: Teardown): Promise<Shared> {
