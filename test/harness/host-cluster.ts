@@ -282,6 +282,8 @@ class SshServers {
       '-q',
       '-t',
       'rsa',
+      '-b',
+      '2048',
       '-m',
       'PEM',
       '-N',

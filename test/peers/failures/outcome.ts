@@ -1,5 +1,6 @@
 import { loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '../../harness/child.ts'
 import { otherThan } from '../../harness/hadoop-cluster.ts'
 import type { NameNodeId } from '../../harness/hadoop-cluster.ts'
 import { seconds } from '../../harness/host-cluster.ts'
@@ -46,6 +47,7 @@ export interface Outcome {
 export async function observe(trial: Trial, row: Row): Promise<Outcome> {
   const { writer, watches } = trial
   await trial.untilWritten()
+  await row.prepare?.(trial)
   writer.takeLongestGapMs()
   const startedAt = Date.now()
   trial.faultAt = startedAt
@@ -68,9 +70,7 @@ export async function observe(trial: Trial, row: Row): Promise<Outcome> {
     activations: IDS.flatMap(sinceFault).length,
     course: courseOf(trial, startedAt),
     // This comes last, because it may change the cluster.
-    lostWrites: await writer.missingOn(
-      (isServing ? active.findLast(isReachable) : undefined) ?? (await recoverByHand(trial)),
-    ),
+    lostWrites: await findLostWrites(trial, isServing),
   }
 }
 
@@ -106,8 +106,17 @@ function courseOf({ watches, hadoop }: Trial, startedAt: number): string {
   return [start, ...changes, `load ${loadavg()[0]?.toFixed(1)}`, hadoop.directory].join(', ')
 }
 
-/** Makes a NameNode active without the controllers, so that the test can look for lost writes. */
-async function recoverByHand(trial: Trial): Promise<NameNodeId> {
+async function findLostWrites(trial: Trial, isServing: boolean): Promise<readonly string[]> {
+  if (!isServing) await recoverByHand(trial)
+  return until('an active NameNode answers for every write', async () => {
+    const [id] = await trial.hadoop.probe.active()
+    // A late failover may interrupt the search, which then starts again.
+    return id !== undefined && trial.writer.missingOn(id).catch(() => undefined)
+  })
+}
+
+/** Makes a NameNode active without the controllers. */
+async function recoverByHand(trial: Trial): Promise<void> {
   const { hadoop, watches } = trial
   for (const id of IDS) await trial.controller(id).kill()
   const standby = IDS.find(id => watches[id].state === 'standby')
@@ -116,5 +125,4 @@ async function recoverByHand(trial: Trial): Promise<NameNodeId> {
   const id = standby ?? 'nn2'
   if (standby === undefined) await trial.cluster.startNameNode(id)
   await hadoop.probe.forceActive(id)
-  return id
 }

@@ -15,6 +15,8 @@ export interface Row {
   readonly name: string
   /** Receives an empty folder, and returns how the cluster differs from the usual one. */
   readonly setup?: (scratch: string) => Setup
+  /** Steps before the failure, whose pauses do not count. */
+  readonly prepare?: (trial: Trial) => Promise<unknown>
   /** Causes the failure. */
   readonly fail: (trial: Trial) => Promise<unknown>
   /** How long the cluster may take to serve again after `fail`. Default 45 s. */
@@ -64,6 +66,7 @@ const NETWORK: readonly Row[] = [5, 15, 30, 90].flatMap((length): Row[] => {
       name: `all hosts have no network for ${length} s`,
       fail: trial => trial.outage([1, 2, 3], forMs),
       ...failover,
+      isInCi: length === 30,
     },
   ]
 })
@@ -71,37 +74,38 @@ const NETWORK: readonly Row[] = [5, 15, 30, 90].flatMap((length): Row[] => {
 const PARTIAL_OUTAGES: readonly Row[] = [
   {
     name: "the active NameNode's host has no network for 30 s during a pause",
-    fail: async trial => {
+    prepare: async trial => {
       // Hadoop's controllers have no pause.
       if (trial.kind === 'baton') await trial.baton('pause', ['--reason', 'new cable'])
-      await trial.outage([1], 30_000)
     },
+    fail: trial => trial.outage([1], 30_000),
   },
   {
-    name: 'the active NameNode reaches only the JournalNodes and its clients',
+    name: 'the active NameNode reaches only the JournalNodes and clients that read',
     setup: () => ({ hasServerHosts: true }),
-    fail: async ({ cluster: { fabric } }) => {
-      fabric.cut(1, 2)
-      fabric.cut(2, 1)
-      for (const host of [3, 4, 5]) fabric.cut(1, host, fabric.clientAddress(host).port)
-      await fabric.untilCut()
-      await sleep(30_000)
-    },
+    // A write would make the replaced NameNode exit by itself.
+    fail: ({ writer, cluster: { fabric } }) =>
+      writer.whileReading(async () => {
+        fabric.cut(1, 2)
+        fabric.cut(2, 1)
+        for (const host of [3, 4, 5]) fabric.cut(1, host, fabric.clientAddress(host).port)
+        await sleep(40_000)
+      }),
     failover: 'required',
   },
   {
     name: 'a JournalNode catches up while the coordination service is down, then another one stops',
+    prepare: async trial => {
+      await trial.hadoop.journalNodes.get(2)?.kill()
+      await trial.failOverAndBack()
+    },
     fail: async trial => {
       const { hadoop, cluster } = trial
-      await hadoop.journalNodes.get(2)?.kill()
-      await trial.failOverAndBack()
-      await trial.untilWritten()
       await Promise.all([1, 2].map(sid => cluster.ensemble.server(sid).kill()))
       await hadoop.startJournalNode(2)
       await trial.untilWritten()
       await hadoop.probe.rollEdits('nn1')
       await trial.untilWritten()
-      trial.faultAt = Date.now()
       await hadoop.journalNodes.get(0)?.kill()
       await sleep(15_000)
     },
@@ -132,10 +136,10 @@ const POWER: readonly Row[] = [
     name: 'a host loses power as soon as its NameNode has become active',
     setup: () => ({ hasServerHosts: true }),
     fail: async trial => {
-      const request = trial.hadoop.haadmin('baton', ['-failover', 'nn1', 'nn2'])
+      await trial.stopController('nn1')
+      trial.startController('nn1')
       await until('nn2 is active', async () => (await trial.hadoop.probe.state('nn2')) === 'active')
       await trial.powerOff('nn2')
-      await request
     },
     failover: 'required',
   },
@@ -178,14 +182,14 @@ const CONTROLLERS: readonly Row[] = [
         'sh',
       ],
     }),
-    fail: async trial => {
+    prepare: async trial => {
       await trial.controller('nn1').kill()
       writeFileSync(join(trial.scratch, 'read-only'), '')
       trial.startController('nn1')
       await sleep(14_000)
       await trial.failOverAndBack()
-      await trial.untilWritten()
-      trial.faultAt = Date.now()
+    },
+    fail: async trial => {
       await trial.controller('nn1').stop()
       trial.startController('nn1')
       await sleep(10_000)
@@ -197,6 +201,7 @@ const CONTROLLERS: readonly Row[] = [
       await trial.stopController('nn2')
       await trial.stopController('nn1')
     },
+    isInCi: true,
   },
   {
     name: 'the controller is stopped while all hosts have no network for 30 s',
@@ -303,13 +308,16 @@ const NAME_NODES: readonly Row[] = [
     fail: trial => trial.writer.whileReading(() => switchOverWhileSaving(trial)),
   },
   {
-    name: 'the host is cut off, and somebody sends SIGCONT to its NameNode 7 s later',
+    name: 'the host is cut off, and somebody sends SIGCONT to its NameNode before and after the failover',
     fail: async trial => {
       await trial.unplug([1])
       await sleep(7_000)
       trial.nameNode('nn1').signal('SIGCONT')
+      await trial.waitForActive('nn2')
+      trial.nameNode('nn1').signal('SIGCONT')
     },
     failover: 'required',
+    bothActiveLimitMs: 100,
   },
 ]
 

@@ -179,6 +179,7 @@ export class Trial {
   async failOverAndBack(): Promise<void> {
     await this.hadoop.failOver('baton', 'nn2')
     await this.hadoop.failOver('baton', 'nn1')
+    await this.untilWritten()
   }
 
   /** Runs a command of Baton's that has to succeed. */
