@@ -1,4 +1,5 @@
 import { ROWS } from './failures/rows.ts'
 import { testRows } from './failures/table.ts'
 
-testRows(ROWS.filter(row => !row.isInCi))
+// The rows of CI run here again, so that one run prints the whole table.
+testRows(ROWS)

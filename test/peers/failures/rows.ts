@@ -253,7 +253,7 @@ const NAME_NODES: readonly Row[] = [
       await trial.trouble('nn2', `replay ${Math.round(70_000 / trial.writer.acknowledged.length)}`)
       await trial.killNameNode('nn1')
     },
-    watchMs: 120_000,
+    watchMs: 180_000,
     failover: 'required',
   },
   {

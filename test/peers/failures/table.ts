@@ -22,6 +22,10 @@ import type { Shared } from './trial.ts'
 const PAUSE_NOISE_MS = 8_000
 /** A completed failover may make the pause longer by this much. */
 const FAILOVER_MS = 25_000
+const TABLE_HEAD = `
+| failure: longest pause of the client | Hadoop's controllers | Baton's |
+| --- | --- | --- |
+`
 /** It includes the wait for the rows that start first. */
 const ROW_MS_MAX = 1_200_000
 
@@ -30,11 +34,15 @@ export function testRows(rows: readonly Row[]): void {
   let shared: Shared
   beforeAll(async () => void (shared = await prepare(teardown)))
   afterAll(() => teardown.run())
+  const lines = new Map<Row, string>()
+  afterAll(
+    () => void process.stdout.write(TABLE_HEAD + rows.map(row => lines.get(row) ?? '').join('')),
+  )
 
   for (const row of rows) {
     test.concurrent(row.name, { timeout: ROW_MS_MAX }, async ({ expect }) => {
       const [hadoop, baton] = await runRow(row, shared)
-      process.stdout.write(`| ${row.name} | ${summary(hadoop)} | ${summary(baton)} |\n`)
+      lines.set(row, `| ${row.name} | ${summary(hadoop)} | ${summary(baton)} |\n`)
       expectNoWorse(expect, row, { hadoop, baton })
     })
   }
