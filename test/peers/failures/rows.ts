@@ -44,7 +44,8 @@ const AS_NOBODY = [
   '--ambient-caps=+dac_override',
 ]
 const OWN_PID_NAMESPACE = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child']
-const SLOW_CODEC = 'TroubledNameNode$SlowCodec'
+/** A class in `TroubledNameNode.java`. */
+const SLOW_CODEC = 'SlowCodec'
 
 const NETWORK: readonly Row[] = [5, 15, 30, 90].flatMap((length): Row[] => {
   const forMs = length * 1000

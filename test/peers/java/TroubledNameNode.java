@@ -90,17 +90,6 @@ public class TroubledNameNode {
     kept.clear();
   }
 
-  /** As `dfs.image.compression.codec`, makes `saveNamespace` last as it does for a large namespace. */
-  public static class SlowCodec extends DefaultCodec {
-    static volatile long endNanos = System.nanoTime();
-
-    @Override
-    public CompressionOutputStream createOutputStream(OutputStream out) throws IOException {
-      computeUntil(endNanos);
-      return super.createOutputStream(out);
-    }
-  }
-
   /** Makes a few hundred edits take as long as a million. The loader traces each edit that it applies. */
   private static void replaySlowly(long millisPerEdit) {
     Logger logger = Logger.getLogger(FSEditLogLoader.class);
@@ -115,7 +104,7 @@ public class TroubledNameNode {
   }
 
   /** Uses a fifth of a processor, because other clusters run on the same machine. */
-  private static void computeUntil(long endNanos) {
+  static void computeUntil(long endNanos) {
     while (System.nanoTime() < endNanos) {
       long restNanos = System.nanoTime() + 2_000_000L;
       while (System.nanoTime() < restNanos) Thread.onSpinWait();
@@ -137,5 +126,16 @@ public class TroubledNameNode {
     });
     thread.setDaemon(true);
     thread.start();
+  }
+}
+
+/** As `dfs.image.compression.codec`, makes `saveNamespace` last as it does for a large namespace. */
+class SlowCodec extends DefaultCodec {
+  static volatile long endNanos = System.nanoTime();
+
+  @Override
+  public CompressionOutputStream createOutputStream(OutputStream out) throws IOException {
+    TroubledNameNode.computeUntil(endNanos);
+    return super.createOutputStream(out);
   }
 }
