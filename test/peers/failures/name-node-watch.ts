@@ -5,7 +5,6 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BY_SIGNAL } from '../../harness/child.ts'
 import type { Child, Teardown } from '../../harness/child.ts'
 import type { NameNodeId } from '../../harness/hadoop-cluster.ts'
 import type { HostCluster } from '../../harness/host-cluster.ts'
@@ -13,6 +12,7 @@ import { NameNodeProbe } from '../../harness/name-node-probe.ts'
 
 const POLL_MS = 200
 const ANSWER_MS_MAX = 2_000
+const OWN_EXIT = /Exiting with status/
 const ACTIVATION = /^(\S+) (\S+),(\d+) .*Starting services required for active state/gm
 
 /** A program that passes each connection from a Unix socket on to a TCP address. */
@@ -94,7 +94,8 @@ export class NameNodeWatch {
 
   async #poll(): Promise<NameNodeState> {
     const { exitCode, pid } = this.#child
-    if (exitCode !== undefined) return exitCode === BY_SIGNAL ? 'killed' : 'exited'
+    // The exit code does not tell: `unshare` replaces it.
+    if (exitCode !== undefined) return OWN_EXIT.test(this.#child.log) ? 'exited' : 'killed'
     if (isStopped(pid)) return 'frozen'
     const answer = await this.#probe.state(this.#id, ANSWER_MS_MAX)
     return answer === 'active' || answer === 'standby' ? answer : 'silent'
