@@ -304,7 +304,12 @@ const NAME_NODES: readonly Row[] = [
     name: 'an operator requests a switchover during a saveNamespace of 20 s',
     setup: () => ({
       core: { 'io.compression.codecs': SLOW_CODEC },
-      hdfs: { 'dfs.image.compress': 'true', 'dfs.image.compression.codec': SLOW_CODEC },
+      hdfs: {
+        'dfs.image.compress': 'true',
+        'dfs.image.compression.codec': SLOW_CODEC,
+        // This periodic task would wait for the write lock during the save, and all reads behind it.
+        'dfs.namenode.redundancy.interval.seconds': '3600',
+      },
     }),
     fail: trial => trial.writer.whileReading(() => switchOverWhileSaving(trial)),
   },
