@@ -104,7 +104,7 @@ function dataAcceptance(make: MakeWorld): void {
       const chunk = new Uint8Array(16 * 1024 * 1024)
       for (let count = 0; count < 18; count++) client.send(chunk)
       const cause = await atClient.closed
-      expect(cause).toEqual({ kind: 'reset', reason: 'the send queue passed its bound' })
+      expect(cause).toEqual({ kind: 'reset', reason: 'the send queue exceeded its limit' })
       server.destroy()
       await atServer.closed
       await listener.close()

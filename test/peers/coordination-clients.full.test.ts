@@ -96,7 +96,7 @@ describe.each(Object.keys(CLIENTS))('the client %s', name => {
   test('is refused with an untrusted certificate, and the server logs why', async ({ skip }) => {
     if (client.fault) skip(client.fault)
     // Go sends no certificate at all if the server would not trust it.
-    const line = /its certificate is signed by nobody who is trusted here|it showed no certificate/
+    const line = /its certificate is not signed by a trusted authority|it presented no certificate/
     await untilRefused(servers.own, 'foreign', line)
   })
 
@@ -104,7 +104,7 @@ describe.each(Object.keys(CLIENTS))('the client %s', name => {
     skip,
   }) => {
     if (client.fault) skip(client.fault)
-    const line = /the other side does not take the certificate of this one/
+    const line = /the peer rejected our certificate/
     await untilRefused(servers.other, 'own', line)
   })
 })

@@ -123,7 +123,7 @@ describe.each(['baton', 'apache'])('the %s server', kind => {
         writeFileSync(keyStore(), pemOf(owner))
         await until(`${owner} is shown`, async () => answer.test(await ask()), { everyMs: 1000 })
       }
-      await shown('other', /its certificate is for others/)
+      await shown('other', /its certificate is for another host/)
       expect(await askJava(port, 'ls', '/')).not.toContain('zookeeper]')
       await shown('expired', /its certificate has expired/)
       expect(await askJava(port, 'ls', '/')).not.toContain('zookeeper]')

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { CoreRunner } from './core-runner.ts'
 import { Simulation } from '@baton/simulation'
 
-test('effects leave in the order they were decided, also those of input that an effect led to', () => {
+test('carries out effects in order, including those of an input caused by an effect', () => {
   const done = []
   const effects = { a: ['a1', 'a2'], b: ['b1'] }
   const core = { wakeAt: Infinity, step: input => effects[input] }
@@ -19,7 +19,7 @@ test('effects leave in the order they were decided, also those of input that an 
   expect(done).toHaveLength(3)
 })
 
-test('a core is woken at its deadline, once, however often it moved away', async () => {
+test('wakes a core once at its deadline, however often the deadline was postponed', async () => {
   const sim = new Simulation({ seed: 1 })
   const woken = []
   const core = {

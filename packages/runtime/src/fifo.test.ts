@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fifo } from './fifo.ts'
 
-test('a fifo gives back what it was given, in order, through any mix of pushes and takes', () => {
+test('a Fifo returns its items in order for any sequence of push and shift', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 3 }), { maxLength: 300 }), steps => {
       const fifo = new Fifo<number>()
@@ -22,7 +22,7 @@ test('a fifo gives back what it was given, in order, through any mix of pushes a
   for (let i = 0; i < 5_000; i++) expect(long.shift()).toBe(i)
 })
 
-test('a fifo that never runs empty keeps nothing alive that was taken', async () => {
+test('a Fifo releases removed items even if it never becomes empty', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc')
   const fifo = new Fifo<object>()

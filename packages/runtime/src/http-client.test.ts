@@ -42,7 +42,7 @@ afterAll(() => {
 
 const ask = (path, question = {}) => askHttp(runtime, web + path, { ...LIMITS, ...question })
 
-test('a body ends as its head says: in pieces, with the connection, or at once', async () => {
+test('reads chunked, close-delimited and empty response bodies', async () => {
   expect((await ask('/pieces')).text).toBe(PIECES.join(''))
   expect((await ask('/without-length')).text).toBe('all')
   expect(await ask('/none')).toMatchObject({ status: 204, statusText: '204 No Content', text: '' })
@@ -51,7 +51,7 @@ test('a body ends as its head says: in pieces, with the connection, or at once',
   expect(Date.parse(head.header('Date'))).toBeGreaterThan(0)
 })
 
-test('a server is told who asks, and gets JSON', async () => {
+test('sends credentials and a JSON body', async () => {
   const ticketFor = async host => ({ authorization: `Negotiate ${host}`, userName: 'nn/a@R' })
   const question = { ...LIMITS, method: 'POST', json: { news: 'é' } }
   const { text } = await askHttp({ ...runtime, ticketFor }, `${web}/said?a=b`, question)
@@ -61,15 +61,15 @@ test('a server is told who asks, and gets JSON', async () => {
   })
 })
 
-test('what takes too long, is too long, or cannot be asked is an error that says why', async () => {
-  await expect(ask('/slow', { withinMs: 50 })).rejects.toThrow('no whole answer within 50 ms')
-  await expect(ask('/pieces', { bytesMax: 9 })).rejects.toThrow('its body is over 9 bytes')
+test('reports a timeout, an oversized body and a failed connection with their reasons', async () => {
+  await expect(ask('/slow', { withinMs: 50 })).rejects.toThrow('no complete response within 50 ms')
+  await expect(ask('/pieces', { bytesMax: 9 })).rejects.toThrow('the response body is larger than 9 bytes')
   await expect(askHttp(runtime, 'https://nn1/', LIMITS)).rejects.toThrow('no key stores for HTTPS')
   const refused = askHttp(runtime, 'http://127.0.0.1:1/', LIMITS)
   await expect(refused).rejects.toMatchObject({ code: 'ECONNREFUSED' })
 })
 
-test('what has come by then can be had where a body does not end', async () => {
+test('delivers the received part of a body that stalls', async () => {
   let text = ''
   const asked = requestHttp(runtime, `${web}/slow`, { silenceMs: 50 }, async ({ body }) => {
     for await (const bytes of body) text += new TextDecoder().decode(bytes)

@@ -107,7 +107,7 @@ export async function requestHttp<T>(
     withinMs === undefined
       ? undefined
       : clock.after(Math.max(0, startedMs + withinMs - clock.now()), () =>
-          incoming.stop(`no whole answer within ${withinMs} ms`),
+          incoming.stop(`no complete response within ${withinMs} ms`),
         )
   connection.send(requestBytes(address, target, question, ticket))
   try {
@@ -132,7 +132,7 @@ export function askHttp(
     for await (const bytes of body) {
       length += bytes.length
       if (length > question.bytesMax) {
-        throw new HttpError(`its body is over ${question.bytesMax} bytes`)
+        throw new HttpError(`the response body is larger than ${question.bytesMax} bytes`)
       }
       text += decoder.decode(bytes, { stream: true })
     }
@@ -197,7 +197,7 @@ function requestBytes(
 function headOf(text: string, ticketProblem: string | undefined): HttpHead {
   const [first = '', ...lines] = text.split('\r\n')
   const [, statusText = '', status] = /^HTTP\/1\.[01] ((\d{3})(?: .*)?)$/.exec(first) ?? []
-  if (status === undefined) throw new HttpError('no HTTP answer')
+  if (status === undefined) throw new HttpError('the response is not HTTP')
   const headers = new Map(
     lines.map(line => {
       const colon = line.indexOf(':')
@@ -221,16 +221,16 @@ function bodyOf(
 }
 
 async function* wholeOf(incoming: Incoming, length: string): AsyncIterable<Uint8Array> {
-  if (!/^\d{1,15}$/.test(length)) throw new HttpError(`its Content-Length is "${length}"`)
+  if (!/^\d{1,15}$/.test(length)) throw new HttpError(`the response has an invalid Content-Length: "${length}"`)
   yield* incoming.bytes(Number(length))
-  if (incoming.hasMore) throw new HttpError('more came than was told')
+  if (incoming.hasMore) throw new HttpError('the response is longer than its Content-Length')
 }
 
 async function* chunksOf(incoming: Incoming): AsyncIterable<Uint8Array> {
   for (;;) {
     const head = await incoming.textUntil('\r\n', CHUNK_HEAD_BYTES_MAX)
     const length = Number.parseInt(/^[\da-f]{1,12}/i.exec(head)?.[0] ?? '', 16)
-    if (Number.isNaN(length)) throw new HttpError('its body is in no proper chunks')
+    if (Number.isNaN(length)) throw new HttpError('the response has an invalid chunk size')
     if (length === 0) return
     yield* incoming.bytes(length)
     await incoming.textUntil('\r\n', CHUNK_HEAD_BYTES_MAX)
@@ -285,7 +285,7 @@ class Incoming {
         return text.slice(0, end)
       }
     }
-    throw new HttpError(`its head is over ${bytesMax} bytes`)
+    throw new HttpError(`the response header is larger than ${bytesMax} bytes`)
   }
 
   async *bytes(length: number): AsyncGenerator<Uint8Array> {
@@ -326,7 +326,7 @@ class Incoming {
 
   async #arrival(): Promise<void> {
     const { silenceMs } = this.#question
-    const giveUp = (): void => this.stop(`nothing came for ${silenceMs} ms`)
+    const giveUp = (): void => this.stop(`no data was received for ${silenceMs} ms`)
     const cancel = silenceMs === undefined ? undefined : this.#clock.after(silenceMs, giveUp)
     await new Promise<void>(resolve => (this.#wake = resolve))
     cancel?.()
@@ -353,7 +353,7 @@ class Incoming {
   }
 }
 
-const CUT_OFF = 'the connection ended before its body'
+const CUT_OFF = 'the connection closed before the response was complete'
 
 function cutOff(): never {
   throw new HttpError(CUT_OFF)

@@ -7,12 +7,12 @@ test.each([
   ['', 'abc', 3],
   ['kitten', 'sitting', 3],
   ['same', 'same', 0],
-])('%s and %s are %i letters apart', (a, b, distance) => {
+])('the edit distance between %s and %s is %i', (a, b, distance) => {
   expect(editDistance(a, b)).toBe(distance)
   expect(editDistance(b, a)).toBe(distance)
 })
 
-test('the nearest known word is found, a far one is not', () => {
+test('suggests the nearest known word only if it is close', () => {
   const known = ['dataDir', 'dataLogDir', 'tickTime']
   expect(nearest('datDir', known)).toBe('dataDir')
   expect(nearest('TICKTIME', known)).toBe('tickTime')

@@ -32,7 +32,7 @@ function world() {
   }
 }
 
-test('the first of each host is told at once, the rest as a number, ever more rarely', () => {
+test('logs the first warning per host at once and counts the rest at growing intervals', () => {
   const { warnings, pass, take, isTicking } = world()
   const refuse = (host: string) => warnings.warn({ host, port: 5 }, 'refused', { zxid: '0x5' })
   for (const host of ['a', 'a', 'b', 'a']) refuse(host)
@@ -57,7 +57,7 @@ test('the first of each host is told at once, the rest as a number, ever more ra
   expect(take()).toHaveLength(1)
 })
 
-test('ten thousand hosts are some lines and a number', () => {
+test('warnings from ten thousand hosts produce 20 lines and one count', () => {
   const { warnings, take } = world()
   for (let n = 0; n < 10_000; n++)
     warnings.warn({ host: `10.0.${n >> 8}.${n & 255}`, port: 1 }, 'no')

@@ -17,6 +17,6 @@ test('data that is printed as JSON keeps its value', () => {
   expect(JSON.parse(text)).toEqual(value)
 })
 
-test('a line stays one', () => {
+test('visibleLine joins the text into one line', () => {
   expect(visibleLine('refused \n by nn1\x1b')).toBe('refused by nn1\\x1b')
 })

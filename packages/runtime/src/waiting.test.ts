@@ -10,7 +10,7 @@ function handClock() {
   return { timers, after, pass: () => timers.forEach(run => run()) }
 }
 
-test('a sleep ends with its time or with its signal, and leaves no timer', async () => {
+test('sleep ends after its delay or when aborted, and leaves no timer behind', async () => {
   const clock = handClock()
   const slept = sleep(clock, 5)
   clock.pass()
@@ -23,7 +23,7 @@ test('a sleep ends with its time or with its signal, and leaves no timer', async
   expect(clock.timers.size).toBe(0)
 })
 
-test('work is waited for until the limit', async () => {
+test('within returns the result, or undefined after the time limit', async () => {
   const clock = handClock()
   expect(await within(clock, 5, Promise.resolve('done'))).toBe('done')
   expect(clock.timers.size).toBe(0)
@@ -32,7 +32,7 @@ test('work is waited for until the limit', async () => {
   expect(await late).toBeUndefined()
 })
 
-test('a task begins when the one before has ended, also by a failure', async () => {
+test('oneByOne starts a task after the previous one has finished or failed', async () => {
   const run = oneByOne()
   const said: string[] = []
   const first = run(async () => {

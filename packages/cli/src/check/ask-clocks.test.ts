@@ -47,7 +47,7 @@ test('a web port with an untrusted certificate is reported', async () => {
   expect(await ask(foreign.certificates)).toEqual({
     clocks: [],
     unreadableClocks: [
-      { host: '127.0.0.1', why: expect.stringContaining('nobody who is trusted') },
+      { host: '127.0.0.1', why: expect.stringContaining('not signed by a trusted') },
     ],
   })
 })

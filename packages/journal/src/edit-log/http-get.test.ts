@@ -89,9 +89,9 @@ describe('what is no body is an error that says why', () => {
     ['an error page', refused, /403 Forbidden \(Error 403 This node has namespaceId/],
     ['no length', `${OK}Transfer-Encoding: chunked\r\n\r\n`, /no Content-Length/],
     ['too long', `${OK}Content-Length: 9999999\r\n\r\n`, /9999999 bytes are more than 1048576/],
-    ['more than told', `${OK}Content-Length: 2\r\n\r\nabc`, /more came than was told/],
-    ['another protocol', 'SSH-2.0-OpenSSH_9\r\n\r\n', /no HTTP answer/],
-    ['a head without end', 'x'.repeat(70_000), /head is over 65536 bytes/],
+    ['more than told', `${OK}Content-Length: 2\r\n\r\nabc`, /longer than its Content-Length/],
+    ['another protocol', 'SSH-2.0-OpenSSH_9\r\n\r\n', /the response is not HTTP/],
+    ['a head without end', 'x'.repeat(70_000), /header is larger than 65536 bytes/],
   ])('%s', async (_, answer, why) => {
     const { url } = await peer(socket => socket.write(answer))
     await expect(fetched(url)).rejects.toThrow(why)
@@ -99,12 +99,12 @@ describe('what is no body is an error that says why', () => {
 
   test('a connection that ends early', async () => {
     const { url } = await peer(socket => socket.end(`${OK}Content-Length: 9\r\n\r\nabc`))
-    await expect(fetched(url)).rejects.toThrow(/ended before its body/)
+    await expect(fetched(url)).rejects.toThrow(/closed before the response was complete/)
   })
 
   test('a peer that falls silent', async () => {
     const { url } = await peer(socket => socket.write(`${OK}Content-Length: 9\r\n\r\nabc`))
-    await expect(fetched(url, { timeoutMs: 50 })).rejects.toThrow(/nothing came for 50 ms/)
+    await expect(fetched(url, { timeoutMs: 50 })).rejects.toThrow(/no data was received for 50 ms/)
   })
 
   test('being told to stop', async () => {

@@ -14,8 +14,8 @@ function responseOn(socket: Socket): ServerResponse {
   return new ServerResponse(new IncomingMessage(socket))
 }
 
-describe('of more connections than there is room for', () => {
-  test('each new one takes the place of another silent one, also in one turn', () => {
+describe('at the connection limit', () => {
+  test('each new connection replaces a different idle one, even in a burst', () => {
     const places = new ConnectionPlaces(silentLogger)
     const old = sockets(CONNECTIONS_MAX)
     for (const socket of old) places.take(socket)
@@ -25,7 +25,7 @@ describe('of more connections than there is room for', () => {
     expect(burst.some(({ destroyed }) => destroyed)).toBe(false)
   })
 
-  test('those that wait for an answer stay, to the last of their answers', () => {
+  test('a connection is kept until its last response is sent', () => {
     const places = new ConnectionPlaces(silentLogger)
     const all = sockets(CONNECTIONS_MAX)
     for (const socket of all) places.take(socket)
@@ -41,7 +41,7 @@ describe('of more connections than there is room for', () => {
     expect(asking.destroyed).toBe(true)
   })
 
-  test('where all are being answered a new one goes, and the log says so', () => {
+  test('a new connection is refused and logged if all others are busy', () => {
     const warn = vi.fn()
     const places = new ConnectionPlaces({ ...silentLogger, warn })
     for (const socket of sockets(CONNECTIONS_MAX)) {
@@ -58,7 +58,7 @@ describe('of more connections than there is room for', () => {
   })
 })
 
-test('one that asks too much before it is answered is disconnected', () => {
+test('a client that pipelines too many requests is disconnected', () => {
   const places = new ConnectionPlaces(silentLogger)
   const socket = new Socket()
   places.take(socket)
@@ -69,7 +69,7 @@ test('one that asks too much before it is answered is disconnected', () => {
   expect(socket.destroyed).toBe(true)
 })
 
-describe('over Node’s own server', () => {
+describe('with the HTTP server of Node', () => {
   let http: Awaited<ReturnType<StartHttp>> | undefined
   const clients: Socket[] = []
   afterEach(async () => {
@@ -85,7 +85,7 @@ describe('over Node’s own server', () => {
     })
   }
 
-  test('a second answer that is still due keeps the connection', async () => {
+  test('a connection stays open while a second response is outstanding', async () => {
     let giveSecond = (): void => {}
     const isSecondDue = new Promise<void>(resolve => (giveSecond = resolve))
     const ok = (text: string): HttpAnswer => ({

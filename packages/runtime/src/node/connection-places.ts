@@ -24,7 +24,7 @@ export class ConnectionPlaces {
     this.#connectionsMax = connectionsMax
     this.#refusals = new Refusals(refusedCount => {
       const fields = { refusedCount, connectionsMax }
-      logger.warn(fields, 'web connections were refused: as many as there may be are in use')
+      logger.warn(fields, 'web connections were refused: the connection limit is reached')
     })
   }
 

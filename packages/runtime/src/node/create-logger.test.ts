@@ -8,7 +8,7 @@ async function capture(options: LoggerOptions): Promise<[Logger, string[]]> {
   return [await createLogger({ ...options, destination: { write } }), lines]
 }
 
-test('a line is one JSON object with level, time, bound fields, own fields and words', async () => {
+test('a log line is a JSON object with level, time, fields and message', async () => {
   const [logger, lines] = await capture({ fields: { role: 'zkfc' } })
   logger.child({ peer: 'nn1' }).warn({ tries: 3 }, 'no answer')
   expect(lines).toHaveLength(1)
@@ -23,14 +23,14 @@ test('a line is one JSON object with level, time, bound fields, own fields and w
   expect(line['time']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/)
 })
 
-test.each([true, false])('what others wrote steers no terminal (pretty: %j)', async pretty => {
+test.each([true, false])('escapes terminal control characters (pretty: %j)', async pretty => {
   const [logger, lines] = await capture({ pretty })
   logger.info({ peer: 'a\x1b[2J\u202e' }, 'said \x1b[2J\u202e\x9b')
   await vi.waitFor(() => expect(lines.join('')).toContain('said'))
   expect(lines.join('')).not.toMatch(/[\x1b\x9b\u202e]/)
 })
 
-test('lines below the level are not made', async () => {
+test('drops lines below the log level', async () => {
   const [logger, lines] = await capture({ level: 'warn' })
   logger.debug({}, 'no')
   logger.info({}, 'no')
@@ -38,7 +38,7 @@ test('lines below the level are not made', async () => {
   expect(lines).toHaveLength(1)
 })
 
-test('pretty lines are plain words for people', async () => {
+test('pretty mode writes readable text instead of JSON', async () => {
   const [logger, lines] = await capture({ pretty: true, fields: { role: 'zkfc' } })
   logger.info({ peer: 'nn1' }, 'became active')
   await new Promise(resolve => {

@@ -67,7 +67,7 @@ function behindTls(
     onAccepted,
     onRefused: (remote, why) => {
       const fields = { address: formatAddress(address), remote: plainAddress(remote) }
-      logger.debug(fields, `no TLS connection with who connected: ${why}`)
+      logger.debug(fields, `TLS handshake with a client failed: ${why}`)
     },
   })
 }

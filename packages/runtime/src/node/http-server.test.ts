@@ -10,7 +10,7 @@ import { nodeHttp, NodeNetwork } from './index.ts'
 const SIZE_BYTES = 100_000_000
 const PIECE = new Uint8Array(4 * 1024 * 1024)
 
-test('the file is closed where the client goes while it is read', async () => {
+test('closes the file if the client disconnects during a download', async () => {
   let onRead = (): void => {}
   const isRead = new Promise<void>(resolve => (onRead = resolve))
   let closeCount = 0
@@ -41,7 +41,7 @@ test('the file is closed where the client goes while it is read', async () => {
   await server.close()
 })
 
-test('an answer may take longer than a connection may be idle, where requests may', async () => {
+test('without a request timeout, a handler may take longer than the idle timeout', async () => {
   const answer = async () => {
     await sleep(300)
     return { status: 200, headers: {}, body: new TextEncoder().encode('done') }
@@ -87,7 +87,7 @@ async function ask(port: number): Promise<void> {
   await (await fetch(`http://127.0.0.1:${port}/`)).arrayBuffer()
 }
 
-test('HTTPS is served where keys are given, and ends with the server', async () => {
+test('serves HTTPS if keys are given, and closes the connections on shutdown', async () => {
   const start = nodeHttp(silentLogger, () => own)
   const answer = () => Promise.resolve({ status: 200, headers: {}, body: Buffer.from('hello') })
   const server = await start({ host: '127.0.0.1', port: 0 }, answer)

@@ -25,7 +25,7 @@ test.each([
   ['localhost', FAMILIES],
   ['127.0.0.1', ['127.0.0.1', undefined]],
   ['::1', [undefined, '::1']],
-])('a port of %s is reached at %j', async (host, expected) => {
+])('a listener on %s is reachable at %j', async (host, expected) => {
   const network = new NodeNetwork()
   const seen: string[] = []
   const listener = await network.listen({ host, port: 0 }, link => {
@@ -44,7 +44,7 @@ test.each([
   await web.close()
 })
 
-test('a name with an IPv6 and an IPv4 address is listened at by IPv4, as by Java', async () => {
+test('binds the IPv4 address of a name that also has an IPv6 address, as Java does', async () => {
   const network = new NodeNetwork()
   vi.spyOn(network, 'resolve').mockResolvedValue(['::1', '127.0.0.1'])
   const listener = await network.listen({ host: 'both', port: 0 }, () => {})
@@ -53,7 +53,7 @@ test('a name with an IPv6 and an IPv4 address is listened at by IPv4, as by Java
 })
 
 test.each(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])(
-  'localhost of a machine without IPv6 (%s) is IPv4 alone',
+  'binds localhost only on IPv4 if the machine has no IPv6 (%s)',
   async code => {
     const { listen } = Server.prototype
     const spy = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (
@@ -73,7 +73,7 @@ test.each(['EADDRNOTAVAIL', 'EAFNOSUPPORT'])(
   },
 )
 
-test('connections leave files free, and the log says how many were refused', async () => {
+test('refuses connections near the limit of open files and logs their number', async () => {
   const error = vi.fn()
   const network = new NodeNetwork({ logger: { ...silentLogger, error } })
   const listen = vi.spyOn(Server.prototype, 'listen')
@@ -91,7 +91,7 @@ test('connections leave files free, and the log says how many were refused', asy
   await listener.close()
 })
 
-test('a port of localhost that somebody has at one of its addresses is in use', async () => {
+test('fails to bind localhost if the port is in use on one loopback address', async () => {
   const network = new NodeNetwork()
   const other = await network.listen({ host: '::1', port: 0 }, () => {})
   const { port } = other.address

@@ -59,7 +59,7 @@ export async function listenAt(address: Address, options: Options): Promise<Boun
 function acceptor(address: Address, { logger, onConnection }: Options): (socket: Socket) => void {
   const refusals = new Refusals(refusedCount => {
     const fields = { address: formatAddress(address), refusedCount, openFilesMax: openFilesMax() }
-    const text = 'connections were refused: this process has nearly as many files open as it may'
+    const text = 'connections were refused: this process is close to its limit of open files'
     logger.error(fields, `${text} (ulimit -n, LimitNOFILE of its unit)`)
   })
   return socket => {

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 const openSockets = (): number =>
   process.getActiveResourcesInfo().filter(name => name === 'TCPSocketWrap').length
 
-test('a link destroyed while its FIN is on the way gives its descriptor back', async () => {
+test('a connection destroyed while it sends FIN releases its descriptor', async () => {
   const before = openSockets()
   const server = createServer(socket => socket.end())
   server.listen(0, '127.0.0.1')

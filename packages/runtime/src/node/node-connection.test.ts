@@ -19,7 +19,7 @@ async function plainServer(onSocket: (socket: Socket) => void): Promise<[Server,
 
 const TIMEOUT = { timeoutMs: 60_000 }
 
-test('sends of one turn leave in one write', async () => {
+test('combines the sends of one event loop turn into one write', async () => {
   const chunks: number[] = []
   let received = (): void => {}
   const all = new Promise<void>(resolve => {
@@ -62,7 +62,7 @@ async function partsHold(parts: readonly Buffer[], bytes: number): Promise<void>
   }
 }
 
-test('the end of the peer is an end, its reset a reset', async () => {
+test('reports FIN from the peer as end and RST as reset', async () => {
   for (const kind of ['end', 'reset'] as const) {
     const [server, port] = await plainServer(socket => {
       socket.on('data', () => {
@@ -107,7 +107,7 @@ const server = require('node:net').createServer()
 server.listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => process.send(server.address()))
 `
 
-test('a connect that nobody answers ends with ETIMEDOUT', async () => {
+test('an unanswered connection attempt fails with ETIMEDOUT', async () => {
   const mute = execa(process.execPath, ['-e', MUTE], { ipc: true, reject: false })
   const { port } = await mute.getOneMessage()
   mute.kill('SIGSTOP')
@@ -123,7 +123,7 @@ test('a connect that nobody answers ends with ETIMEDOUT', async () => {
   mute.kill('SIGKILL')
 })
 
-test('a peer of node itself sees our end as an end', async () => {
+test('a plain Node client sees close() as a normal end of stream', async () => {
   const network = new NodeNetwork()
   const listener = await network.listen({ host: '127.0.0.1', port: 0 }, connection => {
     new Recorder(connection)

@@ -30,7 +30,7 @@ function synchronized(path: string): readonly boolean[] {
     .map(flags => (Number.parseInt(flags, 8) & constants.O_DSYNC) !== 0)
 }
 
-test('a write with its sync goes through a descriptor for synchronized data', async () => {
+test('a durable write uses an O_DSYNC descriptor', async () => {
   const path = join(directory, 'log')
   const file = await disk.open(path, 'create')
   await file.writeDurably(0, Buffer.from('first'))
@@ -42,7 +42,7 @@ test('a write with its sync goes through a descriptor for synchronized data', as
   expect(readFileSync(path, 'utf8')).toBe('firstsecond')
 })
 
-test('never through one of a file that took its name', async () => {
+test('a durable write never goes to another file that has taken over the path', async () => {
   const path = join(directory, 'log')
   const file = await disk.open(path, 'create')
   await file.writeDurably(0, Buffer.from('old'))
@@ -55,7 +55,7 @@ test('never through one of a file that took its name', async () => {
   expect(readFileSync(`${path}.old`, 'utf8')).toBe('old and older')
 })
 
-test('nor through any while the name leads nowhere', async () => {
+test('a durable write opens no second descriptor if the path no longer exists', async () => {
   const path = join(directory, 'log')
   const file = await disk.open(path, 'create')
   await file.writeDurably(0, Buffer.from('old'))
@@ -66,7 +66,7 @@ test('nor through any while the name leads nowhere', async () => {
   expect(readFileSync(`${path}.old`, 'utf8')).toBe('old and older')
 })
 
-test('a durable write leaves the event loop to others, however quick the disk is', async () => {
+test('a durable write does not block the event loop, even on a fast disk', async () => {
   const file = await disk.open(join(directory, 'log'), 'create')
   for (let at = 0; at < 5; at += 1) {
     await file.writeDurably(at, Buffer.from('x'))

@@ -37,7 +37,7 @@ test('a kill reaches the grandchildren too', async () => {
   await gone(pids[0] as number)
 })
 
-test('a child left in the background does not hold up the verdict', async () => {
+test('a child left in the background does not delay the result', async () => {
   const pids: number[] = []
   const result = await new NodeExec().run(['sh', '-c', 'sleep 1000 & echo $!; exit 4'], {
     ...OPTIONS,
@@ -47,7 +47,7 @@ test('a child left in the background does not hold up the verdict', async () => 
   process.kill(pids[0] as number, 'SIGKILL')
 })
 
-test('an empty command and a file that is no program do not reject', async () => {
+test('an empty command gives exit code 127, and a non-executable file gives 126', async () => {
   const exec = new NodeExec()
   expect((await exec.run([], OPTIONS)).exitCode).toBe(127)
   expect((await exec.run([import.meta.filename], OPTIONS)).exitCode).toBe(126)
@@ -59,7 +59,7 @@ test('a program that never reads its stdin does no harm', async () => {
   expect(result).toMatchObject({ exitCode: 0 })
 })
 
-test('a letter cut by a read boundary is whole in its line', async () => {
+test('decodes a UTF-8 character that is split across two reads', async () => {
   const lines: string[] = []
   const script = `printf '\\303'; sleep 0.05; printf '\\244\\n'`
   const onLine = (line: string): void => void lines.push(line)

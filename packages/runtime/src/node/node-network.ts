@@ -70,7 +70,7 @@ export class NodeNetwork implements Network {
       onAccepted,
       onRefused: (remote, why) => {
         const from = { host: plainAddress(remote), port: 0 }
-        const text = `no TLS connection with who connected: ${why}`
+        const text = `TLS handshake with a client failed: ${why}`
         warnings.warn(from, text, { address: formatAddress(address), remote: from.host })
       },
     })

@@ -52,7 +52,7 @@ async function meet(listening, connecting, options = {}) {
   }
 }
 
-test('a client with a certificate is known by it', async () => {
+test('the server receives the certificate of the client', async () => {
   const { heard, certificate } = await meet(
     { ...own, trusted, clientAuth: 'need' },
     { ...other, trusted },
@@ -61,55 +61,55 @@ test('a client with a certificate is known by it', async () => {
   expect(new X509Certificate(certificate).subject).toContain('CN=other')
 })
 
-const UNTRUSTED = 'its certificate is signed by nobody who is trusted here'
+const UNTRUSTED = 'its certificate is not signed by a trusted authority'
 
 test.each([
-  ['for another host', other, 'its certificate is for others: '],
+  ['for another host', other, 'its certificate is for another host: '],
   ['that has expired', expired, 'its certificate has expired'],
   ['of an unknown authority', foreign, UNTRUSTED],
-])('a server with a certificate %s is left', async (_what, server, message) => {
+])('a client rejects a server certificate %s', async (_what, server, message) => {
   const met = await meet(server, { trusted })
   expect(met).toMatchObject({ code: 'ETLS', message: expect.stringContaining(message) })
 })
 
-test('the name is not checked where that is not asked', async () => {
+test('the host name is not checked if checksServerName is false', async () => {
   const met = await meet(other, { trusted, checksServerName: false })
   expect(met.heard).toBe('hello')
 })
 
 test.each([
-  ['without a certificate', {}, 'it showed no certificate'],
+  ['without a certificate', {}, 'it presented no certificate'],
   ['whose certificate has expired', expired, 'its certificate has expired'],
-  ['whom nobody signed', foreign, UNTRUSTED],
+  ['with an untrusted certificate', foreign, UNTRUSTED],
 ])('a client %s is refused', async (_what, client, message) => {
   const met = await meet({ ...own, trusted, clientAuth: 'need' }, { ...client, trusted })
   expect(met.said).toEqual([expect.stringContaining(message)])
 })
 
-test('a wanted certificate may be missing, and may not be wrong', async () => {
+test('an optional client certificate may be missing but not invalid', async () => {
   const wants = { ...own, trusted, clientAuth: 'want' }
   expect(await meet(wants, { trusted })).toEqual({ heard: 'hello', certificate: undefined })
   expect((await meet(wants, { ...foreign, trusted })).said).toHaveLength(1)
 })
 
-test('the name of a client is checked against its address, where that is asked', async () => {
+test('with checksClientName, a client certificate must match the address of the client', async () => {
   const strict = { ...own, trusted, clientAuth: 'need', checksClientName: true }
   expect((await meet(strict, { ...own, trusted })).heard).toBe('hello')
   expect((await meet(strict, { ...other, trusted })).said).toEqual([
-    expect.stringContaining('its certificate is for others'),
+    expect.stringContaining('its certificate is for another host'),
   ])
 })
 
-test('one port takes links with TLS and without, where that is asked', async () => {
+test('with acceptsPlain, one port accepts both TLS and plaintext', async () => {
   const both = { acceptsPlain: true }
   expect((await meet(own, { trusted }, both)).heard).toBe('hello')
   expect((await meet(own, undefined, both)).heard).toBe('hello')
   expect(await meet(own, undefined)).toMatchObject({
-    said: ['no TLS connection with who connected: it does not speak TLS'],
+    said: ['TLS handshake with a client failed: it does not speak TLS'],
   })
 })
 
-test('a renewed certificate is shown from the next link on', async () => {
+test('a renewed certificate is used for the next connection', async () => {
   const network = new NodeNetwork()
   let shown = expired
   const listener = await network.secured(() => shown).listen(HERE, link => link.destroy())
@@ -122,7 +122,7 @@ test('a renewed certificate is shown from the next link on', async () => {
   await listener.close()
 })
 
-test('keys and ciphers that do not do are told at once', () => {
+test('unusable keys and cipher suites are rejected at once', () => {
   const network = new NodeNetwork()
   const secured = tls => () => network.secured(() => tls)
   expect(secured({ ...own, ciphers: 'NOPE' })).toThrow('none of its cipher suites is known')

@@ -130,7 +130,7 @@ export class TlsAcceptor {
     if (clientAuth === 'none') return undefined
     const certificate = socket.getPeerCertificate()
     if (certificate?.raw === undefined) {
-      return clientAuth === 'need' ? 'it showed no certificate' : undefined
+      return clientAuth === 'need' ? 'it presented no certificate' : undefined
     }
     if (!socket.authorized) return tlsFault({ code: String(socket.authorizationError) })
     if (checksClientName !== true) return undefined
@@ -143,8 +143,8 @@ export class TlsAcceptor {
   }
 }
 
-const UNTRUSTED = 'its certificate is signed by nobody who is trusted here'
-const REFUSED = 'the other side does not take the certificate of this one'
+const UNTRUSTED = 'its certificate is not signed by a trusted authority'
+const REFUSED = 'the peer rejected our certificate'
 
 /** Readable messages for the error codes of OpenSSL and Node, including the peer's TLS alerts. */
 const FAULTS: Readonly<Record<string, string>> = {
@@ -161,12 +161,12 @@ const FAULTS: Readonly<Record<string, string>> = {
   ERR_SSL_NO_SHARED_CIPHER: 'the two sides have no cipher suite in common',
   ERR_SSL_UNSUPPORTED_PROTOCOL: 'the two sides have no version of TLS in common',
   ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: 'the two sides have no version of TLS in common',
-  ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: 'the other side takes none of what is offered',
-  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the other side wants a certificate of this one',
+  ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: 'the peer rejected the offered TLS parameters',
+  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'the peer requires a client certificate',
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN: REFUSED,
   ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: REFUSED,
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: `${REFUSED}: it has expired`,
-  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: `${REFUSED}: it does not trust who signed it`,
+  ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: `${REFUSED}: it does not trust the issuer`,
   ERR_SSL_NO_CIPHER_MATCH: 'none of its cipher suites is known',
   ERR_OSSL_X509_KEY_VALUES_MISMATCH: 'the key does not belong to the certificate',
   ERR_TLS_HANDSHAKE_TIMEOUT: 'it did not finish the TLS handshake in time',
@@ -176,14 +176,14 @@ const FAULTS: Readonly<Record<string, string>> = {
 export function tlsFaultOf(error: unknown): string | undefined {
   const { code = '', reason } = error as { readonly code?: string; readonly reason?: string }
   // Node's reason lists the names in the certificate.
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `its certificate is for others: ${reason}`
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `its certificate is for another host: ${reason}`
   return FAULTS[code]
 }
 
 /** Describes a failed handshake. Only during the handshake does a reset count as a TLS failure. */
 export function tlsFault(error: unknown): string {
   const { code, message } = error as { readonly code?: string; readonly message?: string }
-  if (code === 'ECONNRESET') return 'it ended the link during the TLS handshake'
+  if (code === 'ECONNRESET') return 'it closed the connection during the TLS handshake'
   return tlsFaultOf(error) ?? message ?? `its certificate is not valid: ${code}`
 }
 

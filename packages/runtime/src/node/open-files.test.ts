@@ -8,7 +8,7 @@ test.each([
   [65_279, 65_536, true],
   [65_280, 65_536, false],
   [1_000_000, Infinity, true],
-])('file %i of %i may be a connection: %j', (fd, max, isFree) => {
+])('descriptor %i with a limit of %i may be used for a connection: %j', (fd, max, isFree) => {
   expect(leavesFiles({ _handle: { fd } } as unknown as Socket, max)).toBe(isFree)
 })
 

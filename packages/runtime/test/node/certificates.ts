@@ -70,7 +70,7 @@ vbUCS/cATKWbMTmizCt7ws0nELLPRxG6cwIhAKZCpz3A3z+kmp+TGNJz7ZbmV9VG
 -----END CERTIFICATE-----`,
 }
 
-/** For localhost; signed by nobody. */
+/** For localhost, but not signed by the test CA. */
 export const foreign = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgx2FZKkFhheCIQIx4
