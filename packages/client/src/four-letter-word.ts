@@ -58,7 +58,8 @@ export async function askWord(
     })
     link.onData = bytes => {
       text += decoder.decode(bytes, { stream: true })
-      if (text.length > ANSWER_CHARS_MAX) link.destroy('that is no answer to a word')
+      if (text.length > ANSWER_CHARS_MAX)
+        link.destroy('the answer to the four-letter word is too long')
     }
     link.onClose = () => {
       cancel()

@@ -59,7 +59,7 @@ function modeOf(op: AnyCreate): CreateMode {
 
 function modeProblem(mode: unknown): string | undefined {
   if (mode === undefined || createModeOf(mode) !== undefined) return undefined
-  return `there is no mode ${JSON.stringify(mode)}; those that there are: ${Object.keys(CreateMode).join(', ')}`
+  return `there is no mode ${JSON.stringify(mode)}; expected one of: ${Object.keys(CreateMode).join(', ')}`
 }
 
 function createOpCode(op: AnyCreate): OpCode {
@@ -76,7 +76,7 @@ function createProblem(op: AnyCreate): string | undefined {
   if (problem !== undefined) return `the path ${problem}`
   const needsTtl = ttlModes.has(modeOf(op))
   if (needsTtl !== (op.ttlMs !== undefined))
-    return 'ttlMs belongs to the TTL modes, and they need it'
+    return 'ttlMs is required for the TTL modes and not allowed for the others'
   const ttl = op.ttlMs ?? 1
   if (ttl < 1 || ttl > TTL_MS_MAX) return `ttlMs ${ttl} is outside 1 to ${TTL_MS_MAX}`
   return dataProblem(op.data)
@@ -106,7 +106,7 @@ function onePath(op: { readonly path: string }): string | undefined {
 
 function nameProblem(name: string, names: object): string | undefined {
   if (Object.hasOwn(names, name)) return undefined
-  return `there is no ${JSON.stringify(name)}; those that there are: ${Object.keys(names).join(', ')}`
+  return `there is no ${JSON.stringify(name)}; expected one of: ${Object.keys(names).join(', ')}`
 }
 
 type Read = OperationOf<'exists' | 'getData' | 'getChildren'>
@@ -330,7 +330,7 @@ const rows: { readonly [K in Kind]: Row<K> } = {
 function reconfigProblem(op: OperationOf<'reconfig'>): string | undefined {
   const isIncremental = op.joining !== undefined || op.leaving !== undefined
   if (isIncremental !== (op.members !== undefined)) return undefined
-  return 'either joining and leaving are given, or members'
+  return 'specify either joining and leaving, or members'
 }
 
 /** Returns the error code of one operation of a multi, or 0 if it succeeded. */

@@ -16,13 +16,13 @@ export function optionsProblem(options: unknown, known: object): string | undefi
   if (options === undefined || options === null) return undefined
   if (typeof options !== 'object' || Array.isArray(options)) {
     const found = Array.isArray(options) ? 'a list' : `a ${typeof options}`
-    return `${found} stands where an object with options belongs (${names})`
+    return `expected an object with options (${names}), but got ${found}`
   }
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   const unknown = given.find(([name]) => !Object.hasOwn(known, name))
   return unknown === undefined
     ? undefined
-    : `there is no option "${unknown[0]}"; those that there are: ${names}`
+    : `there is no option "${unknown[0]}"; expected one of: ${names}`
 }
 
 /** Validates the options of a constructor. Throws a `RangeError` if they are invalid. */

@@ -10,12 +10,12 @@ import { Chroot, pathProblem } from './paths.ts'
 import { RequestQueue } from './core/request-queue.ts'
 
 describe('a path', () => {
-  test('is any that a server takes', () => {
+  test('is valid if a ZooKeeper server would accept it', () => {
     const fine = ['/', '/a', '/a/b', '/...', '/.x', '/a b', '/\u00e4\ud7ff\uffef', '/a.b/c-']
     for (const path of fine) expect([path, pathProblem(path)]).toEqual([path, undefined])
   })
 
-  test('is refused with the reason', () => {
+  test('that is invalid is rejected with the reason', () => {
     const wrong: readonly (readonly [string, string])[] = [
       ['', 'is empty'],
       ['a', 'does not begin with /'],
@@ -31,7 +31,7 @@ describe('a path', () => {
     for (const [path, reason] of wrong) expect(pathProblem(path)).toBe(reason)
   })
 
-  test('below a chroot comes back as it went', () => {
+  test('is unchanged after adding and removing a chroot', () => {
     const segments = fc.array(fc.stringMatching(/^[a-z]{1,3}$/), { maxLength: 4 })
     fc.assert(
       fc.property(segments, names => {
@@ -59,7 +59,7 @@ describe('a connect string', () => {
     expect(parseConnectString('a:1/').chroot).toBe('')
   })
 
-  test('that is wrong is refused, naming the part', () => {
+  test('that is invalid is rejected with the faulty part named', () => {
     for (const [text, words] of [
       ['', 'names no server'],
       [',', 'names no server'],
@@ -75,7 +75,7 @@ describe('a connect string', () => {
 describe('the order of servers', () => {
   const servers = ['a', 'b', 'c', 'd'].map(host => ({ host, port: 1 }))
 
-  test('holds each once, and is chosen by chance', () => {
+  test('is random and includes each server once', () => {
     const orders = new Set<string>()
     for (let seed = 0; seed < 40; seed++) {
       let state = seed
@@ -88,7 +88,7 @@ describe('the order of servers', () => {
     expect(orders.size).toBeGreaterThan(5)
   })
 
-  test('pauses between half and the whole of the step', () => {
+  test('the pause between rounds is between half and all of the backoff', () => {
     const pause = (share: (below: number) => number): number | undefined =>
       new HostProvider(servers.slice(0, 1), { int: share, bytes: () => new Uint8Array() }).failed()
     expect([pause(() => 0), pause(below => below - 1)]).toEqual([50, 100])
@@ -100,12 +100,12 @@ test('request ids stay positive and start again after the largest', () => {
   expect([queue.nextXid(), queue.nextXid()]).toEqual([0x7fffffff, 1])
 })
 
-test('a digest id is the one that ZooKeeper makes', () => {
+test('digestId produces the same id as ZooKeeper', () => {
   expect(digestId('super:test')).toBe('super:D/InIHSb7yEEbrWz8b9l71RjZJU=')
   expect(() => digestId('nobody')).toThrow('there is no colon')
 })
 
-test('every error speaks: what was asked, of which path, what happened, by which server', () => {
+test('every error message names the operation, the path, the error and the server', () => {
   for (const [name, code] of errorRows) {
     const context = { operation: 'getData', path: '/a', server: 's:1' }
     const { message, codeName } = new ZooKeeperError(code, context)

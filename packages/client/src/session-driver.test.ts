@@ -97,7 +97,7 @@ function start(states: SessionState[] = []): { runtime: HandRuntime; zk: ZooKeep
   return { runtime, zk: new ZooKeeper({ runtime, ...options }) }
 }
 
-test('a link that comes after its attempt was given up is destroyed, unheard', async () => {
+test('destroys a connection that is established after its attempt timed out', async () => {
   const { runtime, zk } = start()
   runtime.ring(6_000)
   runtime.ring(6_010)
@@ -109,7 +109,7 @@ test('a link that comes after its attempt was given up is destroyed, unheard', a
   expect(zk.state).toBe('connecting')
 })
 
-test('a reply function that throws surfaces, and the calls behind it still come', async () => {
+test('an exception in a callback is raised, and later callbacks still run', async () => {
   const { runtime, zk } = start()
   const link = runtime.attempts[0]?.accept()
   await turn()
@@ -126,7 +126,7 @@ test('a reply function that throws surfaces, and the calls behind it still come'
   expect(calls).toEqual(['notEmpty'])
 })
 
-test('a reply never comes from inside the call that asked', async () => {
+test('a callback never runs inside the call that submitted its request', async () => {
   const { zk } = start()
   const calls: string[] = []
   zk.submit({ kind: 'delete', path: 'wrong' }, error => calls.push(error?.codeName ?? 'ok'))
@@ -135,7 +135,7 @@ test('a reply never comes from inside the call that asked', async () => {
   expect(calls).toEqual(['badArguments'])
 })
 
-test('a link left in peace is flushed, a broken one is destroyed', async () => {
+test('flushes a connection that is left normally and destroys a broken one', async () => {
   for (const [leave, ended] of [
     [(zk: ZooKeeper) => void zk.detach(), 'closed'],
     [(_zk: ZooKeeper, link: HandConnection) => link.onData(Buffer.alloc(4, 0xff)), 'destroyed'],
@@ -149,7 +149,7 @@ test('a link left in peace is flushed, a broken one is destroyed', async () => {
   }
 })
 
-test('the log tells a session left standing from one that was closed', async () => {
+test('the log distinguishes a detached session from a closed one', async () => {
   const { runtime, zk } = start()
   const link = runtime.attempts[0]?.accept()
   await turn()
@@ -163,7 +163,7 @@ test('the log tells a session left standing from one that was closed', async () 
   expect(never.runtime.logged).toEqual(['session closed'])
 })
 
-test('requests do not arm a timer each', async () => {
+test('requests share one timer', async () => {
   const { runtime, zk } = start()
   const link = runtime.attempts[0]?.accept()
   await turn()
@@ -174,7 +174,7 @@ test('requests do not arm a timer each', async () => {
   expect(runtime.timers.length).toBe(0)
 })
 
-test('an option that cannot be is refused at once', () => {
+test('rejects an invalid option in the constructor', () => {
   const runtime = new HandRuntime()
   const make = (sessionTimeoutMs: number, connectString = 'a:1') => {
     return () => new ZooKeeper({ runtime, connectString, sessionTimeoutMs })

@@ -24,7 +24,7 @@ test('the version of a new ensemble does not count as a change', () => {
   expect(client.updates).toEqual([])
 })
 
-test('a changed list is followed; one that is still that of the files changes nothing', () => {
+test('follows a reconfiguration but ignores the initial static configuration', () => {
   const second = 'server.4=[::1]:2888:3888:participant;[::1]:2182'
   const client = fakeClient([`${FIRST}0`, `${second}\n${FIRST}500000007`, `${FIRST}600000001`])
   const stop = trackEnsemble(client, { connectString: 'zk.example:2181' })

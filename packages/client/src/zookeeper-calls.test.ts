@@ -35,7 +35,7 @@ const fields = ({ name, codeName, path, mayRetry, mayHaveHappened }) => ({
   mayHaveHappened,
 })
 
-test('a call ends by its time or its signal, and tells whether it may have happened', async () => {
+test('a call that times out or is aborted reports whether it may have taken effect', async () => {
   const server = new FakeServer()
   await run(server, async zk => {
     const late = { name: 'ZooKeeperError', codeName: 'requestTimeout', path: '/a', mayRetry: true }
@@ -54,7 +54,7 @@ test('a call ends by its time or its signal, and tells whether it may have happe
   })
 })
 
-test('an error says what became of the request: refused, lost on the way, never sent', async () => {
+test('an error shows whether the request was refused, unanswered or never sent', async () => {
   const server = new FakeServer()
   await run(server, async (zk, clock) => {
     server.onRequest = ({ xid, link }) => link.send(reply(xid, { err: ErrorCode.noNode }))
@@ -69,7 +69,7 @@ test('an error says what became of the request: refused, lost on the way, never 
   })
 })
 
-test('an expired session is renewed, with its watches, and what was asked before is told', async () => {
+test('renews an expired session with its watches and fails the calls of the old one', async () => {
   const server = new FakeServer()
   const states = []
   const options = { renewSession: true, onState: state => states.push(state) }
@@ -101,7 +101,7 @@ test('an expired session is renewed, with its watches, and what was asked before
   )
 })
 
-test('a watch is taken back alone, and a persistent one at the server with the last', async () => {
+test('unwatch removes one watch, and tells the server when the last persistent one goes', async () => {
   const server = new FakeServer()
   await run(server, async zk => {
     server.onRequest = ({ xid, link, type }) => {
@@ -125,7 +125,7 @@ test('a watch is taken back alone, and a persistent one at the server with the l
   })
 })
 
-test('every call refuses an option that it does not know, by name', async () => {
+test('every call rejects an unknown option and names it', async () => {
   const server = new FakeServer()
   await run(server, async (zk, clock) => {
     const wrong = { ephemeral: true }
@@ -160,7 +160,7 @@ test('every call refuses an option that it does not know, by name', async () => 
       expect(await failure(call()), name).toMatchObject(refused)
     }
     expect(() => new ZooKeeper({ runtime: zk.runtime, connectString: 'zk', ...wrong })).toThrow(
-      'ZooKeeper: there is no option "ephemeral"; those that there are: sessionTimeoutMs,',
+      'ZooKeeper: there is no option "ephemeral"; expected one of: sessionTimeoutMs,',
     )
     for (const options of [true, [], () => {}]) {
       expect((await failure(zk.create('/a', null, options))).codeName).toBe('badArguments')
@@ -171,7 +171,7 @@ test('every call refuses an option that it does not know, by name', async () => 
   })
 })
 
-test('a mode is given by its number, its name or its name in Java, also in place of the options', async () => {
+test('create accepts a mode as a number or a name, alone or in the options', async () => {
   const server = new FakeServer()
   server.onRequest = ({ xid, link }) => link.send(reply(xid, { err: ErrorCode.nodeExists }))
   await run(server, async zk => {
@@ -184,7 +184,7 @@ test('a mode is given by its number, its name or its name in Java, also in place
     expect(asked).toHaveLength(7)
     for (const line of asked) expect(line).toContain('"flags":1')
     expect((await failure(zk.create('/a', null, 'ephemral'))).message).toBe(
-      'create /a: there is no mode "ephemral"; those that there are: ' +
+      'create /a: there is no mode "ephemral"; expected one of: ' +
         `${Object.keys(CreateMode).join(', ')} (badArguments)`,
     )
   })

@@ -79,7 +79,7 @@ async function run(seed: number): Promise<Outcome> {
 
 const SEEDS = import.meta.env.MODE === 'full' ? 20 : 4
 
-test(`${SEEDS} seeds of chaos`, async () => {
+test(`each operation is answered once and in order under random faults (${SEEDS} seeds)`, async () => {
   let failedCount = 0
   for (let seed = 1; seed <= SEEDS; seed++) {
     const outcome = await run(seed)

@@ -22,7 +22,7 @@ const texts: Partial<Record<ErrorName, string>> = {
   notReadOnly: 'the server is read-only',
   runtimeInconsistency: 'an earlier part of the multi failed',
   quotaExceeded: 'a quota would be exceeded',
-  throttledOp: 'it was refused for too much load and not carried out',
+  throttledOp: 'the request was throttled and not carried out',
 }
 
 export interface ErrorContext {

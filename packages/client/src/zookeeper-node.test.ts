@@ -56,7 +56,7 @@ test('a thousand requests in one turn come back in order', async () => {
   expect(found).toEqual(asked.map((_, i) => `${i + 1}`))
 })
 
-test('a link that breaks is taken up again, and the session is the same', async () => {
+test('resumes the same session after the connection breaks', async () => {
   const { server, zk, states, reached } = await stage()
   await reached('connected')
   const id = zk.session?.id
@@ -67,7 +67,7 @@ test('a link that breaks is taken up again, and the session is the same', async 
   expect(zk.session?.id).toBe(id)
 })
 
-test('a turn of the event loop longer than the time-out is no silence', async () => {
+test('blocking the event loop for longer than the timeout does not drop the connection', async () => {
   const { zk, states, reached } = await stage(300)
   await reached('connected')
   for (let i = 0; i < 3; i++) {
@@ -78,12 +78,12 @@ test('a turn of the event loop longer than the time-out is no silence', async ()
   expect(states).toEqual(['connected'])
 })
 
-test('detaching frees the program: nothing of the client stays behind', async () => {
+test('detach closes the connection without closing the session', async () => {
   const { server, zk, reached } = await stage()
   await reached('connected')
   const session = zk.detach()
   await reached('closed')
   expect(session?.id).toBe(zk.session?.id)
   expect(server.log).not.toContain('closeSession')
-  await expect(zk.exists('/')).rejects.toThrow('the client has ended (closed); make a new one')
+  await expect(zk.exists('/')).rejects.toThrow('the client has ended (closed); create a new client')
 })

@@ -32,7 +32,7 @@ async function run(count, program, options = {}, seed = 1) {
   await sim.runUntil(() => isDone, { limitMs: 300_000 })
 }
 
-test('a changed list of servers is followed, and no answer is lost by it', () =>
+test('moves to a new server list without losing a reply', () =>
   run(3, async ({ zk, servers, until }) => {
     const id = zk.session.id
     const asked = Array.from({ length: 20 }, () => zk.delete('/a'))
@@ -40,10 +40,10 @@ test('a changed list of servers is followed, and no answer is lost by it', () =>
     await Promise.all(asked)
     await until(() => zk.server === 'zk2:2181' || zk.server === 'zk3:2181')
     expect([zk.session.id, servers[0].links.size]).toEqual([id, 0])
-    expect(() => zk.updateServerList('zk1/app')).toThrow('the chroot stays ""')
+    expect(() => zk.updateServerList('zk1/app')).toThrow('must not change the chroot ""')
   }))
 
-test('of many clients, added servers get their share', async () => {
+test('a share of the clients moves to added servers', async () => {
   let movedCount = 0
   const program = async ({ zk, until }) => {
     zk.updateServerList('zk1,zk2,zk3,zk4')
@@ -55,7 +55,7 @@ test('of many clients, added servers get their share', async () => {
   expect(movedCount).toBeLessThan(40)
 })
 
-test('a server without a quorum will do where that is allowed, until one with a quorum is there', () =>
+test('uses a read-only server, if allowed, until a server with a quorum is available', () =>
   run(
     2,
     async ({ zk, servers, until }) => {
@@ -74,7 +74,7 @@ test('a server without a quorum will do where that is allowed, until one with a 
     { readOnly: true },
   ))
 
-test('a name is looked up at each connect', () =>
+test('resolves the host name again for each connection', () =>
   run(2, async ({ zk, servers, until, sim }) => {
     sim.network.alias('moving', 'zk1')
     zk.updateServerList('moving')
@@ -84,7 +84,7 @@ test('a name is looked up at each connect', () =>
     await until(() => servers[1].links.size === 1 && zk.server === 'moving:2181')
   }))
 
-test('events come as a stream, which says when to look at it all', () =>
+test('events() streams changes and sends a none event when changes may have been missed', () =>
   run(1, async ({ zk, servers: [server], until }) => {
     const seen = []
     const stop = new AbortController()

@@ -74,7 +74,7 @@ interface Extra {
 const answerData = (asked: Asked): void =>
   asked.link.send(reply(asked.xid, { body: data, zxid: 9 }))
 
-test('a program reads, is told of a change, and closes', async () => {
+test('a client reads a znode, receives a watch event and closes', async () => {
   const stage = new Stage()
   stage.server.onRequest = asked => {
     answerData(asked)
@@ -97,7 +97,7 @@ test('a program reads, is told of a change, and closes', async () => {
   expect([stage.zk.state, stage.zk.closeAcknowledged]).toEqual(['closed', true])
 })
 
-test('a dropped link is taken up again elsewhere, and what was asked fails', async () => {
+test('after a disconnect, outstanding requests fail and the session moves to another server', async () => {
   const stage = new Stage(3)
   let cutAtMs = 0
   for (const server of stage.servers) {
@@ -125,7 +125,7 @@ test('a dropped link is taken up again elsewhere, and what was asked fails', asy
   ])
 })
 
-test('a session is handed from one program to the next by detaching', async () => {
+test('a detached session can be resumed by another program', async () => {
   const stage = new Stage()
   stage.run(async zk => {
     await zk.ping().catch(() => undefined)
@@ -146,7 +146,7 @@ test('a session is handed from one program to the next by detaching', async () =
   ])
 })
 
-test('a session that expired while away is told as expired, never replaced', async () => {
+test('a session that expired during an outage is reported as expired and not replaced', async () => {
   const stage = new Stage()
   stage.run(async (zk, runtime) => {
     await zk.ping().catch(() => undefined)
@@ -162,7 +162,7 @@ test('a session that expired while away is told as expired, never replaced', asy
   expect(stage.server.log).toHaveLength(2)
 })
 
-test('a server that falls silent is left after two thirds of the time-out', async () => {
+test('leaves a silent server after two thirds of the session timeout', async () => {
   const stage = new Stage(2)
   for (const server of stage.servers) server.answersPings = false
   stage.run(async () => {})
@@ -172,7 +172,7 @@ test('a server that falls silent is left after two thirds of the time-out', asyn
   expect(stage.clock.now() - stage.zk.lastHeardMs).toBeGreaterThan(3_900)
 })
 
-test('a client that was stopped for a while keeps its link if the server does', async () => {
+test('a client that was paused keeps its connection if the server does', async () => {
   const stage = new Stage()
   stage.run(async () => {})
   await stage.sim.runUntil(() => stage.states.includes('connected'), LIMIT)
@@ -185,7 +185,7 @@ test('a client that was stopped for a while keeps its link if the server does', 
   expect(stage.states).toEqual(['connected'])
 })
 
-test('half a reply, then silence, is no reply', async () => {
+test('a request fails if the server sends half a reply and then stalls', async () => {
   const stage = new Stage()
   stage.server.answersPings = false
   stage.server.onRequest = asked => {
@@ -200,7 +200,7 @@ test('half a reply, then silence, is no reply', async () => {
   expect(stage.notes.at(-2)).toContain('getData /a: the connection was lost')
 })
 
-test('a server that sends garbage is left for the next, without a storm', async () => {
+test('reconnects at a limited rate if the server keeps sending garbage', async () => {
   const stage = new Stage()
   stage.server.onRequest = asked => asked.link.send(Buffer.from('GET / HTTP/1.1\r\n\r\n'))
   let failures = 0
@@ -213,7 +213,7 @@ test('a server that sends garbage is left for the next, without a storm', async 
   expect(failures).toBeLessThan(60)
 })
 
-test('credentials that are refused end every call', async () => {
+test('rejected credentials fail all calls', async () => {
   const stage = new Stage()
   stage.server.onRequest = asked => {
     if (asked.type !== OpCode.auth) return
@@ -236,7 +236,7 @@ test('credentials that are refused end every call', async () => {
   ])
 })
 
-test('closing with no server in reach ends at its bound', async () => {
+test('close gives up after its timeout if no server is reachable', async () => {
   const stage = new Stage()
   let tookMs = 0
   stage.run(async (zk, runtime) => {
@@ -253,7 +253,7 @@ test('closing with no server in reach ends at its bound', async () => {
   expect([stage.zk.state, stage.zk.closeAcknowledged]).toEqual(['closed', false])
 })
 
-test('a tree is deleted from its leaves up, and a node that comes meanwhile is found', async () => {
+test('deleteRecursive deletes children first, including a znode added meanwhile', async () => {
   const stage = new Stage()
   const nodes = new Set(['/t', '/t/a', '/t/a/b', '/t/c'])
   let late = true
@@ -282,7 +282,7 @@ test('a tree is deleted from its leaves up, and a node that comes meanwhile is f
   expect(stage.notes).toContain('noNode')
 })
 
-test('a call made from inside a reply goes out, and its reply comes after the first', async () => {
+test('a request made inside a callback is sent and answered in order', async () => {
   const stage = new Stage()
   stage.server.onRequest = asked => {
     asked.link.send(reply(asked.xid, { body: [StatResponse, { stat: STAT }] }))
@@ -315,7 +315,7 @@ test('a call made from inside a reply goes out, and its reply comes after the fi
   ])
 })
 
-test('an outage of hours is told once a minute, with the reason', async () => {
+test('a long outage is logged once a minute with its reason', async () => {
   const stage = new Stage()
   const lines: string[] = []
   stage.sim.onLog = line => {

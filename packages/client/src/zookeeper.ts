@@ -400,7 +400,7 @@ export class ZooKeeper {
   updateServerList(servers: string): void {
     const { servers: list, chroot } = parseConnectString(servers)
     if (chroot !== '' && chroot !== this.#chroot) {
-      throw new RangeError(`the chroot stays "${this.#chroot}"; "${servers}" names another`)
+      throw new RangeError(`"${servers}" must not change the chroot "${this.#chroot}"`)
     }
     this.#driver.fromUser({ kind: 'servers', servers: list })
   }

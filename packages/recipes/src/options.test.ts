@@ -36,7 +36,7 @@ test('a recipe rejects an unknown option and names it in the error', async () =>
   world.run('a', async zk => {
     for (const [Recipe, ...between] of RECIPES) {
       expect(() => new Recipe(zk, '/a', ...between, wrong)).toThrow(
-        `${Recipe.name} /a: there is no option "timeout"; those that there are: `,
+        `${Recipe.name} /a: there is no option "timeout"; expected one of: `,
       )
     }
     expect(() => new NodeCache(zk, '/a', wrong)).toThrow('expected a function')

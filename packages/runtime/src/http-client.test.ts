@@ -63,7 +63,9 @@ test('sends credentials and a JSON body', async () => {
 
 test('reports a timeout, an oversized body and a failed connection with their reasons', async () => {
   await expect(ask('/slow', { withinMs: 50 })).rejects.toThrow('no complete response within 50 ms')
-  await expect(ask('/pieces', { bytesMax: 9 })).rejects.toThrow('the response body is larger than 9 bytes')
+  await expect(ask('/pieces', { bytesMax: 9 })).rejects.toThrow(
+    'the response body is larger than 9 bytes',
+  )
   await expect(askHttp(runtime, 'https://nn1/', LIMITS)).rejects.toThrow('no key stores for HTTPS')
   const refused = askHttp(runtime, 'http://127.0.0.1:1/', LIMITS)
   await expect(refused).rejects.toMatchObject({ code: 'ECONNREFUSED' })

@@ -221,7 +221,8 @@ function bodyOf(
 }
 
 async function* wholeOf(incoming: Incoming, length: string): AsyncIterable<Uint8Array> {
-  if (!/^\d{1,15}$/.test(length)) throw new HttpError(`the response has an invalid Content-Length: "${length}"`)
+  if (!/^\d{1,15}$/.test(length))
+    throw new HttpError(`the response has an invalid Content-Length: "${length}"`)
   yield* incoming.bytes(Number(length))
   if (incoming.hasMore) throw new HttpError('the response is longer than its Content-Length')
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { CoreBench } from '../../test/core-bench.ts'
 import { reply, STAT } from '../../test/wire.ts'
 
-test('a reply acknowledges the moment of its request’s sending, not of its own coming', () => {
+test('lastAcknowledgedSendMs is the send time of the request, not the time of the reply', () => {
   const bench = new CoreBench({})
   bench.goLive()
   bench.now = 100

@@ -22,13 +22,13 @@ const cases: readonly (readonly [string, Buffer, string])[] = [
   ['an empty frame', hex('00000000'), 'int: 4 bytes expected, 0 left'],
   ['a reply to another request', reply(5), 'a reply to xid 5 where 1 is due'],
   ['a body cut short', reply(1), 'int: 4 bytes expected, 0 left'],
-  ['a ping reply that nobody asked for', reply(-2), 'a ping was answered that was never sent'],
-  ['an auth reply that nobody asked for', reply(-4), 'credentials were answered'],
+  ['a ping reply that nobody asked for', reply(-2), 'an unexpected ping reply'],
+  ['an auth reply that nobody asked for', reply(-4), 'an unexpected authentication reply'],
   ['an event without a body', reply(-1), 'int: 4 bytes expected, 0 left'],
 ]
 
 describe.each(cases)('%s', (_name, bytes, words) => {
-  test('costs the link, fails what was asked, and the next server is tried', () => {
+  test('drops the connection, fails the request and tries the next server', () => {
     const bench = waiting()
     const lines = bench.data(bytes)
     expect(lines[0]).toMatch(/^disconnect: the server sent /)
@@ -38,7 +38,7 @@ describe.each(cases)('%s', (_name, bytes, words) => {
   })
 })
 
-test('what came before the nonsense still counts, what came after does not', () => {
+test('handles the replies before malformed data and ignores those after it', () => {
   const bench = waiting()
   bench.submit({ kind: 'delete', path: '/b' })
   const body = [GetDataResponse, { data: null, stat: STAT }] as const
@@ -52,7 +52,7 @@ test('what came before the nonsense still counts, what came after does not', () 
   ])
 })
 
-test('a handshake of any bytes never throws and never grants a session by accident', () => {
+test('random handshake bytes never throw and never grant a session', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), bytes => {
       const bench = new CoreBench()
@@ -64,7 +64,7 @@ test('a handshake of any bytes never throws and never grants a session by accide
   )
 })
 
-test('a live link of any frames never throws', () => {
+test('random frames on a live connection never throw', () => {
   const frame = fc.uint8Array({ maxLength: 60 }).map(bytes => {
     const length = Buffer.alloc(4)
     length.writeInt32BE(bytes.length)

@@ -7,7 +7,7 @@ import { grant, reply, STAT } from '../../test/wire.ts'
 const body = (bytes: number) =>
   [GetDataResponse, { data: Buffer.alloc(bytes, 'x'), stat: STAT }] as const
 
-test('an answer above responseBytesMax fails its call alone, in whatever pieces it comes', () => {
+test('a reply above responseBytesMax fails only its own call, however it is split', () => {
   const stream = Buffer.concat([
     reply(1, { zxid: 5, body: body(1) }),
     reply(2, { zxid: 7, body: body(900) }),
@@ -45,26 +45,26 @@ function afterLongRequest(): CoreBench {
   return bench
 }
 
-test('a request on which the servers close is above their limit', () => {
+test('reports jute.maxbuffer if two servers close the connection on a large request', () => {
   expect(afterLongRequest().closed()).toContain(
-    'fail setData /a: the request has 5022 bytes, and the server closes the connection on as many: ' +
+    'fail setData /a: the request has 5022 bytes, and the server closes the connection at that size: ' +
       'its limit, jute.maxbuffer, is below that (marshallingError), server s2:1',
   )
 })
 
-test('and may have been carried out all the same, since two outages in a row look like that', () => {
+test('a request reported as too large may still have taken effect', () => {
   const bench = afterLongRequest()
   bench.closed()
   expect(bench.errors.at(-1)?.mayHaveHappened).toBe(true)
 })
 
-test('where the next server takes as much it was an outage like any other', () => {
+test('reports connection loss if the next server accepts a request of the same size', () => {
   expect(afterLongRequest().data(reply(2, { err: -101 }))).toEqual([
     expect.stringContaining('fail setData /a: the connection was lost, so whether it was'),
   ])
 })
 
-test('a long request whose server closed waits no longer than a round of servers, nor than asked', () => {
+test('a large request waits for the size test only until a round of servers or its timeout', () => {
   const bench = new CoreBench()
   bench.goLive()
   bench.submit(LONG)

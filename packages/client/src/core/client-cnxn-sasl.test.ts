@@ -10,7 +10,7 @@ const challenge = (xid: number, token: string | null, err = 0): Uint8Array => {
 }
 const lost = 'the connection was lost, so whether it was carried out is unknown (connectionLoss)'
 
-test('what waits is sent once both sides are done', () => {
+test('queued requests are sent only after the login has completed', () => {
   const bench = new CoreBench({ logsIn: true })
   expect(bench.goLive().slice(2)).toEqual(['evaluate nothing'])
   expect(bench.submit({ kind: 'delete', path: '/a' })).toEqual([])
@@ -44,7 +44,7 @@ test.each([
     /^fail delete \/a: the login failed: no ticket \(authFailed\)/,
     (bench: CoreBench) => bench.refuseToLogIn('no ticket'),
   ],
-])('refused by %s, the session is over', (_, reason, refuse) => {
+])('the session ends if %s refuses the login', (_, reason, refuse) => {
   const bench = new CoreBench({ logsIn: true })
   bench.submit({ kind: 'delete', path: '/a' })
   bench.goLive()
@@ -54,7 +54,7 @@ test.each([
   expect(lines).toContainEqual(expect.stringMatching(reason))
 })
 
-test('a login that takes too long costs the link, before the session can expire', () => {
+test('a slow login drops the connection before the session can expire', () => {
   const bench = new CoreBench({ logsIn: true })
   bench.goLive()
   bench.say('first')
@@ -62,7 +62,7 @@ test('a login that takes too long costs the link, before the session can expire'
   expect(line).toBe('4010: disconnect: the login by SASL took too long')
 })
 
-test('an answer that is none to the login costs the link', () => {
+test('an unexpected reply during the login drops the connection', () => {
   const bench = new CoreBench({ logsIn: true })
   bench.goLive()
   bench.say('first')

@@ -12,7 +12,7 @@ const lost = 'the connection was lost, so whether it was carried out is unknown 
 const gone = 'the session is gone (sessionExpired)'
 
 describe('a new session', () => {
-  test('is asked for on the first server, and what waited is sent once it is granted', () => {
+  test('is requested from the first server, and queued requests are sent once it is granted', () => {
     const bench = new CoreBench()
     expect(bench.step({ kind: 'start' })).toEqual(['connect s1:1'])
     expect(bench.submit({ kind: 'getData', path: '/a' })).toEqual([])
@@ -29,7 +29,7 @@ describe('a new session', () => {
     ])
   })
 
-  test('that is granted without an id or a password is no session', () => {
+  test('is rejected if the server sends no id or no password', () => {
     for (const bytes of [grant({ id: 0n }), grant({ password: null })]) {
       const bench = new CoreBench()
       expect(bench.goLive(bytes)[2]).toBe(
@@ -39,7 +39,7 @@ describe('a new session', () => {
     }
   })
 
-  test('without the byte that old servers leave out is granted as well', () => {
+  test('is accepted from an old server that omits the read-only flag', () => {
     const bytes = grant()
     const short = Buffer.from(bytes.subarray(0, bytes.length - 1))
     short.writeInt32BE(short.length - 4)
@@ -47,8 +47,8 @@ describe('a new session', () => {
   })
 })
 
-describe('a drop', () => {
-  test('fails what was sent, and takes the session up again at the next server', () => {
+describe('a disconnect', () => {
+  test('fails the sent requests and resumes the session on the next server', () => {
     const bench = new CoreBench({ serverCount: 3 })
     bench.goLive()
     bench.submit({ kind: 'getData', path: '/a' })
@@ -65,7 +65,7 @@ describe('a drop', () => {
     expect(bench.data(grant())).toEqual(['state connected'])
   })
 
-  test('leaves what was never sent waiting until a whole round of servers has failed', () => {
+  test('keeps unsent requests queued until every server has failed once', () => {
     const bench = new CoreBench({ serverCount: 2 })
     bench.step({ kind: 'start' })
     bench.submit({ kind: 'delete', path: '/a' })
@@ -78,7 +78,7 @@ describe('a drop', () => {
     expect(bench.ticksUntil(100)).toEqual(['100: connect s1:1'])
   })
 
-  test('is followed by pauses that double up to a second, one for each round', () => {
+  test('is followed by a pause after each round of servers, doubling up to a second', () => {
     const bench = new CoreBench()
     bench.step({ kind: 'start' })
     const pauses: number[] = []
@@ -90,21 +90,21 @@ describe('a drop', () => {
     expect(pauses).toEqual([100, 200, 400, 800, 1_000, 1_000])
   })
 
-  test('of a link that held starts a new round without a pause', () => {
+  test('after a stable connection starts a new round without a pause', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 1_000
     expect(bench.closed()).toContain('connect s1:1')
   })
 
-  test('right after each grant still pauses, or a broken server would be hammered', () => {
+  test('right after the handshake causes a pause, to spare a broken server', () => {
     const bench = new CoreBench()
     bench.goLive()
     expect(bench.closed()).toEqual(['disconnect: cut', 'state disconnected'])
     expect(bench.core.wakeAt).toBe(100)
   })
 
-  test('longer than the session time-out stays a drop: only a server knows of expiry', () => {
+  test('that outlasts the session timeout does not expire the session on the client', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 2_000
@@ -118,7 +118,7 @@ describe('a drop', () => {
   })
 })
 
-describe('taking a session up again', () => {
+describe('resuming a session', () => {
   const session = { id: SESSION_ID, password: PASSWORD }
 
   test('works across a restart of the process', () => {
@@ -135,7 +135,7 @@ describe('taking a session up again', () => {
       'state expired',
     ])
     expect(bench.submit({ kind: 'exists', path: '/b' })).toEqual([
-      'fail exists: the client has ended (expired); make a new one (sessionExpired)',
+      'fail exists: the client has ended (expired); create a new client (sessionExpired)',
     ])
     expect(bench.core.wakeAt).toBe(Infinity)
   })
@@ -146,7 +146,7 @@ describe('taking a session up again', () => {
     expect(bench.core.session).toBe(session)
   })
 
-  test('ends as expired on a reconnect too, and fails what waited', () => {
+  test('ends as expired after a reconnect too, and fails the queued requests', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 9_000
@@ -161,7 +161,7 @@ describe('taking a session up again', () => {
 })
 
 describe('stale inputs', () => {
-  test('of an older link change nothing', () => {
+  test('from an earlier connection are ignored', () => {
     const bench = new CoreBench({ serverCount: 2 })
     bench.goLive()
     bench.submit({ kind: 'getData', path: '/a' })
@@ -177,7 +177,7 @@ describe('stale inputs', () => {
 })
 
 describe('closing', () => {
-  test('sends closeSession behind what was asked before, and ends with its reply', () => {
+  test('sends closeSession after the earlier requests and completes with its reply', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.submit({ kind: 'delete', path: '/a' })
@@ -197,12 +197,12 @@ describe('closing', () => {
     expect(bench.close('later')).toEqual(['answer later: undefined'])
   })
 
-  test('without an answer ends at its bound and says so', () => {
+  test('times out and reports it if the server does not answer', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.close()
     expect(bench.ticksUntil(2_000)).toEqual([
-      '2000: disconnect: closing was not answered in time',
+      '2000: disconnect: the request to close the session timed out',
       '2000: state closed',
       '2000: answer close: undefined',
     ])
@@ -219,7 +219,7 @@ describe('closing', () => {
     expect(bench.data(reply(1))).toContain('state closed')
   })
 
-  test('that finds the session gone has reached its goal', () => {
+  test('succeeds if the session has already expired', () => {
     const bench = new CoreBench()
     bench.goLive()
     bench.now = 5_000
@@ -253,7 +253,7 @@ describe('closing', () => {
   })
 })
 
-describe('a service that lost its data', () => {
+describe('the check for data loss', () => {
   /** Makes the servers close each connection, as they do when they are behind or not serving. */
   function refused(bench: CoreBench): CoreBench {
     bench.goLive()
@@ -273,7 +273,7 @@ describe('a service that lost its data', () => {
     return bench
   }
 
-  test('is told from one that does not serve by a session of its own', () => {
+  test('uses a temporary session to detect that the ensemble has lost data', () => {
     const bench = refused(new CoreBench({ renewSession: true }))
     expect(bench.connected()).toEqual([hello])
     expect(bench.data(grant({ id: 7n }))).toEqual(['send sync xid 2 {"path":"/"}'])
@@ -288,11 +288,11 @@ describe('a service that lost its data', () => {
     expect([bench.connected(), bench.data(grant())]).toEqual([[hello], ['state connected']])
   })
 
-  test('is told from a server that was behind, and is no more: the session goes on there', () => {
+  test('resumes the session if the server has caught up', () => {
     const bench = refused(new CoreBench())
     bench.connected()
     bench.data(grant({ id: 7n }))
-    expect(bench.data(reply(2, { zxid: 41 })).join()).toContain('the session goes on there')
+    expect(bench.data(reply(2, { zxid: 41 })).join()).toContain('the session resumes there')
     bench.tick(bench.core.wakeAt)
     expect(bench.connected()).toEqual([again(41)])
     expect(bench.data(grant())).toEqual(['state connected'])

@@ -255,7 +255,7 @@ export class ClientCnxn implements Core<Input, Effect> {
       })
     } catch (error) {
       if (!(error instanceof JuteError)) throw error
-      return this.#drop(`the server sent bytes that are no ZooKeeper reply: ${error.message}`)
+      return this.#drop(`the server sent data that is not a ZooKeeper reply: ${error.message}`)
     }
     this.#leaveIfQuiet()
   }
@@ -336,7 +336,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     this.#refusedSince = undefined
     if (zxid >= this.conversation.lastZxidSeen) {
       if (this.#address !== undefined) this.#hosts.prefer(this.#address)
-      return this.#drop('it has all that this client has seen, so the session goes on there', {
+      return this.#drop('the server has caught up with this client, so the session resumes there', {
         flush: true,
       })
     }
@@ -455,7 +455,11 @@ export class ClientCnxn implements Core<Input, Effect> {
 
   #onTick(): void {
     if (this.#closeReplies.length > 0 && this.#now >= this.#closeDueAt) {
-      return this.#end('closed', ErrorCode.connectionLoss, 'closing was not answered in time')
+      return this.#end(
+        'closed',
+        ErrorCode.connectionLoss,
+        'the request to close the session timed out',
+      )
     }
     if (this.#phase === 'pausing' && this.#now >= this.#phaseEndsAt) return this.#dial()
     if (this.#phase === 'live') this.#checkLiveness()
@@ -548,7 +552,7 @@ export class ClientCnxn implements Core<Input, Effect> {
   #closedError(operation: string): ZooKeeperError | undefined {
     if (this.#phase === 'ended') {
       const code = this.#state === 'authFailed' ? ErrorCode.authFailed : ErrorCode.sessionExpired
-      const detail = `the client has ended (${this.#state}); make a new one`
+      const detail = `the client has ended (${this.#state}); create a new client`
       return new ZooKeeperError(code, { operation, detail })
     }
     if (this.#closeReplies.length === 0) return undefined

@@ -58,17 +58,17 @@ describe('requests', () => {
       'reconfig xid 1 {"joiningServers":"server.4=d:1:2;3","leavingServers":"2,3","newMembers":null,"curConfigId":-1}',
     ],
   ]
-  test.each(cases)('%j', (operation, line) => {
+  test.each(cases)('are encoded correctly: %j', (operation, line) => {
     expect(live().submit(operation)).toEqual([`send ${line}`])
   })
 
-  test('with a path or data that cannot be, or a TTL out of place, never leave', () => {
+  test('with an invalid path, data or TTL are not sent', () => {
     const bench = live()
     const refused: readonly (readonly [Operation, string])[] = [
       [{ kind: 'delete', path: 'a' }, 'does not begin with /'],
       [{ kind: 'exists', path: '/a//b' }, 'has an empty segment'],
       [{ kind: 'create', path: '/a/', data: null }, 'ends with /'],
-      [{ kind: 'create', path: '/a', data: null, ttlMs: 5 }, 'ttlMs belongs to the TTL modes'],
+      [{ kind: 'create', path: '/a', data: null, ttlMs: 5 }, 'ttlMs is required for the TTL'],
       [{ kind: 'create', path: '/a', data: null, mode: 5, ttlMs: 0 }, 'ttlMs 0 is outside 1 to'],
       [{ kind: 'create', path: '/a', data: 'text' as never }, "give bytes, as Buffer.from('text')"],
       [{ kind: 'setData', path: '/a', data: undefined as never }, 'the data is of type undefined'],
@@ -79,7 +79,7 @@ describe('requests', () => {
         },
         'part 1 (type 5): the data is of type string',
       ],
-      [{ kind: 'reconfig' }, 'either joining and leaving are given, or members'],
+      [{ kind: 'reconfig' }, 'specify either joining and leaving, or members'],
     ]
     for (const [operation, words] of refused) {
       const [line] = bench.submit(operation)
@@ -88,7 +88,7 @@ describe('requests', () => {
     }
   })
 
-  test('above the frame limit are refused here, because they would cost the connection', () => {
+  test('above the size limit are refused locally, because the server would disconnect', () => {
     const bench = live({ requestBytesMax: 100 })
     const [line] = bench.submit({ kind: 'setData', path: '/a', data: Buffer.alloc(200) })
     expect(line).toBe(
@@ -96,7 +96,7 @@ describe('requests', () => {
     )
   })
 
-  test('beyond the bounds of the queue are refused until answers have come', () => {
+  test('beyond the queue limit are refused until replies arrive', () => {
     const bench = live({ outstandingMax: 1 })
     bench.submit({ kind: 'setData', path: '/a', data: null })
     expect(bench.submit({ kind: 'delete', path: '/b' })).toEqual([
@@ -111,7 +111,7 @@ describe('requests', () => {
 })
 
 describe('replies', () => {
-  test('and events come out in the order of the wire', () => {
+  test('and events are delivered in wire order', () => {
     const bench = live()
     const watch = bench.watch('w')
     bench.submit({ kind: 'getData', path: '/a', watch })
@@ -124,7 +124,7 @@ describe('replies', () => {
     ])
   })
 
-  test('split at any byte mean the same', () => {
+  test('are decoded correctly when split at any byte', () => {
     const bytes = Buffer.concat([grant(), reply(1, { zxid: 5, body: created('/a') })])
     for (let at = 0; at <= bytes.length; at++) {
       const bench = new CoreBench()
@@ -136,7 +136,7 @@ describe('replies', () => {
     }
   })
 
-  test('that say no node answer `exists` with nothing, and the rest with an error', () => {
+  test('with noNode give undefined for exists and an error for other operations', () => {
     const bench = live()
     bench.submit({ kind: 'exists', path: '/a' })
     bench.submit({ kind: 'getData', path: '/a' })
@@ -147,13 +147,13 @@ describe('replies', () => {
     ])
   })
 
-  test('with a code that no table knows still tell it', () => {
+  test('with an unknown error code report its number', () => {
     const bench = live()
     bench.submit({ kind: 'delete', path: '/a' })
     expect(bench.data(reply(1, { err: -777 }))).toEqual(['fail delete /a: error -777, server s1:1'])
   })
 
-  test('carry the newest zxid into the next handshake, which never goes back', () => {
+  test('never lower lastZxidSeen', () => {
     const bench = live()
     for (const zxid of [30, 20]) bench.submit({ kind: 'delete', path: `/${zxid}` })
     bench.data(reply(1, { zxid: 30 }), reply(2, { zxid: 20 }))
@@ -168,7 +168,7 @@ describe('multi', () => {
     { type: OpCode.delete, body: { path: '/c', version: -1 } },
   ]
 
-  test('answers with a result for each part, paths below the chroot', () => {
+  test('returns a result for each operation, with paths relative to the chroot', () => {
     const bench = live({ chroot: new Chroot('/app') })
     expect(bench.submit({ kind: 'multi', ops })[0]).toContain('"path":"/app/c"')
     const results = [
@@ -182,7 +182,7 @@ describe('multi', () => {
     ])
   })
 
-  test('that failed is an error naming the part, with a code for each', () => {
+  test('reports the failed operation and a code for each one', () => {
     const bench = live()
     let failed: unknown
     bench.step({ kind: 'submit', operation: { kind: 'multi', ops }, reply: () => {} })
@@ -197,7 +197,7 @@ describe('multi', () => {
     expect(String(failed)).toContain('multi, part 2 /b: the version is not the expected one')
   })
 
-  test('of reads has an error of its own in each part', () => {
+  test('multiRead returns a separate result or error for each read', () => {
     const bench = live()
     const read = { type: OpCode.getData, body: { path: '/a', watch: false } }
     bench.submit({ kind: 'multiRead', ops: [read, read] })
@@ -213,7 +213,7 @@ describe('multi', () => {
 describe('a chroot', () => {
   const chroot = new Chroot('/app')
 
-  test('maps every path on the way out and back', () => {
+  test('is added to request paths and removed from reply paths', () => {
     const bench = live({ chroot })
     expect(bench.submit({ kind: 'create', path: '/a', data: null })[0]).toContain('"/app/a"')
     expect(bench.submit({ kind: 'create2', path: '/b', data: null })[0]).toContain('"/app/b"')
@@ -233,7 +233,7 @@ describe('a chroot', () => {
     ])
   })
 
-  test('is taken off the paths of events', () => {
+  test('is removed from the paths of events', () => {
     const bench = live({ chroot })
     const watch = bench.watch('w')
     bench.submit({ kind: 'getChildren', path: '/', watch })
@@ -249,7 +249,7 @@ describe('credentials', () => {
   const auth = [{ scheme: 'digest', auth: Buffer.from('u:p') }]
   const sent = 'send auth xid -4 {"type":0,"scheme":"digest","auth":"u:p"}'
 
-  test('go before everything else on every link', () => {
+  test('are sent first on every connection', () => {
     const bench = new CoreBench({ auth })
     bench.step({ kind: 'start' })
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
@@ -271,7 +271,7 @@ describe('credentials', () => {
     ])
   })
 
-  test('added later are answered once, and kept for later links', () => {
+  test('added later are confirmed once and sent again on later connections', () => {
     const bench = live()
     expect(bench.addAuth('digest')).toEqual([sent])
     expect(bench.data(reply(-4))).toEqual(['answer addAuth digest: undefined'])
@@ -282,7 +282,7 @@ describe('credentials', () => {
     expect(bench.data(reply(-4))).toEqual([])
   })
 
-  test('that are refused end the session for good', () => {
+  test('that are rejected end the session', () => {
     const bench = live({ auth })
     bench.submit({ kind: 'delete', path: '/a' })
     expect(bench.data(reply(-4, { err: ErrorCode.authFailed }))).toEqual([
@@ -293,7 +293,7 @@ describe('credentials', () => {
     expect(bench.submit({ kind: 'delete', path: '/a' })[0]).toContain('(authFailed)')
   })
 
-  test('cannot pile up without a bound', () => {
+  test('are limited to 64 per session', () => {
     const bench = live()
     for (let i = 0; i < 64; i++) bench.addAuth('digest')
     expect(bench.addAuth('digest')).toEqual([

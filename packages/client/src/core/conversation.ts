@@ -316,7 +316,7 @@ export class Conversation {
 
   #onPing(header: ReplyHeader, link: Link): Outcome {
     const ping = this.#pings.shift()
-    if (ping === undefined) return broken('a ping was answered that was never sent')
+    if (ping === undefined) return broken('an unexpected ping reply')
     this.#acknowledged(ping.sentAt)
     if (header.err !== ErrorCode.ok) failPing(ping.reply, header.err, link)
     else if (ping.reply !== undefined) answer(ping.reply, undefined, link)
@@ -325,7 +325,7 @@ export class Conversation {
 
   #onAuth(header: ReplyHeader, link: Link): Outcome {
     const entry = this.#authSent.shift()
-    if (entry === undefined) return broken('credentials were answered that were never sent')
+    if (entry === undefined) return broken('an unexpected authentication reply')
     if (header.err !== ErrorCode.ok) {
       const words = `the server refused the credentials of scheme "${entry.info.scheme}"`
       return { kind: 'authFailed', reason: words }
@@ -337,7 +337,7 @@ export class Conversation {
 
   #onReply(header: ReplyHeader, reader: Reader, link: Link): Outcome {
     const packet = this.#queue.oldestSent
-    if (packet === undefined) return broken(`a reply to xid ${header.xid}, which was not asked`)
+    if (packet === undefined) return broken(`a reply to xid ${header.xid}, which was never sent`)
     if (packet.xid !== header.xid) {
       return broken(`a reply to xid ${header.xid} where ${packet.xid} is due`)
     }
@@ -360,7 +360,7 @@ export class Conversation {
     const header = ReplyHeader.read(new Reader(payload))
     const packet = this.#queue.oldestSent
     if (packet?.xid !== header.xid || typeof packet.operation === 'string') {
-      return broken(`a frame of ${bytes} bytes that answers nothing`)
+      return broken(`a frame of ${bytes} bytes that matches no request`)
     }
     this.#queue.answered()
     this.#acknowledged(packet.sentAt)
@@ -438,7 +438,7 @@ export class Conversation {
     if (this.#suspect === undefined) return
     const bytes = this.#suspect.bytes.length - 4
     const detail =
-      `the request has ${bytes} bytes, and the server closes the connection on as many: its limit, ` +
+      `the request has ${bytes} bytes, and the server closes the connection at that size: its limit, ` +
       'jute.maxbuffer, is below that'
     // Two outages in a row look the same, and the first server may have carried the request out.
     this.failSuspect(ErrorCode.marshallingError, link, detail)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CONFIRM_MS, ConfirmedDeadline } from './liveness.ts'
 
-test('a deadline is confirmed by a tick at its time, not by any second tick', () => {
+test('a deadline is confirmed only by a tick after the confirmation delay', () => {
   const deadline = new ConfirmedDeadline()
   expect(deadline.passed(1000, 1000)).toBe(false)
   // A pause may end in several ticks at once, before the sockets were read.

@@ -12,7 +12,7 @@ function live(timeoutMs = 6_000): CoreBench {
 }
 
 describe('pings', () => {
-  test('go out a third of the time-out after the last request', () => {
+  test('are sent a third of the timeout after the last request', () => {
     const bench = live()
     expect(bench.ticksUntil(2_000)).toEqual([`2000: ${PING}`])
     bench.data(reply(-2))
@@ -22,11 +22,11 @@ describe('pings', () => {
     expect(bench.ticksUntil(5_600)).toEqual([`5500: ${PING}`])
   })
 
-  test('go out every 10 s where a third is longer', () => {
+  test('are sent every 10 s if a third of the timeout is longer', () => {
     expect(live(60_000).ticksUntil(10_000)).toEqual([`10000: ${PING}`])
   })
 
-  test('of the user resolve with their own reply, and fail without a link', () => {
+  test('from the application resolve with their own reply and fail without a connection', () => {
     const bench = live()
     expect(bench.ping('a')).toEqual([PING])
     bench.now = 100
@@ -40,8 +40,8 @@ describe('pings', () => {
   })
 })
 
-describe('silence', () => {
-  test('of two thirds of the time-out drops the link, confirmed by a second tick', () => {
+describe('a connection timeout', () => {
+  test('occurs after two thirds of the session timeout, confirmed by a second tick', () => {
     const bench = live()
     expect(bench.ticksUntil(4_009)).toEqual([`2000: ${PING}`, `4000: ${PING}`])
     expect(bench.ticksUntil(4_010)).toEqual([
@@ -51,7 +51,7 @@ describe('silence', () => {
     ])
   })
 
-  test('ends with any byte', () => {
+  test('is postponed by any received byte', () => {
     const bench = live()
     bench.ticksUntil(3_999)
     bench.data(reply(-2).subarray(0, 1))
@@ -59,7 +59,7 @@ describe('silence', () => {
     expect(bench.ticksUntil(7_998).filter(line => line.includes('disconnect'))).toEqual([])
   })
 
-  test('is not declared by a late tick while the reply lies in the kernel', () => {
+  test('is not triggered by a late tick while the reply waits in the kernel', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     expect(bench.tick(9_000)).toEqual([PING])
@@ -68,7 +68,7 @@ describe('silence', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('is not declared by a confirming tick that is late itself', () => {
+  test('is not triggered by a confirming tick that is itself late', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     bench.tick(9_000)
@@ -77,7 +77,7 @@ describe('silence', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('after a pause of this process is no silence: nothing was asked', () => {
+  test('does not occur after a pause of this process if no request was outstanding', () => {
     const bench = live()
     bench.ticksUntil(2_000)
     bench.data(reply(-2))
@@ -87,7 +87,7 @@ describe('silence', () => {
     expect(bench.core.state).toBe('connected')
   })
 
-  test('is declared in the end on a machine whose ticks are always late', () => {
+  test('still occurs eventually if every tick is late', () => {
     const bench = live()
     for (let at = 4_000; bench.core.state === 'connected' && at < 100_000; at += 200) bench.tick(at)
     expect(bench.core.state).toBe('disconnected')
@@ -96,7 +96,7 @@ describe('silence', () => {
 })
 
 describe('connecting', () => {
-  test('has one bound for the link and the answer together', () => {
+  test('has one timeout for the TCP connection and the handshake together', () => {
     const bench = new CoreBench({ serverCount: 2 })
     bench.step({ kind: 'start' })
     expect(bench.ticksUntil(2_010)).toEqual([

@@ -24,7 +24,7 @@ function reconnect(bench: CoreBench): string[] {
 }
 
 describe('a watch', () => {
-  test('is told once, however many reads have left it', () => {
+  test('fires once even if several reads have set it', () => {
     const bench = live()
     const watch = bench.watch('w')
     bench.submit({ kind: 'getData', path: '/a', watch })
@@ -35,7 +35,7 @@ describe('a watch', () => {
     expect(bench.data(changed)).toEqual([])
   })
 
-  test('of a failed getData is not there, of an `exists` without a node it is', () => {
+  test('on a missing znode is set by exists but not by getData', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('get') })
     bench.submit({ kind: 'exists', path: '/a', watch: bench.watch('exists') })
@@ -46,13 +46,13 @@ describe('a watch', () => {
     ])
   })
 
-  test('whose reply was lost is not armed again', () => {
+  test('is not restored if the reply to its request was lost', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
     expect(reconnect(bench)).toEqual(['state connected'])
   })
 
-  test('that is persistent stays, and is armed again by the newer request', () => {
+  test('that is persistent stays after firing and is restored with setWatches2', () => {
     const bench = live()
     const watch = bench.watch('p')
     expect(bench.submit({ kind: 'addWatch', path: '/a', mode: 'persistent', watch })).toEqual([
@@ -67,7 +67,7 @@ describe('a watch', () => {
     )
   })
 
-  test('that is recursive sees every change below but no change of children', () => {
+  test('that is recursive fires for descendants, but not for NodeChildrenChanged', () => {
     const bench = live()
     const watch = bench.watch('r')
     bench.submit({ kind: 'addWatch', path: '/a', mode: 'persistentRecursive', watch })
@@ -85,7 +85,7 @@ describe('a watch', () => {
     ])
   })
 
-  test('that was missed is caught up before the reply that arms it again', () => {
+  test('fires for a missed change before the reply to setWatches', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
     bench.data(reply(1, { body: data }))
@@ -96,7 +96,7 @@ describe('a watch', () => {
     expect(reconnect(bench)).toEqual(['state connected'])
   })
 
-  test('that could not be armed again costs the link, since it must not look armed', () => {
+  test('that cannot be restored drops the connection', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('w') })
     bench.data(reply(1, { body: data }))
@@ -108,8 +108,8 @@ describe('a watch', () => {
   })
 })
 
-describe('taking watches away', () => {
-  test('tells each of them, after the server has agreed', () => {
+describe('removeWatches', () => {
+  test('notifies each watch after the server has confirmed the removal', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('d') })
     bench.submit({ kind: 'addWatch', path: '/a', mode: 'persistent', watch: bench.watch('p') })
@@ -127,7 +127,7 @@ describe('taking watches away', () => {
     ])
   })
 
-  test('leaves them where the server refuses', () => {
+  test('keeps the watches if the server refuses', () => {
     const bench = live()
     bench.submit({ kind: 'getData', path: '/a', watch: bench.watch('d') })
     bench.data(reply(1, { body: data }))
@@ -137,8 +137,8 @@ describe('taking watches away', () => {
   })
 })
 
-describe('the requests that arm watches again', () => {
-  test('stay below the limit, and lose no path', () => {
+describe('setWatches requests', () => {
+  test('stay below the size limit and include every path', () => {
     const watches = new WatchManager()
     const name = 'x'.repeat(90)
     for (let i = 0; i < 5_000; i++)
@@ -152,7 +152,7 @@ describe('the requests that arm watches again', () => {
     expect(sizes.reduce((a, b) => a + b)).toBe(bytes.reduce((a, b) => a + b) + overhead)
   })
 
-  test('are none where nothing is watched', () => {
+  test('are not sent if there are no watches', () => {
     expect(new WatchManager().rearm(1)).toEqual([])
   })
 })

@@ -176,7 +176,8 @@ const FAULTS: Readonly<Record<string, string>> = {
 export function tlsFaultOf(error: unknown): string | undefined {
   const { code = '', reason } = error as { readonly code?: string; readonly reason?: string }
   // Node's reason lists the names in the certificate.
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `its certificate is for another host: ${reason}`
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return `its certificate is for another host: ${reason}`
   return FAULTS[code]
 }
 
