@@ -1,4 +1,4 @@
-/** The JournalNode's own keys, one row each; Hadoop's stand in `@baton/hadoop`. */
+/** The JournalNode keys that only Baton has. Hadoop's keys are defined in `@baton/hadoop`. */
 import { lenientFlag, row } from '@baton/runtime/settings'
 
 export const TRUSTS_USER_NAME = row('baton.journalnode.http.trust-user-name', lenientFlag, false, {

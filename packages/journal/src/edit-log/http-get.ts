@@ -2,17 +2,20 @@
 import { HttpError, requestHttp, type HttpAccess, type HttpReply } from '@baton/runtime'
 
 export interface FetchLimits {
-  /** Gives up after so long without a byte. */
+  /** The download fails if no data arrives for this long. */
   readonly timeoutMs: number
   readonly bytesMax: number
   readonly signal: AbortSignal
-  /** Accepts a body whose length is not told before. */
+  /** Accepts a response without a Content-Length, which ends when the connection closes. */
   readonly mayEndWithConnection?: boolean
   /** Called with the length of the body, before its first bytes. */
   readonly onLength?: (bytes: number) => void
 }
 
-/** Resolves after the whole body; rejects with `FetchError`. `onBytes` gets views of its own. */
+/**
+ * Downloads a URL and passes the body to `onBytes`, which may keep the buffers. Resolves at the end
+ * of the body, or rejects with a `FetchError`.
+ */
 export type SegmentFetch = (
   url: string,
   limits: FetchLimits,
@@ -21,7 +24,7 @@ export type SegmentFetch = (
 
 export class FetchError extends Error {
   override readonly name = 'FetchError'
-  /** HTTP status; undefined where there was no answer. */
+  /** The HTTP status, or undefined if there was no response. */
   readonly status: number | undefined
   constructor(message: string, status?: number) {
     super(message)
@@ -58,7 +61,7 @@ export function httpFetch(access: HttpAccess): SegmentFetch {
   }
 }
 
-/** Java's error pages have the reason in their title. */
+/** Describes an error response. Hadoop's error pages have the reason in their title. */
 async function refusalOf({ statusText, ticketProblem, body }: HttpReply): Promise<string> {
   let page = ''
   for await (const bytes of body) {

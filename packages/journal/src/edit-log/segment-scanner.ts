@@ -2,7 +2,7 @@
  * Finds the last valid edit of a segment. An op is valid if it is complete, has a correct checksum
  * and has the next txid. Everything from the first invalid op on is ignored.
  *
- * Bytes are pushed as they come, from a file or from the network, and are looked at once.
+ * The data is pushed in pieces, from a file or from the network, and is scanned in a single pass.
  */
 import CRC32 from 'crc-32'
 import { joinBytes } from '@baton/runtime'
@@ -25,26 +25,26 @@ const HELD_OP_BYTES_MAX = 16 * 1024 * 1024
 const PADDING_WORD = 0xffff_ffff
 const CHECKSUM_BYTES = 4
 
-/** What a segment holds. */
+/** The result of scanning a segment. */
 export interface Scan {
   /** The last valid txid, or the first txid minus one if the segment is empty. */
   readonly lastTxid: number
-  /** Where the last op ends; 0 where not even the header is right. */
+  /** The offset after the last valid op, or 0 if the header is invalid. */
   readonly endBytes: number
   readonly sizeBytes: number
-  /** Nothing but padding stands behind the last op. */
+  /** True if only padding follows the last valid op. */
   readonly isTailClean: boolean
   /** The reason why the scan stopped, such as "ends within an op". Undefined at a clean end. */
   readonly why: string | undefined
-  /** Header or first op are wrong though ops follow: the file is damaged, not just begun. */
+  /** True if valid ops follow an invalid header or first op, so the file is corrupt, not new. */
   readonly isHeadDamaged: boolean
 }
 
-/** An op whose bytes are not kept. */
+/** Verifies the checksum of an op that is too large to buffer. */
 class LargeOp {
   readonly txid: number
   readonly sizeBytes: number
-  /** The last four are the checksum of the others. */
+  /** The number of bytes still to come before the op's four-byte checksum. */
   #leftBytes: number
   #found = 0
   #told: readonly number[] = []
@@ -86,20 +86,20 @@ export class SegmentScanner {
   #isHeadDamaged = false
   #why: string | undefined
   #isStopped = false
-  /** An op that has not come whole, and how many bytes it needs. */
+  /** The buffered pieces of an incomplete op, which needs `#wantedBytes` bytes in total. */
   #parts: Uint8Array[] = []
   #partsBytes = 0
   #wantedBytes = HEADER_BYTES
   #large: LargeOp | undefined
 
-  /** What follows `lastTxidMax` counts as a tail. */
+  /** Creates a scanner. Ops after `lastTxidMax` are treated as part of the invalid tail. */
   constructor(firstTxid: number, lastTxidMax = Number.MAX_SAFE_INTEGER) {
     this.#firstTxid = firstTxid
     this.#lastTxid = firstTxid - 1
     this.#lastTxidMax = lastTxidMax
   }
 
-  /** Keeps the bytes: the caller must not change them any more. */
+  /** Adds data. The scanner keeps the buffer, so the caller must not modify it afterwards. */
   push(bytes: Uint8Array): void {
     this.#sizeBytes += bytes.length
     if (this.#isStopped) {
@@ -131,7 +131,7 @@ export class SegmentScanner {
   }
 
   finish(): Scan {
-    // What waits for the rest of an op may be the first bytes of padding.
+    // The buffered bytes may be the start of the padding rather than an incomplete op.
     if (this.#hasHeader && this.#partsBytes > 0) this.#scanParts()
     const cut = this.#isStopped ? 0 : (this.#large?.sizeBytes ?? this.#partsBytes)
     return {
@@ -180,7 +180,7 @@ export class SegmentScanner {
   #await(all: Uint8Array, at: number, opBytes: number): number {
     this.#wantedBytes = opBytes
     if (opBytes <= HELD_OP_BYTES_MAX) return at
-    // No writer begins a segment with such an op.
+    // The first op of a segment is always small, so this length must be corrupt.
     if (this.#endBytes === HEADER_BYTES) return this.#stop(all, at, `has an op of ${opBytes} bytes`)
     this.#large = new LargeOp(txidAt(all, at), opBytes)
     this.#large.push(all.subarray(at))
@@ -241,7 +241,7 @@ const NOTHING = new Uint8Array(0)
 
 /** Checks four bytes at a time, because a segment often ends with a mebibyte of padding. */
 function isPadding(bytes: Uint8Array): boolean {
-  // A view of words begins at a multiple of four, which a short piece may not have.
+  // A Uint32Array must start at a multiple of four bytes, which a short piece may not contain.
   if (bytes.length < 8) return isFilled(bytes, OP_INVALID)
   const head = -bytes.byteOffset & 3
   const wordCount = (bytes.length - head) >>> 2

@@ -1,4 +1,4 @@
-/** What a JournalNode reads of `hdfs-site.xml`, under Hadoop's own keys. */
+/** Reads a JournalNode's settings from `hdfs-site.xml`, using Hadoop's keys. */
 import { COMMON_KEYS, FRAME_KEYS, httpPolicy, JOURNALNODE_KEYS, QJOURNAL_KEYS } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { parentDirectory } from '@baton/runtime'
@@ -11,16 +11,16 @@ const EDITS_DIR = JOURNALNODE_KEYS.editsDirectory.key
 const CACHE_FRACTION = 'dfs.journalnode.edit-cache-size.fraction'
 const READ_AND_WRITE = 0o666
 
-/** `<directory>/<journal id>` holds a journal. */
+/** The edits directories. Each journal is stored in `<directory>/<journal id>`. */
 export interface EditsDirectories {
-  /** For every nameservice without a directory of its own. */
+  /** The directory for all nameservices that do not have their own. */
   readonly common: string
-  /** By nameservice. */
+  /** The directories of individual nameservices, by nameservice id. */
   readonly own: ReadonlyMap<string, string>
 }
 
 export interface JournalNodeConfig {
-  /** Where to listen; the host is the bind host where there is one. */
+  /** The address that the RPC server listens on. It uses the bind host if one is configured. */
   readonly rpcAddress: Address
   /** The configured RPC host, which may differ from the bind host. */
   readonly rpcHost: string
@@ -29,7 +29,7 @@ export interface JournalNodeConfig {
   readonly httpAddress: Address
   /** The second web port, if both HTTP and HTTPS are enabled. */
   readonly httpsAddress: Address | undefined
-  /** The host others are told. */
+  /** The host name of the web port that is advertised to clients. */
   readonly httpHost: string
   readonly editsDirectories: EditsDirectories
   /** The permissions of new directories. Files get the same ones without the execute bits. */
@@ -39,21 +39,21 @@ export interface JournalNodeConfig {
   readonly requestBytesMax: number
   /** An idle web connection is closed after this long. */
   readonly idleTimeoutMs: number
-  /** The quorums this JournalNode may be one of. */
+  /** The configured quorums that this JournalNode may belong to. */
   readonly peers: readonly JournalPeers[]
-  /** How often segments that are missing here are asked for; undefined: never. */
+  /** The interval at which the syncer looks for missing segments, or undefined if it is off. */
   readonly syncIntervalMs: number | undefined
-  /** Whether a blank journal is restored from the others. */
+  /** True if an unformatted journal is restored from the other JournalNodes. */
   readonly isRestored: boolean
   /** How long a writer may still count an answer given before this JournalNode lost its disk. */
   readonly majorityWaitMsMax: number
-  /** For each answer of `/getJournal`; undefined: no limit. */
+  /** The bandwidth limit of each `/getJournal` response, or undefined if there is none. */
   readonly sentBytesPerSecMax: number | undefined
-  /** For each segment that the syncer fetches; undefined: no limit. */
+  /** The bandwidth limit of each download by the syncer, or undefined if there is none. */
   readonly syncedBytesPerSecMax: number | undefined
 }
 
-/** Throws `ConfigurationError` naming the key. */
+/** Reads the configuration. Throws a `ConfigurationError` that names the invalid key. */
 export function readJournalNodeConfig(
   conf: Configuration,
   warn: (text: string) => void = () => {},
@@ -109,8 +109,8 @@ function editsDirectoryKeys(conf: Configuration): readonly string[] {
 }
 
 /**
- * Version 0.1.0 took the escapes of a `file:` URI literally: `file:///a%20b` was the directory
- * `/a%20b`. Each one that is still there is moved to where its key points now; returns those.
+ * Moves directories that version 0.1.0 created under the wrong name, and returns their new paths.
+ * That version did not decode `file:` URIs, so `file:///a%20b` became the directory `/a%20b`.
  */
 export async function moveLiteralDirectories(
   conf: Configuration,

@@ -1,9 +1,9 @@
 /**
  * Runs one journal: connects its core to its storage and tracks the pending calls.
  *
- * After an error that leaves it unknown what a file holds, the directory is closed and read again,
- * as a restart would, until the disk works; calls are refused meanwhile. A journal whose directory
- * was removed stays out of use until a restart.
+ * If a disk error leaves the content of a file unknown, the driver closes the directory and reloads
+ * it, as a restart would. It retries until the disk works, and refuses calls meanwhile. A journal
+ * whose directory was removed stays out of use until the JournalNode is restarted.
  */
 import { CoreRunner, DiskError, sleep, unreachable } from '@baton/runtime'
 import type { Clock, Logger } from '@baton/runtime'
@@ -29,7 +29,7 @@ export interface OpenedJournal {
 }
 
 export interface JournalParts {
-  /** Opens it anew after it was closed. Rejects with `JournalError` or `DiskError`. */
+  /** Reopens the journal after it was closed. Rejects with a `JournalError` or `DiskError`. */
   readonly open: () => Promise<OpenedJournal>
   /** Undefined if tailing of in-progress edits is disabled. */
   readonly cache: JournaledEditsCache | undefined
@@ -47,7 +47,7 @@ interface Waiting {
 const SLOW_SYNC_MS = 1_000
 const REOPEN_INTERVAL_MS = 1_000
 const LOOK_INTERVAL_MS = 1_000
-/** Listing a directory with thousands of segments is too slow for every look. */
+/** Listing thousands of segments is slow, so only one in this many checks lists the directory. */
 const LOOKS_PER_LISTING = 60
 
 export class JournalDriver {
@@ -63,7 +63,7 @@ export class JournalDriver {
   #isClosed = false
   #cancelLook: (() => void) | undefined
   #lookCount = 0
-  /** Written by the restorer; others read `restorationView`. */
+  /** The restorer updates this progress. All other code reads `restorationView`. */
   readonly restoration: RestorationProgress
 
   constructor(opened: OpenedJournal, parts: JournalParts) {
@@ -94,7 +94,7 @@ export class JournalDriver {
   get outOfUse(): string | undefined {
     return this.#opened.storage.hasFailed
   }
-  /** When its directory was last read as a whole. A blank one has been blank since then. */
+  /** The time of the last load. An unformatted journal has been unformatted at least since then. */
   get openedMs(): number {
     return this.#openedMs
   }
@@ -118,7 +118,7 @@ export class JournalDriver {
     this.#run.step({ kind: 'waits', why })
   }
 
-  /** Rejects with `JournalError` where the journal refuses. */
+  /** Runs a call. Rejects with a `JournalError` if the journal refuses it. */
   call(call: JournalCall, client: string): Promise<object> {
     const ticket = this.#ticket++
     return new Promise((resolve, reject) => {
@@ -127,7 +127,7 @@ export class JournalDriver {
     })
   }
 
-  /** Waits for the call under way. Those after it get no answer. */
+  /** Closes the journal after the running disk operation. Pending calls are not answered. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#cancelLook?.()

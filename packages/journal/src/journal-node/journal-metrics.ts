@@ -1,7 +1,7 @@
 /**
- * What dashboards read of a journal, by the names of Java's `JournalMetrics`. Latencies are kept in
- * buckets that grow by an eighth, so a percentile is right to 12 percent at any rate of calls; a
- * window shows what the last full one held, as Hadoop's `MutableQuantiles` does.
+ * The metrics of a journal, named as in Hadoop's `JournalMetrics`. Latencies are counted in
+ * buckets, eight per doubling, so percentiles are accurate to 12 percent at any call rate. As in
+ * Hadoop's `MutableQuantiles`, the reported values are those of the last complete window.
  */
 import type { Clock } from '@baton/runtime'
 
@@ -21,7 +21,7 @@ interface Window {
 export interface Quantiles {
   readonly seconds: number
   readonly count: number
-  /** Microseconds, one for each of `PERCENTILES`. */
+  /** The latency in microseconds for each entry of `PERCENTILES`. */
   readonly micros: readonly number[]
 }
 
@@ -69,7 +69,7 @@ export class JournalMetrics {
   #roll(window: Window, now: number): void {
     if (now < window.endsMs) return
     const lengthMs = window.seconds * 1_000
-    // What is older than a whole window is not shown any more.
+    // Samples are discarded if a whole further window has passed since their window ended.
     const isRecent = now < window.endsMs + lengthMs
     window.shown = isRecent ? window.counts : new Uint32Array(BUCKET_COUNT)
     window.counts = new Uint32Array(BUCKET_COUNT)

@@ -24,11 +24,11 @@ export interface JournalNodeOptions extends JournalsOptions {
   readonly user: string
   /** The Kerberos logins. Without them, simple authentication is used. */
   readonly kerberos?: Pick<KerberosService, 'logIn' | 'serverLogIn'>
-  /** Who may call which protocol; absent: everybody. */
+  /** Decides which users may call which protocol. By default, all calls are allowed. */
   readonly authorize?: IpcServerOptions['authorize'] | undefined
-  /** Who may fetch edits over HTTP; absent: everybody. */
+  /** Decides whether a caller may download edits over HTTP. By default, every caller may. */
   readonly mayFetch?: (caller: HttpCaller) => boolean
-  /** IP literals of this machine, to find itself among the addresses of a quorum. */
+  /** The IP addresses of this machine, used to find this JournalNode in a quorum's address list. */
   readonly localAddresses: readonly string[]
   /** The version that `/jmx` reports. */
   readonly version: string
@@ -44,7 +44,7 @@ export class JournalNode {
   readonly #syncers: JournalSyncers
   #httpServer: HttpServer | undefined
   #rpcAddress: Address | undefined
-  /** On the wall clock. */
+  /** The wall-clock time at which the JournalNode started. */
   readonly startedMs: number
 
   constructor(options: JournalNodeOptions) {
@@ -87,12 +87,12 @@ export class JournalNode {
     assert(this.#httpServer !== undefined, 'the JournalNode was started')
     return this.#httpServer.address
   }
-  /** Readers take scheme and port from it. */
+  /** The advertised URL of the web port. Readers use only its scheme and port. */
   get httpUrl(): string {
     const { httpScheme, httpHost } = this.options.config
     return `${httpScheme}://${formatAddress({ host: httpHost, port: this.httpAddress.port })}`
   }
-  /** See `Journals`. */
+  /** The open journals by id. */
   get journals(): ReadonlyMap<string, JournalDriver> {
     return this.#journals.opened
   }
@@ -120,7 +120,10 @@ export class JournalNode {
     return journal
   }
 
-  /** Rejects with `NetworkError` where an address cannot be had, `DiskError` for the directory. */
+  /**
+   * Starts serving. Rejects with a `NetworkError` if a port cannot be bound, or with a `DiskError`
+   * if the edits directory cannot be created.
+   */
   async start(): Promise<void> {
     try {
       await this.#start()

@@ -1,4 +1,4 @@
-/** The calls of NameNodes and other JournalNodes, from the wire to a journal and back. */
+/** Dispatches RPC calls from NameNodes and other JournalNodes to the right journal. */
 import { implement, InterQJournalProtocol, QJournalProtocol } from '@baton/hadoop'
 import type {
   CallContext,
@@ -19,14 +19,14 @@ import { manifestOf } from '../core/journal-node/journal-state.ts'
 import type { JournalDriver } from './journal-driver.ts'
 import { CacheMissError } from '../core/journal-node/journaled-edits-cache.ts'
 
-/** What the calls need of the JournalNode. */
+/** The parts of the JournalNode that the RPC handlers use. */
 interface CalledNode {
   journal(
     id: string,
     nameServiceId: string | undefined,
     isRollback?: boolean,
   ): Promise<JournalDriver>
-  /** undefined: `journal` has to open it. */
+  /** Returns the journal if it is already open. Otherwise `journal` must be called to open it. */
   knownJournal(id: string, nameServiceId: string | undefined): JournalDriver | undefined
   readonly httpAddress: Address
   readonly httpUrl: string
@@ -90,7 +90,7 @@ export function registerJournalProtocols(server: IpcServer, node: CalledNode): v
   })
 }
 
-/** A journal whose disk failed or is gone may not answer, not even from memory. */
+/** Returns the journal, or throws if it is out of use, because its in-memory state may be wrong. */
 async function journalInUse(
   node: CalledNode,
   id: string,
@@ -145,7 +145,7 @@ function write<Request extends OfWriter, Response>(
   })
 }
 
-/** Name and request come from one row of the table above, so they fit each other. */
+/** The casts are safe because the method name and the request come from the same handler above. */
 function call<Response>(
   journal: JournalDriver,
   method: JournalCall['method'],
@@ -174,7 +174,7 @@ function manifest(
   return { manifest: manifestOf(journal.state, sinceTxId, inProgressOk), ...endPoint(node) }
 }
 
-/** Only durable edits: a standby must not run ahead of a writer that fails. */
+/** Serves `getJournaledEdits` from the cache, which holds only edits that were written to disk. */
 function journaledEdits(
   { cache, metrics, state }: JournalDriver,
   sinceTxid: number,

@@ -1,4 +1,4 @@
-/** The journals of a JournalNode, each opened at its first use, by the directory it is in. */
+/** Tracks the journals of a JournalNode by directory, and opens each one on first use. */
 import { INVALID_TXID } from '@baton/hadoop'
 import { DiskError, parentDirectory } from '@baton/runtime'
 import type { Disk, Runtime } from '@baton/runtime'
@@ -20,7 +20,7 @@ export interface JournalsOptions extends Pick<
   readonly config: Pick<JournalNodeConfig, 'editsDirectories' | 'cacheBytesMax'>
 }
 
-/** Journals that are not formatted: made-up ids must not fill memory or dashboards. */
+/** The limit of unformatted journals, so that invalid ids cannot fill the memory or the metrics. */
 const BLANK_MAX = 100
 /** The maximum length of a file name. */
 const NAME_BYTES_MAX = 255
@@ -52,7 +52,7 @@ export class Journals {
     return this.#storedIds
   }
 
-  /** Rejects with `DiskError` where the directory cannot be had. */
+  /** Creates the edits directory. Rejects with a `DiskError` if that fails. */
   async start(): Promise<void> {
     const { disk, logger } = this.#options.runtime
     await makeDurableDirectory(disk, this.#options.config.editsDirectories.common)
@@ -103,7 +103,7 @@ export class Journals {
   }
 
   /**
-   * The journal of that name. Rejects with `JournalError`.
+   * Returns the journal with this id, opening it if needed. Rejects with a `JournalError`.
    *
    * Journals are tracked per directory, because the same id may be blank for one nameservice and
    * formatted for another. With `isRollback`, the current VERSION file need not be readable.
@@ -160,7 +160,7 @@ export class Journals {
       const advice = 'another one without a directory is not served before a restart'
       throw new JournalError('io', `${text}: ${advice} ; journal id: ${id}`)
     }
-    // The common one was made at the start.
+    // The common directory was already created at startup.
     if (parent !== config.editsDirectories.common) await makeDurableDirectory(disk, parent)
     const { cacheBytesMax } = config
     const logger = runtime.logger.child({ journal: id })
@@ -202,14 +202,14 @@ export class Journals {
   }
 }
 
-/** Java's rule, and what a file system or a line of metrics can hold. */
+/** Applies Hadoop's rule for ids, and also rejects ids that are unsafe in file names or metrics. */
 function isJournalId(id: string): boolean {
   return (
     /^[^/.\x00-\x1f\x7f][^/\x00-\x1f\x7f]*$/.test(id) && Buffer.byteLength(id) <= NAME_BYTES_MAX
   )
 }
 
-/** Syncs its name too: otherwise a power loss could take all journals with it. */
+/** Creates a directory and syncs its parents, so that a power loss cannot lose its journals. */
 async function makeDurableDirectory(disk: Disk, directory: string): Promise<void> {
   const parents: string[] = []
   for (let at = directory; at !== '/' && at !== '.'; at = parentDirectory(at)) {

@@ -35,11 +35,11 @@ export interface SecuredParts extends Pick<
   JournalNodeOptions,
   'authorize' | 'mayFetch' | 'startHttp'
 > {
-  /** Absent: Kerberos is off. */
+  /** The Kerberos service, if Kerberos is enabled. */
   readonly kerberos?: KerberosService
 }
 
-/** Rejects with `ConfigurationError`. */
+/** Logs in and builds the authorization checks. Rejects with a `ConfigurationError`. */
 export async function secureJournalNode(options: SecuringOptions): Promise<SecuredParts> {
   const { conf, runtime, config, env, hostName, startHttp } = options
   const authorize = serviceAuthorization({ conf, runtime, exec: runtime.exec, env })
@@ -69,7 +69,7 @@ export async function secureJournalNode(options: SecuringOptions): Promise<Secur
   }
 }
 
-/** Who may read at the web port, and who may fetch edits there. */
+/** Sets up authentication on the web port. Only NameNodes and JournalNodes may download edits. */
 async function secureWeb(
   { conf, runtime, config, hostName, startHttp }: SecuringOptions,
   ownShortName: string,

@@ -1,4 +1,4 @@
-/** The web ports by `dfs.http.policy`, and how the other JournalNodes' are fetched from. */
+/** Sets up the web ports, and the HTTPS client for other JournalNodes, by `dfs.http.policy`. */
 import { openWebClientTls, openWebServerTls } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import type { Network, Runtime, StartHttp, TlsSource } from '@baton/runtime'
@@ -14,11 +14,11 @@ interface WebPortsOptions {
 
 export interface WebPorts {
   readonly startHttp: StartHttp
-  /** undefined: nobody in this cluster has HTTPS. */
+  /** The network for HTTPS downloads, or undefined if HTTPS is disabled. */
   readonly httpsNetwork: Network | undefined
 }
 
-/** Rejects with a `ConfigurationError` where a key store cannot be used. */
+/** Loads the key stores if HTTPS is enabled. Rejects with a `ConfigurationError` if that fails. */
 export async function openWebPorts(options: WebPortsOptions): Promise<WebPorts> {
   const { conf, runtime, config, makeStart } = options
   const { httpScheme, httpsAddress } = config

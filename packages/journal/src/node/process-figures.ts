@@ -2,7 +2,7 @@ import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import type { ProcessFigures } from '../journal-node/web/journal-node-view.ts'
 
-/** Of this process; garbage collections count from now on. */
+/** Starts counting garbage collections and returns a function that reads the statistics. */
 export function nodeFigures(): () => ProcessFigures {
   let gcCount = 0
   let gcMs = 0

@@ -15,7 +15,7 @@ interface CallLimits {
   readonly signal?: AbortSignal
 }
 
-/** A JournalNode that works may answer late, but it accepts a connection at once. */
+/** The limit of the connect timeout. Even a busy JournalNode accepts a connection quickly. */
 const CONNECT_MS_MAX = 10_000
 
 export class JournalEpochs {
@@ -49,7 +49,7 @@ export class JournalEpochs {
     return `${all.map(formatAddress).sort().join(';')}/${journalId}`
   }
 
-  /** Asks each for the epoch it has promised. One that does not answer within the limit is silent. */
+  /** Queries each JournalNode's promised epoch and calls `onTold` for each timely answer. */
   ask(ipc: IpcClient, limits: CallLimits, onTold: (at: number, epoch: number) => void): void {
     for (const at of this.#peers.all.keys()) {
       void this.#promisedBy(ipc, at, limits).then(epoch => {
@@ -116,7 +116,7 @@ export class JournalEpochs {
     }
   }
 
-  /** Resolves as soon as a majority has answered; rejects as soon as none can. */
+  /** Resolves once a majority has succeeded, and rejects once that has become impossible. */
   #ofMajority(answers: readonly Promise<number | string>[]): Promise<readonly number[]> {
     const needed = majorityOf(answers.length)
     return new Promise((resolve, reject) => {

@@ -1,6 +1,6 @@
 /**
- * The connection to one JournalNode. Calls of the writer share it: opened when needed and kept, so
- * that they arrive in order. What only reads goes beside them.
+ * The connection to one JournalNode. It is opened on demand and carries all of the writer's calls,
+ * so that they arrive in order. Read-only calls bypass it.
  */
 import { IpcError, RemoteException } from '@baton/hadoop'
 import { QJournalProtocol } from '@baton/hadoop'
@@ -16,7 +16,7 @@ import type {
   ResponseOf,
 } from '../core/writer/inputs-and-effects.ts'
 
-/** As `ipc.client.connect.timeout`. */
+/** The default of Hadoop's `ipc.client.connect.timeout`. */
 const CONNECT_TIMEOUT_MS = 20_000
 
 export class JournalNodeLink {
@@ -31,7 +31,7 @@ export class JournalNodeLink {
     this.#client = client
   }
 
-  /** Carries out a call of the writer; the one before must have ended. */
+  /** Sends one of the writer's calls. The previous call must have completed. */
   async call({ method, request, timeoutMs }: NodeCall): Promise<NodeOutcome> {
     this.#whyAbandoned = undefined
     let isSent = false
@@ -46,14 +46,16 @@ export class JournalNodeLink {
     }
   }
 
-  /** Breaks off the call under way: it ends as `unknown`, and the link with it. */
+  /** Aborts the outstanding call by closing the connection. The call fails with `why`. */
   abandon(why: string): void {
     this.#whyAbandoned = why
     this.#connecting?.abort()
     this.close()
   }
 
-  /** Rejects as `IpcClient.call`. Does not wait for the writer's calls. */
+  /**
+   * Sends a read-only call without waiting for the writer's calls. Rejects like `IpcClient.call`.
+   */
   read<M extends NodeMethod>(
     method: M,
     request: RequestTo<M>,

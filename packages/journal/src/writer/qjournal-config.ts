@@ -1,4 +1,4 @@
-/** What a NameNode's configuration says about its journal, under Hadoop's own keys and defaults. */
+/** Reads the writer's settings from a NameNode's configuration, with Hadoop's keys and defaults. */
 import {
   ProblemCollector,
   QJOURNAL_KEYS,
@@ -8,7 +8,7 @@ import {
 import type { Configuration } from '@baton/hadoop'
 import type { QuorumTimeouts } from '../core/writer/inputs-and-effects.ts'
 
-/** The part of `QuorumJournalOptions` that is configured. */
+/** The fields of `QuorumJournalOptions` that come from the configuration. */
 export interface ConfiguredQuorum {
   readonly timeouts: QuorumTimeouts
   readonly queuedEditsBytesMax: number
@@ -17,14 +17,14 @@ export interface ConfiguredQuorum {
 }
 
 /**
- * The longest that a writer with this configuration waits for a majority: after it, nothing that a
- * JournalNode answered before counts any more. Throws `ConfigurationError`.
+ * Returns the longest time that a writer waits for a majority. After that time, it no longer counts
+ * a JournalNode's earlier answer. Throws a `ConfigurationError`.
  */
 export function majorityWaitMsMax(conf: Configuration): number {
   return Math.max(...Object.values(conf.readAll(QJOURNAL_MAJORITY_KEYS)))
 }
 
-/** Throws one `ConfigurationError` that names every key that is wrong. */
+/** Reads the settings. Throws one `ConfigurationError` that names all invalid keys. */
 export function qjournalOptions(conf: Configuration): ConfiguredQuorum {
   const problems = new ProblemCollector()
   const timeouts = conf.readAll(QJOURNAL_TIMEOUT_KEYS, problems)

@@ -1,10 +1,10 @@
 /**
- * Reads a journal from a quorum of JournalNodes: a majority says which segments it has, the edits
- * come over HTTP from any of those who have them, or from memory where edits in progress are tailed
- * (Java `QuorumJournalManager.selectInputStreams`, `RedundantEditLogInputStream`).
+ * Reads a journal from a quorum of JournalNodes (Java `QuorumJournalManager.selectInputStreams`,
+ * `RedundantEditLogInputStream`). It asks a majority for their segments and downloads each segment
+ * from one JournalNode that has it. In-progress edits are read from the edits caches if possible.
  *
- * Where a source fails in the middle, the next goes on behind the last edit that was handed over.
- * Every edit is checked (frame, checksum, order), and none is handed over twice.
+ * If a download fails, the next source continues after the last delivered edit. The framing,
+ * checksum and txid of every edit are checked, and no edit is delivered twice.
  */
 import type { Runtime } from '@baton/runtime'
 import { failureOf } from './journal-node-link.ts'
@@ -35,13 +35,13 @@ import { FetchError } from '../edit-log/http-get.ts'
 import type { SegmentFetch } from '../edit-log/http-get.ts'
 
 export interface ReadOptions {
-  /** Also edits of a segment that is still being written. */
+  /** Includes the edits of a segment that is still being written. */
   readonly inProgressOk: boolean
   /** Limits in-progress edits to those that a majority is known to have. */
   readonly onlyDurable: boolean
 }
 
-/** Takes edits in order. It is awaited, so the reader sets the pace. */
+/** Receives edits in txid order. Reading pauses until the returned promise resolves. */
 export type EditsHandler = (edits: EditsChunk) => void | Promise<void>
 
 export interface QuorumInputStreamOptions extends Omit<
@@ -49,13 +49,13 @@ export interface QuorumInputStreamOptions extends Omit<
   'queuedEditsBytesMax' | 'updateCommittedTxid'
 > {
   readonly links: readonly JournalNodeLink[]
-  /** `dfs.namenode.max.op.size`. */
+  /** The size limit of an op (`dfs.namenode.max.op.size`). */
   readonly opBytesMax: number
   readonly transfer: SegmentFetch
   readonly runtime: Pick<Runtime, 'clock' | 'logger'>
 }
 
-/** How far a reader is. */
+/** The state of one `readEdits` call. */
 interface Reading {
   nextTxid: number
   readonly options: ReadOptions
@@ -64,19 +64,19 @@ interface Reading {
 
 interface Manifests {
   readonly manifests: readonly NodeManifest[]
-  /** Where each JournalNode that answered serves its segments. */
+  /** The HTTP endpoint of each JournalNode that answered. */
   readonly endpoints: ReadonlyMap<number, HttpEndpoint>
 }
 
-/** As `dfs.ha.tail-edits.qjm.rpc.max-txns`. */
+/** The default of Hadoop's `dfs.ha.tail-edits.qjm.rpc.max-txns`. */
 const TXNS_PER_CALL_MAX = 5_000
-/** Larger than any segment. Nothing of it is kept, so memory is no limit. */
+/** The size limit of a download. It can be very large because segments are streamed. */
 const SEGMENT_BYTES_MAX = 2 ** 40
 
 export class QuorumInputStream {
   readonly #options: QuorumInputStreamOptions
   readonly #closing = new AbortController()
-  /** Logged once, not each time a tailer asks. */
+  /** True once the fallback to HTTP has been logged, so that it is not logged on every read. */
   #isStreamingTold = false
   readonly #names: readonly string[]
 
@@ -98,7 +98,7 @@ export class QuorumInputStream {
     return reading.nextTxid - 1
   }
 
-  /** False: the rest must be streamed from files. */
+  /** Reads from the edits caches. Returns false if the rest must be downloaded over HTTP. */
   async #readFromMemory(reading: Reading): Promise<boolean> {
     const { onlyDurable } = reading.options
     for (;;) {
@@ -144,7 +144,7 @@ export class QuorumInputStream {
     throw new QuorumError('gap', `no JournalNode has txid ${missingTxid}`, words)
   }
 
-  /** Asked twice where edits in progress are to be had: see `edit-log-selection.ts`. */
+  /** Requests the manifests, twice if in-progress edits are read. See `edit-log-selection.ts`. */
   async #manifests(
     sinceTxid: number,
     { inProgressOk, onlyDurable }: ReadOptions,
@@ -221,7 +221,7 @@ export class QuorumInputStream {
     return { jid: { identifier: journalId }, nameServiceId }
   }
 
-  /** The answers of a majority. Asked again where this process was stopped: see `deadline.ts`. */
+  /** Returns the answers of a majority. Retries if this process was paused (see `deadline.ts`). */
   async #ask<M extends NodeMethod>(
     method: M,
     request: RequestTo<M>,

@@ -1,6 +1,6 @@
 /**
- * A journal on a quorum of JournalNodes, as a NameNode uses it: the driver of
- * `quorum-journal-manager.ts` for writing, of `quorum-input-stream.ts` for reading.
+ * The API with which a NameNode uses a journal on a quorum of JournalNodes. It writes through
+ * `quorum-journal-manager.ts` and reads through `quorum-input-stream.ts`.
  */
 import { IpcClient } from '@baton/hadoop'
 import type { LogIn, NamespaceInfo } from '@baton/hadoop'
@@ -27,29 +27,32 @@ export interface QuorumJournalOptions {
   readonly journalNodes: readonly Address[]
   readonly journalId: string
   readonly nameServiceId?: string
-  /** Of the NameNode: JournalNodes of another namespace or cluster refuse it. */
+  /** The NameNode's namespace. JournalNodes of another namespace or cluster refuse its calls. */
   readonly namespace: NamespaceInfo
   /** The user that JournalNodes see (simple authentication). */
   readonly user: string
   /** The Kerberos login, which takes precedence over `user`. */
   readonly logIn?: LogIn
   readonly timeouts?: Partial<QuorumTimeouts>
-  /** For each JournalNode, and for edits no majority has. `dfs.qjournal.queued-edits.limit.mb`. */
+  /**
+   * The limit of unacknowledged edits, both for each JournalNode and for the majority
+   * (`dfs.qjournal.queued-edits.limit.mb`).
+   */
   readonly queuedEditsBytesMax?: number
   /** The size limit of an op when reading (`dfs.namenode.max.op.size`). */
   readonly opBytesMax?: number
-  /** `dfs.ha.tail-edits.in-progress`: see `WriterOptions`. */
+  /** Sends the committed txid even when no edits follow (`dfs.ha.tail-edits.in-progress`). */
   readonly updateCommittedTxid?: boolean
-  /** How segments are fetched over HTTP. */
+  /** Downloads a segment over HTTP. */
   readonly transfer: SegmentFetch
   /**
-   * A JournalNode that missed edits is back: to roll the log now, rather than when that is due,
-   * makes the journal whole and able to lose another one (Java waits until it is due).
+   * Called when a JournalNode that missed edits is reachable again. Rolling the log now lets it
+   * rejoin at once, which restores the redundancy. Hadoop waits for the next regular roll.
    */
   readonly onRollWanted?: (journalNode: string) => void
 }
 
-/** Input without the ticket, which the driver gives. */
+/** An input of the core without its ticket, which this class assigns. */
 type Request<Input = QuorumInput> = Input extends { ticket: number } ? Omit<Input, 'ticket'> : never
 
 interface Waiter {
@@ -57,7 +60,9 @@ interface Waiter {
   readonly reject: (error: QuorumError) => void
 }
 
-/** Every method rejects with `QuorumError`, which lists what each JournalNode said. */
+/**
+ * Writes and reads a journal. Methods reject with a `QuorumError` that lists each node's status.
+ */
 export class QuorumJournal {
   readonly #options: QuorumJournalOptions
   readonly #client: IpcClient
@@ -69,7 +74,7 @@ export class QuorumJournal {
   #ticketCount = 0
   #isClosed = false
   #onEnded: (error: QuorumError) => void = () => {}
-  /** Resolves once this writer can write no more, whatever the reason. */
+  /** Resolves when this writer has failed or was closed. */
   readonly whenEnded = new Promise<QuorumError>(resolve => (this.#onEnded = resolve))
 
   constructor(options: QuorumJournalOptions) {
@@ -107,7 +112,7 @@ export class QuorumJournal {
     return this.#core.words
   }
 
-  /** Whether any JournalNode is formatted. All must answer. */
+  /** Returns true if any JournalNode is formatted. Every JournalNode must answer. */
   async hasSomeData(): Promise<boolean> {
     return (await this.#ask({ kind: 'everyNode', call: { method: 'isFormatted' } })) === true
   }
@@ -117,7 +122,7 @@ export class QuorumJournal {
     await this.#ask({ kind: 'everyNode', call: { method: 'format', force } })
   }
 
-  /** Takes an epoch, finishes the last segment of whoever wrote before; only then may it write. */
+  /** Obtains an epoch and recovers the previous writer's last segment. Call it before writing. */
   async recoverUnfinalizedSegments(): Promise<void> {
     await this.#ask({ kind: 'recover' })
   }
@@ -127,9 +132,11 @@ export class QuorumJournal {
   }
 
   /**
-   * `records`: `count` whole ops from `firstTxid` on; not to be changed afterwards. Resolves when
-   * a majority has them. The first of a segment is `OP_START_LOG_SEGMENT`, alone, and to be waited
-   * for; behind it callers need not wait for one before the next. Rejects with `misuse` otherwise.
+   * Writes `count` complete ops from `firstTxid` on, and resolves when a majority has them. The
+   * caller must not modify `records` afterwards.
+   *
+   * The first write of a segment must be `OP_START_LOG_SEGMENT` alone and must be awaited;
+   * otherwise the call rejects with `misuse`. Later writes may be pipelined.
    */
   async journal(firstTxid: number, count: number, records: Uint8Array): Promise<void> {
     await this.#ask({ kind: 'journal', firstTxid, count, records })
@@ -139,12 +146,12 @@ export class QuorumJournal {
     await this.#ask({ kind: 'finalizeLogSegment', firstTxid, lastTxid })
   }
 
-  /** Sent to all JournalNodes; nobody waits for the answers. */
+  /** Asks all JournalNodes to purge old segments, without waiting for their answers. */
   purgeLogsOlderThan(minTxidToKeep: number): void {
     this.#run.step({ kind: 'purgeLogs', minTxidToKeep })
   }
 
-  /** Hands over every edit from `sinceTxid` on, in order; resolves with the last txid read. */
+  /** Passes all edits from `sinceTxid` on to `onEdits`, and resolves with the last txid read. */
   readEdits(sinceTxid: number, options: ReadOptions, onEdits: EditsHandler): Promise<number> {
     return this.#input.readEdits(sinceTxid, options, onEdits)
   }

@@ -1,11 +1,12 @@
 /**
- * Ops of an edit log as bytes (Java `FSEditLogOp.LengthPrefixedReader`). A JournalNode looks at
- * their frames only, so it does not depend on a NameNode's version:
+ * The binary format of edit log ops (Java `FSEditLogOp.LengthPrefixedReader`). A JournalNode never
+ * parses the body of an op, so it does not depend on the NameNode's version.
  *
- *   opcode 1, length 4 (of length, txid and body), txid 8, body, CRC-32 of all before it 4
+ * An op consists of an opcode (1 byte), a length (4 bytes; it covers the length, txid and body), a
+ * txid (8 bytes), the body, and a CRC-32 of all preceding bytes (4 bytes).
  *
- * A file is a header of 8 bytes (layout version, 0), ops whose txids grow by one, then padding:
- * 0xff, an opcode that does not exist.
+ * A file consists of an 8-byte header (the layout version and 0), ops with consecutive txids, and
+ * padding. Padding bytes are 0xff, which is not a valid opcode.
  */
 import CRC32 from 'crc-32'
 
@@ -14,7 +15,7 @@ export const OP_BYTES_MIN = 17
 /** Java's length is an `int`. A JournalNode keeps ops of any size; readers have a limit. */
 const OP_BYTES_MAX = 2 ** 31 - 1
 export const OP_INVALID = 0xff
-/** The first layout whose ops carry their length; layouts count downwards. */
+/** The first layout version in which ops have a length field. Newer versions are lower. */
 export const OLDEST_LAYOUT = -56
 /** Opcode and checksum are not counted in an op's length. */
 const UNCOUNTED_BYTES = 5

@@ -5,17 +5,17 @@
 import { joinBytes } from '@baton/runtime'
 import { HEADER_BYTES, OLDEST_LAYOUT, readOp, txidAt } from './edit-log-ops.ts'
 
-/** `dfs.namenode.max.op.size` where it is not set. */
+/** The default of `dfs.namenode.max.op.size`. */
 export const READ_OP_BYTES_MAX = 50 * 1024 * 1024
 
-/** Whole ops, one after the other. */
+/** A sequence of complete ops with consecutive txids. */
 export interface EditsChunk {
   readonly firstTxid: number
   readonly lastTxid: number
   readonly records: Uint8Array
 }
 
-/** What was read is not an edit log, or not the expected one. */
+/** The data is not a valid edit log, or does not have the expected txids. */
 export class EditLogError extends Error {
   override readonly name = 'EditLogError'
 }
@@ -33,19 +33,19 @@ export class EditLogReader {
   #nextTxid: number | undefined
   #isAtEnd = false
 
-  /** Gives ops from `fromTxid` to `endTxid` and skips those before and after. */
+  /** Creates a reader that returns the ops from `fromTxid` to `endTxid` and skips all others. */
   constructor(fromTxid: number, endTxid: number, opBytesMax = READ_OP_BYTES_MAX) {
     this.#fromTxid = fromTxid
     this.#endTxid = endTxid
     this.#opBytesMax = opBytesMax
   }
 
-  /** All ops of the range were given, or the file has no more. */
+  /** True once the whole range has been returned or the file has no more ops. */
   get isAtEnd(): boolean {
     return this.#isAtEnd
   }
 
-  /** The last txid given or skipped; undefined: none yet. */
+  /** The last txid that was returned or skipped, or undefined before the first op. */
   get lastTxid(): number | undefined {
     return this.#nextTxid === undefined ? undefined : this.#nextTxid - 1
   }

@@ -1,4 +1,4 @@
-/** Where a JournalNode serves its segments: `/getJournal` over HTTP (`GetJournalEditServlet`). */
+/** Builds the `/getJournal` URLs at which JournalNodes serve segments (`GetJournalEditServlet`). */
 import type { NamespaceInfo } from '@baton/hadoop'
 
 /** The HTTP endpoint as reported by `getJournalState` and `getEditLogManifest`. */

@@ -28,20 +28,20 @@ export interface Segment {
   readonly isInProgress: boolean
 }
 
-/** What a storage directory holds. */
+/** The state of a journal as it was loaded from its directory. */
 export interface StoredJournal {
-  /** undefined: not formatted. */
+  /** Undefined if the journal is not formatted. */
   readonly info: StorageInfo | undefined
   readonly promisedEpoch: number
   readonly writerEpoch: number
   readonly committedTxid: number
-  /** By first txid, ascending; none is empty. */
+  /** The non-empty segments, sorted by first txid. */
   readonly segments: readonly Segment[]
-  /** Recoveries accepted and not yet finalized, each with its file in place. */
+  /** The recoveries that were accepted but not finalized. Their segment files are installed. */
   readonly accepted: readonly PersistedRecoveryPaxosData[]
 }
 
-/** Calls that run one after the other. `journal-rpc.ts` answers those that only read. */
+/** The calls that change a journal and run one at a time. `journal-rpc.ts` answers all reads. */
 export type JournalCall =
   | { readonly method: 'format'; readonly request: FormatRequest }
   | { readonly method: 'newEpoch'; readonly request: NewEpochRequest }
@@ -68,7 +68,7 @@ export interface FinalizedSegment {
   readonly endTxId: number
 }
 
-/** Read from a majority of the other JournalNodes. */
+/** The state of a lost journal, as collected from a majority of the other JournalNodes. */
 export interface RestoredJournal {
   readonly info: StorageInfo
   readonly promisedEpoch: number
@@ -118,9 +118,9 @@ export type StorageOperation =
   | { readonly kind: 'installSegment'; readonly txid: number; readonly epoch: number }
   | { readonly kind: 'saveAccepted'; readonly data: PersistedRecoveryPaxosData }
   | { readonly kind: 'deleteAccepted'; readonly txid: number }
-  /** Outcome: `purged`. What cannot be removed stays until the next purge. */
+  /** Removes old files; the outcome is `purged`. The next purge retries any failed removal. */
   | { readonly kind: 'purge'; readonly minTxidToKeep: number }
-  /** Removes what an upgrade kept for a rollback; a segment may be open. */
+  /** Removes the `previous` directory of an upgrade. A segment may be open meanwhile. */
   | { readonly kind: 'finalizeUpgrade' }
   /** The following operations reload the directory and have the outcome `stored`. */
   | { readonly kind: 'format'; readonly info: StorageInfo; readonly isForced: boolean }
@@ -129,14 +129,14 @@ export type StorageOperation =
   | { readonly kind: 'preUpgrade' }
   | { readonly kind: 'upgrade'; readonly info: StorageInfo }
   | { readonly kind: 'rollback' }
-  /** Outcome: `answer`. */
+  /** Checks whether a rollback is possible. The outcome is `answer`. */
   | {
       readonly kind: 'canRollBack'
       readonly info: StorageInfo
       readonly previous: StorageInfo
       readonly targetLayoutVersion: number
     }
-  /** Takes over a segment that the syncer fetched; outcome `answer`: whether it was needed. */
+  /** Installs a segment that the syncer downloaded. The outcome `answer` says if it was needed. */
   | { readonly kind: 'addFinalized'; readonly startTxid: number; readonly endTxid: number }
 
 export type StorageOutcome =
@@ -179,9 +179,9 @@ export type JournalEffect =
   | { readonly kind: 'refuse'; readonly ticket: number; readonly error: Error }
   /** Saves the committed txid in the background. Losing it in a crash is harmless. */
   | { readonly kind: 'saveCommitted'; readonly txid: number }
-  /** A newer writer waits: give up the fetch that is under way, its outcome is `failed`. */
+  /** Aborts the running download because a newer writer is waiting. Its outcome is `failed`. */
   | { readonly kind: 'abortFetch'; readonly why: string }
-  /** These edits are durable: kept in memory for `getJournaledEdits`. */
+  /** Adds durable edits to the cache from which `getJournaledEdits` is served. */
   | {
       readonly kind: 'cache'
       readonly records: Uint8Array

@@ -12,7 +12,7 @@ export class JournalContext {
   readonly directory: string
   state: JournalState
   readonly effects = new Effects<JournalEffect>()
-  /** Who made the call that is under way. */
+  /** The client that made the current call, for messages. */
   client = ''
 
   constructor(id: string, directory: string, state: JournalState) {

@@ -2,7 +2,7 @@ import { ServiceException } from '@baton/hadoop'
 
 const QJOURNAL = 'org.apache.hadoop.hdfs.qjournal'
 
-/** Java classes of refusals: NameNodes and dashboards tell errors apart by them. */
+/** The Java exception class for each kind of error. NameNodes tell errors apart by class. */
 export const JAVA_CLASSES = {
   io: 'java.io.IOException',
   illegalArgument: 'java.lang.IllegalArgumentException',
@@ -30,12 +30,12 @@ export function notFormatted(
   return new JournalError('notFormatted', text)
 }
 
-/** Reads `waitsFor` out of another JournalNode's message. */
+/** Extracts the `waitsFor` reason from another JournalNode's "not formatted" error. */
 export function waitsForIn(text: string): string | undefined {
   return / not formatted: (.+) ; journal id: /.exec(text)?.[1]
 }
 
-/** A request that is refused: the caller gets the Java class of `kind` and the message. */
+/** Rejects a request. The caller receives the message and the Java class for `kind`. */
 export class JournalError extends ServiceException {
   readonly kind: JournalErrorKind
   constructor(kind: JournalErrorKind, message: string) {

@@ -31,7 +31,7 @@ export type Calls<Some extends Method = Method> = {
 /** The implicit last step of every plan. */
 export const DONE: Step = { kind: 'answer', response: {} }
 
-/** Refuses a request of an older writer, or out of order (`Journal.checkRequest`). */
+/** Rejects a request with an old epoch or an old IPC serial number (`Journal.checkRequest`). */
 export function checkRequest(j: JournalContext, request: RequestInfo): Plan {
   const { epoch, ipcSerialNumber, committedTxId } = request
   j.checkFormatted()

@@ -41,7 +41,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
         checkShortening(j, segment, stateToAccept)
         return [{ kind: 'fetchSegment', txid, endTxid, epoch, url }]
       },
-      // From here on the decision holds: after a crash the next start installs it.
+      // From here on the decision is durable. After a crash, the next start installs the segment.
       { kind: 'saveAccepted', data: { segmentState: stateToAccept, acceptedInEpoch: epoch } },
       finishHalfDone,
     ]

@@ -4,14 +4,14 @@ import type { PersistedRecoveryPaxosData, RemoteEditLogManifest, StorageInfo } f
 import type { Segment, StoredJournal } from './inputs-and-effects.ts'
 
 export interface JournalState {
-  /** undefined: not formatted. */
+  /** Undefined if the journal is not formatted. */
   info: StorageInfo | undefined
-  /** What is missing before a blank journal can be restored. */
+  /** The reason why an unformatted journal cannot be restored yet. */
   waitsFor: string | undefined
   promisedEpoch: number
   writerEpoch: number
   committedTxid: number
-  /** By first txid, ascending. */
+  /** The segments, sorted by first txid. */
   segments: Segment[]
   accepted: Map<number, PersistedRecoveryPaxosData>
   /** An accepted recovery whose downloaded segment has not been installed yet. */
@@ -56,7 +56,7 @@ export function journalStateOf(stored: StoredJournal): JournalState {
   }
 }
 
-/** The segment that begins with `txid`; the one being written ends with what is durable. */
+/** Returns the segment that starts at `txid`. The open segment ends at its last appended txn. */
 export function segmentAt(state: JournalState, txid: number): Segment | undefined {
   const found = state.segments.find(({ firstTxid }) => firstTxid === txid)
   const { current } = state

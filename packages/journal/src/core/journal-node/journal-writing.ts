@@ -85,7 +85,7 @@ function append(j: JournalContext, request: RequestOf<'journal'>): Plan {
   }
   if (current === undefined) throw j.error('outOfSync', "Can't write, no segment open")
   if (current.firstTxid !== segmentTxnId) {
-    // The writer's calls to end that segment and to begin its own were lost.
+    // This JournalNode missed the calls that finalized the open segment and started the next one.
     const text =
       `Writer out of sync: it thinks it is writing segment ${segmentTxnId}` +
       ` but current segment is ${current.firstTxid}`

@@ -39,7 +39,7 @@ interface Running {
   readonly ticket: number
   /** Undefined for a call that has no epoch. */
   readonly epoch: number | undefined
-  /** What is left to do. */
+  /** The remaining steps of the call. */
   readonly steps: Step[]
   operation: StorageOperation | undefined
 }

@@ -1,11 +1,11 @@
 /**
- * The newest edits in memory, for standbys that tail a segment in progress (Java
- * `JournaledEditsCache`, HDFS-13607). Edits follow each other without a gap: whatever does not
- * follow empties the cache first.
+ * Caches the newest edits for standbys that tail an in-progress segment (Java
+ * `JournaledEditsCache`, HDFS-13607). The cached txids are always consecutive: a batch that would
+ * leave a gap clears the cache first.
  *
- * Batches are often of one edit. They are packed into chunks, so that the bound is on memory and
- * not on edits alone; the oldest chunk goes first. Within a chunk an edit is found by the lengths
- * of those before it.
+ * Many batches have only one edit, so batches are packed into chunks, which keeps the real memory
+ * use within the limit. The oldest chunk is evicted first. An edit is found within its chunk by
+ * skipping over the ops before it.
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import { assert, joinBytes } from '@baton/runtime'
@@ -16,9 +16,9 @@ const CHUNK_BYTES_MAX = 64 * 1024
 /** The cache has at least this many chunks, so that evicting one loses only a small part. */
 const CHUNKS_MIN = 16
 
-/** Java's `CacheMissException`: the standby reads the segment over HTTP instead. */
+/** The edits are not cached (Java `CacheMissException`). The standby then uses HTTP instead. */
 export class CacheMissError extends JournalError {
-  /** How many more txns the cache would have needed; 0: it is empty. */
+  /** The number of additional txns that the cache would have needed, or 0 if it is empty. */
   readonly missedTxnCount: number
   constructor(missedTxnCount: number, message: string) {
     super('cacheMiss', message)
@@ -106,7 +106,10 @@ export class JournaledEditsCache {
     return chunk
   }
 
-  /** Edits from a txid on; none if it is not written yet. Throws `CacheMissError` if it is gone. */
+  /**
+   * Returns up to `txnsMax` edits from `sinceTxid` on, or none if that txid is not written yet.
+   * Throws a `CacheMissError` if the txid is no longer cached.
+   */
   retrieve(sinceTxid: number, txnsMax: number): JournaledEdits {
     const oldest = this.#chunks[0]
     const newest = this.#chunks.at(-1)
@@ -151,7 +154,7 @@ export class JournaledEditsCache {
   }
 }
 
-/** Where an edit begins in its chunk. */
+/** Returns the offset of an edit within its chunk. */
 function startOf({ bytes, usedBytes }: Chunk, txid: number): number {
   const used = bytes.subarray(0, usedBytes)
   for (let at = 0; ;) {

@@ -33,7 +33,7 @@ export interface Question<M extends NodeMethod> {
   /** The number of successful answers required. The default is a majority of all nodes. */
   readonly need?: number
   readonly request: (node: number) => RequestTo<M>
-  /** A `QuorumError` that it throws goes to `onFailed`. */
+  /** Handles the successful answers. If it throws a `QuorumError`, `onFailed` is called. */
   readonly onAnswers: (answers: Answers<M>) => void
   readonly onFailed: (error: QuorumError) => void
 }
@@ -57,10 +57,10 @@ const TIMEOUTS: { readonly [M in NodeMethod]?: keyof QuorumTimeouts } = {
 
 /** The limit of concurrent quorum calls. */
 const ASKED_MAX = 100
-/** A call that has used this share of its time is logged, then every second (Java `QuorumCall`). */
+/** After this share of its timeout, a call is logged once a second (Java `QuorumCall`). */
 const WARN_SHARE = 0.3
 const WARN_INTERVAL_MS = 1_000
-/** A connection that needs longer for a heartbeat is better opened again. */
+/** If a heartbeat takes longer than this, the connection is closed and opened again. */
 const HEARTBEAT_TIMEOUT_MS = 5_000
 
 export class AsyncLoggerSet implements ChannelRequests {
@@ -76,7 +76,7 @@ export class AsyncLoggerSet implements ChannelRequests {
   now = 0
   epoch: number | undefined
   committedTxid: number | undefined
-  /** The last txid that was recovered or finalized; undefined: there is none, or nobody knows. */
+  /** The last txid that was recovered or finalized, or undefined if none is known. */
   endTxid: number | undefined
   /** First txid of the segment that is being written. */
   segmentTxid = 0
@@ -154,7 +154,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     return this.#states.has(node)
   }
 
-  /** Where to get a segment of that JournalNode; undefined: nobody knows. */
+  /** Returns the URL of a segment on a JournalNode, or undefined if its HTTP port is unknown. */
   urlOf(node: number, segmentTxid: number): string | undefined {
     const state = this.#states.get(node)
     const address = this.options.journalNodes[node]
@@ -220,7 +220,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     }
   }
 
-  /** Ends all questions with `error`. */
+  /** Fails all pending quorum calls with `error`. */
   abort(error: QuorumError): void {
     for (const asked of this.#asked) this.#fail(asked, error)
   }

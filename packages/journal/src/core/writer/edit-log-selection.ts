@@ -1,5 +1,5 @@
 /**
- * Which segments, of which JournalNodes, make up the log from a txid on (Java
+ * Selects the segments, and the JournalNodes to read them from, starting at a given txid (Java
  * `JournalSet.chainAndMakeRedundantStreams`).
  *
  * All finalized copies of a segment are identical, and they take precedence over in-progress copies
@@ -25,7 +25,7 @@ export interface NodeManifest {
   readonly manifest: RemoteEditLogManifest
 }
 
-/** One JournalNode's copy; `endTxid`: how far it may be read. */
+/** One JournalNode's copy of a segment, which may be read up to `endTxid`. */
 export interface SegmentSource {
   readonly node: number
   readonly endTxid: number
@@ -92,12 +92,12 @@ function withoutGivenUp(copy: Copy, all: readonly Copy[]): Copy {
   return { ...copy, endTxid }
 }
 
-/** The highest txid that any of them knows to be committed; -1: none. */
+/** Returns the highest committed txid in the manifests, or -1 if there is none. */
 export function committedIn(manifests: readonly NodeManifest[]): number {
   return Math.max(-1, ...manifests.map(({ manifest }) => manifest.committedTxnId ?? -1))
 }
 
-/** Whether edits from `sinceTxid` on would be taken from parts in progress. */
+/** Returns true if reading from `sinceTxid` on would use an in-progress copy. */
 export function takesInProgress(manifests: readonly NodeManifest[], sinceTxid: number): boolean {
   return manifests
     .flatMap(manifest => copiesOf(manifest, true))

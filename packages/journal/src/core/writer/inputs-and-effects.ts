@@ -33,7 +33,7 @@ export type NodeMethod = Exclude<keyof Methods, 'name'>
 export type RequestTo<M extends NodeMethod> = Parameters<Methods[M]['encodeRequest']>[0]
 export type ResponseOf<M extends NodeMethod> = ReturnType<Methods[M]['decodeResponse']>
 
-/** A call to one JournalNode; one at a time to each, answered before the next. */
+/** A call to one JournalNode. Each JournalNode has at most one outstanding call. */
 export interface NodeCall {
   readonly method: NodeMethod
   readonly request: object

@@ -1,10 +1,10 @@
 /**
- * Which of the edits that JournalNodes gave from memory may be applied (Java
+ * Decides which edits from the JournalNodes' caches a reader may apply (Java
  * `QuorumJournalManager.selectRpcInputStreams`).
  *
- * Java counts how many each has. That is not enough: a JournalNode that missed a change of writers
- * may still hold edits of the old one, which were given up, under the same txids. So only edits
- * that a majority has **byte for byte** are durable.
+ * Hadoop only compares the number of edits. That is not enough, because a JournalNode that missed a
+ * change of writers may still have abandoned edits of the old writer under the same txids. Here,
+ * edits count as durable only if a majority has exactly the same bytes.
  */
 import type { GetJournaledEditsResponse } from '@baton/hadoop'
 import { sameBytes } from '@baton/runtime'

@@ -14,7 +14,7 @@ import { failureInWords } from './quorum-error.ts'
 import type { NodeFailure } from './quorum-error.ts'
 import type { NodeOutcome, QuorumCall } from './quorum-call.ts'
 
-/** Whole edits of one segment; `records` is shared by all channels and never written to. */
+/** Complete edits of one segment. All channels share `records`, so it must not be modified. */
 export interface Edits {
   readonly segmentTxid: number
   readonly firstTxid: number
@@ -22,12 +22,12 @@ export interface Edits {
   readonly records: Uint8Array
 }
 
-/** A call in the queue. `request` is called when it is sent, and numbers it. */
+/** A queued call. `request` runs when the call is sent, and assigns its IPC serial number. */
 export interface Work {
   readonly method: NodeMethod
   readonly request: () => object
   readonly timeoutMs: number
-  /** Counts the answers; undefined: nobody waits for this one. */
+  /** The quorum call that counts the answer, or undefined if the answer is not awaited. */
   readonly quorumCall: QuorumCall | undefined
   readonly onResponse?: (response: object) => void
 }
@@ -52,18 +52,18 @@ export type SyncState = 'none' | 'starting' | 'open' | 'lost'
 export interface ChannelRequests {
   journal(node: number, edits: Edits | undefined): NodeCall
   heartbeat(node: number): NodeCall
-  /** The last committed txid; undefined: none yet. */
+  /** The last committed txid, or undefined if there is none yet. */
   readonly committedTxid: number | undefined
   readonly updateCommittedTxid: boolean
 }
 
 /** Java `HEARTBEAT_INTERVAL_MILLIS`. */
 const HEARTBEAT_INTERVAL_MS = 1_000
-/** One call carries no more, so that its answer does not take too long. */
+/** The size limit of a batch, which keeps each call short. */
 const BATCH_BYTES_MAX = 1024 * 1024
 /** The minimum interval between two requests to roll the log for this JournalNode. */
 const ROLL_WAIT_MS = 5_000
-/** As long as a NameNode goes without a roll (`dfs.ha.log-roll.period`). */
+/** The maximum of that interval: the time between two regular rolls (`dfs.ha.log-roll.period`). */
 const ROLL_WAIT_MS_MAX = 120_000
 /** The limit of queued calls, not counting edits. At the limit, the whole queue is dropped. */
 const CALLS_MAX = 100
@@ -86,7 +86,7 @@ export class LoggerChannel {
   #sync: SyncState = 'none'
   #toldCommitted: number | undefined
   #heartbeatDueMs = 0
-  /** The highest txid it acknowledged to this writer. */
+  /** The highest txid that the JournalNode has acknowledged to this writer. */
   ackedTxid: number | undefined
   /** The failure that put the JournalNode out of sync. */
   lossReason: NodeFailure | undefined
@@ -105,7 +105,7 @@ export class LoggerChannel {
     return this.#sync
   }
 
-  /** It may still acknowledge edits of this segment. */
+  /** True if the JournalNode can still accept edits of the current segment. */
   get canTakeEdits(): boolean {
     return this.#sync === 'starting' || this.#sync === 'open'
   }
@@ -178,7 +178,7 @@ export class LoggerChannel {
     this.#queue.push({ kind: 'edits', edits })
   }
 
-  /** The call to make now, if any. */
+  /** Returns the call to send now, if there is one. */
   next(now: number): NodeCall | undefined {
     if (this.#inFlight !== undefined || this.#isClosed) return undefined
     const call = this.#choose(now)
@@ -234,7 +234,7 @@ export class LoggerChannel {
     return this.#requests.journal(this.node, undefined)
   }
 
-  /** Returns what was answered, for the writer to act on. */
+  /** Records the outcome of the outstanding call and returns that call. */
   onAnswer(outcome: NodeOutcome): InFlight {
     const answered = this.#inFlight
     assert(answered !== undefined, 'an answer follows a call')
@@ -297,7 +297,7 @@ export class LoggerChannel {
     this.lossReason = failure
   }
 
-  /** Nothing more is sent; the answer to the call under way is ignored. */
+  /** Stops sending calls. The answer to an outstanding call is ignored. */
   close(): void {
     this.#clear()
     this.#isClosed = true

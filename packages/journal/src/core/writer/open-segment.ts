@@ -39,12 +39,12 @@ export class OpenSegment {
     this.#lastTxid = firstTxid - 1
   }
 
-  /** Written so far, acknowledged or not. */
+  /** The last txid that was written, whether or not it has been acknowledged. */
   get lastTxid(): number {
     return this.#lastTxid
   }
 
-  /** Bytes of edits that no majority has yet. */
+  /** The size of the edits that a majority has not acknowledged yet. */
   get waitingBytes(): number {
     return this.#waitingBytes
   }
@@ -59,7 +59,7 @@ export class OpenSegment {
     return this.#waiting[0]?.deadline.dueMs ?? Infinity
   }
 
-  /** Why these edits may not be written now. */
+  /** Returns the reason why these edits may not be written now, or undefined if they may. */
   whyNotNext({ firstTxid, count, records }: NextEdits): string | undefined {
     const what = `${count} txns from ${firstTxid} (${records.length} bytes) cannot be written`
     const nextTxid = this.#lastTxid + 1
@@ -81,7 +81,7 @@ export class OpenSegment {
     this.#waitingBytes += records.length
   }
 
-  /** Takes out the edits up to `txid`, or all, and returns their tickets. */
+  /** Removes the pending writes up to `txid` (by default all) and returns their tickets. */
   take(txid = Infinity): readonly number[] {
     const count = this.#waiting.findIndex(({ lastTxid }) => lastTxid > txid)
     const taken = this.#waiting.splice(0, count < 0 ? this.#waiting.length : count)

@@ -33,7 +33,7 @@ export class QuorumCall {
   #successCount = 0
   #verdict: Verdict = 'open'
 
-  /** `need`: answers of success among `nodes`. */
+  /** Creates a call to `nodes` that requires `need` successful answers. */
   constructor(name: string, nodes: readonly number[], need: number) {
     assert(need > 0 && need <= nodes.length, 'a quorum is some of those asked')
     this.name = name
@@ -45,7 +45,7 @@ export class QuorumCall {
     return this.#verdict
   }
 
-  /** "2/3": how many are needed of how many. */
+  /** The required and the total number of JournalNodes, such as "2/3". */
   get size(): string {
     return `${this.#need}/${this.#nodes.length}`
   }
@@ -61,7 +61,7 @@ export class QuorumCall {
     else if (failureCount > this.#nodes.length - this.#need) this.#verdict = 'lost'
   }
 
-  /** Answers of success so far. */
+  /** The successful answers so far, by JournalNode. */
   get responses(): ReadonlyMap<number, object> {
     const found = new Map<number, object>()
     for (const [node, outcome] of this.#outcomes) {

@@ -1,13 +1,13 @@
 /** Errors of writers and readers of a quorum of JournalNodes. */
 
-/** How one JournalNode's part of a call ended without an answer of success. */
+/** Describes why a call to one JournalNode failed. */
 export interface NodeFailure {
   /**
    * `remote`: the JournalNode refused the call. `unreachable`: connecting failed. `unknown`: the
    * call was sent and may have run. `notAsked`: it was not sent, because the node is out of sync.
    */
   readonly reason: 'remote' | 'unreachable' | 'unknown' | 'notAsked'
-  /** The Java class of a refusal. */
+  /** The Java exception class, if the JournalNode refused the call. */
   readonly className?: string
   readonly message: string
 }
@@ -33,17 +33,17 @@ export type QuorumErrorKind =
   | 'full'
   | 'ended'
 
-/** A JournalNode, and what it said: "done", a failure, or nothing yet. */
+/** A JournalNode and its status in a call: "done", an error message, or "no answer yet". */
 export interface NodeWord {
   readonly node: string
   readonly word: string
 }
 
-/** Twin of `QuorumException`: its message lists every JournalNode's answer. */
+/** A failed quorum call (Java `QuorumException`). The message lists each JournalNode's status. */
 export class QuorumError extends Error {
   override readonly name = 'QuorumError'
   readonly kind: QuorumErrorKind
-  /** By JournalNode; empty where none was asked. */
+  /** The status of each JournalNode. Empty if no JournalNode was called. */
   readonly words: readonly NodeWord[]
 
   constructor(kind: QuorumErrorKind, what: string, words: readonly NodeWord[] = []) {
@@ -60,14 +60,17 @@ const NEWER_EPOCHS = [
   /a writer of epoch (\d+) came/,
 ]
 
-/** The newer writer's epoch, if a JournalNode refused because of it. Java has no class for that. */
+/**
+ * Returns the newer writer's epoch if a JournalNode refused a call because of it. Hadoop has no
+ * exception class for this case, so the message is parsed.
+ */
 export function newerEpochOf({ reason, message }: NodeFailure): number | undefined {
   if (reason !== 'remote') return undefined
   const epochs = NEWER_EPOCHS.flatMap(text => text.exec(message)?.[1] ?? [])
   return epochs[0] === undefined ? undefined : Number(epochs[0])
 }
 
-/** The first line only: a Java server adds its stack trace. */
+/** Formats a failure. Only the first line is used, because Hadoop appends a stack trace. */
 export function failureInWords({ className, message }: NodeFailure): string {
   const line = message.split('\n', 1)[0] ?? ''
   return className === undefined ? line : `${className}: ${line}`

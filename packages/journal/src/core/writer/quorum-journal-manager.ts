@@ -25,8 +25,8 @@ import { QuorumRecovery } from './quorum-recovery.ts'
 type InputOf<Kind extends QuorumInput['kind']> = Extract<QuorumInput, { kind: Kind }>
 
 /**
- * `new` -> `recovering` -> `ready` -> `starting` -> `writing` -> `finalizing` -> `ready`; from any
- * to `ended`. A recovery that got no epoch goes back to `new`.
+ * The writer's phases: `new` -> `recovering` -> `ready` -> `starting` -> `writing` -> `finalizing`
+ * -> `ready`. Any phase can lead to `ended`. A recovery that obtains no epoch returns to `new`.
  */
 type Phase = 'new' | 'recovering' | 'ready' | 'starting' | 'writing' | 'finalizing' | 'ended'
 
@@ -66,7 +66,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     }))
   }
 
-  /** When a `tick` is due; Infinity: only answers matter. */
+  /** The time of the next `tick`, or Infinity if no timer is needed. */
   get wakeAt(): number {
     let dueMs = Math.min(this.#loggers.dueMs, this.#segment?.dueMs ?? Infinity)
     for (const channel of this.#loggers.channels) dueMs = Math.min(dueMs, channel.dueMs)
@@ -331,7 +331,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     if (this.#end === undefined) this.#finish(new QuorumError(kind, what, this.words))
   }
 
-  /** Nothing is sent any more in this epoch. */
+  /** Stops the writer for good and fails all pending requests. */
   #finish(error: QuorumError): void {
     if (this.#end !== undefined) return
     this.#end = error

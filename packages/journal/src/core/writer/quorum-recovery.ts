@@ -67,7 +67,7 @@ export class QuorumRecovery {
       this.#q.log('info', `epoch ${epoch}: the journal has no segment to recover`)
       return this.#onDone()
     }
-    // The newest segment, as far as a majority knows.
+    // Recover the newest segment that any JournalNode of this majority has.
     const txid = Math.max(...txids)
     if (txid <= 0) {
       throw new QuorumError('inconsistent', `a JournalNode has a segment that begins at ${txid}`)

@@ -7,7 +7,7 @@ import { DiskError, withFile } from '@baton/runtime'
 import type { Cancel, Clock, Disk, Logger } from '@baton/runtime'
 import { encodeCommitted } from './jn-files.ts'
 
-/** Ten writes a second are no load, and readers may be that much behind. */
+/** Limits the file to ten writes a second. The stored value may lag by this long. */
 const DELAY_MS = 100
 
 export class CommittedTxidFile {
@@ -32,7 +32,7 @@ export class CommittedTxidFile {
     this.#plan()
   }
 
-  /** After it, nothing touches the file until the next `save`. */
+  /** Writes any pending value. The file is then left alone until the next `save`. */
   async flush(): Promise<void> {
     this.#cancel?.()
     this.#cancel = undefined

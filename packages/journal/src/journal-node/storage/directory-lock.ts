@@ -1,6 +1,6 @@
 /**
- * Locks a journal's directory: `in_use.lock`, locked by the operating system while the process
- * lives, as Java does it, so that neither uses the other's directory. The text in it is for people.
+ * Locks a journal's directory with an operating system lock on `in_use.lock`. Hadoop does the same,
+ * so the two can never use one directory at once. The file's content is informational.
  */
 import { DiskError, readFile, withFile } from '@baton/runtime'
 import type { Disk, DiskLock } from '@baton/runtime'
@@ -9,7 +9,10 @@ import { LOCK_FILE } from './jn-files.ts'
 
 const HOLDER_BYTES_MAX = 1024
 
-/** Rejects with `JournalError` where another process has it. `lockText`: `pid@host`. */
+/**
+ * Takes the lock and writes `lockText` (`pid@host`) into the file. Rejects with a `JournalError` if
+ * another process holds the lock.
+ */
 export async function lockDirectory(
   disk: Disk,
   directory: string,
@@ -32,7 +35,7 @@ export async function lockDirectory(
   }
 }
 
-/** Not synced: after a crash of the machine nobody needs it. */
+/** Writes the lock file without syncing it, because its content is useless after a crash. */
 async function write(disk: Disk, path: string, text: string): Promise<void> {
   await withFile(disk, path, 'write', async file => {
     await file.truncate(0)

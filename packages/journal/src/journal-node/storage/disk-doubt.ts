@@ -31,7 +31,7 @@ export async function orDoubtIo<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** With the file and the system's code, which the system's own text may lack. */
+/** Formats a disk error, adding the path and the error code if its message lacks them. */
 export function describeDiskError({ code, path, message }: DiskError): string {
   const where = message.includes(path) ? '' : `${path}: `
   return `${where}${message.includes(code) ? '' : `${code}: `}${message}`

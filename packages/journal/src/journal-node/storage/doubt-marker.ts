@@ -1,7 +1,7 @@
 /**
- * Remembers that a sync failed. The kernel gives up such pages: they stay in memory, look written,
- * and the next sync of that file succeeds without writing them, in a later process too. So a
- * segment in progress is copied into a new file, and that is synced, before anything rests on it.
+ * Records that a sync failed. After a failed sync, the kernel marks the unwritten pages as clean,
+ * so the next sync succeeds without writing them, even in another process. An in-progress segment
+ * must therefore be copied to a new file and synced before any answer relies on it.
  *
  * A marker file records that this copy is needed. It is created after a failed sync, or before a
  * sync whose failure a crash could hide. It need not be durable, because a power loss also discards
@@ -31,14 +31,14 @@ export class DoubtMarker {
     return this.#directory.exists(this.#path)
   }
 
-  /** Where there is no directory yet nothing can be in doubt. */
+  /** Creates the marker file, unless the journal has no directory yet. */
   async make(): Promise<void> {
     if (!(await this.#directory.exists(this.#directory.root))) return
     const file = await this.#directory.disk.open(this.#path, 'write')
     await file.close()
   }
 
-  /** For callers that try again later. */
+  /** Like `make`, but only logs a disk error. The caller must try again later. */
   async tryMake(): Promise<void> {
     try {
       await this.make()

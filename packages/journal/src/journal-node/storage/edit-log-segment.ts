@@ -1,10 +1,10 @@
 /**
  * The segment that is being written (Java `EditLogFileOutputStream`).
  *
- * The file is made longer a mebibyte of padding at a time, so that a sync within it need not make
- * a new length durable. After an error nobody knows what of the last bytes is on the disk, and a
- * sync that failed may not be tried again: the kernel forgot which pages it would have to write.
- * So the file is cut back, through a handle of its own, to what an earlier sync made durable.
+ * The file is extended with padding one mebibyte at a time, so that most syncs need not update its
+ * length. After an error it is unknown which of the last bytes reached the disk, and a failed sync
+ * cannot be retried because the kernel has marked the pages as clean. The file is therefore
+ * reopened and truncated to the length that the last successful sync made durable.
  */
 import { DiskError, parentDirectory, withFile } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
@@ -25,7 +25,7 @@ export class EditLogSegment {
   readonly path: string
   readonly #disk: Disk
   readonly #file: DiskFile
-  /** Where the last op ends. */
+  /** The offset after the last op. */
   #endBytes: number
   #durableBytes: number
   #sizeBytes: number
@@ -42,7 +42,7 @@ export class EditLogSegment {
     this.#sizeBytes = options.growthBytes
   }
 
-  /** A new file with its header, durable with its name; rejects with `EEXIST` where one is. */
+  /** Durably creates a segment file with its header. Rejects with `EEXIST` if the file exists. */
   static async create(disk: Disk, path: string, options: SegmentOptions): Promise<EditLogSegment> {
     const file = await disk.open(path, 'create')
     try {
@@ -93,7 +93,7 @@ export class EditLogSegment {
     }
   }
 
-  /** Cuts the file after its last op. */
+  /** Truncates the file after its last op, then syncs and closes it. */
   async close(): Promise<void> {
     try {
       await this.#file.truncate(this.#endBytes)
@@ -104,7 +104,7 @@ export class EditLogSegment {
     }
   }
 
-  /** Leaves the file with its padding; all that was written is durable. */
+  /** Syncs and closes the file without removing its padding. */
   async abandon(): Promise<void> {
     try {
       if (this.#durableBytes < this.#endBytes) await this.#sync()
@@ -139,7 +139,7 @@ export class EditLogSegment {
   }
 }
 
-/** The bytes, then padding up to `sizeBytes`. */
+/** Returns the bytes, followed by padding up to `sizeBytes`. */
 function padded(bytes: Uint8Array, sizeBytes: number): Uint8Array {
   const all = new Uint8Array(sizeBytes)
   all.set(bytes)

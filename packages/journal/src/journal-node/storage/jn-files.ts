@@ -9,7 +9,7 @@ export const PROMISED_FILE = 'last-promised-epoch'
 export const WRITER_FILE = 'last-writer-epoch'
 export const COMMITTED_FILE = 'committed-txid'
 export const PAXOS_DIRECTORY = 'paxos'
-/** Of an upgrade: see `jn-upgrade.ts`. */
+/** The old `current` directory during an upgrade. See `jn-upgrade.ts`. */
 export const PREVIOUS_TMP = 'previous.tmp'
 /** Where the syncer and the restorer put the segments they fetch. */
 export const STAGING_DIRECTORY = 'edits.sync'
@@ -27,15 +27,15 @@ export const STALE = '.stale'
 
 const TXID_DIGITS = 19
 
-/** What the name of a file of edits says. */
+/** The parsed name of an edit log file. */
 export type EditsFile =
   | { readonly kind: 'finalized'; readonly firstTxid: number; readonly lastTxid: number }
   | { readonly kind: 'inProgress'; readonly firstTxid: number }
   /** Downloaded for a recovery in `epoch`, but not installed yet. */
   | { readonly kind: 'fetched'; readonly firstTxid: number; readonly epoch: number }
-  /** Being fetched. */
+  /** A download that is not complete yet. */
   | { readonly kind: 'part'; readonly firstTxid: number }
-  /** Moved aside; `lastTxid` undefined: it was in progress. */
+  /** A file that was moved aside. `lastTxid` is undefined if the segment was in progress. */
   | {
       readonly kind: 'aside'
       readonly firstTxid: number
@@ -63,7 +63,7 @@ function digits(txid: number): string {
   return String(txid).padStart(TXID_DIGITS, '0')
 }
 
-/** undefined: not a file of edits. */
+/** Parses the name of an edit log file. Returns undefined for any other name. */
 export function parseEditsName(name: string): EditsFile | undefined {
   const found = /^edits_(?:(\d+)-(\d+)|inprogress_(\d+))(\..*)?$/.exec(name)
   if (found === null) return undefined
@@ -86,7 +86,7 @@ export function encodeEpoch(epoch: number): Uint8Array {
   return new TextEncoder().encode(`${epoch}\n`)
 }
 
-/** undefined: this is not an epoch. */
+/** Parses an epoch file. Returns undefined if its content is invalid. */
 export function decodeEpoch(bytes: Uint8Array): number | undefined {
   const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
   if (!/^\d{1,16}\s*$/.test(text)) return undefined
@@ -111,7 +111,7 @@ export function decodeCommitted(bytes: Uint8Array | undefined): number {
   return Number.isSafeInteger(txid) && txid >= 0 ? txid : INVALID_TXID
 }
 
-/** The length is one byte of a varint, and the message never needs more. */
+/** The largest length that fits in a one-byte varint. The message is never longer. */
 const PAXOS_BYTES_MAX = 127
 
 /** Encodes a length-prefixed protobuf message, followed by its `TextFormat` for human readers. */
@@ -132,7 +132,7 @@ export function encodePaxosFile(data: PersistedRecoveryPaxosData): Uint8Array {
   return joinBytes([Uint8Array.of(message.length), message, new TextEncoder().encode(text)])
 }
 
-/** undefined: this is not a decision. */
+/** Parses a recovery decision. Returns undefined if the content is invalid. */
 export function decodePaxosFile(bytes: Uint8Array): PersistedRecoveryPaxosData | undefined {
   const length = bytes[0] ?? 0
   if (length > PAXOS_BYTES_MAX || bytes.length < 1 + length) return undefined

@@ -1,4 +1,4 @@
-/** Makes a directory new: empty, or restored from the other JournalNodes. */
+/** Initializes a journal's directory, either by formatting it or from downloaded segments. */
 import { parentDirectory, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import type { StorageInfo } from '@baton/hadoop'
@@ -79,13 +79,13 @@ async function checkNames(directory: JournalDirectory, wanted: readonly string[]
   }
 }
 
-/** `lastTxid` undefined: it is in progress. */
+/** A segment in `edits.sync`. `lastTxid` is undefined if it is in progress. */
 export interface StagedSegment {
   readonly firstTxid: number
   readonly lastTxid: number | undefined
 }
 
-/** An empty file in `edits.sync`, under the name that the segment shall have. */
+/** Creates an empty file in `edits.sync` with the segment's final name. */
 export async function openStaged(
   { disk, staging }: JournalDirectory,
   { firstTxid, lastTxid }: StagedSegment,
@@ -98,7 +98,7 @@ export async function openStaged(
   return file
 }
 
-/** Removes VERSION first: a formatted journal must never have lost its promises. */
+/** Empties `current`. VERSION goes first, so a crash cannot leave a journal without its epochs. */
 async function emptyCurrent(directory: JournalDirectory): Promise<void> {
   const { disk, root, current, paxos } = directory
   if (await directory.removeIfThere(directory.path(VERSION_FILE)))
@@ -109,7 +109,7 @@ async function emptyCurrent(directory: JournalDirectory): Promise<void> {
   await directory.syncNames(parentDirectory(root))
 }
 
-/** Checks that the file holds what its name says, and edits up to a txid; then it is durable. */
+/** Checks that a downloaded segment matches its name and reaches `lastTxidMin`, then syncs it. */
 export async function checkStaged(
   directory: JournalDirectory,
   name: string,

@@ -36,7 +36,7 @@ export const NOT_FORMATTED: StoredJournal = {
   accepted: [],
 }
 
-/** For the segment that begins with `txid`; `data` undefined: the file is damaged. */
+/** The recovery decision for the segment at `txid`. `data` is undefined if its file is damaged. */
 interface Decision {
   readonly txid: number
   readonly data: PersistedRecoveryPaxosData | undefined
@@ -48,7 +48,7 @@ export class JournalLoader {
   readonly #isRollback: boolean
   readonly #doubt: DoubtMarker
 
-  /** `isRollback`: started to roll an upgrade back (Java `StartupOption.ROLLBACK`). */
+  /** `isRollback` is true if the journal is opened for a rollback (`StartupOption.ROLLBACK`). */
   constructor(directory: JournalDirectory, segments: SegmentFiles, isRollback: boolean) {
     this.#directory = directory
     this.#segments = segments
@@ -101,14 +101,14 @@ export class JournalLoader {
     return NOT_FORMATTED
   }
 
-  /** While an upgrade is under way (doPreUpgrade, doUpgrade) the journal is what it was before. */
+  /** Reads VERSION. Between doPreUpgrade and doUpgrade, the one in `previous.tmp` applies. */
   async #readInfo(): Promise<StorageInfo | undefined> {
     const { root, beforeUpgrade } = this.#directory
     const info = await this.#readCurrent(`${root}/previous`)
     return info ?? this.#directory.readVersion(beforeUpgrade)
   }
 
-  /** The VERSION that is rolled back may be one we cannot read. */
+  /** Reads `current/VERSION`. If it is invalid during a rollback, the previous one is used. */
   async #readCurrent(previous: string): Promise<StorageInfo | undefined> {
     const { current, logger } = this.#directory
     try {
@@ -135,7 +135,10 @@ export class JournalLoader {
     return { promisedEpoch: promisedEpoch ?? 0, writerEpoch }
   }
 
-  /** Java's upgrade writes VERSION first and copies these after it: that is finished here. */
+  /**
+   * Reads an epoch file, copying it from `previous` if it is missing. Hadoop's upgrade copies these
+   * files after it writes VERSION, so a crash can leave them out.
+   */
   async #readEpoch(name: string): Promise<number | undefined> {
     const path = this.#directory.path(name)
     const found = await this.#directory.readEpoch(path)

@@ -1,9 +1,9 @@
 /**
- * One journal on disk (Java `JNStorage`, `FileJournalManager`): files and names are Java's, so that
- * either may take over the directory of the other.
+ * The storage of one journal (Java `JNStorage`, `FileJournalManager`). It uses Hadoop's file names
+ * and formats, so Baton and Hadoop can each take over a directory of the other.
  *
- * The core asks for one operation at a time. What an operation promises is durable before its
- * outcome says so; a crash between any two of its steps is put right by the next `load`.
+ * The core requests one operation at a time. An operation reports success only after its changes
+ * are durable. If a crash interrupts an operation, the next `load` repairs the directory.
  */
 import { assert, DiskError, parentDirectory, unreachable } from '@baton/runtime'
 import type { Clock, Disk, DiskFile, DiskLock, Logger } from '@baton/runtime'
@@ -45,12 +45,12 @@ export interface JNStorageOptions {
   readonly logger: Logger
   /** The journal's directory: `<edits.dir>/<journal id>`. */
   readonly directory: string
-  /** `pid@host`: tells people who has the directory. */
+  /** The content of the lock file, `pid@host`, which tells operators who holds the lock. */
   readonly lockText: string
   readonly fetch: SegmentFetch
-  /** Started to roll an upgrade back (Java `StartupOption.ROLLBACK`). */
+  /** True if the journal is opened to roll back an upgrade (Java `StartupOption.ROLLBACK`). */
   readonly isRollback?: boolean
-  /** Files grow by so much; default: Java's mebibyte. Simulations take less. */
+  /** The preallocation step of segment files. The default is 1 MiB; simulations use less. */
   readonly growthBytes?: number
 }
 
@@ -59,7 +59,7 @@ type DirectoryChange = Extract<
   { kind: 'format' | 'restore' | 'discard' } | { kind: 'preUpgrade' | 'upgrade' | 'rollback' }
 >
 
-/** They change the directory as a whole; after a disk error the next start puts it right. */
+/** Operations that change the whole directory. If one fails, the directory must be reloaded. */
 const WHOLE_DIRECTORY = new Set<StorageOperation['kind']>([
   ...(['format', 'restore', 'discard'] as const),
   ...(['preUpgrade', 'upgrade', 'finalizeUpgrade', 'rollback'] as const),
@@ -100,8 +100,8 @@ export class JNStorage {
   }
 
   /**
-   * Takes the lock of a directory that exists and ends what a crash left of an upgrade. Rejects
-   * with `JournalError` where it is locked or inconsistent, `DiskError` where it cannot be read.
+   * Locks the directory, if it exists, and completes or undoes an interrupted upgrade step. Rejects
+   * with a `JournalError` if the directory is locked or inconsistent, or with a `DiskError`.
    */
   static async open(options: JNStorageOptions): Promise<JNStorage> {
     const storage = new JNStorage(options)
@@ -129,12 +129,12 @@ export class JNStorage {
     return this.#failure
   }
 
-  /** Somebody removed the directory: only a restart may make it again. */
+  /** True if the directory was removed. The journal then stays out of use until a restart. */
   get isGone(): boolean {
     return this.#isGone
   }
 
-  /** Called now and then on a formatted one: is the directory still there? */
+  /** Takes a formatted journal out of use if its directory is gone. Called periodically. */
   async look(): Promise<void> {
     const before = this.#operationCount
     if (this.#isBusy || this.#failure !== undefined || !(await this.#isMissing())) return
@@ -153,7 +153,7 @@ export class JNStorage {
     )
   }
 
-  /** Once, after `open`. Where it rejects, the storage is closed. */
+  /** Loads the journal. Call it once, after `open`. If it rejects, the storage is closed. */
   async load(): Promise<StoredJournal> {
     try {
       return await this.#loader.load()
@@ -177,8 +177,8 @@ export class JNStorage {
   }
 
   /**
-   * A new file for a segment that `addFinalized` or `restore` shall take over; in progress where
-   * `lastTxid` is undefined. The caller writes and closes it.
+   * Creates a file in `edits.sync` for a segment that `addFinalized` or `restore` will install. The
+   * caller writes and closes the file.
    */
   async stage(segment: StagedSegment): Promise<DiskFile> {
     if (this.#failure !== undefined) throw new JournalError('io', this.#failure)
@@ -186,12 +186,12 @@ export class JNStorage {
     return openStaged(this.#directory, segment)
   }
 
-  /** Removes what an earlier attempt left there. */
+  /** Removes `edits.sync` with any downloads of an earlier attempt. */
   async clearStaging(): Promise<void> {
     await this.#directory.removeTree(this.#directory.staging)
   }
 
-  /** Rejects only for mistakes of our own: errors of the disk or a peer are outcomes. */
+  /** Runs an operation. Disk and network errors become outcomes; only a bug makes it reject. */
   async perform(operation: StorageOperation): Promise<StorageOutcome> {
     assert(!this.#isBusy, 'one storage operation is under way at a time')
     if (this.#failure !== undefined) return failed(new JournalError('io', this.#failure))
@@ -218,7 +218,7 @@ export class JNStorage {
     if (!(error instanceof DiskError)) throw error
     const isDoubt = error instanceof DiskDoubt
     const text = `${operation.kind} failed: ${describeDiskError(error)}`
-    // The core believes that an abandoned segment holds all that was appended.
+    // The core assumes that an abandoned segment has every appended edit, so it must be reloaded.
     const isLost = operation.kind === 'abandonSegment' || WHOLE_DIRECTORY.has(operation.kind)
     if (isDoubt || isLost) this.#fail(text)
     else this.#options.logger.warn({ directory: this.directory }, text)
@@ -288,7 +288,7 @@ export class JNStorage {
     }
   }
 
-  /** Changes the directory as a whole and reads it again, which the core needs to go on. */
+  /** Changes the whole directory and reloads it, because the core needs the new state. */
   async #change(operation: DirectoryChange): Promise<StorageOutcome> {
     assert(this.#writing === undefined, 'nothing is written while the directory changes')
     await this.#committed.flush()
@@ -384,7 +384,7 @@ export class JNStorage {
     return writing
   }
 
-  /** A segment that its writer did not close keeps its padding, as Java's do. */
+  /** Finalizes a segment. As in Hadoop, one that its writer did not close keeps its padding. */
   async #finalizeSegment(startTxid: number, endTxid: number): Promise<StorageOutcome> {
     assert(this.#writing?.firstTxid !== startTxid, 'a segment is closed before it is finalized')
     await this.#segments.settle(startTxid, endTxid)
@@ -427,7 +427,7 @@ export class JNStorage {
     if (this.#lock === undefined) await this.#takeLock()
   }
 
-  /** Two callers at once take it once. */
+  /** Takes the lock. Concurrent callers share one attempt. */
   #takeLock(): Promise<void> {
     const { disk, directory, lockText } = this.#options
     this.#locking ??= lockDirectory(disk, directory, lockText).then(lock => {
@@ -436,7 +436,7 @@ export class JNStorage {
     return this.#locking.finally(() => (this.#locking = undefined))
   }
 
-  /** Waits for the operation under way. An open segment stays in progress. */
+  /** Waits for the running operation and releases the lock. An open segment stays in progress. */
   async close(): Promise<void> {
     this.#recovery.abortFetch('this JournalNode stops')
     if (this.#isBusy) await new Promise<void>(resolve => (this.#onIdle = resolve))

@@ -1,7 +1,7 @@
 /**
  * The directories of an upgrade (Java `NNUpgradeUtil`, `Storage.analyzeStorage`, `doRecover`):
  *
- *   doPreUpgrade  current -> previous.tmp; a new current, whose edits are second names of the old
+ *   doPreUpgrade  current -> previous.tmp; a new current, with hard links to the old segments
  *   doUpgrade     the new VERSION into current; previous.tmp -> previous
  *   doFinalize    previous -> finalized.tmp, which is removed
  *   doRollback    current -> removed.tmp, which is removed; previous -> current
@@ -30,7 +30,7 @@ const PREVIOUS = 'previous'
 const REMOVED_TMP = 'removed.tmp'
 const FINALIZED_TMP = 'finalized.tmp'
 
-/** Which of the directories are there; `current` only with a VERSION. */
+/** Which upgrade directories exist. `current` counts only if it has a VERSION file. */
 interface Siblings {
   readonly current: boolean
   readonly previous: boolean
@@ -46,7 +46,7 @@ export class JournalUpgrade {
     this.#directory = directory
   }
 
-  /** At a start: ends a step that a crash cut, or takes it back. */
+  /** Completes or undoes an upgrade step that a crash interrupted. Called at startup. */
   async recover(): Promise<void> {
     const found = await this.#siblings()
     this.#checkSiblings(found)
@@ -158,7 +158,9 @@ export class JournalUpgrade {
     throw new JournalError('io', text)
   }
 
-  /** What a NameNode does not know yet is 0 or empty. */
+  /**
+   * Compares the ids. A NameNode sends 0 or an empty string for an id that it does not know yet.
+   */
   #checkConsistent(mine: StorageInfo, theirs: StorageInfo): void {
     if (theirs.namespceID !== 0 && theirs.namespceID !== mine.namespceID) {
       throw this.#directory.inconsistent('namespaceID is incompatible with others.')
@@ -181,7 +183,7 @@ export class JournalUpgrade {
     await this.#move(PREVIOUS_TMP, 'current')
   }
 
-  /** Without a VERSION, current gets the old one before that is removed. */
+  /** Removes `finalized.tmp`, after copying its VERSION file to `current` if that has none. */
   async #endUndo(): Promise<void> {
     const path = this.#directory.path(VERSION_FILE)
     if (!(await this.#directory.exists(path))) {
@@ -200,7 +202,10 @@ export class JournalUpgrade {
     await this.#directory.replace(`${to}/${PROMISED_FILE}`, encodeEpoch(promised))
   }
 
-  /** Of the small files, whatever current lacks; Java copies some of them later or not at all. */
+  /**
+   * Copies the writer epoch, committed txid and recovery decisions if `current` lacks them. Hadoop
+   * copies some of them later or not at all.
+   */
   async #copyMissing(from: string): Promise<void> {
     const { disk, current, paxos } = this.#directory
     await this.#copy(from, current, [WRITER_FILE, COMMITTED_FILE])

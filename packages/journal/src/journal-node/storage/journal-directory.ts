@@ -25,7 +25,7 @@ export class JournalDirectory {
   readonly current: string
   readonly paxos: string
   readonly staging: string
-  /** What `current` was before an upgrade that is under way. */
+  /** The directory that holds the old `current` during an upgrade. */
   readonly beforeUpgrade: string
 
   constructor(disk: Disk, logger: Logger, root: string) {
@@ -38,7 +38,7 @@ export class JournalDirectory {
     this.beforeUpgrade = `${root}/${PREVIOUS_TMP}`
   }
 
-  /** In `current`. */
+  /** Returns the path of a file in `current`. */
   path(name: string): string {
     return `${this.current}/${name}`
   }
@@ -54,7 +54,7 @@ export class JournalDirectory {
     return (await this.disk.stat(path)) !== undefined
   }
 
-  /** Names in a directory; none where it is missing. */
+  /** Lists a directory. Returns an empty list if it does not exist. */
   async names(path: string): Promise<readonly string[]> {
     return (await this.exists(path)) ? this.disk.list(path) : []
   }
@@ -63,7 +63,7 @@ export class JournalDirectory {
     return readFile(this.disk, path, SMALL_FILE_BYTES_MAX)
   }
 
-  /** Durable once it resolves; a crash leaves the old content or the new, whole. */
+  /** Replaces a file atomically and durably. A crash leaves either the old or the new content. */
   async replace(path: string, bytes: Uint8Array): Promise<void> {
     const aside = `${path}.tmp`
     // A file whose sync failed must not be used again.
@@ -76,7 +76,7 @@ export class JournalDirectory {
     await this.syncNames(parentDirectory(path))
   }
 
-  /** Makes the names in a directory durable. */
+  /** Syncs a directory, which makes its entries durable. */
   syncNames(path: string): Promise<void> {
     return orDoubt(this.disk.syncDirectory(path))
   }
@@ -97,7 +97,7 @@ export class JournalDirectory {
     return true
   }
 
-  /** undefined: the file is missing. Throws where it is damaged. */
+  /** Reads an epoch file. Returns undefined if it is missing, and throws if it is damaged. */
   async readEpoch(path: string): Promise<number | undefined> {
     const bytes = await this.readSmall(path)
     if (bytes === undefined) return undefined
@@ -118,7 +118,7 @@ export class JournalDirectory {
     return found
   }
 
-  /** Removes it with all in it; that it is gone is durable once this resolves. */
+  /** Durably removes a directory and everything in it. */
   async removeTree(path: string, depth = 0): Promise<void> {
     if (depth > DEPTH_MAX) throw new DiskError('ELOOP', path, `${path} is too deep to be ours`)
     if (!(await this.exists(path))) return
@@ -139,7 +139,7 @@ export class JournalDirectory {
     await this.syncNames(this.current)
   }
 
-  /** Java `InconsistentFSStateException`. */
+  /** Builds the error that Hadoop reports as `InconsistentFSStateException`. */
   inconsistent(text: string): JournalError {
     const where = `Directory ${this.root} is in an inconsistent state`
     return new JournalError('inconsistent', `${where}: ${text}`)

@@ -7,7 +7,9 @@ import type { EditsFile } from './jn-files.ts'
 import type { JournalDirectory } from './journal-directory.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
-/** Rejects where a segment that is there twice cannot be read to its end: both copies stay then. */
+/**
+ * Cleans up the directory. Rejects, keeping both copies, if a duplicate's finalized copy is bad.
+ */
 export async function sortOutLeftOvers(
   directory: JournalDirectory,
   segments: SegmentFiles,

@@ -1,4 +1,4 @@
-/** The segment files that nobody is writing: finds, scans and repairs them. */
+/** Finds, scans and repairs the segment files that are not open for writing. */
 import { DiskError, withFile } from '@baton/runtime'
 import type { DiskFile } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -13,7 +13,7 @@ import type { Scan } from '../../edit-log/segment-scanner.ts'
 
 const PADDING = new Uint8Array(1024 * 1024).fill(OP_INVALID)
 
-/** A segment is renamed to finalized, and perhaps aside. */
+/** A segment is renamed at most twice: when it is finalized and when it is moved aside. */
 const RENAMES_MAX = 2
 
 export interface OpenedSegment {
@@ -42,7 +42,7 @@ export class SegmentFiles {
     this.#directory = directory
   }
 
-  /** Call it before the file is changed elsewhere. */
+  /** Discards the cached scan of a segment. Call it before changing the file. */
   forget(firstTxid: number): void {
     this.#scans.delete(firstTxid)
     this.#inOrder.delete(firstTxid)
@@ -69,12 +69,12 @@ export class SegmentFiles {
     this.#scans.set(firstTxid, scan)
   }
 
-  /** The core knows its end, so a segment of gigabytes need not be read again. */
+  /** Records that a segment was closed cleanly, so that finalizing it needs no scan. */
   rememberInOrder(firstTxid: number): void {
     this.#inOrder.add(firstTxid)
   }
 
-  /** By first txid; two that begin at one txid are refused (see `sortOutLeftOvers`). */
+  /** Lists the segments by first txid. Throws if two start at one txid (see `sortOutLeftOvers`). */
   async list(): Promise<readonly SegmentFile[]> {
     const found = new Map<number, SegmentFile>()
     for (const name of await this.#directory.names(this.#directory.current)) {
@@ -95,7 +95,7 @@ export class SegmentFiles {
   async find(firstTxid: number): Promise<SegmentFile | undefined> {
     const known = this.#files?.get(firstTxid)
     if (known === undefined && this.#files !== undefined) return undefined
-    // Somebody may have moved it away by hand.
+    // An operator may have moved the file since it was listed.
     if (
       known !== undefined &&
       (await this.#directory.exists(this.#directory.path(nameOf(known))))
@@ -108,7 +108,7 @@ export class SegmentFiles {
     return files.get(firstTxid)
   }
 
-  /** Opens it under its present name; it may be renamed while it is read. */
+  /** Opens a segment for reading, and retries if the file was renamed in the meantime. */
   async open(firstTxid: number): Promise<OpenedSegment | undefined> {
     for (let tries = 0; ; tries += 1) {
       const found = await this.find(firstTxid)
@@ -173,7 +173,7 @@ export class SegmentFiles {
     throw this.#directory.inconsistent(`${text}. ${advice}`)
   }
 
-  /** All ops up to `endTxid` are durable, and behind them is nothing but padding. */
+  /** Ensures that all ops up to `endTxid` are durable and that only padding follows them. */
   async settle(firstTxid: number, endTxid: number): Promise<void> {
     const file = await this.find(firstTxid)
     if (file === undefined) throw new JournalError('io', `No segment begins with ${firstTxid}`)

@@ -12,9 +12,9 @@ import type { SegmentFiles } from './segment-files.ts'
 import { SegmentScanner } from '../../edit-log/segment-scanner.ts'
 import type { Scan } from '../../edit-log/segment-scanner.ts'
 
-/** Java `dfs.image.transfer.timeout`. */
+/** The download fails after this long without data (Hadoop's `dfs.image.transfer.timeout`). */
 const SILENCE_MAX_MS = 60_000
-/** A NameNode rolls after some millions of txns of some hundred bytes: this is fifty times it. */
+/** The size limit of a download, about fifty times the size at which a NameNode rolls its log. */
 const FETCH_BYTES_MAX = 16 * 1024 ** 3
 
 export type FetchOrder = Extract<StorageOperation, { kind: 'fetchSegment' }>
@@ -104,7 +104,7 @@ export class SegmentRecovery {
     }
   }
 
-  /** Nothing to do where an earlier try put it in place already. */
+  /** Replaces the segment with the download. It is safe to repeat this after a partial failure. */
   async install(txid: number, epoch: number): Promise<void> {
     const { current } = this.#directory
     const name = fetchedName(txid, epoch)

@@ -1,4 +1,4 @@
-/** Purges and discards segments, and takes over those that the syncer fetched. */
+/** Purges and discards segments, and installs the segments that the syncer downloaded. */
 import { INVALID_TXID } from '@baton/hadoop'
 import { DiskError, unlessMissing } from '@baton/runtime'
 import { JournalError } from '../../core/journal-node/journal-error.ts'
@@ -16,15 +16,15 @@ import type { JournalDirectory } from './journal-directory.ts'
 import { nameOf } from './segment-files.ts'
 import type { SegmentFiles } from './segment-files.ts'
 
-/** The first txids of what is gone. */
+/** The first txids of the removed segments and recovery decisions. */
 export interface Purged {
   readonly segments: readonly number[]
   readonly decisions: readonly number[]
 }
 
 /**
- * Removes what ends before a txid: segments, whatever was moved aside, and decisions, which go
- * first, since one without its segment is an error at the next start.
+ * Removes the segments, moved-aside files and recovery decisions before `minTxidToKeep`. Decisions
+ * are removed first, because a decision without its segment is an error at startup.
  */
 export async function purgeSegments(
   directory: JournalDirectory,
@@ -67,7 +67,7 @@ async function purgeDecisions(
   return { gone, left }
 }
 
-/** False: it could not be removed. That costs room and does no other harm. */
+/** Removes a file and returns false if that fails. A leftover file only wastes disk space. */
 async function removeOld(directory: JournalDirectory, path: string): Promise<boolean> {
   try {
     // Another program may have deleted the file since it was listed.
@@ -81,8 +81,8 @@ async function removeOld(directory: JournalDirectory, path: string): Promise<boo
 }
 
 /**
- * Moves aside all segments from a txid on (HDFS-8432): of an upgrade that is taken back. The newest
- * go first, so that a crash leaves no gap. The txid must be where a segment begins or none is.
+ * Moves aside all segments from `startTxid` on, for the rollback of an upgrade (HDFS-8432). The
+ * newest are moved first, so that a crash leaves no gap. The txid must not be inside a segment.
  */
 export async function discardSegments(
   directory: JournalDirectory,
@@ -112,8 +112,9 @@ export async function discardSegments(
 }
 
 /**
- * Takes a finalized segment from `edits.sync`. One in progress in its place is replaced first and
- * finalized then: at no moment do two files begin with one txid, or none. False: it is here.
+ * Installs a finalized segment from `edits.sync`, or returns false if it is already present. An
+ * in-progress copy is first overwritten and then renamed, so that exactly one file starts at this
+ * txid at all times.
  */
 export async function addFinalized(
   directory: JournalDirectory,
@@ -130,7 +131,7 @@ export async function addFinalized(
   }
   if (!(await directory.exists(staged))) throw new JournalError('io', `${staged} is missing`)
   await checkStaged(directory, name, lastTxid)
-  // An old decision may name another end.
+  // An old recovery decision may have a different last txid, so remove it.
   if (await directory.removeIfThere(`${paxos}/${firstTxid}`)) await directory.syncNames(paxos)
   if (existing === undefined) {
     await directory.rename(staged, directory.path(name))

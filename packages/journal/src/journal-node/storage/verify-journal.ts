@@ -1,6 +1,6 @@
 /**
- * Looks through the directory of one journal without changing it: may run beside the JournalNode
- * that owns it. What is written while it looks is no problem; what is finalized must be whole.
+ * Verifies a journal's directory without changing it, so the JournalNode may keep running.
+ * Finalized segments must be complete. An in-progress segment may grow during the check.
  */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
@@ -29,17 +29,17 @@ export interface VerifiedSegment {
 
 export interface VerifiedJournal {
   readonly directory: string
-  /** undefined: not formatted. */
+  /** Undefined if the journal is not formatted. */
   readonly info: StorageInfo | undefined
   readonly promisedEpoch: number | undefined
   readonly writerEpoch: number | undefined
   readonly committedTxid: number | undefined
   readonly segments: readonly VerifiedSegment[]
-  /** Each says which file, what is wrong with it, and what that means. */
+  /** One message for each problem, naming the file and what is wrong with it. */
   readonly problems: readonly string[]
 }
 
-/** `onSegment`: called before each is read, for progress. Rejects with `DiskError`. */
+/** Verifies a journal and calls `onSegment` before each segment. Rejects with a `DiskError`. */
 export async function verifyJournal(
   disk: Disk,
   directory: string,

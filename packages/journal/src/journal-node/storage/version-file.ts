@@ -1,6 +1,6 @@
 /**
- * `VERSION`: which namespace the edits are of, as Java properties. Java writes them in the order of
- * its hash table behind a comment with the date; any order and any escape is read.
+ * Reads and writes `VERSION`, the Java properties file that identifies a journal's namespace. The
+ * reader accepts any order and any escapes, because Hadoop writes the keys in hash table order.
  */
 import type { StorageInfo } from '@baton/hadoop'
 import { javaDate, parseProperties } from '@baton/runtime'
@@ -32,7 +32,7 @@ function hex(char: string): string {
   return char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')
 }
 
-/** What a VERSION says, or why it is not one of a JournalNode. */
+/** Parses a VERSION file, or returns the reason why it is not valid for a JournalNode. */
 export function decodeVersion(bytes: Uint8Array): StorageInfo | string {
   const lines = parseProperties(new TextDecoder('latin1').decode(bytes))
   const properties = new Map(lines.map(({ key, value }) => [key, value]))

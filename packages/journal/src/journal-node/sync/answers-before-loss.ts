@@ -11,12 +11,13 @@
  *
  * Let `e` be the epoch of a call that was answered here before the loss.
  *
- *   e < w  Each of that majority has promised `w`, and refuses the call from now on.
+ * - e < w: Each node of that majority has promised `w` and refuses the call from now on.
  * - e = w: A writer starts a segment only after all earlier calls have ended, so answers to them no
  *   longer count. Calls within the new segment follow its start on a majority; had this node
  *   answered one, another node would already have had the segment when first asked. (This node may
  *   have answered the start and the first op, but that whole majority has both.)
- *   e > w  Then a majority had promised `e` before the loss, one of these among them: excluded.
+ * - e > w: This is impossible. A majority would have promised `e` before the loss, and it would
+ *   overlap this majority, which has promised no epoch after `w`.
  *
  * The exception is `newEpoch`, which precedes the promise. An old answer to it can only make a
  * writer overlook the newest segments. That is harmless: each later step needs a new majority, and
@@ -26,7 +27,7 @@ import type { PeerJournal } from './journal-peers.ts'
 
 export type Witness = Pick<PeerJournal, 'promisedEpoch' | 'writerEpoch' | 'committedTxid' | 'logs'>
 
-/** The last txid that any of them holds or knows of, asked after this JournalNode was found blank. */
+/** Returns the highest txid that any of the peers has stored or knows to be committed. */
 export function lastTxidOf(told: readonly Witness[]): number {
   const txids = told.flatMap(({ committedTxid, logs }) => [
     committedTxid,

@@ -27,7 +27,7 @@ export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
   readonly config: Pick<JournalNodeConfig, 'isRestored' | 'majorityWaitMsMax'>
 }
 
-/** A blank journal is tried more often: its quorum lacks a member. */
+/** Restoring is retried more often than syncing, because the quorum lacks a member meanwhile. */
 const RESTORE_INTERVAL_MS = 3_000
 const RPC_TIMEOUT_MS = 10_000
 const STAYS_BLANK =
@@ -116,7 +116,10 @@ export class JournalNodeSyncer {
     }
   }
 
-  /** Segments finalized there and not here. Only committed ones: others may still be outvoted. */
+  /**
+   * Returns the peer's finalized segments that are missing here. Only committed segments count,
+   * because a recovery may still overrule the others.
+   */
   #missing(theirs: readonly RemoteEditLog[]): readonly RemoteEditLog[] {
     const { state } = this.#options.journal
     const finalized = new Set(

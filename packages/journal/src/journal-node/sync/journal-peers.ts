@@ -1,4 +1,4 @@
-/** Asks another JournalNode what it holds of a journal. */
+/** Queries another JournalNode for its state of a journal. */
 import { InterQJournalProtocol, IpcError, QJournalProtocol, RemoteException } from '@baton/hadoop'
 import type {
   CallOptions,
@@ -21,19 +21,20 @@ import type { JournalPeers } from './quorum-members.ts'
 const RPC_TIMEOUT_MS = 10_000
 const CONNECT_TIMEOUT_MS = 5_000
 /**
- * Hadoop 2.10 lacks InterQJournalProtocol, 3.0 to 3.4 a method of it. With Kerberos QJournalProtocol
- * is for NameNodes alone, and that one for JournalNodes.
+ * Matches the errors that mean a call is unavailable, so another one should be tried. Hadoop 2.10
+ * lacks InterQJournalProtocol, and 3.0 to 3.4 lack one of its methods. With Kerberos, only
+ * NameNodes may use QJournalProtocol, and only JournalNodes may use InterQJournalProtocol.
  */
 const LACKS =
   /^org\.apache\.hadoop\.(?:ipc\.RpcNoSuch(?:Method|Protocol)|security\.authorize\.Authorization)Exception$/
 /** The layout version of Hadoop 3.0. Newer versions are lower. */
 const OLD_LAYOUT = -64
 const SEGMENT_BYTES_MAX = 2 ** 40
-/** A JournalNode may have kept the last segments of so many dead writers. */
+/** The maximum number of leftover in-progress segments that are skipped in a peer's manifest. */
 const LEFT_OVER_MAX = 1_000
 const JMX_BYTES_MAX = 1024 * 1024
 
-/** What another JournalNode holds of a journal. */
+/** The state of a journal on another JournalNode. */
 export interface PeerJournal {
   readonly address: Address
   readonly info: StorageInfo
@@ -44,13 +45,13 @@ export interface PeerJournal {
   readonly web: HttpEndpoint
 }
 
-/** A JournalNode that could not be asked, or is not formatted itself. */
+/** A JournalNode that could not be queried or is not formatted. */
 export interface SilentPeer {
   readonly address: Address
   readonly why: string
-  /** It answered, and holds nothing. */
+  /** True if the JournalNode answered that it is not formatted. */
   readonly isBlank: boolean
-  /** What a blank one still lacks to be restored. */
+  /** The reason why that unformatted JournalNode has not been restored yet. */
   readonly waitsFor?: string
 }
 
@@ -60,7 +61,7 @@ export interface PeerTools {
   readonly signal: AbortSignal
 }
 
-/** Asks one of the others for all that a JournalNode without a disk needs to know. */
+/** Queries one peer for the state that is needed to restore a journal. */
 export async function askPeer(
   tools: PeerTools,
   address: Address,
@@ -130,7 +131,7 @@ const LEFT_OVERS = {
   oneOfSeveral: /Invalid log manifest \(log \[\d+,(\d+)\] overlaps \[\d+-\S* \(in-progress\)\]/,
 }
 
-/** The txid to ask from, so that what an old writer left is not listed. */
+/** Parses the error and returns a txid from which the manifest omits the leftover segment. */
 function behindLeftOver(error: unknown): number | undefined {
   if (!(error instanceof RemoteException)) return undefined
   const beginTxid = LEFT_OVERS.alone.exec(error.message)?.[1]
@@ -150,7 +151,7 @@ function silent(address: Address, error: unknown): SilentPeer {
   return waitsFor === undefined ? found : { ...found, waitsFor }
 }
 
-/** Its segments, by JournalNodes' own protocol; Hadoop 2.10 has only the NameNodes' one. */
+/** Requests a manifest with InterQJournalProtocol, or with QJournalProtocol from Hadoop 2.10. */
 export async function manifestOf(
   client: IpcClient,
   address: Address,
@@ -241,7 +242,7 @@ async function layoutOf(
       const head = await headOf(tools, segment)
       return new DataView(head.buffer, head.byteOffset, head.length).getInt32(0)
     } catch (error) {
-      // Java refuses one that it holds twice; one may have been purged meanwhile.
+      // Hadoop refuses to serve a segment that it has twice, and a segment may have been purged.
       const isRefused = error instanceof FetchError && [404, 500].includes(error.status ?? 0)
       if (!isRefused) throw error
     }

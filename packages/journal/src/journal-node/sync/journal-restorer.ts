@@ -26,14 +26,14 @@ import { stageSegment } from './segment-transfer.ts'
 export interface RestoreTools extends PeerTools {
   readonly logger: Logger
   readonly clock: Clock
-  /** See `JournalNodeConfig`. */
+  /** How long a writer may still count an answer that was given before the disk was lost. */
   readonly majorityWaitMsMax: number
 }
 
-/** A segment to be fetched, and from whom. */
+/** A segment to download, and the peer to download it from. */
 export interface WantedSegment {
   readonly from: PeerJournal
-  /** Others that have the same finalized segment. */
+  /** Other peers that have the same finalized segment. */
   readonly orFrom: readonly PeerJournal[]
   readonly firstTxid: number
   /** For an in-progress segment, the lowest acceptable last txid. */
@@ -41,22 +41,22 @@ export interface WantedSegment {
   readonly isInProgress: boolean
 }
 
-/** Done, nothing to do, or what it waits for. */
+/** The result of an attempt. `fresh` means that no peer is formatted, so nothing was lost. */
 export type Restoration =
   | { readonly kind: 'restored' }
   | { readonly kind: 'fresh' }
   | { readonly kind: 'waiting'; readonly why: string; readonly dueMs?: number }
 
-/** What the others held at the first look at a majority of them since this JournalNode is blank. */
+/** The peers' last txid when a majority first answered after this journal was found unformatted. */
 export interface FirstLook {
-  /** When it was found blank. */
+  /** The time at which the journal was found unformatted. */
   readonly openedMs: number
   readonly lastTxid: number
 }
 
 /**
- * One attempt; `others` are all but this JournalNode. `memory` is kept from one to the next. Rejects
- * with errors of fetching and disk.
+ * Makes one attempt to restore the journal from `others`, the remaining JournalNodes. The caller
+ * keeps `memory` between attempts. Rejects if a download or a disk operation fails.
  */
 export async function restore(
   tools: RestoreTools,
@@ -189,7 +189,7 @@ function isBetter(one: WantedSegment, other: WantedSegment): boolean {
   return one.lastTxid > other.lastTxid
 }
 
-/** Drops a segment in progress whose txns are in finalized ones, or that has none. */
+/** Drops in-progress segments that are empty or are covered by finalized segments. */
 function withoutOverlaps(segments: readonly WantedSegment[]): readonly WantedSegment[] {
   const lastFinalized = Math.max(
     0,

@@ -1,4 +1,4 @@
-/** Finds the quorum of each journal that the configuration names, and gives it its syncer. */
+/** Finds the quorum of each configured journal and starts a syncer for it. */
 import type { IpcClient } from '@baton/hadoop'
 import { assert, DiskError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
@@ -18,7 +18,7 @@ export interface JournalSyncersOptions {
   readonly journals: Journals
   readonly client: IpcClient
   readonly fetch: SegmentFetch
-  /** By which this JournalNode finds itself among the addresses of a quorum. */
+  /** Returns the addresses by which this JournalNode recognizes itself in a quorum. */
   readonly own: () => OwnAddresses
 }
 
@@ -55,7 +55,7 @@ export class JournalSyncers {
     await Promise.all(this.#syncers.map(syncer => syncer.stop()))
   }
 
-  /** A NameNode of that nameservice asked for the journal. */
+  /** Starts a postponed syncer once a NameNode's request has revealed the journal's nameservice. */
   onNamed(journal: JournalDriver, nameServiceId: string): void {
     const quorum = this.#unplaced.get(journal.id)
     if (quorum === undefined) return
@@ -75,7 +75,7 @@ export class JournalSyncers {
     if (journal !== undefined) this.#synchronize(journal, quorum)
   }
 
-  /** One journal that cannot be opened must not keep the others from being served. */
+  /** Opens a journal and only logs a failure, so that the other journals are still served. */
   async #open({ journalId, nameServiceId }: JournalPeers): Promise<JournalDriver | undefined> {
     try {
       return await this.#options.journals.journal(journalId, nameServiceId)

@@ -1,4 +1,4 @@
-/** Which JournalNodes keep a journal, by Hadoop's keys, and which of them is this one. */
+/** Reads each journal's quorum from the configuration and finds this JournalNode in it. */
 import { COMMON_KEYS, configuredHostName, suffixed } from '@baton/hadoop'
 import type { Configuration } from '@baton/hadoop'
 import { formatAddress, NetworkError, parseAddress } from '@baton/runtime'
@@ -13,9 +13,9 @@ const LOOK_AGAIN_MS = 30_000
 export interface JournalPeers {
   readonly journalId: string
   readonly nameServiceId: string | undefined
-  /** All of the quorum, this one included. */
+  /** All JournalNodes of the quorum, including this one. */
   readonly all: readonly Address[]
-  /** A name in `all` stands for every host that it resolves to: see `membersOf`. */
+  /** True if each name in `all` stands for every host that it resolves to. See `membersOf`. */
   readonly isResolved?: boolean
 }
 
@@ -61,12 +61,12 @@ function sharedEditsKeys(
       keys.push({ key: suffixed(SHARED_EDITS, nameServiceId, id), nameServiceId })
     }
   }
-  // With several nameservices it may belong to any of them.
+  // If there are several nameservices, the key without a suffix may belong to any of them.
   const only = nameServiceIds.length === 1 ? nameServiceIds[0] : undefined
   return [...keys, { key: SHARED_EDITS, nameServiceId: only }].filter(({ key }) => conf.has(key))
 }
 
-/** `qjournal://host:port;host:port/id`. Throws `RangeError`. */
+/** Parses `qjournal://host:port;host:port/id`. Throws a `RangeError` if the URI is invalid. */
 export function parseQuorumUri(uri: string): {
   readonly journalId: string
   readonly all: readonly Address[]
@@ -80,8 +80,8 @@ export function parseQuorumUri(uri: string): {
 }
 
 /**
- * Each JournalNode by itself, where one DNS name may stand for several (Java
- * `Util.getAddressesList`). Rejects with `NetworkError`.
+ * Expands DNS names that stand for several JournalNodes into one address for each (Java
+ * `Util.getAddressesList`). Rejects with a `NetworkError`.
  */
 export async function membersOf(
   network: Pick<Network, 'resolve' | 'reverse'>,
@@ -102,9 +102,9 @@ export async function membersOf(
   return { journalId, nameServiceId, all: [...all.values()] }
 }
 
-/** The names this JournalNode may have in a list. */
+/** The addresses under which this JournalNode may appear in a quorum. */
 export interface OwnAddresses {
-  /** Where it listens. */
+  /** The address that the RPC server listens on. */
   readonly bound: Address
   /** The host of `dfs.journalnode.rpc-address`, which a bind host may have replaced. */
   readonly toldHost: string
@@ -114,7 +114,7 @@ export interface OwnAddresses {
 
 export interface Quorum {
   readonly peers: JournalPeers
-  /** Without this JournalNode. */
+  /** The members of the quorum other than this JournalNode. */
   readonly others: readonly Address[]
 }
 
@@ -165,8 +165,8 @@ export interface QuorumSearchOptions {
 }
 
 /**
- * Looks for this JournalNode in the list of a journal until it is there: at the start of a machine
- * its name may not resolve yet, nor its network be up.
+ * Searches a quorum's addresses for this JournalNode, and retries until it is found. While the
+ * machine is booting, its name may not resolve and its network may not be up yet.
  */
 export class QuorumSearch {
   readonly #options: QuorumSearchOptions
@@ -181,7 +181,7 @@ export class QuorumSearch {
     this.#options = options
   }
 
-  /** Resolves after the first look. */
+  /** Starts the search and resolves after the first attempt. */
   start(): Promise<void> {
     this.#looking = this.#look()
     return this.#looking

@@ -1,14 +1,14 @@
 /** Tracks the restoration of a lost journal for the metrics, the web page and the log. */
 import type { Clock } from '@baton/runtime'
 
-/** A segment that is fetched now. */
+/** The progress of the segment that is being downloaded. */
 export interface SegmentProgress {
   readonly firstTxid: number
   readonly lastTxid: number
-  /** Its source, `host:port`. */
+  /** The JournalNode that serves the segment, as `host:port`. */
   readonly from: string
   readonly fetchedBytes: number
-  /** undefined: not known yet. */
+  /** The size of the segment, or undefined until the response header arrives. */
   readonly totalBytes: number | undefined
 }
 
@@ -23,7 +23,7 @@ export interface RestorationView {
   readonly segment: SegmentProgress | undefined
   readonly segments: { readonly fetchedCount: number; readonly totalCount: number }
   readonly txns: { readonly fetchedCount: number; readonly totalCount: number }
-  /** Of all segments together. */
+  /** The number of bytes downloaded for all segments together. */
   readonly fetchedBytes: number
   readonly elapsedMs: number
 }
@@ -52,7 +52,7 @@ export class RestorationProgress {
     this.#clock = clock
   }
 
-  /** undefined: this journal was never without its disk. */
+  /** The current progress, or undefined if this journal has not needed a restoration. */
   get view(): RestorationView | undefined {
     if (this.#begunMs === undefined) return undefined
     const fetched = this.#segments.slice(0, this.#segmentsFetchedCount)
@@ -74,12 +74,12 @@ export class RestorationProgress {
     this.#dueMs = dueMs
   }
 
-  /** There is nothing to be restored: nobody has a journal of this name. */
+  /** Clears the waiting state, because no other JournalNode has this journal either. */
   waitsNoMore(): void {
     if (this.#state === 'waiting') this.#begunMs = undefined
   }
 
-  /** An attempt begins; what an earlier one fetched is fetched again. */
+  /** Starts a download attempt. Segments from an earlier attempt are downloaded again. */
   fetches(segments: readonly SegmentRange[]): void {
     this.#begin('fetching')
     this.#segments = segments
@@ -91,7 +91,7 @@ export class RestorationProgress {
     this.#reportedMs = this.#clock.now()
   }
 
-  /** True now and then, so that a large segment shows progress in the log. */
+  /** Returns true every ten seconds, so that the progress of a large download is logged. */
   isReportDue(): boolean {
     const now = this.#clock.now()
     if (now - this.#reportedMs < REPORT_INTERVAL_MS) return false
@@ -114,7 +114,7 @@ export class RestorationProgress {
     this.#current = undefined
   }
 
-  /** All segments are here and are checked and put in place. */
+  /** Records that all segments are downloaded and are now being verified and installed. */
   installs(): void {
     this.#state = 'installing'
   }
@@ -138,7 +138,7 @@ export class RestorationProgress {
   }
 }
 
-/** A segment in progress may hold more than was announced; it counts as announced. */
+/** Counts the txns that the manifests listed. An in-progress segment may have grown since. */
 function txnCountOf(segments: readonly SegmentRange[]): number {
   return segments.reduce((sum, { firstTxid, lastTxid }) => sum + lastTxid - firstTxid + 1, 0)
 }

@@ -1,14 +1,14 @@
-/** Fetches segments of other JournalNodes into `edits.sync`, to be taken over from there. */
+/** Downloads segments from other JournalNodes into `edits.sync`, from where they are installed. */
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 import type { StagedSegment } from '../storage/jn-format.ts'
 import type { JNStorage } from '../storage/jn-storage.ts'
 
-/** A log is rolled every two minutes or million edits; what is larger is no segment. */
+/** The size limit of a download. NameNodes roll their logs long before a segment is this large. */
 const SEGMENT_BYTES_MAX = 64 * 1024 ** 3
-/** Java `dfs.edit.log.transfer.timeout`. */
+/** The download fails after this long without data (Hadoop's `dfs.edit.log.transfer.timeout`). */
 const SILENCE_MS_MAX = 30_000
 
-/** Neither checks the segment nor makes it durable: taking it over does both. */
+/** Downloads a segment. It is verified and synced later, when it is installed. */
 export async function stageSegment(
   { fetch, signal }: { readonly fetch: SegmentFetch; readonly signal: AbortSignal },
   storage: JNStorage,

@@ -1,20 +1,19 @@
 /**
- * Holds one transfer of a segment to so many bytes a second (Java `DataTransferThrottler`), so that
- * a long one leaves disk and network to the writers. Time that was not used is made up for by half
- * a second at most, as in Java.
+ * Limits the bandwidth of one segment transfer (Java `DataTransferThrottler`), so that it does not
+ * slow down the writers. As in Hadoop, at most half a second of unused bandwidth is carried over.
  */
 import { sleep } from '@baton/runtime'
 import type { Clock, SentFile } from '@baton/runtime'
 import type { SegmentFetch } from '../../edit-log/http-get.ts'
 
 const CREDIT_MS_MAX = 500
-/** A slow transfer goes in small pieces, so that its reader does not time out. */
+/** A slow transfer is sent in small pieces, so that its reader does not time out. */
 const PIECE_SHARE_OF_SECOND = 0.25
 
 export class TransferThrottle {
   readonly #clock: Pick<Clock, 'now' | 'after'>
   readonly #bytesPerSecMax: number
-  /** When the next bytes may go. */
+  /** The earliest time at which the next bytes may be transferred. */
   #dueMs: number
 
   constructor(clock: Pick<Clock, 'now' | 'after'>, bytesPerSecMax: number) {
@@ -23,12 +22,12 @@ export class TransferThrottle {
     this.#dueMs = clock.now()
   }
 
-  /** How many of these bytes to move at once. */
+  /** Returns how many of these bytes to transfer in one piece. */
   piece(bytes: number): number {
     return Math.min(bytes, Math.ceil(this.#bytesPerSecMax * PIECE_SHARE_OF_SECOND))
   }
 
-  /** Resolves when so many bytes may be moved. */
+  /** Waits until the rate limit allows this many bytes to be transferred. */
   async admit(bytes: number): Promise<void> {
     const waitMs = this.#dueMs - this.#clock.now()
     if (waitMs > 0) await sleep(this.#clock, waitMs)
@@ -49,7 +48,7 @@ export function throttledFile(file: SentFile, throttle: TransferThrottle): SentF
   }
 }
 
-/** Limits each fetch by itself. `bytesPerSecMax` undefined: no limit. */
+/** Limits the bandwidth of each download separately, unless `bytesPerSecMax` is undefined. */
 export function throttledFetch(
   fetch: SegmentFetch,
   clock: Pick<Clock, 'now' | 'after'>,

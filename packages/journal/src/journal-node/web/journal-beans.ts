@@ -1,4 +1,4 @@
-/** `/jmx`: beans by the names and attributes of Java's JournalNode, which dashboards read. */
+/** Builds the beans of `/jmx`, with the same names and attributes as Hadoop's JournalNode. */
 import { INVALID_TXID } from '@baton/hadoop'
 import type { StorageInfo } from '@baton/hadoop'
 import { lagTxnCount } from '../../core/journal-node/journal-state.ts'
@@ -9,7 +9,7 @@ import { processBean, rpcBean } from './process-beans.ts'
 
 const SERVICE = 'Hadoop:service=JournalNode'
 
-/** `query`: a name as Java's `ObjectName` has it, with `*` for any text; absent: all. */
+/** Returns the beans that match `query`, a JMX `ObjectName` pattern, or all beans without one. */
 export function journalBeans(node: JournalNodeView, query: string | undefined): readonly Bean[] {
   const journals = [...node.journals.values()]
   const beans = [
@@ -42,8 +42,8 @@ function partsOf(name: string): readonly [string, readonly string[]] {
 }
 
 /**
- * `*` is any text, `?` any character. Not by a regular expression, which some patterns keep busy
- * for minutes: only the last `*` is ever tried again, one character further on.
+ * Matches a wildcard pattern in which `*` is any text and `?` is any character. A regular
+ * expression could take minutes on some patterns, so this backtracks only to the last `*`.
  */
 function isLike(text: string, pattern: string): boolean {
   let at = 0
@@ -90,7 +90,7 @@ function infoBean(node: JournalNodeView): Bean {
   }
 }
 
-/** As Java prints a map (HDFS-16461). */
+/** Formats the storage info in the way that Java prints a map (HDFS-16461). */
 function storageInWords(info: StorageInfo | undefined): string {
   const { clusterID = '', cTime = 0, namespceID = 0, layoutVersion = 0 } = info ?? {}
   const ids = `ClusterId=${clusterID}, CreationTime=${cTime}, NamespaceId=${namespceID}`
@@ -129,7 +129,7 @@ function journalBean(node: JournalNodeView, journal: JournalDriver): Bean {
     LastPromisedEpoch: state.promisedEpoch,
     LastWriterEpoch: state.writerEpoch,
     LastJournalTimestamp: Math.round(metrics.lastJournalMs),
-    // One that is out of use hears nothing, so its lag is unknown.
+    // A journal that is out of use does not learn the committed txid, so its lag is unknown.
     ...(outOfUse === undefined
       ? { CurrentLagTxns: lagTxnCount(state) }
       : { WhyOutOfUse: outOfUse }),

@@ -1,7 +1,6 @@
 /**
- * What a JournalNode answers on its web port: `/getJournal` for NameNodes and other JournalNodes
- * (Java `GetJournalEditServlet`), `/jmx` and `/prom` for dashboards, health for load balancers, a page
- * for people.
+ * Serves the JournalNode's web port: `/getJournal` for NameNodes and other JournalNodes (Java
+ * `GetJournalEditServlet`), `/jmx` and `/prom` for monitoring, health checks, and a status page.
  */
 import { PROMETHEUS_TYPE, textAnswer } from '@baton/runtime'
 import type { HttpAnswer, HttpCaller } from '@baton/runtime'
@@ -27,7 +26,7 @@ export class JournalHttp {
     this.#node = node
   }
 
-  /** `target`: path and query of a GET. Never rejects for what a peer sent. */
+  /** Answers a GET for `target`, the path and query. Invalid requests get an error response. */
   async answer(target: string, caller?: HttpCaller): Promise<HttpAnswer> {
     const base = 'http://journalnode'
     if (!URL.canParse(target, base)) return failure(400, 'not a valid target')
@@ -60,7 +59,7 @@ export class JournalHttp {
     return textAnswer(503, why.join(''))
   }
 
-  /** As Java `JMXJsonServlet`: `get` is one attribute, `BEAN::ATTRIBUTE`. */
+  /** Serves `/jmx` (Java `JMXJsonServlet`). `get=BEAN::ATTRIBUTE` selects a single attribute. */
   #jmx(query: Query): HttpAnswer {
     const get = query.get('get')
     const [bean, attribute, ...more] = get?.split('::') ?? []
@@ -80,7 +79,9 @@ export class JournalHttp {
     return json({ beans: found }, found.some(one => 'result' in one) ? 404 : 200)
   }
 
-  /** As Java `GetJournalEditServlet.isValidRequestor`. */
+  /**
+   * Returns an error if the caller may not fetch edits (`GetJournalEditServlet.isValidRequestor`).
+   */
   #refusalOf(caller: HttpCaller | undefined): HttpAnswer | undefined {
     const { mayFetch } = this.#node.options
     if (mayFetch === undefined) return undefined
@@ -149,7 +150,10 @@ async function segmentAnswer(
   return { status: 200, headers, body: { file, sizeBytes } }
 }
 
-/** `lv:nsid:ctime:clusterid`; absent is accepted. Only namespace and cluster count, as in Java. */
+/**
+ * Returns an error message if the caller's storage info (`lv:nsid:ctime:clusterid`) belongs to
+ * another namespace or cluster. As in Hadoop, the other fields are ignored, and it may be absent.
+ */
 function foreignStorage({ state }: JournalDriver, theirs: string | null): string | undefined {
   if (theirs === null) return undefined
   const [, namespaceId = '', , ...cluster] = theirs.split(':')
@@ -171,7 +175,7 @@ function json(value: object, status = 200): HttpAnswer {
   return text('application/json; charset=utf8', jmxText(value), status)
 }
 
-/** Like Jetty's pages: readers look for the reason in the title. */
+/** Builds an error page like Jetty's, because clients read the reason from its title. */
 function failure(status: number, message: string): HttpAnswer {
   const safe = escaped(message)
   const page =

@@ -1,17 +1,17 @@
-/** What the web port knows of its JournalNode. */
+/** The parts of a JournalNode that its web port uses. */
 import type { IpcServer } from '@baton/hadoop'
 import type { Address, Clock, HttpCaller } from '@baton/runtime'
 import type { JournalDriver } from '../journal-driver.ts'
 
 export interface JournalNodeView {
-  /** The web port is there before it serves. */
+  /** False during startup, because the web port opens before the RPC port. */
   readonly isServing: boolean
   readonly startedMs: number
   readonly rpcAddress: Address
   readonly rpc: Pick<IpcServer, 'metrics' | 'callCount' | 'connectionCount'>
-  /** By id: those that were asked for. */
+  /** The journals that have been opened, by id. */
   readonly journals: ReadonlyMap<string, JournalDriver>
-  /** Formatted when it started. */
+  /** The ids of the journals that were formatted at startup. */
   readonly storedIds: readonly string[]
   journal(id: string, nameServiceId: string | undefined): Promise<JournalDriver>
   readonly options: {
@@ -24,15 +24,15 @@ export interface JournalNodeView {
   }
 }
 
-/** What a process knows of itself. */
+/** Memory and garbage collection statistics of the process. */
 export interface ProcessFigures {
   readonly heapUsedBytes: number
-  /** Taken from the system, used or not. */
+  /** The heap memory obtained from the operating system, whether or not it is in use. */
   readonly heapCommittedBytes: number
   readonly heapBytesMax: number
-  /** Of buffers, which lie outside the heap. */
+  /** The memory of buffers, which are outside the heap. */
   readonly externalBytes: number
-  /** Since the start. */
+  /** The number of garbage collections since startup. */
   readonly gcCount: number
   readonly gcMs: number
 }

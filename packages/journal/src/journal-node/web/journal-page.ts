@@ -1,4 +1,4 @@
-/** A page for people: what this JournalNode holds, and whether it is behind. */
+/** Renders the status page, which shows each journal's state and lag. */
 import { INVALID_TXID } from '@baton/hadoop'
 import { formatAddress, unreachable } from '@baton/runtime'
 import { lagTxnCount } from '../../core/journal-node/journal-state.ts'
@@ -20,7 +20,7 @@ const COLUMNS: readonly (readonly [string, (journal: JournalDriver) => string | 
   ['lost disk', ({ restorationView }) => restorationInWords(restorationView)],
 ]
 
-/** What the restoration waits for, or how far it is. */
+/** Describes the progress of a restoration, or the reason why it is waiting. */
 function restorationInWords(view: RestorationView | undefined): string {
   if (view === undefined) return '-'
   const seconds = `${(view.elapsedMs / 1_000).toFixed(1)} s`

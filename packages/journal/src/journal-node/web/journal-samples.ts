@@ -1,4 +1,4 @@
-/** `/prom`: the numbers of `/jmx`, by the names and labels of Hadoop's Prometheus sink. */
+/** Renders the metrics of `/jmx` for `/prom`, named and labeled as by Hadoop's Prometheus sink. */
 import { prometheusText } from '@baton/runtime'
 import type { Metric, Sample } from '@baton/runtime'
 import { journalBeans } from './journal-beans.ts'

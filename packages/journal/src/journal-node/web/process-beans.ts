@@ -1,4 +1,4 @@
-/** The beans of `/jmx` that every Hadoop daemon has: of its process, and of its RPC port. */
+/** Builds the `/jmx` beans that every Hadoop daemon has: the process and RPC metrics. */
 import type { Bean, JournalNodeView } from './journal-node-view.ts'
 
 const MEBIBYTE = 1024 * 1024
