@@ -30,7 +30,7 @@ test('the client tells an oversized request and lost data from an outage, and re
   })
   teardown.add(() => zk.close())
   const large = new PersistentNode(zk, '/large', Buffer.alloc(2 * 1024 * 1024))
-  await expect(large.start()).rejects.toThrow('its limit, jute.maxbuffer, is below that')
+  await expect(large.start()).rejects.toThrow('its limit, jute.maxbuffer, is too low')
 
   const node = new PersistentNode(zk, '/services/one', Buffer.from('here'))
   await node.start()

@@ -156,7 +156,10 @@ test('the log distinguishes a detached session from a closed one', async () => {
   link?.onData(grant())
   zk.detach()
   await turn()
-  expect(runtime.logged).toEqual(['session connected', 'connection dropped, the session lives on'])
+  expect(runtime.logged).toEqual([
+    'session connected',
+    'connection dropped; the session stays open',
+  ])
   const never = start()
   never.zk.detach()
   await turn()

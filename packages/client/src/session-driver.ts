@@ -35,7 +35,7 @@ const WARN_EVERY_MS = 60_000
 const closeWords: Readonly<Record<CloseCause['kind'], string>> = {
   end: 'the server closed the connection',
   reset: 'the connection broke',
-  local: 'the connection was closed here',
+  local: 'the client closed the connection',
 }
 
 export interface SessionDriverOptions {
@@ -144,7 +144,7 @@ export class SessionDriver {
     const fields = { state, reason, session: session === undefined ? undefined : `0x${session}` }
     const { logger } = this.#runtime
     const left = reason === DETACHED && session !== undefined
-    if (left) logger.info(fields, 'connection dropped, the session lives on')
+    if (left) logger.info(fields, 'connection dropped; the session stays open')
     else if (state === 'connected' || state === 'closed') logger.info(fields, `session ${state}`)
     else logger.warn(fields, `session ${state}: ${reason}`)
   }
@@ -192,7 +192,7 @@ export class SessionDriver {
     if (this.#link !== link) {
       connection.onData = () => {}
       connection.onClose = () => {}
-      return connection.destroy('another attempt took its place')
+      return connection.destroy('a newer connection attempt replaced this one')
     }
     link.connection = connection
     connection.onData = bytes => this.#fromWorld({ kind: 'data', generation, bytes })

@@ -20,7 +20,7 @@ const cases: readonly (readonly [string, Buffer, string])[] = [
   ['text', Buffer.from('HTTP/1.1 400 Bad Request\r\n'), 'frame of 1213486160 bytes'],
   ['a header cut short', hex('000000020000'), 'int: 4 bytes expected, 2 left'],
   ['an empty frame', hex('00000000'), 'int: 4 bytes expected, 0 left'],
-  ['a reply to another request', reply(5), 'a reply to xid 5 where 1 is due'],
+  ['a reply to another request', reply(5), 'a reply to xid 5 where 1 was expected'],
   ['a body cut short', reply(1), 'int: 4 bytes expected, 0 left'],
   ['a ping reply that nobody asked for', reply(-2), 'an unexpected ping reply'],
   ['an auth reply that nobody asked for', reply(-4), 'an unexpected authentication reply'],

@@ -48,7 +48,7 @@ function afterLongRequest(): CoreBench {
 test('reports jute.maxbuffer if two servers close the connection on a large request', () => {
   expect(afterLongRequest().closed()).toContain(
     'fail setData /a: the request has 5022 bytes, and the server closes the connection at that size: ' +
-      'its limit, jute.maxbuffer, is below that (marshallingError), server s2:1',
+      'its limit, jute.maxbuffer, is too low (marshallingError), server s2:1',
   )
 })
 

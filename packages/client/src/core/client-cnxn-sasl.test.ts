@@ -36,7 +36,7 @@ test('queued requests are sent only after the login has completed', () => {
 test.each([
   [
     'the server',
-    /^fail delete \/a: the server refused the login by SASL/,
+    /^fail delete \/a: the server refused the SASL login/,
     (bench: CoreBench) => bench.data(challenge(2, null, ErrorCode.authFailed)),
   ],
   [
@@ -59,7 +59,7 @@ test('a slow login drops the connection before the session can expire', () => {
   bench.goLive()
   bench.say('first')
   const [line] = bench.ticksUntil(4_100)
-  expect(line).toBe('4010: disconnect: the login by SASL took too long')
+  expect(line).toBe('4010: disconnect: the SASL login timed out')
 })
 
 test('an unexpected reply during the login drops the connection', () => {

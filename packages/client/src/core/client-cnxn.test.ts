@@ -72,7 +72,7 @@ describe('a disconnect', () => {
     expect(bench.closed('refused')).toEqual(['disconnect: refused', 'connect s2:1'])
     expect(bench.closed('refused')).toEqual([
       'disconnect: refused',
-      'fail delete /a: no server could be reached, so it was not sent; the last try: refused' +
+      'fail delete /a: no server could be reached, so the request was not sent; last error: refused' +
         ' (connectionLoss), server s2:1',
     ])
     expect(bench.ticksUntil(100)).toEqual(['100: connect s1:1'])
@@ -245,7 +245,7 @@ describe('closing', () => {
     bench.goLive()
     bench.submit({ kind: 'delete', path: '/a' })
     expect(bench.detach()).toEqual([
-      'disconnect: detached; the session lives on at the server',
+      'disconnect: detached; the session stays open on the server',
       `fail delete /a: ${lost}, server s1:1`,
       'state closed',
     ])
@@ -264,7 +264,7 @@ describe('the check for data loss', () => {
     for (let isAsked = false; !isAsked;) {
       const lines = [...bench.connected(), ...bench.closed('the server closed the connection')]
       expect(lines[1]).toBe(
-        'disconnect: the server closed the connection without an answer: it does not serve, or it is ' +
+        'disconnect: the server closed the connection without an answer: it is not serving, or it is ' +
           'behind what this client has seen (zxid 0x29)',
       )
       if (bench.core.wakeAt < Infinity) bench.tick(Math.max(bench.now, bench.core.wakeAt))

@@ -342,7 +342,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     }
     const reason =
       `the coordination service has lost data: its newest zxid is ${hex(zxid)}, and this client has ` +
-      `seen ${hex(this.conversation.lastZxidSeen)}. The session is gone with it`
+      `seen ${hex(this.conversation.lastZxidSeen)}. The session is lost too`
     this.#checksForDataLoss = false
     this.hasLostData = true
     this.conversation.lastZxidSeen = 0
@@ -404,7 +404,7 @@ export class ClientCnxn implements Core<Input, Effect> {
   #onClosed(generation: number, reason: string): void {
     if (generation !== this.#generation || !this.#isLinked) return
     const seen = hex(this.conversation.lastZxidSeen)
-    const why = `it does not serve, or it is behind what this client has seen (zxid ${seen})`
+    const why = `it is not serving, or it is behind what this client has seen (zxid ${seen})`
     const words = this.#isUnanswered ? `${reason} without an answer: ${why}` : reason
     this.#drop(words, { isClosedByServer: true })
   }
@@ -433,7 +433,7 @@ export class ClientCnxn implements Core<Input, Effect> {
     } else {
       this.#phase = 'pausing'
       this.#phaseEndsAt = this.#now + pauseMs
-      const detail = `no server could be reached, so it was not sent; the last try: ${reason}`
+      const detail = `no server could be reached, so the request was not sent; last error: ${reason}`
       this.conversation.failWaiting(ErrorCode.connectionLoss, this.#link(), detail)
       if (!wasLive) this.conversation.failSuspect(ErrorCode.connectionLoss, this.#link())
     }
@@ -470,14 +470,14 @@ export class ClientCnxn implements Core<Input, Effect> {
     if (!this.#connectDeadline.passed(this.#phaseEndsAt, this.#now)) return
     const ms = this.#options.connectTimeoutMs
     if (this.#phase === 'dialing') return this.#drop(`no connection within ${ms} ms`)
-    if (this.#phase === 'login') return this.#drop('the login by SASL took too long')
+    if (this.#phase === 'login') return this.#drop('the SASL login timed out')
     this.#drop(`no answer to the session request within ${ms} ms`)
   }
 
   #checkLiveness(): void {
     const heard = this.#liveness.lastHeardMs
     if (this.#liveness.isSilent(this.conversation.oldestSentAt, this.#now)) {
-      return this.#drop(`nothing was heard for ${Math.round(this.#now - heard)} ms`)
+      return this.#drop(`the server sent nothing for ${Math.round(this.#now - heard)} ms`)
     }
     if (this.#now >= this.#probeAt) this.#probe()
     if (this.#now < this.#liveness.pingDueAt) return

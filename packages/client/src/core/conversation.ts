@@ -279,7 +279,7 @@ export class Conversation {
     }
     this.#earlyXid = undefined
     if (header.err !== ErrorCode.ok) {
-      const reason = `the server refused the login by SASL (${errorName(header.err)})`
+      const reason = `the server refused the SASL login (${errorName(header.err)})`
       return { kind: 'authFailed', reason }
     }
     return Uint8Array.from(SaslToken.read(reader).token ?? [])
@@ -339,7 +339,7 @@ export class Conversation {
     const packet = this.#queue.oldestSent
     if (packet === undefined) return broken(`a reply to xid ${header.xid}, which was never sent`)
     if (packet.xid !== header.xid) {
-      return broken(`a reply to xid ${header.xid} where ${packet.xid} is due`)
+      return broken(`a reply to xid ${header.xid} where ${packet.xid} was expected`)
     }
     const answered = this.#readAnswer(packet, header, reader, link)
     this.#queue.answered()
@@ -439,7 +439,7 @@ export class Conversation {
     const bytes = this.#suspect.bytes.length - 4
     const detail =
       `the request has ${bytes} bytes, and the server closes the connection at that size: its limit, ` +
-      'jute.maxbuffer, is below that'
+      'jute.maxbuffer, is too low'
     // Two outages in a row look the same, and the first server may have carried the request out.
     this.failSuspect(ErrorCode.marshallingError, link, detail)
   }

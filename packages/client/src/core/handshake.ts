@@ -48,7 +48,7 @@ export function readGrant(payload: Uint8Array, asked: SessionCredentials | undef
   const isReadOnly = reader.remaining > 0 && reader.boolean()
   if (timeOut <= 0) return { kind: 'expired', reason: 'the server says that the session is gone' }
   if (asked !== undefined && sessionId !== asked.id) {
-    const reason = 'the server answered with a new session instead of the one asked for'
+    const reason = 'the server answered with a new session instead of resuming the old one'
     return { kind: 'expired', reason }
   }
   if (sessionId === 0n || passwd === null || passwd.length > PASSWORD_BYTES_MAX) {

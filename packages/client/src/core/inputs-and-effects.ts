@@ -24,7 +24,7 @@ export type SessionState =
   | 'closed'
 
 /** The reason given for the state `closed` after `detach`, which leaves the session open. */
-export const DETACHED = 'detached; the session lives on at the server'
+export const DETACHED = 'detached; the session stays open on the server'
 
 export interface AuthInfo {
   readonly scheme: string

@@ -45,7 +45,7 @@ describe('a connection timeout', () => {
     const bench = live()
     expect(bench.ticksUntil(4_009)).toEqual([`2000: ${PING}`, `4000: ${PING}`])
     expect(bench.ticksUntil(4_010)).toEqual([
-      '4010: disconnect: nothing was heard for 4010 ms',
+      '4010: disconnect: the server sent nothing for 4010 ms',
       '4010: connect s1:1',
       '4010: state disconnected',
     ])

@@ -14,7 +14,7 @@ const EXIT_NOT_EXECUTABLE = 126
 const EXIT_NOT_FOUND = 127
 const EXIT_SIGNAL_BASE = 128
 const EXIT_KILLED = EXIT_SIGNAL_BASE + constants.signals.SIGKILL
-const SURVIVED_MARK = '\n[killed, but it has not ended]\n'
+const SURVIVED_MARK = '\n[the process was killed but has not exited]\n'
 
 /**
  * Loads execa ahead of time. Daemons call this because an upgrade may replace their files on disk
