@@ -160,13 +160,13 @@ describe('damaged files', () => {
       'the VERSION of a NameNode',
       edit('VERSION', /JOURNAL_NODE/, 'NAME_NODE'),
       INCONSISTENT,
-      /is of a NAME_NODE, a directory of a JOURNAL_NODE is expected/,
+      /has storage type NAME_NODE, but JOURNAL_NODE is expected/,
     ],
     [
       'a namespace that is no number',
       edit('VERSION', /namespaceID=7/, 'namespaceID=seven'),
       INCONSISTENT,
-      /no number in namespaceID/,
+      /non-numeric value for namespaceID/,
     ],
     [
       'a layout before ops had their length',
@@ -247,13 +247,13 @@ describe('damaged files', () => {
       'a damaged first op before whole ones',
       both(remove('paxos/6'), flip(OPEN, IN_OP)),
       INCONSISTENT,
-      /wrong checksum at txid \d with ops behind it: the file is damaged/,
+      /wrong checksum at txid \d although valid ops follow: the file is damaged/,
     ],
     [
       'a damaged header before whole ops',
       both(remove('paxos/6'), flip(OPEN, IN_HEADER)),
       INCONSISTENT,
-      /with flags in its header with ops behind it: the file is damaged/,
+      /with flags in its header although valid ops follow: the file is damaged/,
     ],
     [
       'two segments with the same first txid',
@@ -442,11 +442,16 @@ describe('forbidden requests', () => {
 
   test.each<readonly [what: string, request: object, className: string, why: RegExp]>([
     ['a wrong checksum', batch(damaged), IO, /has a wrong checksum at txid 10/],
-    ['a txid that is not due', batch(editOps(11, 2)), IO, /has txid 11 where 10 is due/],
-    ['a txid twice', batch(Buffer.concat([editOp(10), editOp(10)])), IO, /txid 10 where 11 is due/],
+    ['a txid that is not due', batch(editOps(11, 2)), IO, /has txid 11 where 10 was expected/],
+    [
+      'a txid twice',
+      batch(Buffer.concat([editOp(10), editOp(10)])),
+      IO,
+      /txid 10 where 11 was expected/,
+    ],
     ['ops that end too early', batch(editOps(10, 2).subarray(0, 30)), IO, /ends before txid 11/],
     ['fewer ops than announced', batch(editOps(10, 1)), IO, /ends before txid 11/],
-    ['more ops than announced', batch(editOps(10, 3)), IO, /goes on after its 2 txns/],
+    ['more ops than announced', batch(editOps(10, 3)), IO, /has extra bytes after its 2 txns/],
     ['padding', batch(new Uint8Array(40).fill(0xff)), IO, /ends before txid 10/],
     ['no op at all', batch(new Uint8Array(0)), IO, /ends before txid 10/],
     ['a gap', batch(editOps(12, 2), { firstTxnId: 12 }), OUT_OF_SYNC, /txid 12 expecting .*=10/],

@@ -1,9 +1,9 @@
-/* Files of a Java JournalNode (Hadoop 3.4.3), as they stood on its disk. */
+/* Files copied from the disk of a Hadoop 3.4.3 JournalNode. */
 
 interface JavaFile {
   readonly name: string
   readonly hex: string
-  /** Behind `hex` comes padding up to here. */
+  /** The file size. The bytes after `hex` are padding. */
   readonly sizeBytes: number
 }
 

@@ -1,4 +1,4 @@
-/* A journal's core with a store that always succeeds, unless told otherwise, and ops to write. */
+/* Runs a journal's core with a fake storage that succeeds by default, and builds ops for tests. */
 import CRC32 from 'crc-32'
 import type { NamespaceInfo, RequestInfo } from '@baton/hadoop'
 import { Journal } from '../src/core/journal-node/journal.ts'
@@ -29,7 +29,7 @@ export const FORMATTED: StoredJournal = {
   accepted: [],
 }
 
-/** One op of the edit log, the body of no meaning. */
+/** Builds an edit log op with an arbitrary body. */
 export function op(txid: number, body = new Uint8Array(3), opcode = 3): Uint8Array {
   const bytes = new Uint8Array(17 + body.length)
   const view = new DataView(bytes.buffer)
@@ -50,12 +50,12 @@ export function startOp(txid: number): Uint8Array {
   return op(txid, new Uint8Array(0), OP_START_LOG_SEGMENT)
 }
 
-/** A segment from its begin on. */
+/** Builds the ops of a segment, beginning with its start op. */
 export function segmentOps(firstTxid: number, lastTxid: number): Uint8Array {
   return Buffer.concat([startOp(firstTxid), ops(firstTxid + 1, lastTxid - firstTxid)])
 }
 
-/** Calls of one writer, numbered as it would. */
+/** Builds one writer's calls, with increasing IPC serial numbers. */
 export class Writer {
   readonly epoch: number
   serial = 0
@@ -103,7 +103,7 @@ export class Writer {
 type Answer = object | Error
 type Outcomes = (operation: StorageOperation) => StorageOutcome | undefined
 
-/** The core, its calls answered one by one; every operation is noted. */
+/** Drives the core one call at a time and records every storage operation. */
 export class JournalWorld {
   readonly journal: Journal
   readonly done: StorageOperation[] = []
@@ -122,7 +122,7 @@ export class JournalWorld {
     return this.done.map(({ kind }) => kind)
   }
 
-  /** Carries the call out to its end. */
+  /** Runs a call to completion. */
   call(call: JournalCall): Answer {
     const ticket = this.send(call)
     while (this.#pending !== undefined) this.settle()
@@ -131,7 +131,7 @@ export class JournalWorld {
     return answer
   }
 
-  /** Hands the call in; what it needs of the disk waits for `settle`. */
+  /** Submits a call. Its storage operations do not complete until `settle` is called. */
   send(call: JournalCall): number {
     const ticket = this.#ticket++
     this.#take(this.journal.step({ kind: 'call', ticket, client: '/127.0.0.1', call }))

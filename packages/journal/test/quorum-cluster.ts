@@ -1,4 +1,4 @@
-/* JournalNodes and writers on simulated hosts: the drivers as they ship, over simulated wires. */
+/* Runs the production JournalNode and writer code on simulated hosts and a simulated network. */
 import { assert } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import type { SimProcess, SimulationOptions } from '@baton/simulation'
@@ -23,7 +23,7 @@ export interface Outcome<T> {
 export class QuorumCluster {
   readonly sim: Simulation
   readonly nodes = new Map<string, { process: SimProcess; node: JournalNode }>()
-  /** Edits are served from memory. */
+  /** The size of each JournalNode's edits cache. */
   readonly cacheBytesMax: number
   #writerCount = 0
   #startingCount = 0
@@ -72,7 +72,7 @@ export class QuorumCluster {
     return readJournalNodeConfig(conf)
   }
 
-  /** Until every JournalNode that was started serves. */
+  /** Waits until every started JournalNode is serving. */
   serving(): Promise<void> {
     return this.sim.runUntil(() => this.#startingCount === 0)
   }
@@ -112,7 +112,7 @@ export class QuorumCluster {
     return new Writer(this.sim, process, journal, real)
   }
 
-  /** One step of an upgrade, asked of all JournalNodes by a process of its own. */
+  /** Runs one upgrade step on all JournalNodes from a separate process. */
   async upgrade<T>(step: (upgrader: Upgrader) => Promise<T>): Promise<T> {
     let done: Promise<T> | undefined
     let isOver = false
@@ -131,7 +131,7 @@ export class QuorumCluster {
     return done
   }
 
-  /** Formatted, recovered. */
+  /** Creates a writer that has formatted and recovered the journal. */
   async activeWriter(options: Partial<QuorumJournalOptions> = {}): Promise<Writer> {
     const writer = await this.writer(options)
     await writer.run(journal => journal.format(false))
@@ -139,7 +139,7 @@ export class QuorumCluster {
     return writer
   }
 
-  /** What a JournalNode's directory holds, by file name. */
+  /** Lists the files in a JournalNode's directory. */
   files(name: string): readonly string[] {
     const current = '/edits/j/current/'
     const paths = this.sim.host(name).disk.paths()
@@ -162,7 +162,7 @@ export class Writer {
   readonly process: SimProcess
   readonly journal: QuorumJournal
 
-  /** Over its own network. */
+  /** Downloads segments over this writer's simulated network. */
   readonly transfer: SegmentFetch
 
   constructor(
@@ -177,7 +177,7 @@ export class Writer {
     this.journal = journal
   }
 
-  /** Starts it; the outcome is there once time has passed. */
+  /** Starts the work. Its outcome is filled in as the simulation advances. */
   begin<T>(work: (journal: QuorumJournal) => Promise<T>): Outcome<T> {
     const outcome: Outcome<T> = {}
     work(this.journal).then(
@@ -187,7 +187,7 @@ export class Writer {
     return outcome
   }
 
-  /** Runs it to its end. Rejects as it does. */
+  /** Runs the work to completion and returns its result or throws its error. */
   async run<T>(work: (journal: QuorumJournal) => Promise<T>): Promise<T> {
     const outcome = this.begin(work)
     await this.#sim.runUntil(() => 'result' in outcome || 'error' in outcome)

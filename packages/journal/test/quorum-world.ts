@@ -1,4 +1,4 @@
-/* A writer's core among JournalNodes whose answers the test says. */
+/* Runs a writer's core against JournalNodes whose answers the test scripts. */
 import type { PrepareRecoveryResponse } from '@baton/hadoop'
 import { QuorumError } from '../src/core/writer/quorum-error.ts'
 import type { NodeOutcome } from '../src/core/writer/quorum-call.ts'
@@ -13,7 +13,9 @@ import type {
 import { QuorumJournalManager } from '../src/core/writer/quorum-journal-manager.ts'
 import { NAMESPACE, ops, startOp } from './journal-world.ts'
 
-/** Undefined: the call stays under way until the test answers it. */
+/**
+ * Returns a JournalNode's answer, or undefined to leave the call pending until the test answers.
+ */
 export type Script = (node: number, call: NodeCall) => NodeOutcome | undefined
 
 export interface Made {
@@ -35,13 +37,13 @@ export const unreachable: NodeOutcome = {
 export const newer = (epoch: number): NodeOutcome =>
   refused(`IPC's epoch 1 is less than the last promised epoch ${epoch} ; journal id: j`)
 
-/** A fresh journal, everything done as asked. */
+/** A script for an empty journal on which every call succeeds. */
 export function willing(node: number, { method }: NodeCall): NodeOutcome {
   if (method !== 'getJournalState') return ok()
   return ok({ lastPromisedEpoch: 0, httpPort: 8_480 + node })
 }
 
-/** A journal whose newest segment begins at `txid`, with these parts of it. */
+/** A script for a journal whose newest segment starts at `txid` and has the given copies. */
 export function withSegment(
   txid: number,
   parts: readonly (PrepareRecoveryResponse | undefined)[],
@@ -96,7 +98,7 @@ export class QuorumWorld {
     if (this.core.phase === 'ready') this.#beginTxid = txid
     return this.#send(ticket => ({ kind: 'startLogSegment', ticket, txid, layoutVersion: -67 }))
   }
-  /** The first op of a segment is the one that begins it. */
+  /** Writes edits. By default, the first op of a segment is its start op. */
   journal(firstTxid: number, count = 1, records = this.#records(firstTxid, count)): number {
     return this.#send(ticket => ({ kind: 'journal', ticket, firstTxid, count, records }))
   }
@@ -106,7 +108,7 @@ export class QuorumWorld {
   finalize(firstTxid: number, lastTxid: number): number {
     return this.#send(ticket => ({ kind: 'finalizeLogSegment', ticket, firstTxid, lastTxid }))
   }
-  /** Ends the segment at `lastTxid` and begins the next; its first op is the txid returned. */
+  /** Finalizes the segment at `lastTxid`, starts the next one and returns its first txid. */
   roll(lastTxid: number): number {
     this.finalize(this.#beginTxid, lastTxid)
     this.start(lastTxid + 1)
@@ -127,7 +129,7 @@ export class QuorumWorld {
     this.step({ kind: 'tick' })
   }
 
-  /** Moves time from one due moment to the next, as the driver's timer does. */
+  /** Advances the time from one deadline to the next, as the driver's timer does. */
   passSteadily(ms: number): void {
     const endMs = this.now + ms
     for (let ticks = 0; ; ticks += 1) {
@@ -139,14 +141,14 @@ export class QuorumWorld {
     this.now = endMs
   }
 
-  /** Ready to write, with a segment open from `txid`. */
+  /** Recovers the journal and opens a segment at `txid`. */
   open(txid = 1): this {
     this.recover()
     this.start(txid)
     return this
   }
 
-  /** The same, with the op that begins it acknowledged: `txid` + 1 is next. */
+  /** Like `open`, and also writes the start op, so that the next txid is `txid` + 1. */
   begun(txid = 1): this {
     this.open(txid).journal(txid)
     return this
@@ -157,7 +159,7 @@ export class QuorumWorld {
     this.step({ kind: 'answer', node, outcome })
   }
 
-  /** Every call under way, and those that follow, by the script. */
+  /** Answers all pending and future calls with the script. */
   settle(script: Script): void {
     this.script = script
     for (const [node, call] of [...this.underWay]) {

@@ -1,4 +1,4 @@
-/* What a journal may be found to hold after a crash within an operation, told without files. */
+/* A model of the states that a journal may be in after a crash during a storage operation. */
 import type { StorageInfo } from '@baton/hadoop'
 import type {
   StorageOperation,
@@ -16,11 +16,11 @@ export interface Model {
   readonly promised: number
   readonly writer: number
   readonly segments: ReadonlyMap<number, ModelSegment>
-  /** End and epoch of what was accepted, by first txid. */
+  /** The last txid and epoch of each accepted recovery, by first txid. */
   readonly accepted: ReadonlyMap<number, { readonly end: number; readonly epoch: number }>
   readonly open: number | undefined
   readonly fetched: { readonly txid: number; readonly end: number } | undefined
-  /** When an upgrade began, and what a rollback goes back to. */
+  /** The state when the current upgrade began, and the state that a rollback restores. */
   readonly begun: Model | undefined
   readonly previous: Model | undefined
 }
@@ -37,7 +37,7 @@ export const BLANK: Model = {
   previous: undefined,
 }
 
-/** What may be found after a crash within the operation; the last one is what it ends with. */
+/** Returns the states that a crash during the operation may leave. The last is its final state. */
 export function outcomesOf(before: Model, operation: StorageOperation): readonly Model[] {
   const steps = stepsOf(before, operation)
   return [before, ...steps]
@@ -131,7 +131,7 @@ function forget(m: Model, txid: number): Model {
 
 type Accepted = Extract<StorageOperation, { kind: 'saveAccepted' }>['data']
 
-/** From here on a start installs what was fetched. */
+/** Once the decision is saved, a restart installs the downloaded segment. */
 function accept(m: Model, { segmentState, acceptedInEpoch: epoch }: Accepted): Model {
   const { startTxId: txid, endTxId: end } = segmentState
   const accepted = new Map(m.accepted).set(txid, { end, epoch })
@@ -141,7 +141,7 @@ function accept(m: Model, { segmentState, acceptedInEpoch: epoch }: Accepted): M
     : put({ ...m, accepted }, fetched.txid, whole(fetched.end, true))
 }
 
-/** Decisions first, then files by name: finalized ones before those in progress. */
+/** A purge removes decisions first, then finalized segments, then in-progress segments. */
 function purge(m: Model, minTxid: number): readonly Model[] {
   const steps: Model[] = []
   let at = m
@@ -173,7 +173,7 @@ function addFinalized(m: Model, txid: number, end: number): readonly Model[] {
   return [undecided, put(undecided, txid, whole(end, true)), done]
 }
 
-/** What of a stored journal the model does not allow; undefined: it is one of those. */
+/** Describes how a stored journal differs from the models, or returns undefined if one matches. */
 export function difference(stored: StoredJournal, models: readonly Model[]): string | undefined {
   const findings = models.map(model => differs(stored, model))
   if (findings.some(finding => finding === undefined)) return undefined
@@ -190,7 +190,7 @@ function differs(stored: StoredJournal, model: Model): string | undefined {
       stored.accepted.map(({ segmentState: { startTxId, endTxId }, acceptedInEpoch }) => {
         return [startTxId, endTxId, acceptedInEpoch]
       }),
-      // A finalized segment says more than the decision for it.
+      // A finalized segment makes its recovery decision obsolete.
       [...model.accepted]
         .filter(([txid]) => model.segments.get(txid)?.isInProgress !== false)
         .map(([txid, { end, epoch }]) => [txid, end, epoch]),

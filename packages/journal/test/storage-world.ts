@@ -1,4 +1,4 @@
-/* A JNStorage on a simulated disk: asked for operations one by one, crashed, opened again. */
+/* Runs a JNStorage on a simulated disk, so that tests can crash and reopen it. */
 import type { Runtime } from '@baton/runtime'
 import { Simulation } from '@baton/simulation'
 import type { SimDisk, SimHost, SimProcess } from '@baton/simulation'
@@ -22,9 +22,9 @@ export interface Opened {
 export class StorageWorld {
   readonly sim: Simulation
   readonly host: SimHost
-  /** What `fetchSegment` gets, by URL. */
+  /** The content that `fetchSegment` downloads, by URL. */
   readonly remote = new Map<string, Uint8Array>()
-  /** undefined: as in production. */
+  /** The preallocation step, or undefined for the production default. */
   growthBytes: number | undefined
   #process: SimProcess | undefined
 
@@ -38,7 +38,7 @@ export class StorageWorld {
     return this.host.disk
   }
 
-  /** Runs a body in a process of its own, to its end; undefined where that was stopped before. */
+  /** Runs `body` in a new process. Returns undefined if the process dies first. */
   async run<T>(body: (runtime: Runtime) => Promise<T>): Promise<T | undefined> {
     const outcome: { value?: T; error?: unknown; isOver: boolean } = { isOver: false }
     const started = this.host.spawn('journalnode', async runtime => {
@@ -55,7 +55,7 @@ export class StorageWorld {
     return outcome.value
   }
 
-  /** Opens and loads; the process lives on until the next call. */
+  /** Opens and loads the storage in a process that keeps running until the next call. */
   async open(): Promise<Opened> {
     this.#process?.exit()
     const opened = await this.run(async runtime => {
@@ -76,7 +76,7 @@ export class StorageWorld {
     return { disk, clock, logger, directory: DIRECTORY, lockText: '7@jn', fetch, ...growth }
   }
 
-  /** Carries operations out one by one; the last outcome. */
+  /** Runs the operations in order and returns the last outcome. */
   async perform(storage: JNStorage, ...operations: StorageOperation[]): Promise<StorageOutcome> {
     let last: StorageOutcome = { kind: 'done' }
     for (const operation of operations) {
@@ -87,7 +87,7 @@ export class StorageWorld {
     return last
   }
 
-  /** Lets time pass until the work is done; undefined: the process ended before. */
+  /** Advances the time until the work is done. Returns undefined if the process dies first. */
   async until<T>(work: () => Promise<T>): Promise<T | undefined> {
     const result: { value?: T; error?: unknown; isOver: boolean } = { isOver: false }
     const settle = (part: { value?: T; error?: unknown }): void => {
@@ -102,12 +102,12 @@ export class StorageWorld {
     return result.value
   }
 
-  /** kill -9: what was written is still there. */
+  /** Simulates kill -9, which loses no written data. */
   kill(): void {
     this.#process?.kill()
   }
 
-  /** Power loss and power back: what was not synced may be gone. */
+  /** Simulates a power loss and a reboot, which may lose unsynced data. */
   crash(): void {
     this.host.crash()
     this.host.restart()

@@ -1,4 +1,4 @@
-/* What Hadoop's NameNode asks of every JournalNode around an upgrade. Baton's own writer never does. */
+/* Makes the upgrade calls of Hadoop's NameNode, which Baton's own writer does not implement. */
 import { QJournalProtocol } from '@baton/hadoop'
 import type { CanRollBackRequest, IpcClient, Method, StorageInfo } from '@baton/hadoop'
 import type { Address } from '@baton/runtime'
@@ -11,7 +11,7 @@ export function upgraderOf(
 ) {
   const jid = { identifier: journalId }
   const named = nameServiceId === undefined ? { jid } : { jid, nameServiceId }
-  /** The answer on which all agree. */
+  /** Calls every JournalNode and returns their common answer. */
   async function ask<Request, Response>(method: Method<Request, Response>, request: Request) {
     const options = { rpcTimeoutMs: 60_000 }
     const answers = await Promise.all(

@@ -1,18 +1,18 @@
 /*
  * The commands of a scenario of JournalNodes (jn1, jn2, jn3) and writers (nn1, nn2 ...):
  *
- *   tell jn1 jn3               what these have on disk and answer, from here on; `tell calls`: what
+ *   tell jn1 jn3               print the disk writes and answers of these nodes; `tell calls`: what
  *                              writers send; `tell nothing`
  *   start jn1 jn2              kill jn1     wipe jn1     crash jn1 jn2: power fails
- *   crash jn1 before append    once its core asks for that operation of its storage, or `after` it
- *   crash jn1 at rename paxos  before that step of its disk, on a path with that text
+ *   crash jn1 before append    crash before (or `after`) that storage operation
+ *   crash jn1 at rename paxos  crash before that disk step, on a path that contains that text
  *   fail jn1 sync edits_       the next such step of the disk ends with EIO
- *   shorten jn1 5-6            the segment in progress from 5 ends with 6: somebody cut the file
+ *   shorten jn1 5-6            truncate the in-progress segment that starts at 5 after txid 6
  *   cut nn1 jn1    cut jn1 jn2     heal nn1 jn1     heal: all
  *   nn1 format | recover | begin | write 3 | finalize | close
- *   nn1 write 3 &              what follows happens before it is answered
- *   nn1 wrongly begin          with another op first, then with edits before the begin is safe
- *   stop nn1 8s                the process stands still for so long; what others do goes on
+ *   nn1 write 3 &              continue without waiting for the answer
+ *   nn1 wrongly begin          try a wrong first op, then edits before the start op is acknowledged
+ *   stop nn1 8s                suspend the process for this long while the others keep running
  *   run 2s
  *   show epochs | segments
  */
@@ -20,7 +20,7 @@ import { QuorumError } from '@baton/journal'
 import { parseMs } from '../parse-ms.ts'
 import { JournalScenarioWorld } from './journal-scenario-world.ts'
 
-/** Longer than any time-out of a writer. */
+/** Longer than any timeout of a writer. */
 const ANSWER_MS = 10_000
 
 export function openJournal() {
@@ -99,7 +99,7 @@ async function work(scene, name, [verb, ...words]) {
   const endMs = sim.now + ANSWER_MS
   await sim.runUntil(() => isOver || sim.now >= endMs)
   if (!isOver) told.push(`${name}: no answer yet to ${verb}`)
-  // What was sent to the others is answered too.
+  // Let the remaining JournalNodes answer too.
   await sim.runFor(50)
 }
 

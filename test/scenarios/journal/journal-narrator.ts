@@ -1,21 +1,18 @@
-/*
- * Tells what JournalNodes have on disk and what they answer, and what writers send, in plain words;
- * times are left out.
- */
+/* Describes the JournalNodes' disk writes and answers and the writers' calls, without times. */
 
 export class JournalNarrator {
   #told
   #seen = new WeakMap()
-  /** JournalNodes to tell of. */
+  /** The JournalNodes whose activity is printed. */
   nodes = new Set()
-  /** What writers send is told. */
+  /** True if the writers' calls are printed. */
   tellsCalls = false
 
   constructor(told) {
     this.#told = told
   }
 
-  /** The operation whose outcome comes now. */
+  /** Returns the storage operation that the core is waiting for. */
   operationOf(core) {
     return this.#of(core).operation
   }
@@ -60,7 +57,7 @@ export class JournalNarrator {
   }
 }
 
-/** Without the stack that remote errors carry, and without the journal's name. */
+/** Returns an error's message without the remote stack trace and the journal id. */
 function textOf({ message }) {
   return (message.split('\n')[0] ?? '').replace(/ ; journal id: \w+$/, '')
 }

@@ -1,7 +1,7 @@
 /*
- * Three JournalNodes as they ship, and writers, in the simulation, with the faults that scenarios
- * name. Every link and disk takes the same time, so that what happens follows from what they do and
- * not from chance. What was acknowledged is checked in every scenario.
+ * Simulates three JournalNodes and their writers, with the faults that a scenario asks for. All
+ * links and disks have fixed delays, so the output does not depend on chance. Every scenario checks
+ * that no acknowledged edit is lost.
  */
 import { JournalChecker } from '../../simulation/journal/journal-checker.ts'
 import { opsOfFile } from '../../simulation/journal/journal-ops.ts'
@@ -15,7 +15,7 @@ const LINK = { minMs: 1, maxMs: 1, loss: 0 }
 const DISK = { minMs: 0.05, maxMs: 0.05, syncMinMs: 0.5, syncMaxMs: 0.5 }
 const RETRANSMIT_MS = 50
 
-/** Says what it is told of writers, too. */
+/** A checker that also prints the writers' events. */
 class TellingChecker extends JournalChecker {
   #tell
 
@@ -110,7 +110,9 @@ export class JournalScenarioWorld {
     this.world.host(node).crash()
   }
 
-  /** Before the first operation of that kind on a path with that text. */
+  /**
+   * Crashes a node before its first disk operation of this kind on a path containing `pathPart`.
+   */
   crashAt(node, kind, pathPart) {
     const host = this.world.host(node)
     host.disk.onOperation = operation => {
@@ -129,7 +131,7 @@ export class JournalScenarioWorld {
 
   // Writers
 
-  /** The one on that host, made on first use. */
+  /** Returns the writer on this host, creating it on first use. */
   async writer(name) {
     const { sim, addresses } = this.world
     const known = this.#writers.get(name)
@@ -156,7 +158,7 @@ export class JournalScenarioWorld {
     this.#processes.get(name)?.stall(durationMs)
   }
 
-  /** As its own code does it. */
+  /** Runs a function inside the writer's simulated process. */
   inTurnOf(name, run) {
     this.#clocks.get(name)?.after(0, run)
   }
@@ -166,7 +168,7 @@ export class JournalScenarioWorld {
     this.#writers.delete(name)
   }
 
-  // What is to be seen
+  // Inspection
 
   segments(node) {
     const { disk } = this.world.host(node)
@@ -180,7 +182,7 @@ export class JournalScenarioWorld {
     })
   }
 
-  /** What a small file says; undefined where there is none. */
+  /** Reads an epoch file. Returns undefined if it does not exist. */
   epoch(node, name) {
     const { disk } = this.world.host(node)
     const path = `${CURRENT}/${name}`
@@ -190,7 +192,7 @@ export class JournalScenarioWorld {
       .trim()
   }
 
-  /** As if it had never had what stands behind that txid. */
+  /** Removes the edits after `lastTxid` from an in-progress segment. */
   shorten(node, firstTxid, lastTxid) {
     const { disk } = this.world.host(node)
     const path = disk.paths().find(name => name.includes(`edits_inprogress_`)) ?? ''

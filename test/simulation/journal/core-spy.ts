@@ -1,6 +1,6 @@
 /*
- * Sees every step of the cores of JournalNodes and writers: what they were told, and what they want
- * done, before it is done. Nothing in the shipped code knows of this.
+ * Patches the cores of JournalNodes and writers to observe each input and its effects before the
+ * effects run. The production code needs no hooks for this.
  */
 import { Journal } from '../../../packages/journal/src/core/journal-node/journal.ts'
 import { QuorumJournalManager } from '../../../packages/journal/src/core/writer/quorum-journal-manager.ts'
@@ -8,7 +8,7 @@ import { QuorumJournalManager } from '../../../packages/journal/src/core/writer/
 let listener
 let isInstalled = false
 
-/** One world at a time: until the next one listens. */
+/** Sets the listener, replacing the previous one. */
 export function spyOnJournals(next) {
   if (!isInstalled) install()
   isInstalled = true
@@ -16,7 +16,7 @@ export function spyOnJournals(next) {
 }
 
 function install() {
-  // The originals are called with the core they were called on.
+  // The wrappers call the original methods with the same `this`.
 
   const stepOfJournal = Journal.prototype.step
   Journal.prototype.step = function (input) {

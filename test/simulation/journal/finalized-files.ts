@@ -1,7 +1,7 @@
 import { EDITS_DIRECTORY, JOURNAL_ID } from './journal-world.ts'
 import { opsOfFile, START_TEXT } from './journal-ops.ts'
 
-/** The last txid that this JournalNode finalized; 0: none. */
+/** Returns the last txid that a JournalNode has finalized, or 0 if there is none. */
 export function lastFinalized(world, node) {
   const ends = world
     .host(node)
@@ -10,7 +10,7 @@ export function lastFinalized(world, node) {
   return Math.max(0, ...ends)
 }
 
-/** Two JournalNodes that finalized the same txids hold the same edits; in words where not so. */
+/** Reports JournalNodes whose finalized segments have different edits for the same txids. */
 export function forks(world) {
   const known = new Map()
   for (const node of world.names) {

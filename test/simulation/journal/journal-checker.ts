@@ -1,8 +1,7 @@
 /*
- * What every later reader must find, and what one who reads beside a writer must not. An edit that
- * a writer was told is safe is in the log for ever, at its txid, as it was written; the log has no
- * hole and no fork. Epochs only grow, and what an old writer asks for once a newer one has its
- * epoch is never acknowledged.
+ * Checks the journal's safety. An acknowledged edit stays in the log forever, unchanged and at the
+ * same txid. The log has no gaps and no forks. Epochs only increase, and a write that an old writer
+ * starts after a newer writer obtained its epoch is never acknowledged.
  */
 
 export class JournalChecker {
@@ -11,9 +10,9 @@ export class JournalChecker {
   #tailed = new Map()
   #epochs = new Map()
   #fail
-  /** The newest that is safe: acknowledged, or told to somebody who tails. */
+  /** The highest txid that was acknowledged to a writer or delivered to a tailing reader. */
   lastTxid = 0
-  /** The newest that any writer has. */
+  /** The highest epoch that any writer has obtained. */
   newestEpoch = 0
 
   constructor(fail) {
@@ -24,12 +23,12 @@ export class JournalChecker {
     return this.#acknowledged.size
   }
 
-  /** Something that may not be. */
+  /** Reports a violation. */
   broken(text) {
     this.#fail(text)
   }
 
-  /** A writer was told that this is safe. */
+  /** Records edits that were acknowledged to a writer. */
   acknowledged(by, ops, { epoch, newestBefore }) {
     if (newestBefore > epoch) {
       const what = `txid ${ops[0]?.txid} is acknowledged to ${by} of epoch ${epoch}`
@@ -50,7 +49,7 @@ export class JournalChecker {
     }
   }
 
-  /** A writer got its epoch: greater than any that one had before it asked. */
+  /** Checks that a new epoch is greater than every epoch obtained before it was requested. */
   epoch(by, { epoch, newestBefore }) {
     if (epoch <= newestBefore) {
       this.#fail(`epoch ${epoch} was given to ${by} after epoch ${newestBefore}`)
@@ -63,8 +62,8 @@ export class JournalChecker {
   }
 
   /**
-   * All that a writer finds after its recovery, from a txid on. Of what was acknowledged before it
-   * began nothing may be missing, and what one found the next ones find.
+   * Checks the edits that a writer reads after its recovery. They must include every edit that was
+   * acknowledged before it started, and all later writers must find them too.
    */
   recovered(by, sinceTxid, ops, acknowledgedBefore) {
     ops.forEach(({ txid }, at) => {
@@ -92,10 +91,7 @@ export class JournalChecker {
     )
   }
 
-  /**
-   * Read as durable by somebody who tails. It is in the log from now on, as every later reader and
-   * the reading of all of it at the end will see.
-   */
+  /** Records edits that a tailing reader received as durable. All later reads must find them. */
   tailed(by, sinceTxid, ops) {
     ops.forEach(({ txid, text }, at) => {
       const due = sinceTxid + at

@@ -20,7 +20,7 @@ function anyHost(context) {
   return world.host(random.chance(0.7) ? anyNode(context) : random.pick([...world.writers.keys()]))
 }
 
-/** A JournalNode, and a writer or another one. */
+/** Picks a JournalNode, and either a writer or another JournalNode. */
 function anyPair(context) {
   const { world, random } = context
   const node = anyNode(context)
@@ -38,9 +38,9 @@ function kill(context, name, downMs) {
 }
 
 /**
- * One JournalNode alone answers a writer, which then stands still, and loses its disk. What the
- * writer asked of the others reaches just as many as it still needs, much later; and these are gone
- * when the next writer comes.
+ * Makes a single JournalNode answer a writer and then lose its disk while the writer is paused.
+ * Much later, the call reaches just enough other nodes for a majority, and those nodes are
+ * unavailable when the next writer starts.
  */
 function loseAnswered(c) {
   const { world, random } = c
@@ -66,7 +66,7 @@ function loseAnswered(c) {
   return true
 }
 
-/** What may happen; true: it did. */
+/** The faults that can be injected. Each returns true if it took effect. */
 export const JOURNAL_FAULTS = {
   ...hostFaults({ anyPair, anyHost, anyDisk: c => c.world.host(anyNode(c)).disk, sampleMs }),
   killNode: c => kill(c, anyNode(c), sampleMs(c.random)),

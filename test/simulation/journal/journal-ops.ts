@@ -1,7 +1,6 @@
 import CRC32 from 'crc-32'
 
-/* Ops as a writer of the simulation makes them: each tells who wrote it, and when, so that a fork
-   of the log shows. */
+/* Builds an op whose text identifies its writer, so that a fork in the log can be detected. */
 
 export function opOf(txid, text, opcode = 3) {
   const body = new TextEncoder().encode(text)
@@ -15,14 +14,14 @@ export function opOf(txid, text, opcode = 3) {
   return bytes
 }
 
-/** The op that a segment begins with: the same whoever writes it. */
+/** Builds the start op of a segment, which is the same for every writer. */
 export function startOf(txid) {
   return opOf(txid, START_TEXT, 24)
 }
 
 export const START_TEXT = ''
 
-/** Whole ops one after the other; anything else is an error. */
+/** Parses a sequence of complete ops, and throws on any other data. */
 export function opsIn(bytes) {
   const found = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -36,7 +35,7 @@ export function opsIn(bytes) {
   return found
 }
 
-/** The same of a file: its header, its ops, then padding. */
+/** Parses the ops of a segment file, skipping its header and padding. */
 export function opsOfFile(bytes) {
   let end = 8
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)

@@ -3,10 +3,10 @@ import { opsIn } from './journal-ops.ts'
 import { LOOK_BACK_TXNS, TIMEOUTS } from './journal-writer.ts'
 import { JOURNAL_ID, NAMESPACE } from './journal-world.ts'
 
-/* A standby: reads what is durable of segments in progress too, beside whoever writes. */
+/* Simulates a standby that tails durable edits, including those in progress, during writes. */
 const DURABLE = { inProgressOk: true, onlyDurable: true }
 const PAUSE_MS_MAX = 600
-/** Then it begins anew, as a standby that was started again. */
+/** After this many reads, the reader starts over like a restarted standby. */
 const READS_MAX = 8
 
 export class JournalReader {
@@ -44,7 +44,7 @@ export class JournalReader {
     }
   }
 
-  /** As a standby that tries again later, from where it came to. */
+  /** Continues from the last txid read. As on a standby, a failed read is retried later. */
   async #readOn() {
     try {
       await this.#quorum.readEdits(this.#nextTxid, DURABLE, chunk => this.#take(chunk))

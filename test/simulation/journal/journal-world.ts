@@ -1,6 +1,6 @@
 /*
- * JournalNodes in virtual time, one host each, under a supervisor; writers that take over from each
- * other whenever they like, as NameNodes do that all believe they are active.
+ * Simulates JournalNodes, each on its own host under a supervisor, and writers that take over from
+ * each other at any time, like NameNodes that all believe they are active.
  */
 import { httpFetch, JournalNode, readJournalNodeConfig } from '@baton/journal'
 import { Configuration } from '@baton/hadoop'
@@ -16,17 +16,17 @@ import { simHttp } from './sim-http.ts'
 
 export const RPC_PORT = 8485
 const HTTP_PORT = 8480
-/** A mebibyte, as on a real disk, is most of what a run would be busy with. */
+/** With the real preallocation of 1 MiB, a run would spend most of its time writing padding. */
 const GROWTH_BYTES = 8 * 1024
 const IN_MEMORY = [
   ['dfs.ha.tail-edits.in-progress', 'true'],
   ['dfs.journalnode.edit-cache-size.bytes', String(64 * 1024)],
 ]
-/** Writers wait longer, so that what else a blank JournalNode waits for has to hold by itself. */
+/** Much shorter than the writers' timeout, so that restoring must be safe without this wait. */
 const MAJORITY_WAIT_MS_MAX = TIMEOUT_MS / 10
-/** Of the link between a reader and a JournalNode: one that answers late tells of a later time. */
+/** The maximum delays of a reader's links. A late answer can report a newer state than the rest. */
 const READER_LINK_MS_MAX = [1, 60, 900]
-/** Over the slowest link a segment takes seconds, and a reader may have a hundred before it. */
+/** A segment takes seconds over the slowest link, and a reader may be a hundred segments behind. */
 const QUIET_MS_MAX = 600_000
 export const JOURNAL_ID = 'ns1'
 export const EDITS_DIRECTORY = '/data'
@@ -53,7 +53,7 @@ export class JournalWorldSim {
   #promises
   ends = []
   isLoadOver = false
-  /** Before each turn of a process. */
+  /** Called before each turn of a simulated process. */
   onTurn = () => {}
   #turnOf
   #reigns = 0
@@ -72,7 +72,7 @@ export class JournalWorldSim {
     for (let at = 1; at <= readerCount; at += 1) this.#addReader(`standby${at}`)
   }
 
-  /** All code runs in the turn of a process, or in what follows from it before the next. */
+  /** The host of the process whose code is running now. */
   get turnOf() {
     return this.#turnOf?.host.name ?? ''
   }
@@ -88,7 +88,7 @@ export class JournalWorldSim {
         spy?.onJournalInput(core, input)
       },
       onJournalEffects: (core, effects) => {
-        // A host without power says nothing any more.
+        // A host that has lost power sends no answers.
         if (!this.host(this.turnOf).up) return
         this.#promises.onEffects(this.turnOf, core, effects)
         spy?.onJournalEffects(core, effects)
@@ -105,7 +105,7 @@ export class JournalWorldSim {
     return this.names.map(host => ({ host, port: RPC_PORT }))
   }
 
-  /** Formatted by an administrator before the first writer comes. */
+  /** Starts the JournalNodes and formats them, as an administrator does before the first write. */
   async start() {
     for (const slot of this.nodes.values()) slot.start()
     await this.run('admin', async writer => {
@@ -115,8 +115,8 @@ export class JournalWorldSim {
   }
 
   /**
-   * A writer in a process that lives on. The answer runs a task of it to its end: undefined, or why
-   * it failed, which is expected where faults are.
+   * Starts a long-lived writer process. The returned function runs one task on it and returns
+   * undefined or the reason for its failure, which is expected while faults are injected.
    */
   async hire(host) {
     let writer
@@ -142,7 +142,7 @@ export class JournalWorldSim {
     }
   }
 
-  /** One task of a writer of its own, awaited; tried again where it fails. */
+  /** Runs one task on a new writer, and retries if it fails. */
   async run(host, task) {
     let isDone = false
     const attempt = () => {
@@ -168,7 +168,7 @@ export class JournalWorldSim {
     }
   }
 
-  /** Power fails, and comes back after `downMs`. */
+  /** Cuts a host's power and restores it after `downMs`. */
   crashHost(name, downMs) {
     const host = this.host(name)
     host.crash()
@@ -179,8 +179,8 @@ export class JournalWorldSim {
   }
 
   /**
-   * The disk of a JournalNode is replaced by an empty one, once the rule of the restoration can
-   * hold: no other is blank at that time, so what it knew is known to the others.
+   * Replaces a JournalNode's disk with an empty one, but only if no other JournalNode is blank.
+   * Restoring is guaranteed to be safe only under that condition.
    */
   wipe(name) {
     if (!this.areAllWhole) return false
@@ -194,7 +194,7 @@ export class JournalWorldSim {
     return true
   }
 
-  /** All that is on it. */
+  /** Erases everything on a host's disk. */
   loseDisk(name) {
     this.host(name).disk.wipe()
     this.#promises.diskLost(name)
@@ -205,7 +205,7 @@ export class JournalWorldSim {
     return this.names.every(name => this.host(name).disk.paths().includes(path))
   }
 
-  /** The writers have gone, and every JournalNode runs. */
+  /** Stops the writers and brings every JournalNode back up. */
   async quieten() {
     for (const slot of this.#users) slot.supervised = false
     await this.sim.runUntil(
@@ -287,7 +287,9 @@ export class JournalWorldSim {
     this.writers.set(name, slot)
   }
 
-  /** Chances of its own: what happens to the others is the same with it. */
+  /**
+   * Adds a reader with its own random stream, so that it does not change the other random choices.
+   */
   #addReader(host) {
     const random = this.sim.random.fork(host)
     this.sim.network.setApart(host)
@@ -330,7 +332,7 @@ export class JournalWorldSim {
     })
   }
 
-  /** What faults lead to ends a writer or a node; anything else ends the run. */
+  /** Tolerates errors that injected faults can cause. Any other error fails the run. */
   #expect(who, error) {
     const known =
       error instanceof NetworkError ||

@@ -3,16 +3,18 @@ import { opOf, opsIn, START_TEXT, startOf } from './journal-ops.ts'
 import { JOURNAL_ID, NAMESPACE } from './journal-world.ts'
 
 const LAYOUT_VERSION = -67
-/** For a majority; a stop of the process for a moment comes on top. */
+/** How long a writer waits for a majority. A pause of its process extends the wait. */
 export const TIMEOUT_MS = 3_000
 export const TIMEOUTS = Object.fromEntries(
   Object.keys(QUORUM_TIMEOUTS).map(name => [name, TIMEOUT_MS]),
 )
 export const LOOK_BACK_TXNS = 60
-/** How often a segment is tried to be begun as it may not be. */
+/** The probability that a writer first tries to start a segment incorrectly. */
 const WRONG_BEGIN_CHANCE = 0.1
 
-/** A NameNode that became active: recovers, reads, writes, rolls, until fenced or tired. */
+/**
+ * Simulates an active NameNode that recovers, reads, writes and rolls until it is fenced or done.
+ */
 export class JournalWriter {
   #runtime
   #options
@@ -49,13 +51,15 @@ export class JournalWriter {
 
   async reign(reignMs) {
     const { clock } = this.#runtime
-    // All of it is read once at the end: whoever takes over has read the most of it before.
+    // Read only the recent edits, like a standby taking over. The whole log is read at the end.
     await this.recover(Math.max(1, this.#options.checker.lastTxid - LOOK_BACK_TXNS))
     const endMs = clock.now() + reignMs
     while (clock.now() < endMs && !this.#options.isOver()) await this.#writeSegment(endMs)
   }
 
-  /** Reads back what is in the log after the recovery, from a txid on; the checker judges it. */
+  /**
+   * Recovers the journal, then reads it from `sinceTxid` on and passes the edits to the checker.
+   */
   async recover(sinceTxid) {
     const { checker, name, count } = this.#options
     const acknowledgedBefore = checker.lastTxid
@@ -86,8 +90,8 @@ export class JournalWriter {
   }
 
   /**
-   * `triesWrongly`: first as a caller who does not know how a segment begins. `whenOpen` is called
-   * before the first op is sent.
+   * Starts a segment. With `triesWrongly`, it first checks that invalid first writes are refused.
+   * `whenOpen` is called before the first op is sent.
    */
   async begin(triesWrongly = false, whenOpen = () => {}) {
     const { checker, name, count } = this.#options
@@ -106,7 +110,7 @@ export class JournalWriter {
     count('acknowledged')
   }
 
-  /** Anything but `OP_START_LOG_SEGMENT` as first op, and anything before that is on a majority. */
+  /** Checks that a write is refused if the segment's start op is not yet on a majority. */
   async #mustBeRefused(txid) {
     const { name, count, checker } = this.#options
     try {
@@ -125,14 +129,14 @@ export class JournalWriter {
     this.#options.count('segment finalized')
   }
 
-  /** Several batches under way, as many threads of a NameNode have them. */
+  /** Writes several batches concurrently, as the threads of a NameNode do. */
   async #writeSome(batchCount) {
     const { random } = this.#options
     const sizes = Array.from({ length: batchCount }, () => 1 + random.int(4))
     await Promise.all(sizes.map(size => this.write(size)))
   }
 
-  /** One batch, acknowledged. */
+  /** Writes one batch and waits for its acknowledgement. */
   async write(txns) {
     const { checker, name, count } = this.#options
     const ops = Array.from({ length: txns }, () => this.#op())

@@ -1,8 +1,8 @@
 import { FaultPoints, faultyNetwork, HOWS } from '../fault-points.ts'
 
 /*
- * Counts, for each JournalNode by itself, what writers ask of it over the network and what it asks
- * of its disk, and makes chosen ones fail:
+ * Counts the RPC calls and disk operations of each JournalNode separately,
+ * and injects one of these faults into chosen ones:
  *
  * | at   | how         |                                                              |
  * | call | error       | the link is reset in place of sending                        |
@@ -14,11 +14,11 @@ import { FaultPoints, faultyNetwork, HOWS } from '../fault-points.ts'
  * | disk | crashAfter  | power fails when it is done, before the JournalNode knows it |
  */
 const DISK_HOWS = ['error', 'crashBefore', 'crashAfter']
-/** After any error but EIO a name is as it was, and the JournalNode goes on. */
+/** A rename or removal that fails with anything but EIO changes nothing, so the node continues. */
 const CHANGES_NAME = /^(rename|remove) /
 const NODES = [0, 1, 2]
 
-/** What only looks changes nothing by failing, but for what is asked. */
+/** Read-only disk operations. Their failure affects only the current call. */
 const LOOKS = new Set(['stat', 'list', 'size', 'read', 'close'])
 const DOWN_MS = 15
 
@@ -28,7 +28,7 @@ export class NodeFaults {
   #disks
   #diskFaults
   #isArmed = false
-  /** Power fails there before it takes another turn. */
+  /** The host that will lose power before its next turn. */
   #doomed
   diskHitCount = 0
 
@@ -56,7 +56,7 @@ export class NodeFaults {
     ])
   }
 
-  /** The links of a writer. */
+  /** Wraps a writer's runtime so that its connections can be made to fail. */
   wrap(runtime) {
     const { names } = this.world
     const faulty = this.#calls.map(points => faultyNetwork(runtime, points, ''))
@@ -87,7 +87,7 @@ export class NodeFaults {
     }
   }
 
-  /** No fault comes any more, and what is silent is reset. */
+  /** Stops injecting faults and resets the connections that were silenced. */
   heal() {
     this.#isArmed = false
     for (const points of this.#calls) {

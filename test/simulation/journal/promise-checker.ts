@@ -1,12 +1,13 @@
 /*
- * What each JournalNode may say by itself, whatever the others say: a majority hides it where one
- * alone breaks its promise. What a writer asks for is never granted below the epoch that this
- * JournalNode has promised, and a promise never shrinks, over restarts neither: only a lost disk
- * takes it away (a rollback does not: it keeps the largest).
+ * Checks each JournalNode individually, because a majority can hide one node's mistake. A node
+ * never accepts a call with an epoch below its promised epoch, and the promised epoch never
+ * decreases, even across restarts and rollbacks. Only a lost disk resets it.
  */
 export class PromiseChecker {
   #promised = new Map()
-  /** By ticket, of each core: one that starts again counts them anew. */
+  /**
+   * The pending calls of each core by ticket. A restarted core numbers its tickets from the start.
+   */
   #asked = new WeakMap()
   #fail
 

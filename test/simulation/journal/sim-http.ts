@@ -1,7 +1,7 @@
-/* A web port on the simulated network: one GET a connection, as the fetches of JournalNodes are. */
+/* An HTTP server on the simulated network. It serves one GET on each connection. */
 const PIECE_BYTES = 64 * 1024
 const END_OF_HEAD = '\r\n\r\n'
-/** Nobody says who he is. */
+/** A request without authentication headers. */
 const PLAIN_GET = { method: 'GET', header: () => undefined }
 
 export function simHttp(network) {

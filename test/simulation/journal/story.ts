@@ -3,29 +3,29 @@ import { JournalWorldSim, NO_TAILING } from './journal-world.ts'
 import { NodeFaults } from './node-faults.ts'
 
 /*
- * Lives of a journal on three JournalNodes, with chosen points of them failing:
+ * Fixed sequences of events on three JournalNodes, into which faults are injected at chosen points:
  *
  * | takeOver        | written to, rolled, written to; a second writer takes over, reads all and  |
  * |                 | writes, and the first one tries once more                                  |
  * | otherMajorities | the first segment begins at jn1 alone; then each writer reaches jn2 and    |
  * |                 | one other only, jn1 and jn3 in turn                                        |
  *
- * A fault may fail a writer. It may not lose or fork what was acknowledged, nor keep the heir, who
- * comes after all faults, from recovering, reading and writing.
+ * A fault may make a writer fail. It must not lose or fork acknowledged edits, or stop the last
+ * writer, which starts after all faults, from recovering, reading and writing.
  *
- * The third JournalNode is far away: mostly the other two are the majority, so that a fault at each
- * of them is more than a majority can bear if one thing is wrong.
+ * The third JournalNode has a slow link, so the other two usually form the majority. A fault on
+ * each of those two then exposes any bug that the third node would otherwise hide.
  */
 const FORMATS_MAX = 5
-/** A JournalNode looks after a disk that failed once a second. */
+/** A JournalNode retries a failed disk once a second. */
 const FORMAT_PAUSE_MS = 1_500
 const NEAR = { minMs: 0.2, maxMs: 0.4, loss: 0 }
 const FAR = { minMs: 4, maxMs: 5, loss: 0 }
 const DISK = { minMs: 0.01, maxMs: 0.02, syncMinMs: 0.1, syncMaxMs: 0.2 }
 const UP_MS_MAX = 2_000
-/** A blank JournalNode looks every three seconds whether it can be restored. */
+/** A blank JournalNode tries to restore itself every three seconds. */
 const BACK_MS = 8_000
-/** The far one has then all that was sent. */
+/** Enough time for the slow JournalNode to receive everything that was sent. */
 const CATCH_UP_MS = 60
 
 export class JournalStory {
@@ -68,7 +68,7 @@ export class JournalStory {
     await sim.runFor(BACK_MS)
     await world.run('heir', async writer => {
       await writer.recover(1)
-      // A blank JournalNode comes back with the first segment, and takes part in the second.
+      // A blank JournalNode is restored during the first segment and takes part in the second.
       for (const pauseMs of [BACK_MS, 2 * CATCH_UP_MS]) {
         await writer.begin()
         await writer.write(1)
@@ -114,7 +114,7 @@ const STORIES = {
   },
 }
 
-/** Once the faults are over each JournalNode is one of the quorum again, whatever it saw. */
+/** Finds a JournalNode that has not rejoined the quorum after the faults have ended. */
 function absentee(world) {
   const last = Math.max(...world.names.map(name => lastFinalized(world, name)))
   const absent = world.names.find(name => lastFinalized(world, name) < last)
@@ -131,7 +131,7 @@ function setTheScene(world) {
   for (const slot of world.nodes.values()) slot.start()
 }
 
-/** As an administrator who tries again, as long as nobody has written. */
+/** Formats the journal and retries on failure, as an administrator would before the first write. */
 async function format(world) {
   for (let tries = 0; tries < FORMATS_MAX; tries += 1) {
     if (tries > 0) await world.sim.runFor(FORMAT_PAUSE_MS)
@@ -160,7 +160,7 @@ async function writeSecond(writer) {
   await writer.write(2)
 }
 
-/** A JournalNode that cannot be formatted or read is none: it runs all the same. */
+/** Waits until every JournalNode is running, whether or not its journal is usable. */
 async function everyoneUp(world) {
   const { sim } = world
   const endMs = sim.now + UP_MS_MAX

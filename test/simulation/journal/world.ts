@@ -11,13 +11,13 @@ export const journal = {
   faults: JOURNAL_FAULTS,
   sample: random => {
     const kinds = sampleKinds(random, Object.keys(JOURNAL_FAULTS), KINDS_MAX)
-    // A blank JournalNode is back after some seconds, and shall vote under faults then.
+    // Restoring a JournalNode takes seconds, and it should then take part while faults continue.
     const moreMs = kinds.includes('wipeDisk') ? 6_000 : 0
     return {
       kinds,
       nodeCount: random.chance(0.8) ? 3 : 5,
       writerCount: 2 + random.int(2),
-      /** How long a writer writes before it goes away by itself. */
+      /** How long a writer writes before it stops voluntarily. */
       reignMs: random.pick([300, 1_000, 4_000]),
       tailing: sampleTailing(random.fork('tailing')),
       meanPauseMs: random.pick([300, 900, 2_500]),
@@ -29,7 +29,7 @@ export const journal = {
   story: JournalStory,
 }
 
-/** Who reads beside the writers, and what helps them. */
+/** Chooses the tailing readers and their settings at random. */
 function sampleTailing(random) {
   return {
     readerCount: random.chance(0.6) ? 1 : 0,

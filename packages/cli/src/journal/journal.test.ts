@@ -91,7 +91,7 @@ describe('baton journal', () => {
       return run(['-D', `dfs.namenode.shared.edits.dir=${uri}`, 'journal', 'ls', ...argv])
     }
     await ls(first)
-    const waitsFor = 'it is blank, and to be restored from 2 others: none answered'
+    const waitsFor = 'it is blank and must be restored from 2 other JournalNodes: none answered'
     nodes[2]?.journals.get('lost')?.waits(waitsFor)
     const { stdout } = await ls('127.0.0.1:1')
     expect(stdout).toContain(
@@ -220,7 +220,9 @@ describe('damage', () => {
     writeFileSync(path, bytes)
     const verified = await baton('verify', '--dir', join(directory, 'jn1', 'ns1'))
     expect(verified.rc).toBe(1)
-    expect(verified.stdout).toMatch(/PROBLEM: edits_0+5-0+7 is whole up to txid 5, its name says 7/)
+    expect(verified.stdout).toMatch(
+      /PROBLEM: edits_0+5-0+7 is valid only up to txid 5, but its name says 7/,
+    )
     const compared = await baton('compare')
     expect(compared.rc).toBe(1)
     expect(compared.stdout).toMatch(/\n5-7 .*DAMAGED on 1\n/)
@@ -244,7 +246,7 @@ describe('damage', () => {
     }
     const { rc, stdout } = await baton('verify', '--dir', copy)
     expect(rc).toBe(1)
-    expect(stdout).toMatch(/PROBLEM: txids 5-[789] are missing at the end, and committed: /)
+    expect(stdout).toMatch(/PROBLEM: txids 5-[789] are committed but missing at the end: /)
     expect(stdout).not.toContain('nothing is missing')
   })
 

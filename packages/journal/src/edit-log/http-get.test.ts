@@ -10,7 +10,7 @@ afterEach(async () => {
   for (const close of closers.splice(0).reverse()) await close()
 })
 
-/** A server that says `answer` to whoever asks, and what it was asked. */
+/** Starts a server that responds with `answer` and records the requests. */
 async function peer(answer: (socket: Socket) => void): Promise<{ url: string; asked: string[] }> {
   const asked: string[] = []
   const server = createServer(socket => {
@@ -42,14 +42,14 @@ async function fetched(
 
 const OK = 'HTTP/1.1 200 OK\r\n'
 
-describe('a body is fetched', () => {
-  test('in one piece with its head', async () => {
+describe('httpFetch downloads a body', () => {
+  test('that arrives in one piece with its header', async () => {
     const { url, asked } = await peer(socket => socket.write(`${OK}Content-Length: 5\r\n\r\nedits`))
     expect(await fetched(url)).toBe('edits')
     expect(asked[0]).toMatch(/^GET \/getJournal\?jid=j&segmentTxId=1 HTTP\/1\.1\r\nHost: 127/)
   })
 
-  test('byte by byte, whatever the letters of the header', async () => {
+  test('that arrives byte by byte, with header names in any case', async () => {
     const answer = `${OK}content-length:4\r\n\r\nabcd`
     const { url } = await peer(socket => {
       const send = (at: number): void => {
@@ -60,12 +60,12 @@ describe('a body is fetched', () => {
     expect(await fetched(url)).toBe('abcd')
   })
 
-  test('of no bytes', async () => {
+  test('that is empty', async () => {
     const { url } = await peer(socket => socket.end(`${OK}Content-Length: 0\r\n\r\n`))
     expect(await fetched(url)).toBe('')
   })
 
-  test('of many bytes, for a receiver that takes its time', async () => {
+  test('that is large, for a slow receiver', async () => {
     const body = Buffer.alloc(8 * 1024 * 1024, 'x')
     const { url } = await peer(socket => {
       socket.write(`${OK}Content-Length: ${body.length}\r\n\r\n`)
@@ -82,13 +82,17 @@ describe('a body is fetched', () => {
   })
 })
 
-describe('what is no body is an error that says why', () => {
+describe('httpFetch rejects with an error that gives the reason', () => {
   const page = '<html><title>Error 403 This node has namespaceId &apos;7</title></html>'
   const refused = `HTTP/1.1 403 Forbidden\r\nContent-Length: ${page.length}\r\n\r\n${page}`
   test.each([
     ['an error page', refused, /403 Forbidden \(Error 403 This node has namespaceId/],
     ['no length', `${OK}Transfer-Encoding: chunked\r\n\r\n`, /no Content-Length/],
-    ['too long', `${OK}Content-Length: 9999999\r\n\r\n`, /9999999 bytes are more than 1048576/],
+    [
+      'too long',
+      `${OK}Content-Length: 9999999\r\n\r\n`,
+      /9999999 bytes exceed the limit of 1048576/,
+    ],
     ['more than told', `${OK}Content-Length: 2\r\n\r\nabc`, /longer than its Content-Length/],
     ['another protocol', 'SSH-2.0-OpenSSH_9\r\n\r\n', /the response is not HTTP/],
     ['a head without end', 'x'.repeat(70_000), /header is larger than 65536 bytes/],
@@ -97,24 +101,24 @@ describe('what is no body is an error that says why', () => {
     await expect(fetched(url)).rejects.toThrow(why)
   })
 
-  test('a connection that ends early', async () => {
+  test('when the connection closes early', async () => {
     const { url } = await peer(socket => socket.end(`${OK}Content-Length: 9\r\n\r\nabc`))
     await expect(fetched(url)).rejects.toThrow(/closed before the response was complete/)
   })
 
-  test('a peer that falls silent', async () => {
+  test('when the server stops sending', async () => {
     const { url } = await peer(socket => socket.write(`${OK}Content-Length: 9\r\n\r\nabc`))
     await expect(fetched(url, { timeoutMs: 50 })).rejects.toThrow(/no data was received for 50 ms/)
   })
 
-  test('being told to stop', async () => {
+  test('when the download is aborted', async () => {
     const stop = new AbortController()
     const { url } = await peer(() => stop.abort('a writer of epoch 3 came'))
     const fetching = fetched(url, { signal: stop.signal })
     await expect(fetching).rejects.toThrow(/a writer of epoch 3 came/)
   })
 
-  test('nobody there, and no http URL', async () => {
+  test('when no server is listening or the URL is not HTTP', async () => {
     await expect(fetched('http://127.0.0.1:1/x')).rejects.toThrow(FetchError)
     await expect(fetched('file:///etc/passwd')).rejects.toThrow(/not an http URL/)
   })

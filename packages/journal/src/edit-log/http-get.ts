@@ -43,10 +43,10 @@ export function httpFetch(access: HttpAccess): SegmentFetch {
         if (reply.status !== 200) return fail(await refusalOf(reply), reply.status)
         const length = Number(reply.header('content-length') ?? Number.NaN)
         if (Number.isNaN(length) && limits.mayEndWithConnection !== true) {
-          return fail('it told no Content-Length', 200)
+          return fail('the response has no Content-Length', 200)
         }
         let leftBytes = limits.bytesMax
-        if (length > leftBytes) fail(`its ${length} bytes are more than ${leftBytes}`, 200)
+        if (length > leftBytes) fail(`its ${length} bytes exceed the limit of ${leftBytes}`, 200)
         limits.onLength?.(length)
         for await (const bytes of reply.body) {
           leftBytes -= bytes.length

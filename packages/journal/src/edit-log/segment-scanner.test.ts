@@ -22,7 +22,7 @@ function scan(bytes: Uint8Array, firstTxid: number, chunkBytes = 1e9, lastTxidMa
   return scanner.finish()
 }
 
-test("Java's segments are read to their ends", () => {
+test('reads segments written by Hadoop to their last txid', () => {
   for (const name of JAVA_NAMES) {
     const file = parseEditsName(name)
     if (file === undefined) continue
@@ -34,7 +34,7 @@ test("Java's segments are read to their ends", () => {
   }
 })
 
-test('how the bytes come makes no difference, nor where they are cut or changed', () => {
+test('finds the last valid op wherever the data is split, truncated or corrupted', () => {
   const cases = fc.record({
     count: fc.integer({ min: 0, max: 6 }),
     isPadded: fc.boolean(),
@@ -55,7 +55,7 @@ test('how the bytes come makes no difference, nor where they are cut or changed'
       const wholeOps = Math.floor((Math.min(bytes.length, whole.length) - HEADER_BYTES) / opBytes)
       const untouched = isFlipped ? Math.floor((at - HEADER_BYTES) / opBytes) : wholeOps
       const wanted = Math.min(count, wholeOps, untouched)
-      // Another layout version is none that is wrong.
+      // A changed layout version can still be a valid one.
       const isHeaderBroken = isFlipped && at >= 4 && at < HEADER_BYTES
       const isBodyWhole = !isFlipped || at < 4
       const last = isBodyWhole ? Math.min(count, wholeOps) : Math.max(0, wanted)
@@ -64,7 +64,7 @@ test('how the bytes come makes no difference, nor where they are cut or changed'
   )
 })
 
-test('what stands behind the last op is told', () => {
+test('reports what follows the last valid op', () => {
   const torn = Buffer.concat([segment(1, 2), op(3).subarray(0, 9)])
   expect(scan(torn, 1)).toMatchObject({ lastTxid: 2, isTailClean: false, why: 'ends within an op' })
   const damaged = Buffer.concat([segment(1, 2), op(3).fill(7, 14, 16), PADDING])
@@ -75,7 +75,7 @@ test('what stands behind the last op is told', () => {
     endBytes: segment(1, 2).length,
   })
   const jump = Buffer.concat([segment(1, 2), op(4), PADDING])
-  expect(scan(jump, 1).why).toBe('has txid 4 where 3 is due')
+  expect(scan(jump, 1).why).toBe('has txid 4 where 3 was expected')
   const zeros = Buffer.concat([segment(1, 2), Buffer.alloc(50)])
   expect(scan(zeros, 1)).toMatchObject({ lastTxid: 2, isTailClean: false })
   const dirty = Buffer.concat([segment(1, 2), PADDING, Buffer.from([0])])
@@ -83,7 +83,7 @@ test('what stands behind the last op is told', () => {
   expect(scan(dirty, 1, 7)).toMatchObject({ lastTxid: 2, isTailClean: false })
 })
 
-test('a first op whose length is damaged hides no ops behind it', () => {
+test('detects valid ops after a first op with a corrupt length', () => {
   for (const byte of [1, 2, 3]) {
     const bytes = Buffer.concat([encodeHeader(LAYOUT), segmentOps(1, 3)])
     bytes[HEADER_BYTES + byte] = 0x40
@@ -91,12 +91,12 @@ test('a first op whose length is damaged hides no ops behind it', () => {
   }
 })
 
-test('what goes beyond the wanted end is a tail', () => {
+test('treats ops after the given last txid as part of the tail', () => {
   const found = scan(Buffer.concat([segment(1, 5), PADDING]), 1, 64, 3)
   expect(found).toMatchObject({ lastTxid: 3, isTailClean: false, endBytes: segment(1, 3).length })
 })
 
-test('a header that is wrong is damage only where ops stand behind it', () => {
+test('reports an invalid header as damage only if valid ops follow it', () => {
   const noHeader = Buffer.concat([Buffer.alloc(HEADER_BYTES), ops(1, 2)])
   expect(scan(noHeader, 1)).toMatchObject({ lastTxid: 0, endBytes: 0, isHeadDamaged: true })
   for (const bytes of [Buffer.alloc(100), PADDING, Buffer.alloc(5), Buffer.alloc(0)]) {

@@ -46,8 +46,8 @@ class LargeOp {
   readonly sizeBytes: number
   /** The number of bytes still to come before the op's four-byte checksum. */
   #leftBytes: number
-  #found = 0
-  #told: readonly number[] = []
+  #computedChecksum = 0
+  #storedChecksum: readonly number[] = []
 
   constructor(txid: number, sizeBytes: number) {
     this.txid = txid
@@ -56,21 +56,21 @@ class LargeOp {
   }
 
   get isWhole(): boolean {
-    return this.#told.length === CHECKSUM_BYTES
+    return this.#storedChecksum.length === CHECKSUM_BYTES
   }
 
   get isRight(): boolean {
-    const [a = 0, b = 0, c = 0, d = 0] = this.#told
-    return this.#found === ((a << 24) | (b << 16) | (c << 8) | d)
+    const [a = 0, b = 0, c = 0, d = 0] = this.#storedChecksum
+    return this.#computedChecksum === ((a << 24) | (b << 16) | (c << 8) | d)
   }
 
   /** Consumes bytes and returns how many of them belong to this op. */
   push(bytes: Uint8Array): number {
     const counted = Math.min(this.#leftBytes, bytes.length)
-    this.#found = CRC32.buf(bytes.subarray(0, counted), this.#found)
+    this.#computedChecksum = CRC32.buf(bytes.subarray(0, counted), this.#computedChecksum)
     this.#leftBytes -= counted
-    const rest = bytes.subarray(counted, counted + CHECKSUM_BYTES - this.#told.length)
-    this.#told = [...this.#told, ...rest]
+    const rest = bytes.subarray(counted, counted + CHECKSUM_BYTES - this.#storedChecksum.length)
+    this.#storedChecksum = [...this.#storedChecksum, ...rest]
     return counted + rest.length
   }
 }
@@ -119,7 +119,7 @@ export class SegmentScanner {
     if (!large.isWhole) return NOTHING
     this.#large = undefined
     this.#wantedBytes = OP_BYTES_MIN
-    const why = large.isRight ? this.#whyNotDue(large.txid) : wrongChecksum(large.txid)
+    const why = large.isRight ? this.#checkTxid(large.txid) : wrongChecksum(large.txid)
     if (why === undefined) {
       this.#endBytes += large.sizeBytes
       this.#lastTxid = large.txid
@@ -162,12 +162,12 @@ export class SegmentScanner {
     while (this.#lastTxid < this.#lastTxidMax) {
       const op = readOp(all, at)
       if (op.kind === 'cut' || op.kind === 'damaged') {
-        this.#isHeadDamaged = this.#endBytes === HEADER_BYTES && this.#isOpBehind(all, at)
+        this.#isHeadDamaged = this.#endBytes === HEADER_BYTES && this.#hasSecondOp(all, at)
       }
       if (op.kind === 'cut') return this.#await(all, at, op.bytes)
       if (op.kind === 'damaged') return this.#stop(all, at, op.why)
       if (op.kind === 'padding') return this.#stop(all, at, undefined)
-      const why = this.#whyNotDue(op.txid)
+      const why = this.#checkTxid(op.txid)
       if (why !== undefined) return this.#stop(all, at, why)
       this.#endBytes += op.end - at
       this.#lastTxid = op.txid
@@ -187,9 +187,9 @@ export class SegmentScanner {
     return all.length
   }
 
-  #whyNotDue(txid: number): string | undefined {
+  #checkTxid(txid: number): string | undefined {
     const due = this.#lastTxid + 1
-    return txid === due ? undefined : `has txid ${txid} where ${due} is due`
+    return txid === due ? undefined : `has txid ${txid} where ${due} was expected`
   }
 
   #readHeader(all: Uint8Array): boolean {
@@ -209,7 +209,7 @@ export class SegmentScanner {
   }
 
   /** True if a valid second op follows. The first op was then complete once and is now corrupt. */
-  #isOpBehind(all: Uint8Array, at: number): boolean {
+  #hasSecondOp(all: Uint8Array, at: number): boolean {
     const behind = readOp(all, at + START_OP_BYTES)
     return behind.kind === 'op' && behind.txid === this.#firstTxid + 1
   }

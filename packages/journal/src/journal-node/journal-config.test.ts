@@ -18,7 +18,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true }))
 
-test('directories may be file: URIs; another host is refused with key and value', () => {
+test('accepts file: URIs as directories, and rejects one with another host', () => {
   const conf = Configuration.fromEntries([
     [EDITS_DIR, 'file:/srv/jn/'],
     [`${EDITS_DIR}.ns1`, 'file:///srv/a%20b'],
@@ -33,7 +33,7 @@ test('directories may be file: URIs; another host is refused with key and value'
   )
 })
 
-test('edits in memory may take more than 2 GiB; a share of a Java heap is told of', () => {
+test('allows an edits cache above 2 GiB, and warns if it is set as a heap fraction', () => {
   const warnings: string[] = []
   const cacheOf = (...entries: readonly (readonly [string, string])[]): number => {
     const tailed = ['dfs.ha.tail-edits.in-progress', 'true'] as const
@@ -50,7 +50,7 @@ test('edits in memory may take more than 2 GiB; a share of a Java heap is told o
   )
 })
 
-test('a journal that was stored under the escaped name is moved, once', async () => {
+test('moves a journal that was stored under a URI-escaped name, once', async () => {
   const disk = new NodeDisk()
   await disk.makeDirectory(join(directory, 'a%20b', 'mycluster'))
   await writeFile(join(directory, 'a%20b', 'mycluster', 'VERSION'), 'x')
@@ -61,7 +61,7 @@ test('a journal that was stored under the escaped name is moved, once', async ()
   expect(await moveLiteralDirectories(conf, disk)).toEqual([])
 })
 
-test('new directories are private, or as open as it is set; nonsense is refused', () => {
+test('creates private directories unless a mode is configured, and rejects an invalid mode', () => {
   const modesOf = (...entries: readonly (readonly [string, string])[]) =>
     readJournalNodeConfig(Configuration.fromEntries([[EDITS_DIR, '/srv/jn'], ...entries]))
       .editsModes

@@ -66,7 +66,12 @@ export function readJournalNodeConfig(
   const { key } = JOURNALNODE_KEYS.cacheBytes
   if (isTailed && conf.has(CACHE_FRACTION) && !conf.has(key)) {
     const advice = `${cacheBytes} bytes are used; set ${key} for another size`
-    warn(conf.describe(CACHE_FRACTION, `is of a Java heap, and there is none: ${advice}`))
+    warn(
+      conf.describe(
+        CACHE_FRACTION,
+        `is a share of the Java heap, which Baton does not have: ${advice}`,
+      ),
+    )
   }
   return {
     rpcAddress: bound(rpc, values.rpcBindHost),

@@ -46,9 +46,9 @@ interface Waiting {
 /** Java's `WARN_SYNC_MILLIS_THRESHOLD`. */
 const SLOW_SYNC_MS = 1_000
 const REOPEN_INTERVAL_MS = 1_000
-const LOOK_INTERVAL_MS = 1_000
+const CHECK_INTERVAL_MS = 1_000
 /** Listing thousands of segments is slow, so only one in this many checks lists the directory. */
-const LOOKS_PER_LISTING = 60
+const CHECKS_PER_LISTING = 60
 
 export class JournalDriver {
   readonly #parts: JournalParts
@@ -61,8 +61,8 @@ export class JournalDriver {
   #isBusy = false
   #isReopening = false
   #isClosed = false
-  #cancelLook: (() => void) | undefined
-  #lookCount = 0
+  #cancelCheck: (() => void) | undefined
+  #checkCount = 0
   /** The restorer updates this progress. All other code reads `restorationView`. */
   readonly restoration: RestorationProgress
 
@@ -72,7 +72,7 @@ export class JournalDriver {
     this.#run = this.#runnerOf(opened)
     this.#openedMs = parts.clock.now()
     this.restoration = new RestorationProgress(parts.clock)
-    this.#planLook()
+    this.#scheduleCheck()
   }
 
   #runnerOf({ core }: OpenedJournal): CoreRunner<JournalInput, JournalEffect> {
@@ -130,7 +130,7 @@ export class JournalDriver {
   /** Closes the journal after the running disk operation. Pending calls are not answered. */
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#cancelLook?.()
+    this.#cancelCheck?.()
     this.#opened.storage.abortFetch('the JournalNode stops')
     if (this.#isBusy) await new Promise<void>(resolve => (this.#idle = resolve))
     await this.#opened.storage.close()
@@ -139,14 +139,14 @@ export class JournalDriver {
   /**
    * Checks periodically that the directory still exists, which otherwise only a write would show.
    */
-  #planLook(): void {
-    this.#cancelLook = this.#parts.clock.after(LOOK_INTERVAL_MS, () => void this.#look())
+  #scheduleCheck(): void {
+    this.#cancelCheck = this.#parts.clock.after(CHECK_INTERVAL_MS, () => void this.#check())
   }
 
-  async #look(): Promise<void> {
-    if (this.state.info !== undefined) await this.storage.look()
-    if (++this.#lookCount % LOOKS_PER_LISTING === 0) await this.forgetDeletedSegments()
-    if (!this.#isClosed) this.#planLook()
+  async #check(): Promise<void> {
+    if (this.state.info !== undefined) await this.storage.checkDirectory()
+    if (++this.#checkCount % CHECKS_PER_LISTING === 0) await this.forgetDeletedSegments()
+    if (!this.#isClosed) this.#scheduleCheck()
   }
 
   /**
@@ -175,7 +175,7 @@ export class JournalDriver {
 
   async #reopen(): Promise<void> {
     const { clock, logger, open } = this.#parts
-    let told = ''
+    let lastLogged = ''
     while (!this.#isClosed) {
       await sleep(clock, REOPEN_INTERVAL_MS)
       if (this.#isClosed || this.#isBusy) continue
@@ -191,9 +191,12 @@ export class JournalDriver {
         return
       } catch (error) {
         if (!(error instanceof JournalError || error instanceof DiskError)) throw error
-        if (error.message !== told)
-          logger.warn({ error: error.message }, 'cannot open it again yet')
-        told = error.message
+        if (error.message !== lastLogged)
+          logger.warn(
+            { error: error.message },
+            'cannot reopen the journal yet; retrying every second',
+          )
+        lastLogged = error.message
       }
     }
   }

@@ -13,15 +13,15 @@ import { readJournalNodeConfig } from '../index.ts'
 import type { SegmentFetch } from '../index.ts'
 import { NAMESPACE, op, segmentOps, startOp } from '../../test/journal-world.ts'
 
-/* What is to be seen of a JournalNode that comes back without its disk, step by step. */
+/* Checks what a JournalNode reports at each step of its restoration after a disk loss. */
 const JOURNAL = 'ns1'
-/** More than comes in one piece. */
+/** Large enough to arrive in several pieces. */
 const LARGE_BYTES = 600_000
-/** Of the segment 4-5: header, the op it begins with, the large one. */
+/** The size of segment 4-5: the header, the start op and the large op. */
 const SEGMENT_BYTES = 8 + 17 + 17 + LARGE_BYTES
-/** What is in progress has its padding. */
+/** The size of an in-progress segment, including its padding. */
 const IN_PROGRESS_BYTES = 1024 * 1024
-/** A busy machine included. */
+/** A timeout that is long enough for a busy machine. */
 const IN_TIME = { timeout: 60_000 }
 
 const runtime = createNodeRuntime()
@@ -30,7 +30,7 @@ const told: string[] = []
 let ports: readonly number[]
 let root: string
 
-/** Opened by the test, step by step; so long segments are not read on. */
+/** Holds a download back until the test releases it. */
 class Gate {
   #open: (() => void)[] = []
   #arrived: (() => void)[] = []
@@ -57,7 +57,7 @@ class Gate {
 
 const gate = new Gate()
 const refused: string[] = []
-/** Who is asked first refuses the first segment; stands in the middle of that from 4 on. */
+/** Refuses the first request for segment 1, and pauses in the middle of segment 4. */
 const gatedFetch: SegmentFetch = async (url, limits, onBytes) => {
   if (url.includes('segmentTxId=1&') && refused.length === 0) {
     refused.push(new URL(url).host)
@@ -134,7 +134,7 @@ function writerTo(journalNodes: readonly Address[]): QuorumJournal {
   })
 }
 
-/** 1-3 and 4-5 finalized on those that are there. */
+/** Writes and finalizes the segments 1-3 and 4-5 on these JournalNodes. */
 async function write(journalNodes: readonly Address[]): Promise<void> {
   const writer = writerTo(journalNodes)
   await writer.format(false)
@@ -150,7 +150,7 @@ async function write(journalNodes: readonly Address[]): Promise<void> {
   writer.close()
 }
 
-/** The next writer comes, and begins its first one. */
+/** Starts a new writer, which begins its first segment. */
 async function beginSegment(journalNodes: readonly Address[]): Promise<void> {
   const writer = writerTo(journalNodes)
   await writer.recoverUnfinalizedSegments()
@@ -189,14 +189,14 @@ async function bean(): Promise<Readonly<Record<string, unknown>> | undefined> {
   return (JSON.parse(text) as { beans: Record<string, unknown>[] }).beans[0]
 }
 
-test('where that is switched off, that it stays blank, and by which key', async () => {
+test('reports that it stays blank, naming the key, if restoring is disabled', async () => {
   blank = await start(2, loggerInto([]), gatedFetch, { isRestored: false })
   const found = expect.stringContaining('dfs.journalnode.enable.sync.format is false') as string
   await expect.poll(bean, IN_TIME).toMatchObject({ RestorationWaitsFor: found })
   await stop(blank)
 })
 
-test('while too few answer, what it waits for', async () => {
+test('reports which peers are missing while too few of them answer', async () => {
   blank = await start(2, loggerInto(told), gatedFetch, { majorityWaitMsMax: 3_600_000 })
   const missing = `127.0.0.1:${ports[1]}`
   await expect
@@ -208,7 +208,7 @@ test('while too few answer, what it waits for', async () => {
   expect(told.join('\n')).toMatch(new RegExp(`not restored yet.*${missing}`))
 })
 
-test('while a writer may count an answer from before the loss, until when', async () => {
+test('reports the remaining time while a writer may count an answer from before the loss', async () => {
   second = await start(1, silentLogger, httpFetch(runtime))
   const words = /from the others 3600 s after it was found so: until then a writer may/
   const found = expect.stringMatching(words) as string
@@ -222,15 +222,15 @@ test('while a writer may count an answer from before the loss, until when', asyn
   expect(refused).toEqual([])
 })
 
-test('after that, until a new segment has begun', async () => {
+test('then reports that it waits for a new segment', async () => {
   await stop(blank)
   blank = await start(2, loggerInto(told), gatedFetch)
-  const found = expect.stringMatching(/has begun a new segment, behind txid 5: until/) as string
+  const found = expect.stringMatching(/has begun a new segment after txid 5: until/) as string
   await expect.poll(bean, IN_TIME).toMatchObject({ RestorationWaitsFor: found })
   expect(refused).toEqual([])
 })
 
-test('in the middle of a segment, how far it is', async () => {
+test('reports its progress in the middle of a download', async () => {
   await beginSegment([first.rpcAddress, second.rpcAddress])
   await gate.arrived()
   const found = await bean()
@@ -259,7 +259,7 @@ test('in the middle of a segment, how far it is', async () => {
   expect(line).toContain('"segments":{"fetchedCount":1,"totalCount":3}')
 })
 
-test('afterwards, how long it took', async () => {
+test('reports the duration once it is restored', async () => {
   gate.free()
   await expect.poll(bean, IN_TIME).toMatchObject({
     RestorationState: 'restored',
@@ -274,14 +274,14 @@ test('afterwards, how long it took', async () => {
   expect(line).toMatch(/"fetchedBytes":\d+,"elapsedMs":\d+/)
 })
 
-test('what one of them refuses is fetched from another', () => {
+test('downloads a segment from another peer if the first peer refuses', () => {
   expect(refused).toHaveLength(1)
   const lines = told.filter(text => /fetching a segment .*"firstTxid":1,/.test(text))
   const sources = lines.map(text => /"from":"([^"]+)"/.exec(text)?.[1])
   expect(new Set(sources).size).toBe(2)
 })
 
-test('of one that was formatted instead, nothing is told', async () => {
+test('reports no restoration for a journal that was formatted instead', async () => {
   const { host, port } = first.httpAddress
   const text = await (await fetch(`http://${host}:${port}/jmx`)).text()
   expect(text).not.toContain('Restoration-')

@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const close of closers.splice(0).reverse()) await close()
 })
 
-test('a journal whose files are damaged keeps no other from being served', async () => {
+test('a damaged journal does not prevent other journals from being served', async () => {
   const errors: string[] = []
   const runtime = { ...createNodeRuntime(), logger: loggerInto(errors) }
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
@@ -43,7 +43,7 @@ test('a journal whose files are damaged keeps no other from being served', async
   expect(errors.join('\n')).toMatch(/NAME_NODE.*cannot open this journal/)
 })
 
-test('the web port says so where it is asked before the JournalNode serves', async () => {
+test('the web port reports that the JournalNode is starting until it serves RPC', async () => {
   const runtime = createNodeRuntime()
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
@@ -65,7 +65,7 @@ test('the web port says so where it is asked before the JournalNode serves', asy
   expect((await fetch(`http://${formatAddress(node.httpAddress)}/jmx`)).status).toBe(200)
 })
 
-test('where one of its ports is taken it gives up the other, so that its process ends', async () => {
+test('releases its other port if one port is in use, so that the process can exit', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
   const conf = (rpc: number, http: number): Configuration =>
@@ -81,7 +81,7 @@ test('where one of its ports is taken it gives up the other, so that its process
   await start(createNodeRuntime(), conf(0, port))
 })
 
-test('at its start it says where it listens and stores, and which keys change that', async () => {
+test('logs its addresses and directory at startup, with the keys that set them', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
   const told: string[] = []
@@ -100,7 +100,7 @@ test('at its start it says where it listens and stores, and which keys change th
   )
 })
 
-test('edits of an older writer are in no memory once a newer one has an epoch', async () => {
+test('clears the edits of an older writer from the cache when it promises a newer epoch', async () => {
   const runtime = createNodeRuntime()
   const directory = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(directory, { recursive: true, force: true }))
@@ -145,7 +145,7 @@ describe('nameservices with directories of their own', () => {
     closers.push(() => rmSync(root, { recursive: true, force: true }))
   })
 
-  /** Nothing but the calls of the test opens a journal. */
+  /** Starts a JournalNode on which only the test's calls open a journal. */
   function startNode(): Promise<JournalNode> {
     const conf = Configuration.fromEntries([
       ['dfs.journalnode.edits.dir', join(root, 'common')],
@@ -173,7 +173,7 @@ describe('nameservices with directories of their own', () => {
     return writer
   }
 
-  /** A JournalNode that was started anew, with a segment of each. */
+  /** Writes a segment for each nameservice and returns the restarted JournalNode. */
   async function written(): Promise<JournalNode> {
     const node = await startNode()
     for (const nameServiceId of ['ns1', 'ns2']) {
@@ -189,7 +189,7 @@ describe('nameservices with directories of their own', () => {
     return readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' })
   }
 
-  test('who reads the web port first is served, and keeps no NameNode from writing', async () => {
+  test('serves an HTTP reader that comes first, and the NameNode can still write afterwards', async () => {
     const node = await written()
     for (const id of ['ns1', 'ns2', 'ns3']) {
       const url = `http://${formatAddress(node.httpAddress)}/getJournal?jid=${id}&segmentTxId=1`
@@ -202,7 +202,7 @@ describe('nameservices with directories of their own', () => {
     expect(files('common')).toEqual([])
   })
 
-  test('a journal that was blank when it was first asked for is formatted in its own', async () => {
+  test('formats a journal in the directory of its nameservice even if it was requested before', async () => {
     const node = await startNode()
     const url = `http://${formatAddress(node.httpAddress)}/getJournal?jid=ns1&segmentTxId=1`
     expect((await fetch(url)).status).toBe(404)
@@ -228,7 +228,7 @@ describe('nameservices with directories of their own', () => {
   })
 })
 
-test('a journal comes back into its one directory where its URI names no nameservice', async () => {
+test('restores a journal into a single directory if its URI has no nameservice', async () => {
   const runtime = createNodeRuntime()
   const root = mkdtempSync(join(tmpdir(), 'baton-journal-node-'))
   closers.push(() => rmSync(root, { recursive: true, force: true }))

@@ -60,7 +60,7 @@ export class Journals {
       this.#storedIds = await this.#listStored()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      const text = 'cannot tell dashboards which journals are here'
+      const text = 'could not list the stored journals for /jmx'
       logger.warn({ error: error.message }, text)
     }
   }
@@ -157,7 +157,7 @@ export class Journals {
     const directory = `${parent}/${id}`
     if (isFull && (await disk.stat(directory)) === undefined) {
       const text = `This JournalNode was asked for ${BLANK_MAX} journals that are not formatted`
-      const advice = 'another one without a directory is not served before a restart'
+      const advice = 'restart it before using another new journal id'
       throw new JournalError('io', `${text}: ${advice} ; journal id: ${id}`)
     }
     // The common directory was already created at startup.

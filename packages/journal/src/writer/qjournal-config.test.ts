@@ -2,7 +2,7 @@ import { Configuration, ConfigurationError } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { qjournalOptions, QUORUM_TIMEOUTS, readJournalNodeConfig } from '../index.ts'
 
-test('without a word of configuration everything is as Java has it', () => {
+test('uses the defaults of Hadoop for an empty configuration', () => {
   expect(qjournalOptions(Configuration.fromEntries([]))).toEqual({
     timeouts: QUORUM_TIMEOUTS,
     queuedEditsBytesMax: 10 * 1024 * 1024,
@@ -11,7 +11,7 @@ test('without a word of configuration everything is as Java has it', () => {
   })
 })
 
-test('each key says what it says in Java, with or without a unit', () => {
+test('reads each key as Hadoop does, with or without a unit', () => {
   const conf = Configuration.fromEntries([
     ['dfs.qjournal.start-segment.timeout.ms', '1'],
     ['dfs.qjournal.prepare-recovery.timeout.ms', '2'],
@@ -45,7 +45,7 @@ test('each key says what it says in Java, with or without a unit', () => {
   expect(updateCommittedTxid).toBe(true)
 })
 
-test('a JournalNode knows from them how long a writer may wait for a majority', () => {
+test('derives the longest wait for a majority from the timeout keys', () => {
   const conf = (...entries: readonly (readonly [string, string])[]): Configuration =>
     Configuration.fromEntries([['dfs.journalnode.edits.dir', '/data'], ...entries])
   expect(readJournalNodeConfig(conf()).majorityWaitMsMax).toBe(120_000)
@@ -55,7 +55,7 @@ test('a JournalNode knows from them how long a writer may wait for a majority', 
   expect(readJournalNodeConfig(noMajority).majorityWaitMsMax).toBe(120_000)
 })
 
-test('every value that cannot be is named at once', () => {
+test('reports all invalid values in one error', () => {
   const conf = Configuration.fromEntries([
     ['dfs.qjournal.write-txns.timeout.ms', '0'],
     ['dfs.qjm.operations.timeout', 'soon'],

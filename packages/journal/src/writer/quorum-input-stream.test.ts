@@ -12,13 +12,13 @@ async function finalized(writer: Writer, first: number, last: number): Promise<v
   await writer.run(journal => journal.finalizeLogSegment(first, last))
 }
 
-/** Of a log whose segments begin at these txids. */
+/** Builds the edits of a log whose segments start at the txids in `begins`. */
 function logOf(begins: readonly number[], firstTxid: number, lastTxid: number): Uint8Array {
   const txids = Array.from({ length: lastTxid - firstTxid + 1 }, (_, at) => firstTxid + at)
   return Buffer.concat(txids.map(txid => (begins.includes(txid) ? startOp(txid) : op(txid))))
 }
 
-/** Byte by byte; a matcher would take its time over so many. */
+/** Compares the bytes directly, because a matcher is slow on large buffers. */
 const isEqual = (edits: readonly EditsChunk[], bytes: Uint8Array): boolean =>
   Buffer.concat(edits.map(({ records }) => records)).equals(bytes)
 
@@ -26,7 +26,7 @@ const takeInto = (edits: EditsChunk[]) => (chunk: EditsChunk) => {
   edits.push({ ...chunk, records: chunk.records.slice() })
 }
 
-/** The first `count` fetches that match break off after `bytes`. */
+/** Makes the first `count` matching downloads fail after `bytes` bytes. */
 function breaking(real: SegmentFetch, match: RegExp, bytes: number, count = 1): SegmentFetch {
   let left = count
   return async (url, limits, onBytes) => {
@@ -57,7 +57,7 @@ describe('a reader', () => {
     expect(await reader.read(401)).toEqual({ lastTxid: 400, edits: [] })
   })
 
-  test('of edits in progress gets those known to be committed', async () => {
+  test('reads in-progress edits only up to the committed txid', async () => {
     const cluster = new QuorumCluster({ seed: 12 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 5)
@@ -71,7 +71,7 @@ describe('a reader', () => {
     expect((await reader.read(1, { inProgressOk: true, onlyDurable: false })).lastTxid).toBe(10)
   })
 
-  test('that tails gets new edits from memory, also the last one', async () => {
+  test('tails new edits from the cache, including the last one', async () => {
     const cluster = new QuorumCluster({ seed: 3, cacheBytesMax: 1024 * 1024 })
     const writer = await cluster.activeWriter({ updateCommittedTxid: true })
     await writer.segment(1, 4)
@@ -87,7 +87,7 @@ describe('a reader', () => {
     expect(fetchCount).toBe(0)
   })
 
-  test('gets over HTTP what is in memory no more', async () => {
+  test('falls back to HTTP for edits that are no longer cached', async () => {
     const cluster = new QuorumCluster({ seed: 4, cacheBytesMax: 1024 * 1024 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -96,7 +96,7 @@ describe('a reader', () => {
     expect(isEqual((await reader.read(1, TAIL)).edits, logOf([1], 1, 4))).toBe(true)
   })
 
-  test('goes on with another source where one breaks off, without any edit twice', async () => {
+  test('switches to another source after a failed download, without repeating an edit', async () => {
     const cluster = new QuorumCluster({ seed: 5 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4_000)
@@ -109,7 +109,7 @@ describe('a reader', () => {
     expect(isEqual(edits, logOf([1], 1, 4_000))).toBe(true)
   })
 
-  test('gets nothing that was given up, though who has it tells late of newer edits', async () => {
+  test('never reads abandoned edits, even if their holder reports a newer committed txid late', async () => {
     const cluster = new QuorumCluster({ seed: 13 })
     const { network } = cluster.sim
     const first = await cluster.activeWriter()
@@ -125,14 +125,14 @@ describe('a reader', () => {
     const edits: EditsChunk[] = []
     const reading = reader.begin(journal => journal.readEdits(13, TAIL, takeInto(edits)))
     await cluster.sim.runUntil(() => asksForSegments)
-    // One answers at once, that there is nothing yet.
+    // One JournalNode answers at once that it has no edits yet.
     await cluster.sim.runFor(100)
     network.cut('nn3', 'jn1')
     const timeouts = Object.fromEntries(Object.keys(QUORUM_TIMEOUTS).map(name => [name, 100]))
     const second = await cluster.writer({ updateCommittedTxid: true, timeouts })
     await second.run(journal => journal.recoverUnfinalizedSegments())
     await second.segment(13, 17)
-    // Nobody waits for the first any more; it is told once a second how far the others are.
+    // The writer no longer waits for jn1, which learns the committed txid from heartbeats.
     await cluster.sim.runFor(1_000)
     network.heal('nn3', 'jn1')
     await cluster.sim.runFor(1_500)
@@ -143,7 +143,7 @@ describe('a reader', () => {
     expect(givenUp.result).toBeUndefined()
   })
 
-  test('says of every source why it gave nothing', async () => {
+  test('reports why each source failed', async () => {
     const cluster = new QuorumCluster({ seed: 6 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -157,7 +157,7 @@ describe('a reader', () => {
     expect(new Set(sources).size, String(error)).toBeGreaterThanOrEqual(2)
   })
 
-  test('passes over a damaged copy', async () => {
+  test('skips a damaged copy', async () => {
     const cluster = new QuorumCluster({ seed: 7 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -174,7 +174,7 @@ describe('a reader', () => {
     expect(isEqual((await reader.read(1)).edits, logOf([1], 1, 4))).toBe(true)
   })
 
-  test('needs a majority, and hands its own errors to its caller', async () => {
+  test('requires a majority, and passes errors of the handler on to the caller', async () => {
     const cluster = new QuorumCluster({ seed: 8 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -206,7 +206,7 @@ describe('a reader', () => {
     await expect(reader.read(1)).rejects.toMatchObject({ kind: 'timeout' })
   })
 
-  test('that was stopped while it asked asks again', async () => {
+  test('asks again if its process was paused during a call', async () => {
     const cluster = new QuorumCluster({ seed: 14 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 4)
@@ -225,7 +225,7 @@ describe('a reader', () => {
     expect(reading).toEqual({ result: 4 })
   })
 
-  test('learns of a hole', async () => {
+  test('reports a gap in the log', async () => {
     const cluster = new QuorumCluster({ seed: 10 })
     const writer = await cluster.activeWriter()
     await finalized(writer, 1, 2)

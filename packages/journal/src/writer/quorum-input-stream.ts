@@ -77,7 +77,7 @@ export class QuorumInputStream {
   readonly #options: QuorumInputStreamOptions
   readonly #closing = new AbortController()
   /** True once the fallback to HTTP has been logged, so that it is not logged on every read. */
-  #isStreamingTold = false
+  #isFallbackLogged = false
   readonly #names: readonly string[]
 
   constructor(options: QuorumInputStreamOptions) {
@@ -119,14 +119,14 @@ export class QuorumInputStream {
       const answers = await this.#ask('getJournaledEdits', ask)
       const majority = majorityOf(this.#names.length)
       const chosen = chooseEdits([...answers.values()], sinceTxid, majority, onlyDurable)
-      this.#isStreamingTold = false
+      this.#isFallbackLogged = false
       return chosen
     } catch (error) {
       if (!(error instanceof QuorumError || error instanceof EditLogError)) throw error
       const { logger } = this.#options.runtime
       const fields = { sinceTxid, error: error.message }
-      if (!this.#isStreamingTold) logger.info(fields, 'edits are read from files, not from memory')
-      this.#isStreamingTold = true
+      if (!this.#isFallbackLogged) logger.info(fields, 'edits are read from files, not from memory')
+      this.#isFallbackLogged = true
       return 'streamed'
     }
   }
@@ -170,7 +170,10 @@ export class QuorumInputStream {
       words.push({ node: this.#names[node] ?? '', word: word ?? `ends with txid ${endTxid}` })
       if (word === undefined) continue
       const { logger } = this.#options.runtime
-      logger.warn({ journalNode: this.#names[node], why: word }, 'a source of edits failed')
+      logger.warn(
+        { journalNode: this.#names[node], why: word },
+        'could not read edits from a JournalNode',
+      )
     }
     const { startTxid, endTxid } = segment
     const what = `segment ${startTxid}-${endTxid} cannot be read from txid ${reading.nextTxid} on`
@@ -187,7 +190,7 @@ export class QuorumInputStream {
   ): Promise<string | undefined> {
     const host = this.#options.journalNodes[node]?.host ?? ''
     const url = endpoint && segmentUrl(host, endpoint, this.#options, startTxid)
-    if (url === undefined) return 'it does not say where it serves segments'
+    if (url === undefined) return 'the JournalNode reported no HTTP address'
     const reader = new EditLogReader(reading.nextTxid, endTxid, this.#options.opBytesMax)
     try {
       await this.#fetch(url, reader, chunk => hand(reading, chunk))
@@ -197,7 +200,7 @@ export class QuorumInputStream {
       if (!(reader.isAtEnd && reading.nextTxid > endTxid)) return error.message
     }
     if (reading.nextTxid > endTxid) return undefined
-    return `it ends before txid ${reading.nextTxid}, and said it has those up to ${endTxid}`
+    return `it ends before txid ${reading.nextTxid}, but the manifest listed txids up to ${endTxid}`
   }
 
   async #fetch(
@@ -237,7 +240,7 @@ export class QuorumInputStream {
       const wasStopped = now >= deadline.dueMs && !hasExpired(deadline, now)
       if (wasStopped) continue
       const kind = call.verdict === 'lost' ? 'noQuorum' : 'timeout'
-      const what = `${method}: ${call.size} did not answer as they should`
+      const what = `${method}: ${call.size} did not answer successfully`
       throw new QuorumError(kind, what, call.words(this.#names))
     }
   }

@@ -23,7 +23,7 @@ async function upgraded(cluster: QuorumCluster): Promise<void> {
   expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(5_000)
 }
 
-test('an upgrade keeps the edits, and finalizing it removes what was before', async () => {
+test('an upgrade keeps the edits, and finalizing it removes the previous directory', async () => {
   const { cluster } = await written(1)
   await upgraded(cluster)
   const young = await cluster.writer({ namespace: { ...NAMESPACE, storageInfo: after } })
@@ -34,7 +34,7 @@ test('an upgrade keeps the edits, and finalizing it removes what was before', as
   expect(paths.filter(path => path.includes('/previous'))).toEqual([])
 })
 
-test('an upgrade can be rolled back on all, or is not', async () => {
+test('an upgrade can be rolled back on all JournalNodes', async () => {
   const { cluster } = await written(2)
   await upgraded(cluster)
   const ask = { storage: after, prevStorage: before, targetLayoutVersion: LAYOUT }
@@ -43,7 +43,7 @@ test('an upgrade can be rolled back on all, or is not', async () => {
   expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(0)
 })
 
-test('an upgrade is rolled back where the VERSION that it wrote cannot be read', async () => {
+test('an upgrade can be rolled back even if its new VERSION is unreadable', async () => {
   const { cluster } = await written(2)
   await upgraded(cluster)
   cluster.kill('jn1')
@@ -54,7 +54,7 @@ test('an upgrade is rolled back where the VERSION that it wrote cannot be read',
   expect(await cluster.upgrade(all => all.getJournalCTime())).toBe(0)
 })
 
-/** Longer than a JournalNode takes to look whether its directory is still there. */
+/** Longer than the interval at which a JournalNode checks that its directory exists. */
 const SAVING_THE_NAMESPACE_MS = 1_500
 
 test('JournalNodes stay in use however long the steps of an upgrade take', async () => {
@@ -79,7 +79,7 @@ test('JournalNodes stay in use however long the steps of an upgrade take', async
   expect((await writer.read(1)).lastTxid).toBe(3)
 })
 
-test('segments from a txid on are discarded on all; the journal goes on before it', async () => {
+test('discards segments from a txid on everywhere, and writing continues from there', async () => {
   const { cluster, writer } = await written(3)
   await writer.segment(4, 5)
   await writer.run(journal => journal.finalizeLogSegment(4, 5))
@@ -91,14 +91,14 @@ test('segments from a txid on are discarded on all; the journal goes on before i
   await young.segment(4)
 })
 
-test('one JournalNode that is away fails what all have to do, by name', async () => {
+test('a call that needs all JournalNodes fails and names the one that is down', async () => {
   const { cluster, writer } = await written(4)
   cluster.kill('jn2')
   const refused = writer.run(journal => journal.format(true))
   await expect(refused).rejects.toThrow(/format: 1 failed[^]*jn2:8485/)
 })
 
-test('what holds data is not formatted again unless that is wanted', async () => {
+test('a journal with data is formatted again only with force', async () => {
   const { writer } = await written(5)
   await expect(writer.run(journal => journal.format(false))).rejects.toMatchObject({
     kind: 'noQuorum',
@@ -108,7 +108,7 @@ test('what holds data is not formatted again unless that is wanted', async () =>
   expect((await writer.read(1)).lastTxid).toBe(0)
 })
 
-test('an upgrade is finalized under a writer, which notices nothing', async () => {
+test('finalizing an upgrade does not disturb an active writer', async () => {
   const { cluster, writer } = await written(6)
   await upgraded(cluster)
   await writer.segment(4)

@@ -66,10 +66,10 @@ export function checkOps(bytes: Uint8Array, firstTxid: number, count: number): s
     const op = readOp(bytes, at)
     if (op.kind === 'damaged') return op.why
     if (op.kind !== 'op') return `ends before txid ${txid}`
-    if (op.txid !== txid) return `has txid ${op.txid} where ${txid} is due`
+    if (op.txid !== txid) return `has txid ${op.txid} where ${txid} was expected`
     at = op.end
   }
-  return at === bytes.length ? undefined : `goes on after its ${count} txns`
+  return at === bytes.length ? undefined : `has extra bytes after its ${count} txns`
 }
 
 export function encodeHeader(layoutVersion: number): Uint8Array {

@@ -28,7 +28,7 @@ function readAll(
 const joined = (chunks: readonly EditsChunk[]): Uint8Array =>
   Buffer.concat(chunks.map(({ records }) => records))
 
-test('a file in any pieces gives the ops of the range, whole and once', () => {
+test('returns each op of the range exactly once, however the file is split', () => {
   const size = fc.integer({ min: 1, max: 200 })
   fc.assert(
     fc.property(size, fc.integer({ min: 1, max: 9 }), fc.nat(9), (pieceBytes, from, more) => {
@@ -45,13 +45,13 @@ test('a file in any pieces gives the ops of the range, whole and once', () => {
   )
 })
 
-test('an op far larger than the pieces is joined once it is there', () => {
+test('reassembles an op that spans many pieces', () => {
   const large = op(2, new Uint8Array(100_000).fill(7))
   const chunks = readAll(file(op(1), large, op(3)), [1, 3], 1_000)
   expect(Buffer.concat([op(1), large, op(3)]).equals(joined(chunks))).toBe(true)
 })
 
-test('an op above the limit of whoever reads is an error that names the key', () => {
+test('rejects an op above the size limit with an error that names the key', () => {
   const bytes = file(op(1), op(2, new Uint8Array(200)))
   const read = (pieceBytes: number, opBytesMax: number): unknown => {
     const reader = new EditLogReader(1, 2, opBytesMax)
@@ -67,7 +67,7 @@ test('an op above the limit of whoever reads is an error that names the key', ()
   }
 })
 
-test('the padding ends it, whatever stands behind', () => {
+test('stops at the padding and ignores any bytes after it', () => {
   const reader = new EditLogReader(1, 9)
   expect(reader.push(file(ops(1, 2), padding, ops(3, 2)))?.lastTxid).toBe(2)
   expect(reader.isAtEnd).toBe(true)
@@ -82,9 +82,13 @@ const flipped = (): Uint8Array => {
 
 test.each([
   { what: 'a wrong checksum', bytes: file(flipped()), text: 'wrong checksum at txid 2' },
-  { what: 'a hole', bytes: file(ops(1, 2), op(4)), text: 'has txid 4 where 3 is due' },
-  { what: 'a txid twice', bytes: file(op(1), op(1)), text: 'has txid 1 where 2 is due' },
-  { what: 'a late beginning', bytes: file(op(5)), text: 'begins with txid 5, behind 1' },
+  { what: 'a hole', bytes: file(ops(1, 2), op(4)), text: 'has txid 4 where 3 was expected' },
+  { what: 'a txid twice', bytes: file(op(1), op(1)), text: 'has txid 1 where 2 was expected' },
+  {
+    what: 'a late beginning',
+    bytes: file(op(5)),
+    text: 'begins with txid 5, after the requested txid 1',
+  },
   { what: 'an endless op', bytes: file(new Uint8Array(20).fill(0x7f)), text: 'an op of' },
   { what: 'an old layout', bytes: encodeHeader(-40), text: 'it has layout -40' },
   {
@@ -92,13 +96,13 @@ test.each([
     bytes: Uint8Array.of(255, 255, 255, 189, 0, 0, 0, 1),
     text: 'it has 1 layout flags',
   },
-])('$what is an error in words', ({ bytes, text }) => {
+])('rejects $what with a descriptive error', ({ bytes, text }) => {
   const read = (): unknown => readAll(bytes, [1, 9], 1_000)
   expect(read).toThrow(EditLogError)
   expect(read).toThrow(text)
 })
 
-test('bytes of no meaning are an error or no edits, never a crash', () => {
+test('returns no edits or an EditLogError for random bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
       try {

@@ -73,11 +73,11 @@ export class EditLogReader {
   #readHeader(bytes: Uint8Array): void {
     const view = new DataView(bytes.buffer, bytes.byteOffset, HEADER_BYTES)
     const flagsBytes = view.getInt32(4)
-    if (flagsBytes !== 0) throw new EditLogError(`it has ${flagsBytes} layout flags, not 0`)
+    if (flagsBytes !== 0) throw new EditLogError(`it has ${flagsBytes} layout flags, expected 0`)
     const layoutVersion = view.getInt32(0)
     if (layoutVersion > OLDEST_LAYOUT) {
-      const text = `it has layout ${layoutVersion}; layouts up to ${OLDEST_LAYOUT}`
-      throw new EditLogError(`${text} can be read, which tell the length of an op`)
+      const text = `it has layout ${layoutVersion}; only layouts up to ${OLDEST_LAYOUT}`
+      throw new EditLogError(`${text} can be read, because their ops have a length`)
     }
     this.#layoutVersion = layoutVersion
   }
@@ -114,10 +114,12 @@ export class EditLogReader {
   #checkTxid(txid: number): void {
     const due = this.#nextTxid
     if (due !== undefined && txid !== due) {
-      throw new EditLogError(`it has txid ${txid} where ${due} is due`)
+      throw new EditLogError(`it has txid ${txid} where ${due} was expected`)
     }
     if (due === undefined && txid > this.#fromTxid) {
-      throw new EditLogError(`it begins with txid ${txid}, behind ${this.#fromTxid}`)
+      throw new EditLogError(
+        `it begins with txid ${txid}, after the requested txid ${this.#fromTxid}`,
+      )
     }
     this.#nextTxid = txid + 1
   }

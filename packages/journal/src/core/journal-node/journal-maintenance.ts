@@ -1,7 +1,7 @@
 /** Handles format, upgrade and rollback, and the internal calls of the syncer and the restorer. */
 import type { RequestInfo } from '@baton/hadoop'
 import type { JournalCall } from './inputs-and-effects.ts'
-import { abandonCurrent, forgetAccepted, look } from './journal-plan.ts'
+import { abandonCurrent, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls } from './journal-plan.ts'
 import { segmentAt } from './journal-state.ts'
 
@@ -50,7 +50,7 @@ export const MAINTENANCE_CALLS: Calls<Exclude<JournalCall, WithEpoch>['method']>
     }
     return [
       () => (j.state.current?.firstTxid === startTxid ? abandonCurrent(j) : []),
-      look(startTxid),
+      scanIfNeeded(startTxid),
       () => {
         if (segmentAt(j.state, startTxid)?.isInProgress === false) return []
         return [{ kind: 'addFinalized', startTxid, endTxid }, forgetAccepted(startTxid)]

@@ -5,7 +5,7 @@
 import { assert } from '@baton/runtime'
 import type { JournalContext } from './journal-context.ts'
 import type { StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
-import { look } from './journal-plan.ts'
+import { scanIfNeeded } from './journal-plan.ts'
 import type { Plan } from './journal-plan.ts'
 import { dropSegment, journalStateOf, putSegment, segmentAt } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
@@ -133,7 +133,7 @@ function onFailed(
       assert(current !== undefined, 'edits are appended to the open segment')
       leaveCurrent(j.state, undefined)
       // Rescan the segment, so that readers see the edits that remain in it.
-      return [{ kind: 'abandonSegment' }, look(current.firstTxid), refusal]
+      return [{ kind: 'abandonSegment' }, scanIfNeeded(current.firstTxid), refusal]
     default:
       return [refusal]
   }

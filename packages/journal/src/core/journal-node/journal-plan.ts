@@ -69,7 +69,7 @@ export function abandonCurrent({ state }: JournalContext): Plan {
 }
 
 /** Scans the segment that starts at `txid` if its end is unknown. An empty one is moved aside. */
-export function look(txid: number): Step {
+export function scanIfNeeded(txid: number): Step {
   return ({ state }) => {
     const known = segmentAt(state, txid)
     return known === undefined || hasTxns(known) ? [] : [{ kind: 'scanSegment', txid }]

@@ -6,7 +6,7 @@ import { INVALID_TXID } from '@baton/hadoop'
 import type { SegmentState } from '@baton/hadoop'
 import type { JournalContext } from './journal-context.ts'
 import type { Segment } from './inputs-and-effects.ts'
-import { abandonCurrent, checkRequest, look } from './journal-plan.ts'
+import { abandonCurrent, checkRequest, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan } from './journal-plan.ts'
 import { hasTxns, segmentAt } from './journal-state.ts'
 
@@ -17,14 +17,14 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
     if (epoch <= promisedEpoch) {
       throw j.error('io', `Proposed epoch ${epoch} <= last promise ${promisedEpoch}`)
     }
-    return [{ kind: 'savePromisedEpoch', epoch }, abandonCurrent, tellNewest]
+    return [{ kind: 'savePromisedEpoch', epoch }, abandonCurrent, answerNewestSegment]
   },
 
   prepareRecovery: (j, { reqInfo, segmentTxId: txid }) => [
     ...checkRequest(j, reqInfo),
     abandonCurrent,
-    look(txid),
-    () => tellPart(j, txid),
+    scanIfNeeded(txid),
+    () => answerSegmentState(j, txid),
   ],
 
   acceptRecovery(j, { reqInfo, stateToAccept, fromURL: url }) {
@@ -34,7 +34,7 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
       ...checkRequest(j, reqInfo),
       abandonCurrent,
       () => checkAcceptable(j, stateToAccept, epoch),
-      look(txid),
+      scanIfNeeded(txid),
       () => {
         const segment = segmentAt(j.state, txid)
         if (segment?.lastTxid === endTxid) return [{ kind: 'settleSegment', txid, endTxid }]
@@ -49,16 +49,16 @@ export const RECOVERY_CALLS: Calls<'newEpoch' | 'prepareRecovery' | 'acceptRecov
 }
 
 /** Answers with the first txid of the newest non-empty segment. */
-function tellNewest({ state }: JournalContext): Plan {
+function answerNewestSegment({ state }: JournalContext): Plan {
   const newest = state.segments.at(-1)
   if (newest === undefined) return []
   const { firstTxid } = newest
-  if (!hasTxns(newest)) return [look(firstTxid), tellNewest]
+  if (!hasTxns(newest)) return [scanIfNeeded(firstTxid), answerNewestSegment]
   return [{ kind: 'answer', response: { lastSegmentTxId: firstTxid } }]
 }
 
 /** Answers `prepareRecovery` with the local copy's state and any recovery accepted earlier. */
-function tellPart(j: JournalContext, txid: number): Plan {
+function answerSegmentState(j: JournalContext, txid: number): Plan {
   const { writerEpoch, committedTxid } = j.state
   const segment = segmentAt(j.state, txid)
   const accepted = j.state.accepted.get(txid)

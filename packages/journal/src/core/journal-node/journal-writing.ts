@@ -1,7 +1,7 @@
 /** Handles the calls of the current writer. */
 import { checkOps } from '../edit-log/edit-log-ops.ts'
 import type { JournalContext } from './journal-context.ts'
-import { abandonCurrent, checkRequest, forgetAccepted, look } from './journal-plan.ts'
+import { abandonCurrent, checkRequest, forgetAccepted, scanIfNeeded } from './journal-plan.ts'
 import type { Calls, Plan, RequestOf } from './journal-plan.ts'
 import { segmentAt } from './journal-state.ts'
 
@@ -18,12 +18,12 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
     j.checkFormatted()
     j.checkLayout(layoutVersion)
     if (txid < 1)
-      throw j.error('illegalArgument', `a segment begins with txid ${txid}: 1 is the first`)
+      throw j.error('illegalArgument', `a segment cannot start at txid ${txid}: txids start at 1`)
     const { epoch } = reqInfo
     return [
       ...checkRequest(j, reqInfo),
-      () => leaveForgotten(j, txid),
-      look(txid),
+      () => abandonMissedSegment(j, txid),
+      scanIfNeeded(txid),
       () => checkReplaceable(j, txid),
       () => (j.state.writerEpoch === epoch ? [] : [{ kind: 'saveWriterEpoch', epoch }]),
       // A writer that starts a segment here has finished any earlier recovery for this txid.
@@ -39,7 +39,7 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
   finalizeLogSegment: (j, { reqInfo, startTxId, endTxId }) => [
     ...checkRequest(j, reqInfo),
     () => closeCurrent(j, startTxId, endTxId),
-    look(startTxId),
+    scanIfNeeded(startTxId),
     () => finalize(j, startTxId, endTxId),
   ],
 
@@ -50,10 +50,10 @@ export const WRITING_CALLS: Calls<WritingMethod> = {
 }
 
 /** Abandons a segment that is still open because this JournalNode missed its finalization. */
-function leaveForgotten(j: JournalContext, nextTxid: number): Plan {
+function abandonMissedSegment(j: JournalContext, nextTxid: number): Plan {
   const { current } = j.state
   if (current === undefined) return []
-  j.log('warn', `segment ${nextTxid} begins while ${current.firstTxid} is open`)
+  j.log('warn', `segment ${nextTxid} starts while segment ${current.firstTxid} is still open`)
   return abandonCurrent(j)
 }
 
@@ -81,7 +81,7 @@ function append(j: JournalContext, request: RequestOf<'journal'>): Plan {
   }
   if (numTxns === 0) return []
   if (numTxns < 0) {
-    throw j.error('io', `The batch from txid ${firstTxnId} is told to hold ${numTxns} txns`)
+    throw j.error('io', `The batch from txid ${firstTxnId} has an invalid txn count: ${numTxns}`)
   }
   if (current === undefined) throw j.error('outOfSync', "Can't write, no segment open")
   if (current.firstTxid !== segmentTxnId) {

@@ -22,8 +22,8 @@ function refused(answer: object): string {
   return `${className.split('.').at(-1)}: ${message}`
 }
 
-describe('what is answered rests on what is durable', () => {
-  test('a promise is saved before the epoch is granted', () => {
+describe('a journal answers only after its state is durable', () => {
+  test('saves the promised epoch before it answers newEpoch', () => {
     const world = new JournalWorld()
     const ticket = world.send(new Writer(3).newEpoch())
     expect(world.pending).toEqual({ kind: 'savePromisedEpoch', epoch: 3 })
@@ -34,7 +34,7 @@ describe('what is answered rests on what is durable', () => {
     expect(world.journal.state.promisedEpoch).toBe(3)
   })
 
-  test('a promise that could not be saved is not given', () => {
+  test('refuses newEpoch if the promised epoch cannot be saved', () => {
     const world = new JournalWorld()
     world.outcomes = () => NO_ROOM
     expect(refused(world.call(new Writer(3).newEpoch()))).toBe(
@@ -43,7 +43,7 @@ describe('what is answered rests on what is durable', () => {
     expect(world.journal.state.promisedEpoch).toBe(0)
   })
 
-  test('a call of a newer writer is a promise to it', () => {
+  test('raises the promised epoch on any call with a newer epoch', () => {
     const { world } = writing()
     const newer = new Writer(5)
     expect(world.call(newer.heartbeat())).toEqual({})
@@ -60,7 +60,7 @@ describe('what is answered rests on what is durable', () => {
     expect(world.answers.get(ticket)).toEqual({})
   })
 
-  test('a batch that is committed already need not be synced', () => {
+  test('does not sync a batch that is already committed', () => {
     const { world, writer } = writing()
     writer.committed = 3
     world.call(writer.journal(1, 3))
@@ -69,7 +69,7 @@ describe('what is answered rests on what is durable', () => {
     expect(world.journal.state.counts.batchesWrittenWhileLagging).toBe(1)
   })
 
-  test('the writer epoch is saved before the segment is made', () => {
+  test('saves the writer epoch before it creates the segment', () => {
     const world = new JournalWorld()
     const writer = new Writer(1)
     world.call(writer.newEpoch())
@@ -77,7 +77,7 @@ describe('what is answered rests on what is durable', () => {
     expect(world.kinds).toEqual(['savePromisedEpoch', 'saveWriterEpoch', 'createSegment'])
   })
 
-  test('an accept fetches, then decides, then installs', () => {
+  test('acceptRecovery downloads the segment, saves the decision, then installs the segment', () => {
     const { world } = writing()
     const next = new Writer(2)
     world.call(next.newEpoch())
@@ -89,7 +89,7 @@ describe('what is answered rests on what is durable', () => {
     ])
   })
 
-  test('an accept of what is there makes it durable, then decides', () => {
+  test('acceptRecovery syncs a matching local segment before it saves the decision', () => {
     const { world } = writing()
     const next = new Writer(2)
     world.call(next.newEpoch())
@@ -98,7 +98,7 @@ describe('what is answered rests on what is durable', () => {
     expect(world.kinds).toEqual(['settleSegment', 'saveAccepted'])
   })
 
-  test('a decision whose segment is not in place is finished before recovery goes on', () => {
+  test('completes a half-done recovery before it continues with the next one', () => {
     const { world } = writing()
     const next = new Writer(2)
     world.call(next.newEpoch())
@@ -114,7 +114,7 @@ describe('what is answered rests on what is durable', () => {
     expect(world.kinds).toEqual(['installSegment'])
   })
 
-  test('so it is before a writer that knows nothing of it is given an epoch', () => {
+  test('completes a half-done recovery before it grants a new epoch', () => {
     const world = new JournalWorld()
     world.outcomes = ({ kind }) => (kind === 'installSegment' ? NO_ROOM : undefined)
     expect(refused(world.call(new Writer(2).accept(1, 5)))).toContain('ENOSPC')
@@ -125,7 +125,7 @@ describe('what is answered rests on what is durable', () => {
     expect(refused(world.call(third.start(1)))).toContain('from 1 to 5 seems to contain valid')
   })
 
-  test('so it is before the finalized segment of another takes the same place', () => {
+  test('completes a half-done recovery before it adds a finalized copy of that segment', () => {
     const { world } = writing()
     const next = new Writer(2)
     next.committed = 5
@@ -142,7 +142,7 @@ describe('what is answered rests on what is durable', () => {
 })
 
 describe('an old writer is refused', () => {
-  test('by epoch, in the words operators know', () => {
+  test('refuses an old epoch with the same message as Hadoop', () => {
     const { world, writer } = writing()
     world.call(new Writer(6).newEpoch())
     expect(refused(world.call(writer.journal(1, 3)))).toBe(
@@ -153,7 +153,7 @@ describe('an old writer is refused', () => {
     )
   })
 
-  test('a writer that has an epoch and began no segment does not write', () => {
+  test('refuses edits from a writer that has an epoch but has not started a segment', () => {
     const { world } = writing()
     const next = new Writer(2)
     world.call(next.newEpoch())
@@ -162,7 +162,7 @@ describe('an old writer is refused', () => {
     )
   })
 
-  test('a call that comes twice or late is refused by its serial', () => {
+  test('refuses a repeated or late call by its IPC serial number', () => {
     const { world, writer } = writing()
     const call = writer.journal(1, 3)
     world.call(call)
@@ -172,7 +172,7 @@ describe('an old writer is refused', () => {
     )
   })
 
-  test('a newer writer ends the fetch of an older one', () => {
+  test('aborts a recovery download when a newer writer calls', () => {
     const { world } = writing()
     const second = new Writer(2)
     world.call(second.newEpoch())
@@ -185,7 +185,7 @@ describe('an old writer is refused', () => {
     expect(world.pending).toEqual({ kind: 'savePromisedEpoch', epoch: 3 })
   })
 
-  test('a newer writer that came during the scan keeps the fetch from being begun', () => {
+  test('skips the download if a newer writer called during the scan', () => {
     const unknown = { firstTxid: 1, lastTxid: undefined, isInProgress: true }
     const world = new JournalWorld({ ...FORMATTED, promisedEpoch: 2, segments: [unknown] })
     world.scans.set(1, { ...unknown, lastTxid: 5 })
@@ -197,21 +197,24 @@ describe('an old writer is refused', () => {
     expect(world.pending).toEqual({ kind: 'savePromisedEpoch', epoch: 3 })
   })
 
-  test.each([{ namespceID: 8 }, { clusterID: 'c2' }])('one of %o ends no fetch', changed => {
-    const { world } = writing()
-    const second = new Writer(2)
-    world.call(second.newEpoch())
-    world.send(second.accept(1, 9))
-    const storageInfo = { ...NAMESPACE.storageInfo, ...changed }
-    const nsInfo = { ...NAMESPACE, storageInfo }
-    const request = { jid: { identifier: 'j' }, nsInfo, epoch: 3 }
-    world.send({ method: 'newEpoch', request })
-    expect(world.effects.map(({ kind }) => kind)).not.toContain('abortFetch')
-    expect(world.pending?.kind).toBe('fetchSegment')
-  })
+  test.each([{ namespceID: 8 }, { clusterID: 'c2' }])(
+    'does not abort a download for a writer with %o',
+    changed => {
+      const { world } = writing()
+      const second = new Writer(2)
+      world.call(second.newEpoch())
+      world.send(second.accept(1, 9))
+      const storageInfo = { ...NAMESPACE.storageInfo, ...changed }
+      const nsInfo = { ...NAMESPACE, storageInfo }
+      const request = { jid: { identifier: 'j' }, nsInfo, epoch: 3 }
+      world.send({ method: 'newEpoch', request })
+      expect(world.effects.map(({ kind }) => kind)).not.toContain('abortFetch')
+      expect(world.pending?.kind).toBe('fetchSegment')
+    },
+  )
 })
 
-describe('a writer out of step is told so', () => {
+describe('a writer that is out of sync gets an error', () => {
   test.each([
     ['a gap', 1, 4, "Can't write txid 4 expecting nextTxId=3"],
     ['txns again', 1, 2, "Can't write txid 2 expecting nextTxId=3"],
@@ -228,7 +231,7 @@ describe('a writer out of step is told so', () => {
     )
   })
 
-  test('no segment is open', () => {
+  test('refuses edits when no segment is open', () => {
     const { world, writer } = writing()
     world.call(writer.finalize(1, 2))
     expect(refused(world.call(writer.journal(1, 3)))).toBe(
@@ -236,7 +239,7 @@ describe('a writer out of step is told so', () => {
     )
   })
 
-  test('a batch that is not what it says is not written', () => {
+  test('refuses a batch whose ops do not match its txids', () => {
     const { world, writer } = writing()
     const call = writer.journal(1, 3)
     if (call.method !== 'journal') throw new Error('another call')
@@ -247,7 +250,7 @@ describe('a writer out of step is told so', () => {
     expect(world.done).toEqual([])
   })
 
-  test('committed txns are never taken back', () => {
+  test('never discards committed txns', () => {
     const { world, writer } = writing()
     writer.committed = 2
     world.call(writer.heartbeat())
@@ -265,7 +268,7 @@ describe('a writer out of step is told so', () => {
     )
   })
 
-  test('a finalized segment is neither rewritten nor given another end', () => {
+  test('refuses to rewrite a finalized segment or to change its last txid', () => {
     const { world, writer } = writing()
     world.call(writer.finalize(1, 2))
     expect(world.kinds).toEqual(['closeSegment', 'finalizeSegment'])
@@ -276,8 +279,8 @@ describe('a writer out of step is told so', () => {
   })
 })
 
-describe('after an error of the disk', () => {
-  test('what was written is looked at before it is spoken of', () => {
+describe('after a disk error', () => {
+  test('rescans the segment before it reports its state', () => {
     const { world, writer } = writing()
     world.outcomes = ({ kind }) => (kind === 'append' ? NO_ROOM : undefined)
     const left = { firstTxid: 1, lastTxid: 2, isInProgress: true }
@@ -294,7 +297,7 @@ describe('after an error of the disk', () => {
     })
   })
 
-  test('an empty segment is not spoken of', () => {
+  test('does not report an empty segment', () => {
     const world = new JournalWorld()
     const writer = new Writer(1)
     world.call(writer.newEpoch())
@@ -305,7 +308,7 @@ describe('after an error of the disk', () => {
   })
 })
 
-test('a manifest has what is finalized, and on demand what is in progress', () => {
+test('a manifest lists finalized segments, and in-progress segments on request', () => {
   const { world, writer } = writing()
   world.call(writer.finalize(1, 2))
   world.call(writer.start(3))
@@ -318,7 +321,7 @@ test('a manifest has what is finalized, and on demand what is in progress', () =
   expect(manifestOf(state, 5, true).logs).toEqual([open])
 })
 
-test('in a manifest nobody finds what was given up when a later segment began', () => {
+test('a manifest cuts off an in-progress segment where the next segment starts', () => {
   const { world, writer } = writing()
   world.call(writer.journal(1, 3, 5))
   putSegment(world.journal.state, { firstTxid: 4, lastTxid: 9, isInProgress: false })
@@ -329,7 +332,7 @@ test('in a manifest nobody finds what was given up when a later segment began', 
   ])
 })
 
-test('a purge takes from the listing what the disk says is gone, and nothing else', () => {
+test('a purge forgets only the segments that the storage has removed', () => {
   const { world, writer } = writing()
   world.call(writer.finalize(1, 2))
   world.call(writer.start(3))
@@ -341,7 +344,7 @@ test('a purge takes from the listing what the disk says is gone, and nothing els
 })
 
 describe('a journal that is not formatted', () => {
-  test('refuses writers by Java’s class and text', () => {
+  test('refuses writers with the same exception class and message as Hadoop', () => {
     const world = new JournalWorld({ ...FORMATTED, info: undefined })
     expect(refused(world.call(new Writer(1).newEpoch()))).toBe(
       'JournalNotFormattedException: Journal Storage Directory root= /data/j; location= null' +
@@ -349,7 +352,7 @@ describe('a journal that is not formatted', () => {
     )
   })
 
-  test('becomes what its directory holds after the format', () => {
+  test('takes its state from the directory after a format', () => {
     const world = new JournalWorld({ ...FORMATTED, info: undefined })
     world.outcomes = () => ({ kind: 'stored', stored: FORMATTED })
     const request = { jid: { identifier: 'j' }, nsInfo: NAMESPACE }
@@ -357,7 +360,7 @@ describe('a journal that is not formatted', () => {
     expect(world.journal.state.info).toEqual(NAMESPACE.storageInfo)
   })
 
-  test('of another cluster or namespace refuses its NameNodes', () => {
+  test('refuses NameNodes of another cluster or namespace', () => {
     const world = new JournalWorld({
       ...FORMATTED,
       info: { ...NAMESPACE.storageInfo, clusterID: 'c2' },
@@ -368,7 +371,7 @@ describe('a journal that is not formatted', () => {
   })
 })
 
-test('a fetched segment takes the place of the same one that is open and empty', () => {
+test('a downloaded segment replaces an open, empty segment with the same first txid', () => {
   const { world, writer } = writing()
   world.call(writer.finalize(1, 2))
   writer.committed = 5
@@ -384,7 +387,7 @@ test('a fetched segment takes the place of the same one that is open and empty',
   })
 })
 
-test('more calls than may wait are refused, and those that wait are answered in order', () => {
+test('refuses calls beyond the queue limit and answers the queued calls in order', () => {
   const { world, writer } = writing()
   world.send(writer.journal(1, 3))
   const waiting = Array.from({ length: 1_000 }, () => world.send(writer.heartbeat()))

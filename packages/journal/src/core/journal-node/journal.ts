@@ -83,7 +83,10 @@ export class Journal implements Core<JournalInput, JournalEffect> {
   #onCall(input: Waiting): void {
     const { effects } = this.#context
     if (this.#waiting.length >= WAITING_MAX) {
-      const error = this.#context.error('io', `${WAITING_MAX} calls wait for this journal already`)
+      const error = this.#context.error(
+        'io',
+        `${WAITING_MAX} calls are already queued for this journal`,
+      )
       return effects.emit({ kind: 'refuse', ticket: input.ticket, error })
     }
     this.#waiting.push(input)

@@ -7,7 +7,7 @@ import { op, ops } from '../../../test/journal-world.ts'
 const LAYOUT = -67
 const OP_BYTES = op(1).length
 
-/** What a file with these edits would hold. */
+/** Returns the content of a segment file with these edits. */
 function file(firstTxid: number, count: number): Buffer {
   return Buffer.concat([encodeHeader(LAYOUT), ops(firstTxid, count)])
 }
@@ -31,7 +31,7 @@ function missOf(cache: JournaledEditsCache, sinceTxid: number): CacheMissError {
   throw new Error(`${sinceTxid} was not missed`)
 }
 
-test('edits come back with a header, from any txid on, as many as are wanted', () => {
+test('returns the requested number of edits from any txid on, with a header', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 10, 3)
   put(cache, 13, 1)
@@ -44,7 +44,7 @@ test('edits come back with a header, from any txid on, as many as are wanted', (
   expect(file(12, 4).equals(some.editLog)).toBe(true)
 })
 
-test('edits that are yet to come are none, and none are given where none are wanted', () => {
+test('returns no edits for a future txid or a limit of zero', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 1, 3)
   expect(cache.retrieve(4, 10)).toEqual({ txnCount: 0, editLog: new Uint8Array(0) })
@@ -52,7 +52,7 @@ test('edits that are yet to come are none, and none are given where none are wan
   expect(cache.retrieve(2, 0).txnCount).toBe(0)
 })
 
-test('a cache that holds nothing says so', () => {
+test('an empty cache reports a cache miss', () => {
   const cache = new JournaledEditsCache(OP_BYTES * 32)
   const why = 'either it was never written to or the last write overflowed the cache capacity.'
   const words = `Cache is empty; ${why}`
@@ -62,7 +62,7 @@ test('a cache that holds nothing says so', () => {
   expect(missOf(cache, 5).message).toBe(words)
 })
 
-test('edits from before its first are missed by how many', () => {
+test('a cache miss reports how many txns were missing', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 50, 3)
   const miss = missOf(cache, 48)
@@ -70,7 +70,7 @@ test('edits from before its first are missed by how many', () => {
   expect(miss.missedTxnCount).toBe(2)
 })
 
-test('a full cache gives its oldest edits away', () => {
+test('a full cache evicts its oldest edits', () => {
   const capacity = OP_BYTES * 32
   const cache = new JournaledEditsCache(capacity)
   for (let txid = 1; txid <= 100; txid += 1) put(cache, txid, 1)
@@ -85,7 +85,7 @@ test('a full cache gives its oldest edits away', () => {
   expect(file(69, 32).equals(cache.retrieve(69, 100).editLog)).toBe(true)
 })
 
-test('a gap and another layout empty it first', () => {
+test('a gap or a new layout version clears the cache', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 1, 3)
   put(cache, 7, 2)
@@ -95,14 +95,14 @@ test('a gap and another layout empty it first', () => {
   expect(Buffer.from(cache.retrieve(9, 1).editLog).readInt32BE(0)).toBe(LAYOUT - 1)
 })
 
-test('edits written twice begin anew, as after a recovery that shortened a segment', () => {
+test('storing a txid again clears the cache, as after a recovery that shortened a segment', () => {
   const cache = new JournaledEditsCache(100_000)
   put(cache, 1, 5)
   put(cache, 4, 1)
   expect(missOf(cache, 3).message).toContain('Cache started at txn ID 4')
 })
 
-test('whatever is stored and asked for, the answer is what was stored last', () => {
+test('returns the most recently stored edits for any sequence of stores and reads', () => {
   const batches = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 60 })
   const capacities = fc.integer({ min: OP_BYTES * 16, max: OP_BYTES * 200 })
   const asked = fc.tuple(fc.integer({ min: 1, max: 500 }), fc.integer({ min: 1, max: 300 }))

@@ -250,7 +250,7 @@ export class AsyncLoggerSet implements ChannelRequests {
       const what = `${call.name}: a newer writer was promised epoch ${Math.max(...epochs)}`
       return new QuorumError('fenced', what, words)
     }
-    const what = `${call.name}: ${call.failures.length} failed, so ${call.size} cannot be had`
+    const what = `${call.name}: ${call.failures.length} failed, so a quorum of ${call.size} cannot be reached`
     return new QuorumError('noQuorum', what, words)
   }
 

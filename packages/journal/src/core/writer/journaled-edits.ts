@@ -47,5 +47,5 @@ function read(editLog: Uint8Array, sinceTxid: number, endTxid: number): EditsChu
   const chunk = new EditLogReader(sinceTxid, endTxid).push(editLog)
   if (chunk?.lastTxid === endTxid) return chunk
   const found = chunk === undefined ? 'none' : `those up to ${chunk.lastTxid}`
-  throw new EditLogError(`of edits ${sinceTxid}-${endTxid} a JournalNode gave ${found}`)
+  throw new EditLogError(`a JournalNode announced edits ${sinceTxid}-${endTxid} but sent ${found}`)
 }

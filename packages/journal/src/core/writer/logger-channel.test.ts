@@ -40,7 +40,7 @@ function opened(bytesMax?: number): LoggerChannel {
   return made
 }
 
-test('one call is under way at a time, the rest keeps its order', () => {
+test('sends one call at a time, in order', () => {
   const made = opened()
   made.addEdits(edits(1))
   made.addCall(work('finalizeLogSegment'))
@@ -50,7 +50,7 @@ test('one call is under way at a time, the rest keeps its order', () => {
   expect(made.next(0)?.method).toBe('finalizeLogSegment')
 })
 
-test('a batch is bounded, however many edits wait', () => {
+test('limits the size of a batch, however many edits are queued', () => {
   const made = opened(10 * 1024 * 1024)
   made.addEdits(edits(1, 600 * 1024))
   made.addEdits(edits(2, 600 * 1024))
@@ -58,7 +58,7 @@ test('a batch is bounded, however many edits wait', () => {
   expect(first.edits.lastTxid).toBe(1)
 })
 
-test('an edit larger than all that may wait is sent where nothing else waits', () => {
+test('sends an edit larger than the queue limit if the queue is empty', () => {
   const made = opened(100)
   made.addEdits(edits(1, 500))
   expect(made.sync).toBe('open')
@@ -66,7 +66,7 @@ test('an edit larger than all that may wait is sent where nothing else waits', (
   expect(made.sync).toBe('lost')
 })
 
-test('one that is lost drops what it cannot take, and keeps the next segment', () => {
+test('going out of sync drops the queued edits but keeps the start of the next segment', () => {
   const made = opened()
   const finalize = new QuorumCall('finalize', [0], 1)
   made.addEdits(edits(1))
@@ -86,7 +86,7 @@ test('one that is lost drops what it cannot take, and keeps the next segment', (
   expect(made.queuedBytes).toBe(0)
 })
 
-test('one that was lost while it began a segment stays lost', () => {
+test('a JournalNode that goes out of sync while it starts a segment stays out of sync', () => {
   const made = channel(100)
   made.addCall(work('startLogSegment'))
   made.next(0)
@@ -97,7 +97,7 @@ test('one that was lost while it began a segment stays lost', () => {
   expect(made.sync).toBe('lost')
 })
 
-test('one that answers nothing while calls pile up begins anew', () => {
+test('drops the queue when too many calls pile up for a silent JournalNode', () => {
   const made = opened()
   made.addCall(work('purgeLogs'))
   made.next(0)
@@ -108,7 +108,7 @@ test('one that answers nothing while calls pile up begins anew', () => {
   expect(made.sync).toBe('lost')
 })
 
-test('a call has its time, said once; who was away waits once more', () => {
+test('reports a timeout once, and restarts the timeout after a pause of the process', () => {
   const made = opened()
   made.addEdits(edits(1))
   made.next(0)

@@ -70,7 +70,7 @@ const CALLS_MAX = 100
 
 export const NOT_IN_SYNC: NodeFailure = {
   reason: 'notAsked',
-  message: 'it missed edits and is asked again with the next segment',
+  message: 'it is out of sync until the next segment starts',
 }
 
 export class LoggerChannel {
@@ -84,7 +84,7 @@ export class LoggerChannel {
   #queuedBytes = 0
   #answerDue: Deadline | undefined
   #sync: SyncState = 'none'
-  #toldCommitted: number | undefined
+  #sentCommitted: number | undefined
   #heartbeatDueMs = 0
   /** The highest txid that the JournalNode has acknowledged to this writer. */
   ackedTxid: number | undefined
@@ -118,9 +118,9 @@ export class LoggerChannel {
   get word(): string {
     const { ackedTxid, lossReason } = this
     const written = ackedTxid === undefined ? 'nothing written' : `written up to txid ${ackedTxid}`
-    const waiting = this.#queuedBytes === 0 ? '' : `, ${this.#queuedBytes} bytes wait`
+    const waiting = this.#queuedBytes === 0 ? '' : `, ${this.#queuedBytes} bytes queued`
     const why = lossReason === undefined ? '' : `: ${failureInWords(lossReason)}`
-    return this.#sync === 'lost' ? `${written}, misses edits${why}` : `${written}${waiting}`
+    return this.#sync === 'lost' ? `${written}, out of sync${why}` : `${written}${waiting}`
   }
 
   /** The time of the next timeout or heartbeat. */
@@ -139,7 +139,10 @@ export class LoggerChannel {
   /** Queues a call. If it is refused, it counts as failed in its quorum call at once. */
   addCall(work: Work): void {
     if (this.#callCount >= CALLS_MAX) {
-      this.#dropEverything({ reason: 'notAsked', message: 'too many calls waited for it' })
+      this.#dropEverything({
+        reason: 'notAsked',
+        message: 'too many calls were queued for this JournalNode',
+      })
     } else if (work.method === 'finalizeLogSegment' && this.#sync === 'lost') {
       this.#refuse(work, NOT_IN_SYNC)
       return
@@ -170,7 +173,7 @@ export class LoggerChannel {
     assert(this.canTakeEdits, 'edits go to those in sync')
     const bytes = edits.records.length
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > this.#editsBytesMax) {
-      const message = `more than ${this.#editsBytesMax} bytes of edits wait for it`
+      const message = `more than ${this.#editsBytesMax} bytes of edits are queued for this JournalNode`
       this.#dropEverything({ reason: 'notAsked', message })
       return
     }
@@ -214,7 +217,7 @@ export class LoggerChannel {
     }
     const edits = joinEdits(batch, bytes)
     this.#inFlight = { kind: 'edits', lastTxid: edits.lastTxid, bytes }
-    this.#toldCommitted = this.#requests.committedTxid
+    this.#sentCommitted = this.#requests.committedTxid
     return this.#requests.journal(this.node, edits)
   }
 
@@ -228,8 +231,8 @@ export class LoggerChannel {
   #sendCommitted(): NodeCall | undefined {
     const { committedTxid, updateCommittedTxid } = this.#requests
     if (!updateCommittedTxid || this.#sync !== 'open') return undefined
-    if (committedTxid === undefined || committedTxid === this.#toldCommitted) return undefined
-    this.#toldCommitted = committedTxid
+    if (committedTxid === undefined || committedTxid === this.#sentCommitted) return undefined
+    this.#sentCommitted = committedTxid
     this.#inFlight = { kind: 'committed' }
     return this.#requests.journal(this.node, undefined)
   }

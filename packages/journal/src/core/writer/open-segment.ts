@@ -72,7 +72,7 @@ export class OpenSegment {
     }
     if (nextTxid > this.firstTxid + 1 || this.isSafe) return undefined
     const begin = `OP_START_LOG_SEGMENT of segment ${this.firstTxid}`
-    return `${what}: no majority has ${begin} yet, wait for it`
+    return `${what}: wait until a majority has acknowledged ${begin}`
   }
 
   add(ticket: number, { count, records }: NextEdits, deadline: Deadline): void {

@@ -3,11 +3,11 @@ import { expect, test } from 'vitest'
 import { majorityOf, QuorumCall, txidOfMajority } from './quorum-call.ts'
 import { ok, refused, unreachable } from '../../../test/quorum-world.ts'
 
-test('a majority is more than half, of an even number too', () => {
+test('a majority is more than half, also for an even number of nodes', () => {
   expect([1, 2, 3, 4, 5].map(majorityOf)).toEqual([1, 2, 2, 3, 3])
 })
 
-test('a call is decided when enough succeeded, and no later answer changes it', () => {
+test('a call succeeds once enough nodes have succeeded, and later answers do not change that', () => {
   const call = new QuorumCall('call', [0, 1, 2], 2)
   call.add(0, ok({ value: 0 }))
   expect(call.verdict).toBe('open')
@@ -20,7 +20,7 @@ test('a call is decided when enough succeeded, and no later answer changes it', 
   ])
 })
 
-test('a call is lost as soon as too few are left', () => {
+test('a call fails as soon as too few nodes are left to reach a quorum', () => {
   const call = new QuorumCall('call', [0, 1, 2, 3], 3)
   call.add(1, unreachable)
   expect(call.verdict).toBe('open')
@@ -34,7 +34,7 @@ test('a call is lost as soon as too few are left', () => {
   ])
 })
 
-test('the txid of a majority is what a count by hand says', () => {
+test('txidOfMajority agrees with a direct count', () => {
   const txid = fc.option(fc.nat(6), { nil: undefined })
   fc.assert(
     fc.property(fc.array(txid, { minLength: 1, maxLength: 7 }), txids => {

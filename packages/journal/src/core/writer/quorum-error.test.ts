@@ -9,11 +9,14 @@ const CASES: readonly (readonly [string, number | undefined])[] = [
   ['Unable to fetch the segment: the JournalNode stops', undefined],
 ]
 
-test.each(CASES)('a refusal names the newer epoch, or none: %s', (message, epoch) => {
-  expect(newerEpochOf({ reason: 'remote', message })).toBe(epoch)
-})
+test.each(CASES)(
+  'extracts the newer epoch, if there is one, from the error: %s',
+  (message, epoch) => {
+    expect(newerEpochOf({ reason: 'remote', message })).toBe(epoch)
+  },
+)
 
-test('what no JournalNode said names none', () => {
+test('finds no newer epoch in an error that did not come from a JournalNode', () => {
   const message = 'Proposed epoch 5 <= last promise 7'
   expect(newerEpochOf({ reason: 'unknown', message })).toBeUndefined()
 })

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { errorOf, ok, part, QuorumWorld, refused, requestOf } from '../../../test/quorum-world.ts'
 import { willing, withSegment } from '../../../test/quorum-world.ts'
 
-describe('what every JournalNode has to do', () => {
-  test('is done by all or fails', () => {
+describe('a call that needs every JournalNode', () => {
+  test('fails unless all JournalNodes succeed', () => {
     const world = new QuorumWorld((node, call) =>
       node === 2 ? refused('no') : willing(node, call),
     )
@@ -14,12 +14,12 @@ describe('what every JournalNode has to do', () => {
     expect(requestOf(world.callsTo(0)[0])).toMatchObject({ force: false, jid: { identifier: 'j' } })
   })
 
-  test('shows data where one has some', () => {
+  test('reports data if any JournalNode is formatted', () => {
     const world = new QuorumWorld(node => ok({ isFormatted: node === 1 }))
     expect(world.results.get(world.everyNode({ method: 'isFormatted' }))).toBe(true)
   })
 
-  test('can be a format, after which the journal begins anew', () => {
+  test('lets the journal start from the beginning after a format', () => {
     const world = new QuorumWorld(withSegment(5, [part(5, 9), part(5, 9), part(5, 9)]))
     world.recover()
     world.everyNode({ method: 'format', force: true })
@@ -27,7 +27,7 @@ describe('what every JournalNode has to do', () => {
   })
 })
 
-test('nothing is formatted while a segment is written', () => {
+test('refuses to format while a segment is open', () => {
   const world = new QuorumWorld().open()
   const ticket = world.everyNode({ method: 'format', force: true })
   expect(errorOf(world.results.get(ticket)).kind).toBe('misuse')

@@ -15,7 +15,9 @@ import {
 } from '../../../test/quorum-world.ts'
 import { unreachable, willing, withSegment } from '../../../test/quorum-world.ts'
 
-/* Any order of answers, failures, time and requests; what a writer promises must hold. */
+/*
+ * Checks the writer's guarantees under random sequences of answers, failures, ticks and requests.
+ */
 
 const OUTCOMES = [unreachable, refused('disk full'), newer(5)]
 type Move =
@@ -152,7 +154,7 @@ class Checker {
 const answerTo = (node: number, call: NodeCall) =>
   withSegment(1, [part(1, 4), part(1, 4), part(1, 3)])(node, call) ?? willing(node, call)
 
-test('whatever happens, what is acknowledged is on a majority, without holes, in its order', () => {
+test('acknowledged edits are always on a majority, in order and without gaps', () => {
   let acknowledged = 0
   let ended = 0
   fc.assert(

@@ -13,7 +13,7 @@ import { unreachable, willing, withSegment } from '../../../test/quorum-world.ts
 import type { Script } from '../../../test/quorum-world.ts'
 
 describe('a segment', () => {
-  test('begins only behind the last one', () => {
+  test('must start directly after the previous segment', () => {
     const world = new QuorumWorld(withSegment(5, [part(5, 9), part(5, 9), part(5, 9)]))
     world.recover()
     for (const txid of [9, 11]) {
@@ -22,7 +22,7 @@ describe('a segment', () => {
     expect(world.results.get(world.start(10))).toBe('done')
   })
 
-  test('goes on with a majority of those who could begin it', () => {
+  test('is written if a majority of the JournalNodes has started it', () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'startLogSegment' && node === 1 ? refused('no') : willing(node, call),
     ).open()
@@ -31,7 +31,7 @@ describe('a segment', () => {
     expect(world.written(1)).toEqual([])
   })
 
-  test('that no majority could begin is the end of the writer', () => {
+  test('ends the writer if no majority can start it', () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'startLogSegment' && node > 0 ? refused('no') : willing(node, call),
     )
@@ -40,7 +40,7 @@ describe('a segment', () => {
     expect(world.ended).toBeDefined()
   })
 
-  test('is finalized with exactly what was written', () => {
+  test('can be finalized only with the txid range that was written', () => {
     const world = new QuorumWorld().begun()
     world.journal(2, 2)
     for (const [first, last] of [
@@ -54,7 +54,7 @@ describe('a segment', () => {
     expect(world.results.get(world.start(4))).toBe('done')
   })
 
-  test('is finalized at a slow JournalNode behind its edits', () => {
+  test('is finalized on a slow JournalNode only after its edits were sent', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 2 ? undefined : willing(node, call))
     world.journal(1)
@@ -74,14 +74,14 @@ describe('a segment', () => {
   })
 })
 
-describe('the begin of a segment', () => {
+describe('the first op of a segment', () => {
   const refusalOf = (world: QuorumWorld, ticket: number): string => {
     const { kind, message } = errorOf(world.results.get(ticket))
     expect(kind).toBe('misuse')
     return message
   }
 
-  test('is OP_START_LOG_SEGMENT, alone: anything else is refused, and nothing is sent', () => {
+  test('must be OP_START_LOG_SEGMENT alone; any other first write is refused and not sent', () => {
     const world = new QuorumWorld().open(5)
     const wrongSum = startOp(5)
     wrongSum[16] = (wrongSum[16] ?? 0) ^ 1
@@ -103,7 +103,7 @@ describe('the begin of a segment', () => {
     expect(world.written(0)).toEqual(['5-5'])
   })
 
-  test('is on a majority before anything follows it', () => {
+  test('must be on a majority before further edits are accepted', () => {
     const world = new QuorumWorld().open()
     world.script = deaf
     const begin = world.journal(1)
@@ -119,7 +119,7 @@ describe('the begin of a segment', () => {
     expect(world.written(2)).toEqual(['1-1', '2-3'])
   })
 
-  test('is asked of every segment of a writer', () => {
+  test('is checked for every segment, not only the first', () => {
     const world = new QuorumWorld().begun()
     world.journal(2)
     world.finalize(1, 2)
@@ -141,7 +141,7 @@ describe('edits', () => {
     expect(world.core.committedTxid).toBe(1)
   })
 
-  test('gather into the next call while one is under way, at each JournalNode by itself', () => {
+  test('are batched separately for each JournalNode while a call to it is outstanding', () => {
     const world = new QuorumWorld().begun()
     world.script = deaf
     for (let txid = 2; txid <= 5; txid += 1) world.journal(txid)
@@ -153,7 +153,7 @@ describe('edits', () => {
     expect(world.written(2)).toEqual(['1-1', '2-2'])
   })
 
-  test('tell the last committed txid, and are numbered for each JournalNode', () => {
+  test('carry the last committed txid and a serial number for each JournalNode', () => {
     const world = new QuorumWorld().open()
     world.journal(1)
     world.journal(2)
@@ -175,7 +175,7 @@ describe('edits', () => {
     expect(world.results.get(world.journal(2))).toBe('done')
   })
 
-  test('beyond what may wait are refused, and may be offered again', () => {
+  test('are refused beyond the queue limit and can be written again later', () => {
     const world = new QuorumWorld(willing, { queuedEditsBytesMax: 100 }).begun()
     world.script = deaf
     world.journal(2, 4)
@@ -185,14 +185,14 @@ describe('edits', () => {
     expect(world.results.get(world.journal(6, 2))).toBe('done')
   })
 
-  test('are told committed by an empty call where edits in progress are tailed', () => {
+  test('are reported as committed by an empty batch if in-progress tailing is enabled', () => {
     const world = new QuorumWorld(willing, { updateCommittedTxid: true }).open()
     world.journal(1)
     expect(world.written(0)).toEqual(['1-1', '-'])
     expect(infoOf(world.callsTo(0).at(-1))).toMatchObject({ committedTxId: 1 })
   })
 
-  test('that no majority takes in time are the end of the writer', () => {
+  test('end the writer if no majority acknowledges them in time', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 0 ? willing(node, call) : undefined)
     const ticket = world.journal(1)
@@ -205,7 +205,7 @@ describe('edits', () => {
     expect(errorOf(world.results.get(world.journal(2))).kind).toBe('ended')
   })
 
-  test('are waited for once more by a process that was away itself', () => {
+  test('get a new timeout after the process of the writer was paused', () => {
     const world = new QuorumWorld().open()
     world.script = deaf
     const ticket = world.journal(1)
@@ -220,7 +220,7 @@ describe('edits', () => {
 describe('a JournalNode that missed edits', () => {
   const failing: Script = (node, call) => (node === 2 ? unreachable : willing(node, call))
 
-  test('is told once a second how far the others are, and comes back with the next segment', () => {
+  test('receives a heartbeat every second and rejoins with the next segment', () => {
     const world = new QuorumWorld().open()
     world.script = failing
     world.journal(1)
@@ -237,7 +237,7 @@ describe('a JournalNode that missed edits', () => {
     expect(world.methodsTo(2).at(-1)).toBe('journal')
   })
 
-  test('and is back asks for a roll, once', () => {
+  test('causes one request to roll the log when it answers again', () => {
     const world = new QuorumWorld().open()
     world.script = failing
     world.journal(1)
@@ -248,7 +248,7 @@ describe('a JournalNode that missed edits', () => {
     expect(world.rollsWanted).toEqual([2])
   })
 
-  test('and cannot begin the next segment asks again, and ever later', () => {
+  test('causes further roll requests, with backoff, if it cannot start the next segment', () => {
     const world = new QuorumWorld().begun()
     let lastTxid = 1
     const gapsOfRolls = (ms: number): readonly number[] => {
@@ -278,30 +278,34 @@ describe('a JournalNode that missed edits', () => {
     expect(gapsOfRolls(30_000).slice(0, 3)).toEqual([1, 5, 10])
   })
 
-  test('alone does not stop the writer; with a second one it ends', () => {
+  test('does not stop the writer unless a second JournalNode fails too', () => {
     const world = new QuorumWorld().open()
     world.script = failing
     expect(world.results.get(world.journal(1))).toBe('done')
     world.script = (node, call) => (node === 0 ? willing(node, call) : unreachable)
     const error = errorOf(world.results.get(world.journal(2)))
     expect(error.kind).toBe('noQuorum')
-    expect(error.message).toContain('edits up to txid 2: only 1 can take them, 2/3 must')
-    expect(error.message).toContain('c:8485: nothing written, misses edits: connection refused')
+    expect(error.message).toContain(
+      'edits up to txid 2: only 1 can still accept them, but a quorum of 2/3 is required',
+    )
+    expect(error.message).toContain('c:8485: nothing written, out of sync: connection refused')
   })
 
-  test('because it is too slow is left behind, the others go on', () => {
+  test('is left behind if it is too slow, while the others continue', () => {
     const world = new QuorumWorld(willing, { queuedEditsBytesMax: 100 }).open()
     world.script = (node, call) => (node === 2 ? undefined : willing(node, call))
     for (let txid = 1; txid <= 8; txid += 1) {
       expect(world.results.get(world.journal(txid))).toBe('done')
     }
-    expect(world.texts.at(-1)).toContain('more than 100 bytes of edits wait for it')
+    expect(world.texts.at(-1)).toContain(
+      'more than 100 bytes of edits are queued for this JournalNode',
+    )
     world.settle(willing)
     expect(world.written(2)).toEqual(['1-1'])
     expect(world.methodsTo(2).at(-1)).toBe('heartbeat')
   })
 
-  test('that does not answer is broken off, and asked again with the next segment', () => {
+  test('is disconnected if it does not answer, and is called again for the next segment', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 2 ? undefined : willing(node, call))
     world.journal(1)
@@ -318,14 +322,14 @@ describe('a JournalNode that missed edits', () => {
 })
 
 describe('a newer writer', () => {
-  test('with one promise does not stop this one', () => {
+  test('does not stop this writer if only one JournalNode has promised its epoch', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 0 ? newer(9) : willing(node, call))
     expect(world.results.get(world.journal(1))).toBe('done')
     expect(world.ended).toBeUndefined()
   })
 
-  test('with a majority of promises ends this one, which says which epoch and who', () => {
+  test('ends this writer once a majority has promised its epoch, and the error names that epoch', () => {
     const world = new QuorumWorld().open()
     world.script = (node, call) => (node === 0 ? willing(node, call) : newer(9))
     const error = errorOf(world.results.get(world.journal(1)))
@@ -338,7 +342,7 @@ describe('a newer writer', () => {
     expect(world.made).toHaveLength(calls)
   })
 
-  test('is noticed at the end of a segment too', () => {
+  test('is also detected when a segment is finalized', () => {
     const world = new QuorumWorld().open()
     world.journal(1)
     world.script = () => newer(9)
@@ -348,7 +352,7 @@ describe('a newer writer', () => {
 })
 
 describe('a writer that is closed', () => {
-  test('tells all who wait, and sends nothing more', () => {
+  test('fails all pending requests and sends no more calls', () => {
     const world = new QuorumWorld().begun()
     world.script = deaf
     const tickets = [world.journal(2), world.journal(3)]
@@ -360,7 +364,7 @@ describe('a writer that is closed', () => {
     expect(world.core.wakeAt).toBe(Infinity)
   })
 
-  test('asks nobody to purge', () => {
+  test('sends no purge requests', () => {
     const world = new QuorumWorld().open()
     world.purge(1)
     expect(world.methodsTo(0).at(-1)).toBe('purgeLogs')

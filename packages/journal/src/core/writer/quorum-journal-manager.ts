@@ -111,7 +111,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
   }
 
   #onRecover({ ticket }: InputOf<'recover'>): void {
-    if (!this.#isIn('new', ticket, 'only a new writer recovers, once')) return
+    if (!this.#isIn('new', ticket, 'recovery can run only once, on a new writer')) return
     this.#phase = 'recovering'
     const onDone = (): void => {
       this.#phase = 'ready'
@@ -155,8 +155,8 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     const { queuedEditsBytesMax, timeouts } = this.#loggers.options
     const { waitingBytes } = segment
     if (waitingBytes > 0 && waitingBytes + records.length > queuedEditsBytesMax) {
-      const what = `${waitingBytes} bytes of edits wait already, at most`
-      return this.#refuse(ticket, 'full', `${what} ${queuedEditsBytesMax} may: nothing was written`)
+      const what = `${waitingBytes} bytes of edits are already queued, and the limit is`
+      return this.#refuse(ticket, 'full', `${what} ${queuedEditsBytesMax}: nothing was written`)
     }
     segment.add(ticket, edits, deadlineIn(timeouts.writeTxnsMs, this.#loggers.now))
     const { firstTxid: segmentTxid, lastTxid } = segment
@@ -215,7 +215,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
   #onEveryNode({ ticket, call }: InputOf<'everyNode'>): void {
     if (this.#end !== undefined) return this.#refuse(ticket, 'ended', this.#end.message)
     if (this.#loggers.isFull) {
-      return this.#refuse(ticket, 'full', `${call.method}: too many calls wait already`)
+      return this.#refuse(ticket, 'full', `${call.method}: too many calls are already pending`)
     }
     if (call.method === 'format' && !BETWEEN_SEGMENTS.has(this.#phase)) {
       const what = `format cannot be done while this writer is ${this.#phase}`
@@ -281,7 +281,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
   #onLost(channel: LoggerChannel): void {
     const { lossReason } = channel
     const why = lossReason === undefined ? 'unknown' : failureInWords(lossReason)
-    const text = `${this.#loggers.nameOf(channel.node)} misses edits until the next segment: ${why}`
+    const text = `${this.#loggers.nameOf(channel.node)} is out of sync until the next segment: ${why}`
     this.#loggers.log('warn', text)
   }
 
@@ -295,11 +295,11 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     const segment = this.#segment
     if (segment === undefined || segment.isSafe) return
     const { lastTxid } = segment
-    const hopes = this.#loggers.channels.filter(
+    const candidates = this.#loggers.channels.filter(
       ({ canTakeEdits, ackedTxid }) => canTakeEdits || (ackedTxid ?? -1) >= lastTxid,
     )
     const { majority, nodes } = this.#loggers
-    if (hopes.length >= majority) return
+    if (candidates.length >= majority) return
     const epochs = this.#loggers.channels.flatMap(({ lossReason }) =>
       lossReason === undefined ? [] : (newerEpochOf(lossReason) ?? []),
     )
@@ -309,7 +309,10 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
       this.#endWith('fenced', `${edits}: a newer writer was promised epoch ${newer}`)
     } else {
       const need = `${majority}/${nodes.length}`
-      this.#endWith('noQuorum', `${edits}: only ${hopes.length} can take them, ${need} must`)
+      this.#endWith(
+        'noQuorum',
+        `${edits}: only ${candidates.length} can still accept them, but a quorum of ${need} is required`,
+      )
     }
   }
 
@@ -319,7 +322,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     const lateTxid = this.#segment?.expired(now)
     if (lateTxid !== undefined) {
       const { writeTxnsMs } = this.#loggers.options.timeouts
-      const what = `no majority took the edits up to txid ${lateTxid} within ${writeTxnsMs} ms`
+      const what = `no majority acknowledged the edits up to txid ${lateTxid} within ${writeTxnsMs} ms`
       this.#endWith('timeout', what)
     }
     for (const channel of this.#loggers.channels) {

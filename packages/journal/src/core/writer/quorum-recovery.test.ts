@@ -23,13 +23,13 @@ describe('an epoch', () => {
     expect(world.results.get(ticket)).toBe(8)
   })
 
-  test('is not taken from a minority, and another try may follow', () => {
+  test('is not obtained from a minority, and the attempt can be repeated', () => {
     const world = new QuorumWorld((node, call) => (node > 0 ? unreachable : willing(node, call)))
     const error = errorOf(world.results.get(world.recover()))
     expect(error.kind).toBe('noQuorum')
     expect(error.message).toBe(
       [
-        'getJournalState: 2 failed, so 2/3 cannot be had',
+        'getJournalState: 2 failed, so a quorum of 2/3 cannot be reached',
         '  a:8485: done',
         '  b:8485: connection refused',
         '  c:8485: connection refused',
@@ -39,14 +39,14 @@ describe('an epoch', () => {
     expect(world.results.get(world.recover())).toBe(1)
   })
 
-  test('beyond all numbers is not taken', () => {
+  test('is refused if it would exceed the largest safe integer', () => {
     const world = new QuorumWorld(() =>
       ok({ lastPromisedEpoch: Number.MAX_SAFE_INTEGER, httpPort: 1 }),
     )
     expect(errorOf(world.results.get(world.recover())).kind).toBe('inconsistent')
   })
 
-  test('that another writer was promised meanwhile is not used', () => {
+  test('is not used if another writer obtained it in the meantime', () => {
     const world = new QuorumWorld((node, call) =>
       call.method === 'newEpoch'
         ? refused('Proposed epoch 1 <= last promise 1')
@@ -58,7 +58,7 @@ describe('an epoch', () => {
     expect(world.core.phase).toBe('new')
   })
 
-  test('is waited for as long as may be, with a word every second, then given up', () => {
+  test('is awaited until the timeout, with a warning every second', () => {
     const world = new QuorumWorld((node, call) => (node === 0 ? willing(node, call) : undefined))
     const ticket = world.recover()
     world.passSteadily(119_999)
@@ -73,7 +73,7 @@ describe('an epoch', () => {
 })
 
 describe('recovery', () => {
-  test('goes through prepare, accept and finalize by majorities before a write', () => {
+  test('runs prepare, accept and finalize on a majority before any write', () => {
     const parts = [part(5, 9), part(5, 7), part(5, 9)]
     const world = new QuorumWorld(withSegment(5, parts))
     const ready = world.script
@@ -102,14 +102,14 @@ describe('recovery', () => {
     expect(requestOf(world.callsTo(1)[4])).toMatchObject({ startTxId: 5, endTxId: 9 })
   })
 
-  test('of a journal without segments has nothing to do', () => {
+  test('does nothing for a journal without segments', () => {
     const world = new QuorumWorld()
     world.recover()
     expect(world.methodsTo(0)).toEqual(['getJournalState', 'newEpoch'])
     expect(world.core.phase).toBe('ready')
   })
 
-  test('leaves a segment alone that no majority ever had', () => {
+  test('ignores a segment that never reached a majority', () => {
     const nothing = { lastWriterEpoch: 1 }
     const world = new QuorumWorld(withSegment(5, [nothing, nothing, nothing]))
     world.recover()
@@ -117,7 +117,7 @@ describe('recovery', () => {
     expect(world.methodsTo(0).at(-1)).toBe('prepareRecovery')
   })
 
-  test('changes nothing where somebody knows of a committed edit beyond what there is', () => {
+  test('changes nothing if a JournalNode knows of a committed txid beyond the chosen copy', () => {
     const world = new QuorumWorld(
       withSegment(5, [part(5, 9, { lastCommittedTxId: 10 }), part(5, 9), undefined]),
     )
@@ -128,14 +128,14 @@ describe('recovery', () => {
     expect(world.core.phase).toBe('ended')
   })
 
-  test('changes nothing where the answers are of another segment', () => {
+  test('changes nothing if the JournalNodes answer for a different segment', () => {
     const world = new QuorumWorld(withSegment(5, [part(6, 9), part(6, 9), part(6, 9)]))
     const error = errorOf(world.results.get(world.recover()))
     expect(error.message).toContain('asked for segment 5, JournalNodes answered for 6-9')
     expect(world.made.some(({ call }) => call.method === 'acceptRecovery')).toBe(false)
   })
 
-  test('changes nothing where two finalized it differently', () => {
+  test('changes nothing if two finalized copies have different last txids', () => {
     const done = { isInProgress: false }
     const world = new QuorumWorld(withSegment(5, [part(5, 9, done), part(5, 8, done), undefined]))
     const error = errorOf(world.results.get(world.recover()))
@@ -143,7 +143,7 @@ describe('recovery', () => {
     expect(world.core.phase).toBe('ended')
   })
 
-  test('ends the writer where no majority accepts', () => {
+  test('ends the writer if no majority accepts the recovery', () => {
     const base = withSegment(5, [part(5, 9), part(5, 8), part(5, 7)])
     const world = new QuorumWorld((node, call) =>
       call.method === 'acceptRecovery' && node > 0 ? refused('disk full') : base(node, call),
@@ -154,7 +154,7 @@ describe('recovery', () => {
     expect(world.made.some(({ call }) => call.method === 'finalizeLogSegment')).toBe(false)
   })
 
-  test('sends those who have to fetch to another holder where one fails', () => {
+  test('retries with another source of the segment if the first source fails', () => {
     const base = withSegment(5, [part(5, 9), part(5, 9), part(5, 7)])
     const world = new QuorumWorld((node, call) => {
       if (call.method !== 'acceptRecovery') return base(node, call)
@@ -165,14 +165,14 @@ describe('recovery', () => {
     expect(world.core.phase).toBe('ready')
   })
 
-  test('asks a JournalNode where it serves segments when that is not known yet', () => {
+  test('asks a JournalNode for its HTTP address if that is not known yet', () => {
     const base = withSegment(5, [part(5, 7), part(5, 7), part(5, 9)])
     let states = 0
     const world = new QuorumWorld((node, call) => {
       const isFirst = call.method === 'getJournalState' && node === 2 && states++ === 0
       return isFirst ? unreachable : base(node, call)
     })
-    // c comes late to the epoch, but is among those who tell their part.
+    // Node c is too late for newEpoch, but is in the majority that answers prepareRecovery.
     world.script = (node, call) => {
       if (call.method === 'prepareRecovery' && node === 0) return undefined
       return call.method === 'getJournalState' && node === 2 && states++ === 0

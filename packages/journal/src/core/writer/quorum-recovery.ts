@@ -48,7 +48,10 @@ export class QuorumRecovery {
     const promised = [...states.values()].map(({ lastPromisedEpoch }) => lastPromisedEpoch)
     const epoch = Math.max(0, ...promised) + 1
     if (!Number.isSafeInteger(epoch)) {
-      throw new QuorumError('inconsistent', `no epoch is left above those promised: ${promised}`)
+      throw new QuorumError(
+        'inconsistent',
+        `the promised epochs are too large to increase: ${promised}`,
+      )
     }
     this.#ask({
       method: 'newEpoch',
@@ -91,7 +94,10 @@ export class QuorumRecovery {
       throw new QuorumError('inconsistent', `segment ${txid} is ${choice.why}`, words)
     }
     if (choice.kind === 'nothing') {
-      this.#q.log('info', `segment ${txid} was begun by less than a majority: ${inWords}`)
+      this.#q.log(
+        'info',
+        `segment ${txid} was not started on a majority and needs no recovery: ${inWords}`,
+      )
       return this.#onDone()
     }
     const { segment, holders } = choice
@@ -105,12 +111,12 @@ export class QuorumRecovery {
     for (const [node, { lastCommittedTxId = 0 }] of parts) {
       if (lastCommittedTxId <= segment.endTxId) continue
       const what =
-        `segment ${range} would be all there is, but ${this.#q.nameOf(node)} knows that txid` +
+        `the best copy of the segment is ${range}, but ${this.#q.nameOf(node)} knows that txid` +
         ` ${lastCommittedTxId} was committed: nothing was changed`
       throw new QuorumError('inconsistent', what, words)
     }
     const names = holders.map(node => this.#q.nameOf(node)).join(', ')
-    const what = `acceptRecovery(${range}): none of ${names} says where it serves segments`
+    const what = `acceptRecovery(${range}): none of ${names} reported an HTTP address`
     this.#offer(segment, holders, new QuorumError('noQuorum', what))
   }
 
@@ -164,7 +170,7 @@ function wordOf(answer: PrepareRecoveryResponse): string {
   const { segmentState, acceptedInEpoch, lastWriterEpoch, lastCommittedTxId } = answer
   const kind = segmentState?.isInProgress === true ? 'in progress' : 'finalized'
   return [
-    segmentState === undefined ? 'has nothing of it' : `has ${rangeOf(segmentState)} ${kind}`,
+    segmentState === undefined ? 'has no copy' : `has ${rangeOf(segmentState)} ${kind}`,
     ...(acceptedInEpoch === undefined ? [] : [`accepted in epoch ${acceptedInEpoch}`]),
     `writer's epoch ${lastWriterEpoch}`,
     ...(lastCommittedTxId === undefined ? [] : [`committed ${lastCommittedTxId}`]),

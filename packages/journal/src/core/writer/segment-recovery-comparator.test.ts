@@ -6,7 +6,7 @@ import { part } from '../../../test/quorum-world.ts'
 const nothing: PrepareRecoveryResponse = { lastWriterEpoch: 9 }
 const finalized = { isInProgress: false }
 
-/** Answers of nodes 0, 1, … and what comes of them: `first-last` and who holds it. */
+/** Each case has the answers of the nodes, the expected txid range and the nodes that hold it. */
 const CASES: readonly {
   readonly name: string
   readonly answers: readonly PrepareRecoveryResponse[]
@@ -17,20 +17,20 @@ const CASES: readonly {
   { name: 'nobody has any', answers: [nothing, nothing], kind: 'nothing' },
   { name: 'one has it', answers: [nothing, part(1, 3)], range: '1-3', holders: [1] },
   {
-    name: 'the longest of one epoch',
+    name: 'the longest copy wins within one epoch',
     answers: [part(1, 2), part(1, 4)],
     range: '1-4',
     holders: [1],
   },
   { name: 'all alike', answers: [part(1, 4), part(1, 4)], range: '1-4', holders: [0, 1] },
   {
-    name: 'the newer epoch before the longer part',
+    name: 'a newer epoch wins over a longer copy',
     answers: [part(1, 9, { lastWriterEpoch: 1 }), part(1, 2, { lastWriterEpoch: 2 })],
     range: '1-2',
     holders: [1],
   },
   {
-    name: 'what was accepted is as new as what was written',
+    name: 'an accepted epoch counts like a writer epoch',
     answers: [
       part(1, 9, { lastWriterEpoch: 2 }),
       part(1, 5, { lastWriterEpoch: 1, acceptedInEpoch: 3 }),
@@ -39,25 +39,25 @@ const CASES: readonly {
     holders: [1],
   },
   {
-    name: 'finalized before any epoch and length',
+    name: 'a finalized copy wins over any epoch and length',
     answers: [part(1, 9, { lastWriterEpoch: 8 }), part(1, 4, finalized), part(1, 4)],
     range: '1-4',
     holders: [1],
   },
   {
-    name: 'finalized alike',
+    name: 'identical finalized copies are all sources',
     answers: [part(1, 4, finalized), part(1, 4, { ...finalized, lastWriterEpoch: 7 })],
     range: '1-4',
     holders: [0, 1],
   },
   {
-    name: 'one with another beginning',
+    name: 'copies with different first txids are a contradiction',
     answers: [part(1, 4), part(2, 4)],
     kind: 'contradiction',
   },
   { name: 'one that is empty', answers: [part(1, 0)], kind: 'contradiction' },
   {
-    name: 'finalized differently',
+    name: 'finalized copies with different last txids are a contradiction',
     answers: [part(1, 4, finalized), part(1, 5, finalized)],
     kind: 'contradiction',
   },

@@ -24,7 +24,10 @@ export async function lockDirectory(
     const holder = new TextDecoder().decode(await readFile(disk, path, HOLDER_BYTES_MAX)).trim()
     const who = holder === '' ? '' : ` by ${holder}`
     const text = `Cannot lock storage ${directory}. The directory is already locked${who}`
-    throw new JournalError('io', `${text}: stop that JournalNode or give this one its own`)
+    throw new JournalError(
+      'io',
+      `${text}: stop that JournalNode, or give this one its own directory`,
+    )
   })
   try {
     await write(disk, path, lockText)

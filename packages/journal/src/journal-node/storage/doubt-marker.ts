@@ -61,7 +61,7 @@ export async function rewriteInProgress(
 ): Promise<void> {
   const path = directory.path(inProgressName(firstTxid))
   const aside = directory.path(partName(firstTxid, NO_EPOCH))
-  directory.logger.warn({ path }, 'a sync failed: the segment in progress is written anew')
+  directory.logger.warn({ path }, 'a sync failed: rewriting the in-progress segment')
   await directory.removeIfThere(aside)
   await withFile(directory.disk, path, 'read', from =>
     withFile(directory.disk, aside, 'create', async to => {

@@ -5,21 +5,21 @@ import { JAVA_NAMES, javaFile } from '../../../test/java-files.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-test('a decision is written as Java wrote it, and read', () => {
+test('writes and reads a recovery decision in the same format as Hadoop', () => {
   const segmentState = { startTxId: 26, endTxId: 26, isInProgress: true }
   const data = { segmentState, acceptedInEpoch: 6 }
   expect(hex(files.encodePaxosFile(data))).toBe(hex(javaFile('paxos/26')))
   expect(files.decodePaxosFile(javaFile('paxos/26'))).toEqual(data)
 })
 
-test('the largest decision fits behind one byte of length', () => {
+test('the length of the largest recovery decision fits in one byte', () => {
   const { MAX_SAFE_INTEGER: max } = Number
   const segmentState = { startTxId: max, endTxId: max, isInProgress: false }
   const data = { segmentState, acceptedInEpoch: max }
   expect(files.decodePaxosFile(files.encodePaxosFile(data))).toEqual(data)
 })
 
-test('a decision that is cut or damaged is none', () => {
+test('rejects a truncated or damaged recovery decision', () => {
   const whole = javaFile('paxos/26')
   for (const length of [0, 1, 5, 10]) {
     expect(files.decodePaxosFile(whole.subarray(0, length)), `${length} bytes`).toBeUndefined()
@@ -28,7 +28,7 @@ test('a decision that is cut or damaged is none', () => {
   expect(files.decodePaxosFile(whole.with(1, 0xff))).toBeUndefined()
 })
 
-test('epochs and the committed txid are written as Java wrote them', () => {
+test('writes epochs and the committed txid in the same format as Hadoop', () => {
   expect(hex(files.encodeEpoch(5))).toBe(hex(javaFile('last-promised-epoch')))
   expect(files.decodeEpoch(javaFile('last-writer-epoch'))).toBe(5)
   expect(hex(files.encodeCommitted(25))).toBe(hex(javaFile('committed-txid')))
@@ -38,20 +38,20 @@ test('epochs and the committed txid are written as Java wrote them', () => {
   expect(files.decodeCommitted(files.encodeCommitted(INVALID_TXID))).toBe(INVALID_TXID)
 })
 
-test('an epoch that is none is not read as 0', () => {
+test('rejects an invalid epoch instead of reading it as 0', () => {
   for (const text of ['', '\n', '-1\n', '5x', '99999999999999999', '1 2', '\0\0']) {
     expect(files.decodeEpoch(new TextEncoder().encode(text)), text).toBeUndefined()
   }
 })
 
-test('a committed txid that is none means that none is known', () => {
+test('reads an invalid committed txid as unknown', () => {
   for (const bytes of [undefined, new Uint8Array(0), new Uint8Array(7), new Uint8Array(9)]) {
     expect(files.decodeCommitted(bytes)).toBe(INVALID_TXID)
   }
   expect(files.decodeCommitted(new Uint8Array(8).fill(0x7f))).toBe(INVALID_TXID)
 })
 
-test('names are what Java makes them, and are told apart', () => {
+test('builds and parses the same file names as Hadoop', () => {
   expect(JAVA_NAMES).toContain(files.finalizedName(6, 12))
   expect(JAVA_NAMES).toContain(files.inProgressName(26))
   const parsed = [

@@ -126,7 +126,7 @@ export async function checkStaged(
     if (scan.lastTxid < Math.max(lastTxidMin, said.firstTxid)) {
       const why = scan.why ?? 'ends there'
       const text = `${path} can be read up to txid ${scan.lastTxid} only, then it ${why}`
-      throw new JournalError('io', `${text}; it was to hold those up to ${lastTxidMin}`)
+      throw new JournalError('io', `${text}; expected txns up to ${lastTxidMin}`)
     }
     if (scan.isTailClean) await file.sync()
     else await clearTail(file, scan)

@@ -22,7 +22,7 @@ import {
 } from './jn-files.ts'
 import { DoubtMarker, rewriteInProgress } from './doubt-marker.ts'
 import type { JournalDirectory } from './journal-directory.ts'
-import { sortOutLeftOvers } from './left-over-segments.ts'
+import { cleanUpLeftovers } from './left-over-segments.ts'
 import { nameOf } from './segment-files.ts'
 import { scanFile } from '../../edit-log/segment-scanner.ts'
 import type { SegmentFile, SegmentFiles } from './segment-files.ts'
@@ -61,10 +61,10 @@ export class JournalLoader {
     this.#segments.forgetAll()
     const info = await this.#readInfo()
     this.#segments.listAnew()
-    if (info === undefined) return this.#readNothing()
+    if (info === undefined) return this.#loadUnformatted()
     await disk.makeDirectory(paxos)
     for (const path of [root, current, paxos]) await this.#directory.syncNames(path)
-    await sortOutLeftOvers(this.#directory, this.#segments)
+    await cleanUpLeftovers(this.#directory, this.#segments)
     const decisions: Decision[] = []
     const names = new Set(await disk.list(current))
     const finalized = finalizedIn(names)
@@ -79,7 +79,7 @@ export class JournalLoader {
     const segments = await this.#readDurable()
     const accepted: PersistedRecoveryPaxosData[] = []
     for (const decision of decisions) {
-      accepted.push(...(await this.#whereItHolds(decision, segments)))
+      accepted.push(...(await this.#validateDecision(decision, segments)))
     }
     const committed = await this.#directory.readSmall(this.#directory.path(COMMITTED_FILE))
     this.#segments.listAnew()
@@ -93,7 +93,7 @@ export class JournalLoader {
   }
 
   /** Syncs an unformatted directory, so that a power loss cannot bring back an old VERSION. */
-  async #readNothing(): Promise<StoredJournal> {
+  async #loadUnformatted(): Promise<StoredJournal> {
     const { root, current } = this.#directory
     for (const path of [root, current]) {
       if (await this.#directory.exists(path)) await this.#directory.syncNames(path)
@@ -130,7 +130,7 @@ export class JournalLoader {
     const writerEpoch = (await this.#readEpoch(WRITER_FILE)) ?? 0
     if (promisedEpoch === undefined && (hasSegments || writerEpoch > 0)) {
       const what = `${this.#directory.path(PROMISED_FILE)} is missing though edits were written`
-      throw this.#directory.inconsistent(`${what}: what was promised is lost with it`)
+      throw this.#directory.inconsistent(`${what}, so the promised epoch is unknown`)
     }
     return { promisedEpoch: promisedEpoch ?? 0, writerEpoch }
   }
@@ -228,11 +228,14 @@ export class JournalLoader {
     const segments: Segment[] = []
     for (const file of files.toReversed()) {
       try {
-        const segment = await this.#segments.lookInto(file)
+        const segment = await this.#segments.describeFile(file)
         if (segment !== undefined) segments.push(segment)
       } catch (error) {
         if (!(error instanceof JournalError) || segments.length === 0) throw error
-        this.#directory.logger.warn({ error: error.message }, 'goes on without an old segment')
+        this.#directory.logger.warn(
+          { error: error.message },
+          'continuing without a damaged old segment',
+        )
         await this.#directory.moveAside(nameOf(file), CORRUPT)
       }
     }
@@ -243,7 +246,7 @@ export class JournalLoader {
    * Returns the recovery decision if its segment matches it. Removes obsolete decisions, which
    * Hadoop leaves behind after purging or discarding a segment.
    */
-  async #whereItHolds(
+  async #validateDecision(
     { txid, data }: Decision,
     segments: readonly Segment[],
   ): Promise<readonly PersistedRecoveryPaxosData[]> {
@@ -266,7 +269,7 @@ export class JournalLoader {
     }
     const wanted = `Segment ${txid} was accepted to end with txid ${endTxid}`
     const has = found === undefined ? 'is not here' : `ends with ${found.lastTxid}`
-    const advice = 'bring this JournalNode back as one with a lost disk'
+    const advice = 'restore this JournalNode as if its disk had been lost'
     throw this.#directory.inconsistent(`${wanted} but ${has}: ${advice}`)
   }
 }

@@ -8,10 +8,10 @@ import type { Model } from '../../../test/storage-model.ts'
 import { DIRECTORY, INFO, StorageWorld } from '../../../test/storage-world.ts'
 
 /**
- * Lives of a journal, each gone through again and again: cut at every single step of its disk, by
- * kill -9 and by power loss, and with every single step failing. What is found at the next start is
- * what was there before the operation or after it, whatever was promised is in it, and what was
- * reported once survives the next power loss.
+ * Runs sequences of storage operations ("lives") repeatedly. Each run injects one fault at one disk
+ * step: kill -9, a power loss or an I/O error. After a restart, the journal must be in the state
+ * before or after the interrupted operation. It must contain everything that was acknowledged, and
+ * any state that it reports must survive the next power loss.
  */
 
 const URL_OF_REMOTE = 'http://other/segment'
@@ -191,7 +191,7 @@ const LIVES: Readonly<Record<string, readonly StorageOperation[]>> = {
   ],
 }
 
-/** Segments that came over the network, where a life needs one. */
+/** Provides the downloaded segments that some sequences need. */
 function prepare(world: StorageWorld): void {
   world.remote.set(URL_OF_REMOTE, Buffer.concat([encodeHeader(LAYOUT), ops(1, 9)]))
   const staged = `${DIRECTORY}/edits.sync/edits_0000000000000000001-0000000000000000004`
@@ -200,15 +200,15 @@ function prepare(world: StorageWorld): void {
 
 interface Lived {
   readonly world: StorageWorld
-  /** What may be found now. */
+  /** The states that the journal may be in now. */
   readonly models: readonly Model[]
-  /** The text of an outcome `failed`, and what an operation ended that was not the last. */
+  /** The message of the operation that failed, if any. */
   readonly failure: string | undefined
-  /** What it holds is not known any more. */
+  /** True if the failure left the stored state unknown. */
   readonly isInDoubt: boolean
 }
 
-/** Goes through a life up to its end, its first failure or the death of the process. */
+/** Runs a sequence until its end, its first failure or the death of the process. */
 async function live(
   life: readonly StorageOperation[],
   seed: number,
@@ -224,7 +224,7 @@ async function live(
   world.disk.onOperation = operation => onOperation(operation, world)
   let models: readonly Model[] = [BLANK]
   for (const operation of life) {
-    // The format clears what waits there.
+    // A format clears `edits.sync`, so the download is provided again.
     if (operation.kind === 'addFinalized') prepare(world)
     models = outcomesOf(models.at(-1) ?? BLANK, operation)
     const outcome = await world.until(() => storage.perform(operation))
@@ -238,7 +238,7 @@ async function live(
   return { world, models, failure: undefined, isInDoubt: false }
 }
 
-/** Opens and compares; `isTwice`: nothing that was reported is gone after the next power loss. */
+/** Reopens the journal and checks it. With `isTwice`, checks it again after a power loss. */
 async function examine({ world, models }: Lived, what: string, isTwice: boolean): Promise<void> {
   world.disk.onOperation = undefined
   if (!world.host.up) world.host.restart()
@@ -250,7 +250,7 @@ async function examine({ world, models }: Lived, what: string, isTwice: boolean)
   expect(again.stored, `${what}: again`).toEqual(stored)
 }
 
-/** Where a life begins to be its own: the first one goes through the format for all. */
+/** Returns the first disk step to fail. Only the first sequence covers the shared format steps. */
 async function firstOf(life: readonly StorageOperation[]): Promise<number> {
   const begin = life.findIndex(({ kind }) => kind === 'createSegment')
   if (life === FIRST_LIFE || life[0]?.kind !== 'format') return 0
@@ -262,7 +262,7 @@ const [FIRST_LIFE] = Object.values(LIVES)
 const HOWS = ['power', 'kill'] as const
 const IS_FULL = import.meta.env.MODE === 'full'
 
-/** `npm test` breaks every 11th step of each life, `npm run test:full` every one. */
+/** `npm test` fails every 11th disk step of a sequence; `npm run test:full` fails each one. */
 function stepsOf(count: number, first: number): readonly number[] {
   const all = Array.from({ length: count - first }, (_, at) => first + at)
   return IS_FULL ? all : all.filter((_, at) => at % 11 === 5)
@@ -270,19 +270,19 @@ function stepsOf(count: number, first: number): readonly number[] {
 const CODES = ['EIO', 'ENOSPC'] as const
 
 for (const [name, life] of Object.entries(LIVES)) {
-  test(`${name}: every crash leaves what was before or after`, async () => {
+  test(`${name}: a crash at any step leaves the old or the new state`, async () => {
     const whole = await live(life, 0, () => undefined)
     expect(whole.failure).toBeUndefined()
     const count = whole.world.disk.operationCount
     await examine(whole, 'to its end', true)
     for (const at of stepsOf(count, await firstOf(life))) {
-      // A process that is killed leaves all it gave to the kernel: every third place will do.
+      // A killed process loses no completed writes, so testing every third step is enough.
       for (const how of at % 3 === 0 ? HOWS : HOWS.slice(0, 1)) {
         const lived = await live(life, at, ({ index }, world) => {
           if (index !== at) return undefined
           if (how === 'kill') world.kill()
           else world.host.crash()
-          // What the process gave to the kernel is done even so; without power nothing is.
+          // After a kill the kernel still completes the step; after a power loss it does not.
           return how === 'kill' ? undefined : 'EIO'
         })
         await examine(lived, `${how} at disk operation ${at} of ${count}`, how === 'kill')
@@ -290,7 +290,7 @@ for (const [name, life] of Object.entries(LIVES)) {
     }
   })
 
-  test(`${name}: every error of the disk leaves what was before or after`, async () => {
+  test(`${name}: a disk error at any step leaves the old or the new state`, async () => {
     const count = (await live(life, 0, () => undefined)).world.disk.operationCount
     const first = await firstOf(life)
     let failures = 0
@@ -307,7 +307,8 @@ for (const [name, life] of Object.entries(LIVES)) {
         failures += 1
         expect(lived.failure, what).toContain(code)
       }
-      // Opened again at once it finds what the kernel has, and after a doubt makes it stay.
+      // Without a crash, reopening reads the page cache, and must make it durable after a failed
+      // sync.
       if (at % 2 === 0) lived.world.crash()
       await examine(lived, what, at % 2 === 0 || lived.isInDoubt)
     }

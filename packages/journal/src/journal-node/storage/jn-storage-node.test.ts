@@ -1,4 +1,4 @@
-/* The same storage on the disk of this machine. */
+/* Tests the storage on the real file system. */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -31,7 +31,7 @@ const LIFE: readonly StorageOperation[] = [
   { kind: 'purge', minTxidToKeep: 60_002 },
 ]
 
-test('a journal lives on a real disk', async () => {
+test('stores and reloads a journal on a real disk', async () => {
   const root = await mkdtemp(join(tmpdir(), 'jn-storage-'))
   onTestFinished(() => rm(root, { recursive: true }))
   const directory = join(root, 'edits', 'ns')

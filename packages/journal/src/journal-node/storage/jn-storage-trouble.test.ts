@@ -41,7 +41,7 @@ async function refusal(world: StorageWorld): Promise<string> {
   return 'opened'
 }
 
-test('a directory that another process has is refused, naming it', async () => {
+test('refuses a directory that another process has locked, and names that process', async () => {
   const world = formatted()
   const first = world.host.spawn('first', async runtime => {
     await JNStorage.open({ ...world.options(runtime), lockText: '11@elsewhere' })
@@ -74,7 +74,7 @@ const DAMAGES: Readonly<Record<string, readonly [string, Uint8Array | string, st
 }
 
 for (const [name, [path, content, words]] of Object.entries(DAMAGES)) {
-  test(`${name} is refused, naming it, and nothing is changed`, async () => {
+  test(`refuses to load ${name}, names the file and changes nothing`, async () => {
     const world = formatted()
     world.disk.put(`${CURRENT}/${path}`, Buffer.from(content))
     const paths = (): readonly string[] => world.disk.paths().filter(at => !at.includes('lock'))
@@ -86,7 +86,7 @@ for (const [name, [path, content, words]] of Object.entries(DAMAGES)) {
   })
 }
 
-test('edits without a promise are refused: it is not 0', async () => {
+test('refuses a directory that has edits but no promised epoch', async () => {
   const world = new StorageWorld()
   world.disk.put(`${CURRENT}/VERSION`, javaFile('VERSION'))
   world.disk.put(IN_PROGRESS_1, file(1, 2))
@@ -105,7 +105,7 @@ test('segments without an op are moved aside', async () => {
   expect(asides).toHaveLength(contents.length)
 })
 
-test('a torn end does not count, and is padding once the segment is settled', async () => {
+test('ignores a torn tail, and overwrites it with padding when the segment is settled', async () => {
   const world = formatted()
   const whole = file(1, 3)
   const torn = Buffer.concat([whole, op(4).subarray(0, 11), Buffer.alloc(40, 0xff)])
@@ -119,7 +119,7 @@ test('a torn end does not count, and is padding once the segment is settled', as
   expect(settled.equals(world.disk.peek(FINALIZED_1_3) ?? Buffer.of())).toBe(true)
 })
 
-test('a segment ends where it is to be settled, or is refused', async () => {
+test('refuses to settle a segment at a txid other than its last one', async () => {
   const world = formatted()
   world.disk.put(IN_PROGRESS_1, file(1, 3))
   const { storage } = await world.open()
@@ -127,7 +127,7 @@ test('a segment ends where it is to be settled, or is refused', async () => {
   expect(outcome).toMatchObject({ kind: 'failed', message: expect.stringContaining('not with 4') })
 })
 
-test('a full disk refuses edits and takes them again once there is room', async () => {
+test('refuses edits on a full disk, and accepts them again once there is space', async () => {
   const world = formatted()
   world.growthBytes = 4096
   const { storage } = await world.open()
@@ -147,7 +147,7 @@ test('a full disk refuses edits and takes them again once there is room', async 
   expect(stored.segments.map(({ lastTxid }) => lastTxid)).toEqual([1, 401])
 })
 
-test('edits whose sync failed are cut off, and the journal goes on', async () => {
+test('truncates edits whose sync failed, and keeps working', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1), append(2, 1, false))
@@ -158,20 +158,20 @@ test('edits whose sync failed are cut off, and the journal goes on', async () =>
   expect(found).toMatchObject({ segment: { lastTxid: 1 } })
 })
 
-test('where not even that can be undone, everything is refused until a restart', async () => {
+test('refuses all operations if the truncation fails too', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
   world.disk.fail({ code: 'EIO', kinds: ['sync'], times: 2 })
   expect(await world.perform(storage, append(2, 1))).toMatchObject({ kind: 'failed' })
-  expect(storage.hasFailed).toContain('Restart this JournalNode once its disk is well')
+  expect(storage.hasFailed).toContain('Restart this JournalNode once its disk works again')
   const later = await world.perform(storage, { kind: 'savePromisedEpoch', epoch: 9 })
   expect(later).toEqual({ kind: 'failed', error: 'io', message: storage.hasFailed })
   const { stored } = await world.open()
   expect(stored).toMatchObject({ promisedEpoch: 1, segments: [{ lastTxid: 1 }] })
 })
 
-test('an epoch whose file could not be synced is saved at the next try, for good', async () => {
+test('saves an epoch durably on the next attempt after a failed sync', async () => {
   const world = formatted()
   const { storage } = await world.open()
   world.disk.fail({ code: 'EIO', kinds: ['sync'], times: 1 })
@@ -213,7 +213,7 @@ const INSISTENT: readonly (readonly [string, (world: StorageWorld) => Promise<vo
 ]
 
 for (const [when, trouble] of INSISTENT) {
-  test(`edits whose sync failed ${when} are there for good once they are reported`, async () => {
+  test(`edits whose sync failed ${when} are durable once they are reported`, async () => {
     const world = formatted()
     const { storage } = await world.open()
     await world.perform(storage, create(1), append(1, 1), append(2, 1, false))
@@ -227,7 +227,7 @@ for (const [when, trouble] of INSISTENT) {
   })
 }
 
-test('a segment in doubt is not opened where that cannot be noted', async () => {
+test('does not load an in-progress segment if the sync-failed marker cannot be written', async () => {
   const world = formatted()
   world.disk.put(IN_PROGRESS_1, file(1, 2))
   world.disk.fail({ code: 'ENOSPC', pathPart: 'sync-failed', kinds: ['open'], times: 1 })
@@ -235,7 +235,7 @@ test('a segment in doubt is not opened where that cannot be noted', async () => 
   expect((await world.open()).stored.segments).toHaveLength(1)
 })
 
-test('a directory that cannot be synced leaves a doubt: everything is refused', async () => {
+test('refuses all operations after a directory sync has failed', async () => {
   const world = formatted()
   const { storage } = await world.open()
   world.disk.fail({ code: 'EIO', kinds: ['syncDirectory'], times: 1 })
@@ -253,7 +253,7 @@ test.each<[string, (world: StorageWorld) => void]>([
       disk.onOperation = ({ kind }) => void (kind === 'sync' && disk.wipe())
     },
   ],
-])('what is written into a directory that %s is never acknowledged', async (_, lose) => {
+])('never acknowledges a write into a directory that %s', async (_, lose) => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
@@ -264,7 +264,7 @@ test.each<[string, (world: StorageWorld) => void]>([
   expect(storage.isGone).toBe(true)
 })
 
-test('a segment that was removed is not made anew where a write is undone', async () => {
+test('does not recreate a removed segment file when it undoes a write', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
@@ -276,7 +276,7 @@ test('a segment that was removed is not made anew where a write is undone', asyn
   expect(world.disk.paths()).not.toContain(IN_PROGRESS_1)
 })
 
-test('what is written into a directory that another one took the place of is refused', async () => {
+test('refuses a write after the directory was replaced by another one', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 1))
@@ -289,7 +289,7 @@ test('what is written into a directory that another one took the place of is ref
   expect(storage.hasFailed).toBeDefined()
 })
 
-test('two operations at once are our own mistake', async () => {
+test('two concurrent operations fail an assertion', async () => {
   const world = formatted()
   const { storage } = await world.open()
   const both = world.until(() =>
@@ -298,7 +298,7 @@ test('two operations at once are our own mistake', async () => {
   await expect(both).rejects.toThrow(AssertionFailure)
 })
 
-test('a format is refused where there is something, unless it is forced', async () => {
+test('refuses to format a non-empty directory unless the format is forced', async () => {
   const world = new StorageWorld()
   for (const name of JAVA_NAMES) world.disk.put(`${CURRENT}/${name}`, javaFile(name))
   const { storage } = await world.open()
@@ -310,7 +310,7 @@ test('a format is refused where there is something, unless it is forced', async 
   expect(left).toEqual([`${CURRENT}/VERSION`])
 })
 
-test('a segment that its writer left is settled and finalized without being read', async () => {
+test('settles and finalizes an abandoned segment without scanning it', async () => {
   const world = formatted()
   const { storage } = await world.open()
   await world.perform(storage, create(1), append(1, 3, false), { kind: 'abandonSegment' })
@@ -324,7 +324,7 @@ test('a segment that its writer left is settled and finalized without being read
   expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 3, isInProgress: false }])
 })
 
-test('the committed txid is written now and then, one at a time, and at the end', async () => {
+test('writes the committed txid periodically, one write at a time, and on close', async () => {
   const world = formatted()
   const { storage } = await world.open()
   const kinds: string[] = []
@@ -338,7 +338,7 @@ test('the committed txid is written now and then, one at a time, and at the end'
   expect(stored.committedTxid).toBe(51)
 })
 
-test('a committed txid that cannot be written stops nothing', async () => {
+test('keeps working if the committed txid cannot be written', async () => {
   const world = formatted()
   const { storage } = await world.open()
   world.disk.fail({ code: 'EIO', pathPart: 'committed-txid', times: 3 })

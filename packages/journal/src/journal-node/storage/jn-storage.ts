@@ -135,7 +135,7 @@ export class JNStorage {
   }
 
   /** Takes a formatted journal out of use if its directory is gone. Called periodically. */
-  async look(): Promise<void> {
+  async checkDirectory(): Promise<void> {
     const before = this.#operationCount
     if (this.#isBusy || this.#failure !== undefined || !(await this.#isMissing())) return
     // A format or an upgrade moves the directory briefly, so ignore a check that overlaps one.
@@ -243,7 +243,7 @@ export class JNStorage {
 
   #fail(text: string): void {
     const what = `The journal in ${this.directory} is out of use: ${text}`
-    this.#failure = `${what}. Restart this JournalNode once its disk is well`
+    this.#failure = `${what}. Restart this JournalNode once its disk works again`
     this.#options.logger.error({ directory: this.directory }, this.#failure)
   }
 
@@ -394,7 +394,7 @@ export class JNStorage {
 
   async #scanSegment(firstTxid: number): Promise<StorageOutcome> {
     assert(this.#writing?.firstTxid !== firstTxid, 'a segment is scanned where nobody writes it')
-    return { kind: 'segment', segment: await this.#segments.look(firstTxid) }
+    return { kind: 'segment', segment: await this.#segments.describe(firstTxid) }
   }
 
   async #purge(minTxidToKeep: number): Promise<StorageOutcome> {

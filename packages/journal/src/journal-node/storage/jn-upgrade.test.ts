@@ -27,7 +27,7 @@ function siblings(world: StorageWorld): readonly string[] {
   return [...new Set(names)].filter(name => !name.includes('lock')).sort()
 }
 
-/** What doPreUpgrade leaves when a crash comes right behind it, as Java leaves it. */
+/** Builds the directory that Hadoop leaves if it crashes right after doPreUpgrade. */
 function begunByJava(): StorageWorld {
   const world = new StorageWorld()
   put(world, 'previous.tmp', 3)
@@ -35,7 +35,7 @@ function begunByJava(): StorageWorld {
   return world
 }
 
-test('between the two steps of an upgrade the journal is what it was', async () => {
+test('the journal keeps its old state between doPreUpgrade and doUpgrade', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3)
   const { storage, stored } = await world.open()
@@ -44,7 +44,7 @@ test('between the two steps of an upgrade the journal is what it was', async () 
   expect(siblings(world)).toEqual(['current', 'previous.tmp'])
 })
 
-test('an upgrade gives the new VERSION and keeps the edits of both', async () => {
+test('an upgrade writes the new VERSION and keeps the edits in current and previous', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3)
   const { storage, stored } = await world.open()
@@ -58,7 +58,7 @@ test('an upgrade gives the new VERSION and keeps the edits of both', async () =>
   expect((await world.open()).stored).toEqual({ ...stored, info: UPGRADED })
 })
 
-test('a rollback gives the old back, with the promises made since', async () => {
+test('a rollback restores the old state but keeps the newer promised epoch', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3)
   const { storage, stored } = await world.open()
@@ -69,7 +69,7 @@ test('a rollback gives the old back, with the promises made since', async () => 
   expect(await world.perform(storage, { kind: 'rollback' })).toMatchObject({ kind: 'stored' })
 })
 
-test('a NameNode that begins its upgrade again begins anew', async () => {
+test('a repeated doPreUpgrade restarts the upgrade', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3)
   const { storage } = await world.open()
@@ -77,7 +77,7 @@ test('a NameNode that begins its upgrade again begins anew', async () => {
   expect(done).toMatchObject({ kind: 'stored', stored: { info: UPGRADED, promisedEpoch: 3 } })
 })
 
-test('steps out of order are refused in words of their directories', async () => {
+test('refuses upgrade steps in the wrong order, naming the directory in the error', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3)
   const { storage } = await world.open()
@@ -89,7 +89,7 @@ test('steps out of order are refused in words of their directories', async () =>
   expect(storage.hasFailed).toBeUndefined()
 })
 
-test('an upgrade that Java began and did not end is taken back at the start', async () => {
+test('an unfinished Hadoop upgrade is undone at startup', async () => {
   const world = begunByJava()
   const { stored } = await world.open()
   expect(stored).toMatchObject({ info: INFO, promisedEpoch: 3 })
@@ -97,7 +97,7 @@ test('an upgrade that Java began and did not end is taken back at the start', as
   expect(siblings(world)).toEqual(['current'])
 })
 
-test('a promise given while Java upgraded is kept when that is taken back', async () => {
+test('undoing an unfinished Hadoop upgrade keeps an epoch promised during it', async () => {
   const world = begunByJava()
   world.disk.put(`${CURRENT}/last-promised-epoch`, Buffer.from('9\n'))
   const { stored } = await world.open()
@@ -105,7 +105,7 @@ test('a promise given while Java upgraded is kept when that is taken back', asyn
   expect(siblings(world)).toEqual(['current'])
 })
 
-test('epochs that Java had not copied yet are found in previous', async () => {
+test('reads epoch files from previous if Hadoop had not copied them yet', async () => {
   const world = new StorageWorld()
   put(world, 'previous', 3)
   world.disk.put(`${CURRENT}/VERSION`, encodeVersion(UPGRADED, 0))
@@ -114,7 +114,7 @@ test('epochs that Java had not copied yet are found in previous', async () => {
   expect(world.disk.peek(`${CURRENT}/last-promised-epoch`)).toHaveLength(2)
 })
 
-test('an unreadable upgrade is rolled back where that was asked for', async () => {
+test('rolls back an upgrade whose VERSION is unreadable if a rollback was requested', async () => {
   const world = new StorageWorld()
   put(world, 'previous', 3)
   put(world, 'current', 3)
@@ -145,7 +145,7 @@ const HALF_DONE: Readonly<Record<string, readonly [readonly string[], readonly s
 }
 
 for (const [name, [before, after]] of Object.entries(HALF_DONE)) {
-  test(`${name} that a crash cut is ended or taken back at the start`, async () => {
+  test(`${name} interrupted by a crash is completed or undone at startup`, async () => {
     const world = new StorageWorld()
     for (const sibling of before) put(world, sibling, 3)
     const { stored } = await world.open()
@@ -163,7 +163,7 @@ const INCONSISTENT: readonly (readonly [readonly string[], string])[] = [
   [['removed.tmp'], 'one and only one directory current or previous'],
 ]
 
-test('directories that no step leaves are refused, and the lock is given back', async () => {
+test('refuses an impossible combination of directories and releases the lock', async () => {
   for (const [names, words] of INCONSISTENT) {
     const world = new StorageWorld()
     for (const name of names) put(world, name, 3)
@@ -181,7 +181,7 @@ function canRollBack(change: object): StorageOperation {
   return { kind: 'canRollBack', ...asked, ...change }
 }
 
-test('whether a rollback is possible is answered as Java does', async () => {
+test('answers canRollBack in the same way as Hadoop', async () => {
   const world = new StorageWorld()
   put(world, 'current', 3, UPGRADED)
   const { storage } = await world.open()

@@ -103,8 +103,10 @@ export class JournalDirectory {
     if (bytes === undefined) return undefined
     const epoch = decodeEpoch(bytes)
     if (epoch !== undefined) return epoch
-    const what = 'holds no epoch. What was promised is lost with it'
-    throw this.inconsistent(`${path} ${what}: bring this JournalNode back as one with a lost disk`)
+    const what = 'holds no epoch, so the stored epoch is lost'
+    throw this.inconsistent(
+      `${path} ${what}: restore this JournalNode as if its disk had been lost`,
+    )
   }
 
   async readVersion(directory: string): Promise<StorageInfo | undefined> {
@@ -120,7 +122,8 @@ export class JournalDirectory {
 
   /** Durably removes a directory and everything in it. */
   async removeTree(path: string, depth = 0): Promise<void> {
-    if (depth > DEPTH_MAX) throw new DiskError('ELOOP', path, `${path} is too deep to be ours`)
+    if (depth > DEPTH_MAX)
+      throw new DiskError('ELOOP', path, `${path} is nested too deeply for a journal`)
     if (!(await this.exists(path))) return
     for (const name of await this.disk.list(path)) {
       const child = `${path}/${name}`

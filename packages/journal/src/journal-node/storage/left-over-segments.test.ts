@@ -7,19 +7,20 @@ import { javaFile } from '../../../test/java-files.ts'
 import { CURRENT, DIRECTORY, StorageWorld } from '../../../test/storage-world.ts'
 
 /*
- * All that a JournalNode of Hadoop 2.10 to 3.5 leaves in a journal's directory, read from its
- * sources (FileJournalManager, Journal, JNStorage, JournalNodeSyncer): what Java makes of it, and
- * what is served here. Directories of an upgrade are in `jn-upgrade.test.ts`. Segments are written as `1-3` where finalized and `4-5+` where in progress.
+ * Lists the files that a JournalNode of Hadoop 2.10 to 3.5 can leave in a journal's directory,
+ * according to its sources (FileJournalManager, Journal, JNStorage, JournalNodeSyncer). Each row
+ * says how Hadoop handles them and which segments Baton serves. `1-3` is a finalized segment and
+ * `4-5+` is in progress. Upgrade directories are tested in `jn-upgrade.test.ts`.
  */
 interface Row {
   readonly what: string
   readonly java: string
   readonly files: Readonly<Record<string, Uint8Array>>
-  /** Where it is a text: why the journal is refused, with all files as they were. */
+  /** The segments served, or the error with which the journal is refused without any change. */
   readonly served: readonly string[] | RegExp
-  /** First txids of the decisions that count. */
+  /** The first txids of the recovery decisions that remain valid. */
   readonly accepted?: readonly number[]
-  /** Names in `current` that were not there before. */
+  /** The new file names in `current`. */
   readonly made?: readonly string[]
 }
 
@@ -27,7 +28,7 @@ function edits(firstTxid: number, lastTxid: number): Uint8Array {
   return Buffer.concat([encodeHeader(-67), ops(firstTxid, lastTxid - firstTxid + 1)])
 }
 
-/** With whole edits behind a first one that is damaged. */
+/** Builds a segment whose first op is damaged and is followed by valid ops. */
 function damaged(firstTxid: number, lastTxid: number): Uint8Array {
   const bytes = Buffer.concat([encodeHeader(-67), segmentOps(firstTxid, lastTxid)])
   return bytes.fill(9, 14, 16)
@@ -48,28 +49,28 @@ function decision(startTxId: number, endTxId: number): Record<string, Uint8Array
 
 const ROWS: readonly Row[] = [
   {
-    what: 'a finalized segment, put by the syncer beside what a restart cut off',
+    what: 'serves a synced finalized segment instead of its in-progress copy',
     java: 'serves the finalized one, refuses prepareRecovery and /getJournal for this txid',
     files: { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 6) },
     served: ['1-3', '4-9'],
     made: [`${inProgressName(4)}.superseded`],
   },
   {
-    what: 'the same, where what was cut off holds edits that were never acknowledged',
+    what: 'serves the finalized copy even if the in-progress copy has extra edits',
     java: 'as above',
     files: { ...finalized(4, 6), ...inProgress(4, 9), ...inProgress(7, 8) },
     served: ['4-6', '7-8+'],
     made: [`${inProgressName(4)}.superseded`],
   },
   {
-    what: 'the same, with the decision for what was cut off',
+    what: 'serves the finalized copy even if the other copy has a recovery decision',
     java: 'as above; a finalized segment says more than a decision',
     files: { ...finalized(4, 9), ...inProgress(4, 6), ...decision(4, 6) },
     served: ['4-9'],
     made: [`${inProgressName(4)}.superseded`],
   },
   {
-    what: 'the same, where the finalized one is cut short',
+    what: 'refuses a truncated finalized copy beside an in-progress copy',
     java: 'trusts its name, and loses what it lacks',
     files: { [finalizedName(4, 9)]: edits(4, 8), ...inProgress(4, 9) },
     served: /0009 can be read up to txid 8 only.* Move it away, then restart/,
@@ -87,24 +88,24 @@ const ROWS: readonly Row[] = [
     served: ['1-3', '4-9+', '7-8+', '12-12+'],
   },
   {
-    what: 'one in progress without a txn',
+    what: 'an empty in-progress segment',
     java: 'moves it aside and goes by the one before',
     files: { ...finalized(1, 3), [inProgressName(4)]: encodeHeader(-67) },
     served: ['1-3'],
     made: [`${inProgressName(4)}.empty`],
   },
   {
-    what: 'a damaged one in progress, of old',
+    what: 'an old in-progress segment that is damaged',
     java: 'looks into the newest alone',
     files: { [inProgressName(1)]: damaged(1, 3), ...inProgress(4, 5) },
     served: ['4-5+'],
     made: [`${inProgressName(1)}.corrupt`],
   },
   {
-    what: 'a damaged one in progress, the newest',
+    what: 'a damaged newest in-progress segment',
     java: 'reads on behind the damage',
     files: { ...finalized(1, 3), [inProgressName(4)]: damaged(4, 6) },
-    served: /with ops behind it: the file is damaged. Move it away/,
+    served: /although valid ops follow: the file is damaged. Move it away/,
   },
   {
     what: 'the newest finalized segment, cut short by a loss of power',
@@ -114,7 +115,7 @@ const ROWS: readonly Row[] = [
   },
   {
     what: 'files that were moved aside',
-    java: 'passes them over',
+    java: 'ignores them',
     files: {
       ...finalized(1, 3),
       ...inProgress(4, 5),
@@ -135,8 +136,8 @@ const ROWS: readonly Row[] = [
     made: [inProgressName(4)],
   },
   {
-    what: 'one marked stale and discarded edits behind it, of an upgrade that was undone',
-    java: 'passes both over',
+    what: 'a stale segment followed by segments that a rollback discarded',
+    java: 'ignores both',
     files: { ...finalized(1, 3), ...inProgress(6, 8, '.stale'), ...inProgress(9, 9, '.trash') },
     served: ['1-3'],
   },
@@ -156,13 +157,13 @@ const ROWS: readonly Row[] = [
   },
   {
     what: 'a fetched segment without a decision',
-    java: 'passes it over until a purge',
+    java: 'ignores it until a purge',
     files: { ...inProgress(4, 5), [fetchedName(4, 3)]: edits(4, 9) },
     served: ['4-5+'],
   },
   {
     what: 'a decision whose segment a purge took or marked stale',
-    java: 'passes it over: a later segment has begun',
+    java: 'ignores it: a later segment has begun',
     files: {
       ...decision(1, 3),
       ...decision(4, 6),
@@ -173,12 +174,12 @@ const ROWS: readonly Row[] = [
   },
   {
     what: 'a decision whose segment was discarded when an upgrade was undone',
-    java: 'passes it over: what it was for is given up',
+    java: 'ignores it: what it was for is given up',
     files: { ...finalized(1, 3), ...decision(4, 6), ...inProgress(4, 6, '.trash') },
     served: ['1-3'],
   },
   {
-    what: 'a damaged decision for a segment of old',
+    what: 'a damaged decision for an old segment',
     java: 'reads it when asked for that segment alone',
     files: {
       'paxos/1': Buffer.from('x'),
@@ -195,8 +196,8 @@ const ROWS: readonly Row[] = [
     served: /Segment 4 was accepted to end with txid 6 but is not here/,
   },
   {
-    what: 'what a crash left half written, and what the syncer was fetching',
-    java: 'passes it over',
+    what: 'partly written files and unfinished downloads',
+    java: 'ignores it',
     files: {
       ...finalized(1, 3),
       'last-promised-epoch.tmp': Buffer.from('9'),
@@ -208,7 +209,7 @@ const ROWS: readonly Row[] = [
   },
   {
     what: 'no paxos directory, and a committed txid of another length',
-    java: 'makes the one, takes the other for none',
+    java: 'creates the directory and treats the txid as unknown',
     files: { ...finalized(1, 3), 'committed-txid': Buffer.from('12') },
     served: ['1-3'],
   },
@@ -245,12 +246,12 @@ for (const { what, java, files, served, accepted = [], made = [] } of ROWS) {
     expect(segments).toEqual(served)
     expect(stored.accepted.map(({ segmentState }) => segmentState.startTxId)).toEqual(accepted)
     expect(namesIn(world).filter(name => !before.includes(name))).toEqual(made)
-    // What was sorted out once stays so.
+    // A second load finds the same state.
     expect((await world.open()).stored).toEqual(stored)
   })
 }
 
-test('what was set aside for a finalized segment counts no more when that one is moved away', async () => {
+test('a superseded segment stays ignored after its finalized copy is moved away', async () => {
   const world = new StorageWorld()
   put(world, { ...finalized(1, 3), ...finalized(4, 9), ...inProgress(4, 12) })
   await world.open()
@@ -260,7 +261,7 @@ test('what was set aside for a finalized segment counts no more when that one is
   expect(stored.segments).toEqual([{ firstTxid: 1, lastTxid: 3, isInProgress: false }])
 })
 
-test('what a writer left in progress is no problem in a directory that is verified', async () => {
+test('verification does not report a leftover in-progress segment as a problem', async () => {
   const world = new StorageWorld()
   const left = [inProgress(4, 6), inProgress(10, 13), inProgress(12, 15)]
   put(world, Object.assign({}, finalized(1, 3), finalized(4, 9), ...left))

@@ -10,13 +10,13 @@ import type { SegmentFiles } from './segment-files.ts'
 /**
  * Cleans up the directory. Rejects, keeping both copies, if a duplicate's finalized copy is bad.
  */
-export async function sortOutLeftOvers(
+export async function cleanUpLeftovers(
   directory: JournalDirectory,
   segments: SegmentFiles,
 ): Promise<void> {
   const names = await directory.names(directory.current)
   const files = names.flatMap(name => parseEditsName(name) ?? [])
-  await takeBackNewest(directory, files)
+  await restoreStaleSegment(directory, files)
   await setAsideUnfinished(directory, segments, files)
 }
 
@@ -24,7 +24,7 @@ export async function sortOutLeftOvers(
  * Restores the newest segment if a Hadoop 3.x purge marked it stale. That happens right after a
  * restart, although its edits were acknowledged. It is not restored if a rollback discarded edits.
  */
-async function takeBackNewest(
+async function restoreStaleSegment(
   directory: JournalDirectory,
   files: readonly EditsFile[],
 ): Promise<void> {
@@ -38,7 +38,7 @@ async function takeBackNewest(
   if (stale.length === 0 || beyond.some(({ suffix }) => suffix === TRASH)) return
   const name = inProgressName(Math.max(...stale.map(({ firstTxid }) => firstTxid)))
   const path = directory.path(name)
-  directory.logger.warn({ path }, 'the newest segment was marked stale by a purge: it counts again')
+  directory.logger.warn({ path }, 'restoring the newest segment, which a purge marked stale')
   await directory.rename(path + STALE, path)
   await directory.syncNames(directory.current)
 }

@@ -74,7 +74,7 @@ export class SegmentFiles {
     this.#inOrder.add(firstTxid)
   }
 
-  /** Lists the segments by first txid. Throws if two start at one txid (see `sortOutLeftOvers`). */
+  /** Lists the segments by first txid. Throws if two start at one txid (see `cleanUpLeftovers`). */
   async list(): Promise<readonly SegmentFile[]> {
     const found = new Map<number, SegmentFile>()
     for (const name of await this.#directory.names(this.#directory.current)) {
@@ -125,19 +125,19 @@ export class SegmentFiles {
   }
 
   /** Returns a segment's txid range, or undefined if it is missing or was moved aside as empty. */
-  async look(firstTxid: number): Promise<Segment | undefined> {
+  async describe(firstTxid: number): Promise<Segment | undefined> {
     const file = await this.find(firstTxid)
-    return file === undefined ? undefined : this.lookInto(file)
+    return file === undefined ? undefined : this.describeFile(file)
   }
 
-  async lookInto(file: SegmentFile): Promise<Segment | undefined> {
+  async describeFile(file: SegmentFile): Promise<Segment | undefined> {
     const { firstTxid } = file
     if (file.kind === 'finalized') {
       return { firstTxid, lastTxid: file.lastTxid, isInProgress: false }
     }
     const { lastTxid, isHeadDamaged, why } = await this.scan(firstTxid)
     if (isHeadDamaged) {
-      const what = 'with ops behind it: the file is damaged. Move it away, then restart'
+      const what = 'although valid ops follow: the file is damaged. Move it away, then restart'
       throw this.#directory.inconsistent(`${inProgressName(firstTxid)} ${why} ${what}`)
     }
     if (lastTxid >= firstTxid) return { firstTxid, lastTxid, isInProgress: true }

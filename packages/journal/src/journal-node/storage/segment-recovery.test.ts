@@ -18,7 +18,7 @@ function file(firstTxid: number, count: number, paddingBytes = 0): Buffer {
   return Buffer.concat([encodeHeader(-67), ops(firstTxid, count), padding])
 }
 
-/** A journal with edits 1-2 in progress, and another JournalNode with these bytes. */
+/** Builds a journal with edits 1-2 in progress, and a peer that serves these bytes. */
 function lagging(remote: Uint8Array | undefined): StorageWorld {
   const world = new StorageWorld()
   world.disk.put(`${CURRENT}/VERSION`, javaFile('VERSION'))
@@ -32,7 +32,7 @@ function leftovers(world: StorageWorld): readonly string[] {
   return world.disk.paths().filter(path => path.includes('.epoch='))
 }
 
-test('a segment is fetched beside ours and takes its place once it is installed', async () => {
+test('a downloaded segment replaces the local one only when it is installed', async () => {
   const remote = file(1, 60, 5000)
   const world = lagging(remote)
   const { storage } = await world.open()
@@ -46,7 +46,7 @@ test('a segment is fetched beside ours and takes its place once it is installed'
   expect(again).toEqual({ kind: 'done' })
 })
 
-test('what a fetched segment holds beyond the decision becomes padding', async () => {
+test('overwrites downloaded edits after the accepted last txid with padding', async () => {
   const world = lagging(file(1, 9, 100))
   const { storage } = await world.open()
   await world.perform(storage, fetchOrder(4), { kind: 'installSegment', txid: 1, epoch: 2 })
@@ -55,17 +55,20 @@ test('what a fetched segment holds beyond the decision becomes padding', async (
 })
 
 const BROKEN: Readonly<Record<string, readonly [Uint8Array | undefined, string]>> = {
-  'too short': [file(1, 8), 'goes from 1 to 8 only, then it ends there; it was to end with 9'],
+  'too short': [
+    file(1, 8),
+    'goes from 1 to 8 only, then it ends there; the expected last txid is 9',
+  ],
   'cut within an op': [file(1, 9).subarray(0, 180), 'goes from 1 to 8 only'],
   'damaged in its midst': [file(1, 9).fill(1, 101, 103), 'has a wrong checksum at txid 5'],
-  'another one': [file(5, 9), 'has txid 5 where 1 is due'],
+  'another one': [file(5, 9), 'has txid 5 where 1 was expected'],
   'no segment at all': [Buffer.from('<html>not found</html>'), 'goes from 1 to 0 only'],
   empty: [Buffer.alloc(0), 'goes from 1 to 0 only'],
   'not to be had': [undefined, 'Unable to fetch the segment: http://other:8480/getJournal is not'],
 }
 
 for (const [name, [remote, words]] of Object.entries(BROKEN)) {
-  test(`a fetched segment that is ${name} is refused and leaves nothing`, async () => {
+  test(`refuses and removes a downloaded segment that is ${name}`, async () => {
     const world = lagging(remote)
     const { storage } = await world.open()
     const outcome = await world.perform(storage, fetchOrder(9))
@@ -77,7 +80,7 @@ for (const [name, [remote, words]] of Object.entries(BROKEN)) {
   })
 }
 
-test.each([0, 50])('a fetch is given up for a newer writer after %i ms', async afterMs => {
+test.each([0, 50])('aborts a download for a newer writer after %i ms', async afterMs => {
   const world = lagging(undefined)
   let later = (): void => {}
   const storage = await world.run(async runtime => {
@@ -100,7 +103,7 @@ test.each([0, 50])('a fetch is given up for a newer writer after %i ms', async a
   expect(outcome).toEqual({ kind: 'failed', error: 'io', message })
 })
 
-test('a fetch that a crash left is removed, unless a decision wants it', async () => {
+test('removes a download left by a crash unless a recovery decision refers to it', async () => {
   const world = lagging(undefined)
   world.disk.put(`${IN_PROGRESS_1}.epoch=2`, file(1, 5))
   world.disk.put(`${IN_PROGRESS_1}.epoch=3.part`, file(1, 5))
@@ -109,7 +112,7 @@ test('a fetch that a crash left is removed, unless a decision wants it', async (
   expect(leftovers(world)).toEqual([])
 })
 
-test('of two fetches that a crash left, the one that fits the decision is installed', async () => {
+test('installs the download that matches the decision if a crash left two', async () => {
   const world = lagging(file(1, 7))
   const { storage } = await world.open()
   const segmentState = { startTxId: 1, endTxId: 7, isInProgress: true }
@@ -124,7 +127,7 @@ test('of two fetches that a crash left, the one that fits the decision is instal
   expect(leftovers(world)).toEqual([])
 })
 
-test('a segment is given to readers with its padding, under the name it has now', async () => {
+test('serves a segment with its padding, under its current name', async () => {
   const world = lagging(undefined)
   const { storage } = await world.open()
   const found = await world.until(() => storage.openSegment(1))

@@ -67,7 +67,10 @@ export class SegmentRecovery {
       if (scan.lastTxid !== order.endTxid) {
         const why = scan.why ?? 'ends there'
         const text = `goes from ${order.txid} to ${scan.lastTxid} only, then it ${why}`
-        throw new JournalError('io', `${order.url}: ${text}; it was to end with ${order.endTxid}`)
+        throw new JournalError(
+          'io',
+          `${order.url}: ${text}; the expected last txid is ${order.endTxid}`,
+        )
       }
       if (scan.isTailClean) await file.sync()
       else await clearTail(file, scan)

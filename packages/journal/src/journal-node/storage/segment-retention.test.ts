@@ -10,7 +10,7 @@ function file(firstTxid: number, lastTxid: number, tail: Uint8Array = Buffer.of(
   return Buffer.concat([encodeHeader(-67), ops(firstTxid, lastTxid - firstTxid + 1), tail])
 }
 
-/** Finalized 1-3 and 4-6, in progress 7-8, each with a leftover. */
+/** Builds finalized segments 1-3 and 4-6 and in-progress segment 7-8, each with a leftover file. */
 function filled(): StorageWorld {
   const world = new StorageWorld()
   world.disk.put(`${CURRENT}/VERSION`, javaFile('VERSION'))
@@ -30,7 +30,7 @@ function edits(world: StorageWorld): readonly string[] {
   return names.filter(name => name.startsWith('edits'))
 }
 
-test('a purge removes what ends before its txid, and leftovers with it', async () => {
+test('a purge removes the segments and leftover files that end before its txid', async () => {
   const world = filled()
   const { storage } = await world.open()
   await world.perform(storage, { kind: 'purge', minTxidToKeep: 6 })
@@ -43,7 +43,7 @@ test('a purge removes what ends before its txid, and leftovers with it', async (
   expect(edits(world)).toHaveLength(3)
 })
 
-test('a purge goes on where the disk does not let one file go, and says what is gone', async () => {
+test('a purge continues if one file cannot be removed, and reports what it removed', async () => {
   const world = filled()
   const segmentState = { startTxId: 7, endTxId: 8, isInProgress: true }
   world.disk.put(`${CURRENT}/paxos/7`, encodePaxosFile({ segmentState, acceptedInEpoch: 1 }))
@@ -59,7 +59,7 @@ test('a purge goes on where the disk does not let one file go, and says what is 
   expect(second).toEqual({ kind: 'purged', segments: [1, 7], decisions: [7] })
 })
 
-test('a purge leaves the segment that is written', async () => {
+test('a purge keeps the open segment', async () => {
   const world = filled()
   const { storage } = await world.open()
   const create: StorageOperation = { kind: 'createSegment', txid: 9, layoutVersion: -67 }
@@ -67,7 +67,7 @@ test('a purge leaves the segment that is written', async () => {
   expect(edits(world)).toEqual([inProgressName(9)])
 })
 
-test('segments are discarded from a txid on where one begins', async () => {
+test('discards segments only from a segment boundary on', async () => {
   const world = filled()
   const { storage } = await world.open()
   const refused = await world.perform(storage, { kind: 'discard', startTxid: 5 })
@@ -88,7 +88,7 @@ async function bring(world: StorageWorld, bytes: Uint8Array): Promise<unknown> {
   return world.perform(storage, { kind: 'addFinalized', startTxid: 7, endTxid: 9 })
 }
 
-test('a segment that was brought replaces one in progress with its decision', async () => {
+test('a synced segment replaces an in-progress copy and its recovery decision', async () => {
   const world = filled()
   const segmentState = { startTxId: 7, endTxId: 8, isInProgress: true }
   const decision = encodePaxosFile({ segmentState, acceptedInEpoch: 1 })
@@ -101,14 +101,14 @@ test('a segment that was brought replaces one in progress with its decision', as
   expect(stored.segments.at(-1)).toEqual({ firstTxid: 7, lastTxid: 9, isInProgress: false })
 })
 
-test('a segment that is here already is not taken again', async () => {
+test('does not install a segment that is already finalized locally', async () => {
   const world = filled()
   await bring(world, file(7, 9))
   expect(await bring(world, file(7, 9))).toEqual({ kind: 'answer', answer: false })
   expect(world.disk.paths().filter(path => path.includes('edits.sync'))).toEqual([])
 })
 
-test('a segment that is not what its name says is refused', async () => {
+test('refuses a segment whose content does not match its name', async () => {
   const tails: readonly Uint8Array[] = [file(7, 8), file(8, 9), Buffer.of(), file(7, 9).fill(0, 40)]
   for (const bytes of tails) {
     const world = filled()
@@ -117,14 +117,14 @@ test('a segment that is not what its name says is refused', async () => {
   }
 })
 
-test('what stands behind the last edit of a brought segment becomes padding', async () => {
+test('overwrites the bytes after the last edit of a synced segment with padding', async () => {
   const world = filled()
   await bring(world, file(7, 9, Buffer.from('garbage')))
   const bytes = world.disk.peek(`${CURRENT}/${finalizedName(7, 9)}`) ?? Buffer.of()
   expect(file(7, 9, Buffer.alloc(7, 0xff)).equals(bytes)).toBe(true)
 })
 
-test('a journal is restored only where none is, from whole segments', async () => {
+test('restores only an unformatted journal, and only from complete segments', async () => {
   const state = { info: javaInfo(), promisedEpoch: 4, writerEpoch: 3, committedTxid: 8 }
   const segments = [
     { firstTxid: 1, lastTxid: 3, isInProgress: false },
@@ -144,10 +144,10 @@ test('a journal is restored only where none is, from whole segments', async () =
     expect((await world.open()).stored.info).toBeUndefined()
   }
   await refusedFor('is missing')
-  // What its owner had was to go up to 8.
+  // The peer reported that this segment reaches txid 8.
   for (const bytes of [Buffer.of(), file(4, 7)]) {
     world.disk.put(`${staging}/${inProgressName(4)}`, bytes)
-    await refusedFor('it was to hold those up to 8')
+    await refusedFor('expected txns up to 8')
   }
   world.disk.put(`${staging}/${inProgressName(4)}`, file(4, 9))
   world.disk.put(`${staging}/${finalizedName(9, 9)}`, file(9, 9))

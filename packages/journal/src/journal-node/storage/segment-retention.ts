@@ -93,7 +93,7 @@ export async function discardSegments(
   const files = await segments.list()
   for (const file of files) {
     if (file.firstTxid >= startTxid) continue
-    const found = await segments.lookInto(file)
+    const found = await segments.describeFile(file)
     const lastTxid = found?.lastTxid ?? INVALID_TXID
     if (lastTxid < startTxid) continue
     const text = `${nameOf(file)} goes up to txid ${lastTxid}: it cannot be discarded in part`

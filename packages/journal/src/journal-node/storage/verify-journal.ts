@@ -103,7 +103,7 @@ class Verifier {
     const bytes = await this.#directory.readSmall(this.#directory.path(name))
     if (bytes === undefined) return undefined
     const epoch = decodeEpoch(bytes)
-    if (epoch === undefined) this.#problems.push(`${name} is no epoch: the promise in it is lost`)
+    if (epoch === undefined) this.#problems.push(`${name} is damaged: it does not contain an epoch`)
     return epoch
   }
 
@@ -121,7 +121,7 @@ class Verifier {
       const { lastTxid, sizeBytes, why } = await scanFile(file, firstTxid)
       this.#segments.push({ name, firstTxid, lastTxid, isInProgress, sizeBytes })
       if (said.kind === 'inProgress' || lastTxid === said.lastTxid) return
-      const text = `${name} is whole up to txid ${lastTxid}, its name says ${said.lastTxid}`
+      const text = `${name} is valid only up to txid ${lastTxid}, but its name says ${said.lastTxid}`
       this.#problems.push(`${text}; then it ${why ?? 'ends'}`)
     } finally {
       await file.close()
@@ -153,9 +153,9 @@ class Verifier {
   #checkEnd(committedTxid: number): void {
     const lastTxid = this.#segments.reduce((last, one) => Math.max(last, one.lastTxid), 0)
     if (lastTxid >= committedTxid) return
-    const missing = `txids ${lastTxid + 1}-${committedTxid} are missing at the end, and committed`
-    const advice = 'they come once the next segment has begun, if another JournalNode has them'
-    this.#problems.push(`${missing}: ${advice}, which baton journal compare tells`)
+    const missing = `txids ${lastTxid + 1}-${committedTxid} are committed but missing at the end`
+    const advice = 'they are fetched after the next segment starts, if another JournalNode has them'
+    this.#problems.push(`${missing}: ${advice}; check that with baton journal compare`)
   }
 
   async #readDecisions(): Promise<void> {
@@ -165,7 +165,7 @@ class Verifier {
       const bytes = await this.#directory.readSmall(`${paxos}/${name}`)
       const data = bytes === undefined ? undefined : decodePaxosFile(bytes)
       if (bytes === undefined) continue
-      if (data === undefined) this.#problems.push(`paxos/${name} is no decision of a recovery`)
+      if (data === undefined) this.#problems.push(`paxos/${name} is not a valid recovery decision`)
     }
   }
 }

@@ -6,7 +6,7 @@ import { javaFile } from '../../../test/java-files.ts'
 const INFO = { layoutVersion: -67, namespceID: 819564946, clusterID: 'c1', cTime: 1795362661197 }
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 
-test('a VERSION is written as Java wrote it, but for the moment', () => {
+test('writes the same VERSION file as Hadoop, apart from the timestamp', () => {
   const java = javaFile('VERSION')
   expect(decodeVersion(java)).toEqual(INFO)
   const writtenMs = Date.parse('2026-11-22T15:51:01Z')
@@ -18,7 +18,7 @@ test('the date is written as Java writes it', () => {
   expect(javaDate(Date.parse('2026-12-01T06:05:04Z'))).toBe('Tue Dec 01 06:05:04 UTC 2026')
 })
 
-test('odd properties are read as Java reads them', () => {
+test('parses unusual property syntax as Java does', () => {
   const odd = [
     '! a comment',
     '',
@@ -34,18 +34,18 @@ test('odd properties are read as Java reads them', () => {
   expect(decodeVersion(bytesOf(odd.join('\n')))).toEqual(info)
 })
 
-test('a cluster id with signs that mean something to Java comes back', () => {
+test('a cluster id with special characters survives writing and reading', () => {
   for (const clusterID of ['a:b=c#d!e\\f', ' lead', 'Zürich']) {
     expect(decodeVersion(encodeVersion({ ...INFO, clusterID }, 0))).toEqual({ ...INFO, clusterID })
   }
 })
 
-test('what is wrong with a VERSION is said', () => {
+test('reports why a VERSION file is invalid', () => {
   const text = Buffer.from(encodeVersion(INFO, 0)).toString()
   const change = (from: string, to: string): unknown =>
     decodeVersion(bytesOf(text.replace(from, to)))
   expect(change('JOURNAL_NODE', 'NAME_NODE')).toContain('is of a NAME_NODE')
   expect(change('cTime', 'time')).toBe('lacks cTime')
-  expect(change('-67', 'x')).toBe('has no number in layoutVersion')
+  expect(change('-67', 'x')).toBe('has a non-numeric value for layoutVersion')
   expect(decodeVersion(bytesOf(''))).toContain('lacks storageType')
 })

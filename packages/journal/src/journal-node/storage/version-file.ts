@@ -38,7 +38,7 @@ export function decodeVersion(bytes: Uint8Array): StorageInfo | string {
   const properties = new Map(lines.map(({ key, value }) => [key, value]))
   const type = properties.get('storageType')
   if (type !== undefined && type !== STORAGE_TYPE) {
-    return `is of a ${type}, a directory of a ${STORAGE_TYPE} is expected`
+    return `has storage type ${type}, but ${STORAGE_TYPE} is expected`
   }
   const wanted = ['storageType', 'namespaceID', 'clusterID', 'cTime', 'layoutVersion']
   const missing = wanted.filter(key => !properties.has(key))
@@ -48,7 +48,7 @@ export function decodeVersion(bytes: Uint8Array): StorageInfo | string {
     ...['namespaceID', 'layoutVersion'].filter(key => !INT.test(textOf(key))),
     ...['cTime'].filter(key => !LONG.test(textOf(key))),
   ]
-  if (wrong.length > 0) return `has no number in ${wrong.join(', ')}`
+  if (wrong.length > 0) return `has a non-numeric value for ${wrong.join(', ')}`
   return {
     layoutVersion: Number(textOf('layoutVersion')),
     namespceID: Number(textOf('namespaceID')),

@@ -16,7 +16,7 @@ function witness(
   }
 }
 
-test('what they held is the last txid of any of them, a begun segment without an op included', () => {
+test('the last txid is the highest of any peer, including the start of an empty segment', () => {
   expect(lastTxidOf([witness({ promised: 1 }, [1, 9]), witness({ promised: 1 }, [1, 4])])).toBe(9)
   expect(lastTxidOf([witness({ promised: 1 }, [1, 4], [5, 4])])).toBe(5)
   expect(lastTxidOf([witness({ promised: 1 })])).toBe(4)
@@ -40,6 +40,6 @@ test.each<[string, boolean, readonly Witness[]]>([
     true,
     [BEGUN_BY_3, witness({ promised: 4 }, NEW), BEGUN_BY_3],
   ],
-])('old answers are over: where %s: %s', (_, isOver, told) => {
+])('whether answers from before the loss have expired if %s: %s', (_, isOver, told) => {
   expect(areAnswersOver(told, 2, 9)).toBe(isOver)
 })

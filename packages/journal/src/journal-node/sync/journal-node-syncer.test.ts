@@ -10,7 +10,7 @@ import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '..
 import { JournalNodeSyncer } from './journal-node-syncer.ts'
 import { NAMESPACE, startOp } from '../../../test/journal-world.ts'
 
-/* Two JournalNodes that were written to by themselves, so that the one lacks what the other has. */
+/* Two JournalNodes are written to separately, so that one lacks segments that the other has. */
 const JOURNAL = 'ns1'
 const runtime = createNodeRuntime()
 const client = new IpcClient(runtime, { user: 'hdfs' })
@@ -53,7 +53,7 @@ async function writerTo(address: Address): Promise<QuorumJournal> {
   return writer
 }
 
-/** Segments of one edit. */
+/** Writes a segment with one edit. */
 async function write(writer: QuorumJournal, txid: number): Promise<void> {
   await writer.startLogSegment(txid, -67)
   await writer.journal(txid, 1, startOp(txid))
@@ -86,7 +86,7 @@ afterAll(async () => {
   rmSync(root, { recursive: true, force: true })
 })
 
-test('what was missed is fetched as it is, up to what is known here to be committed', async () => {
+test('copies missed segments unchanged, up to the locally known committed txid', async () => {
   const writer = await writerTo(whole.rpcAddress)
   for (const txid of [1, 2, 3]) await write(writer, txid)
   writer.close()

@@ -16,7 +16,7 @@ import { manifestOf } from './journal-peers.ts'
 import type { PeerTools } from './journal-peers.ts'
 import type { Quorum } from './quorum-members.ts'
 import { restore } from './journal-restorer.ts'
-import type { FirstLook } from './journal-restorer.ts'
+import type { FirstSample } from './journal-restorer.ts'
 import { stageSegment } from './segment-transfer.ts'
 
 export interface SyncerOptions extends Quorum, Omit<PeerTools, 'signal'> {
@@ -40,7 +40,7 @@ export class JournalNodeSyncer {
   #running: Promise<void> = Promise.resolve()
   #roundCount = 0
   /** State that the restorer keeps between attempts. */
-  readonly #memory: { firstLook?: FirstLook } = {}
+  readonly #memory: { firstSample?: FirstSample } = {}
 
   constructor(options: SyncerOptions) {
     this.#options = options

@@ -8,13 +8,13 @@ import { askPeer, wholeManifest } from './journal-peers.ts'
 
 const details = { errorDetail: undefined, fatal: false }
 
-describe('of which namespace another JournalNode is', () => {
+describe('reading the namespace of a peer', () => {
   const storage = { namespceID: 7, clusterID: 'c1', cTime: 5 }
   const logs = [3, 6, 9].map(txid => ({ startTxId: txid, endTxId: txid + 2 }))
   const lacks = (kind: string): RemoteException =>
     new RemoteException(`org.apache.hadoop.ipc.RpcNoSuch${kind}Exception`, 'no', details)
 
-  /** Answers by the names of methods; an error is thrown. */
+  /** Builds a client that answers by method name, and throws answers that are errors. */
   function clientOf(answers: Readonly<Record<string, object>>): IpcClient {
     const call = (_: unknown, { name }: { name: string }): Promise<object> => {
       const answer = answers[name] ?? lacks('Method')
@@ -35,7 +35,7 @@ describe('of which namespace another JournalNode is', () => {
       const words = "This node has namespaceId '7 and clusterId 'c1' but the requesting node"
       throw new FetchError(`403 ${words}`, 403)
     }
-    // Java has two files that begin there.
+    // Hadoop refuses this segment because two of its files start at that txid.
     if (url.endsWith('segmentTxId=9')) throw new FetchError('500', 500)
     expect(url).toMatch(/getJournal\?jid=ns1&segmentTxId=6$/)
     await onBytes(encodeHeader(-66).slice(0, 3))
@@ -56,7 +56,7 @@ describe('of which namespace another JournalNode is', () => {
     expect(found).toMatchObject({ info: { ...storage, layoutVersion }, writerEpoch: 3 })
   })
 
-  test('with Kerberos a JournalNode may ask for less, and finds the rest in the metrics', async () => {
+  test('falls back to the metrics for calls that Kerberos authorization denies', async () => {
     const told = {
       getEditLogManifestFromJournal: { manifest: { logs, committedTxnId: 9 }, httpPort: 8480 },
     }
@@ -80,7 +80,7 @@ describe('of which namespace another JournalNode is', () => {
   })
 })
 
-describe('what a Java JournalNode holds beside segments that dead writers left in progress', () => {
+describe('listing the segments of a Hadoop JournalNode that has leftover in-progress segments', () => {
   const finalized = [{ startTxId: 1, endTxId: 4 }]
   const refusal = (text: string): RemoteException =>
     new RemoteException(
@@ -91,8 +91,8 @@ describe('what a Java JournalNode holds beside segments that dead writers left i
 
   test.each([
     {
-      // As Java's answers: one left from 5 on goes on to 12, where segments from 8 on followed it.
-      name: 'of one it asks from where the next segment begins, until none goes on to there',
+      // The errors are Hadoop's: a leftover covers txids 5 to 12, and later segments start at 8.
+      name: 'skips a single leftover by asking from the start of the next segment',
       refusals: [
         '[5-? (in-progress)] overlaps [8,14]',
         '[5-? (in-progress)] overlaps [15-? (in-progress)]',
@@ -100,8 +100,8 @@ describe('what a Java JournalNode holds beside segments that dead writers left i
       since: [8, 15],
     },
     {
-      // Java takes one in progress out of its place; a second one stands in the way there.
-      name: 'of several it asks from where the finalized one ends',
+      // Hadoop reorders one in-progress segment; a second one then overlaps its finalized copy.
+      name: 'skips one of several leftovers by asking from the end of its finalized copy',
       refusals: [
         '[5,9] overlaps [5-? (in-progress)]',
         '[12-? (in-progress)] overlaps [20-? (in-progress)]',
@@ -123,7 +123,7 @@ describe('what a Java JournalNode holds beside segments that dead writers left i
     expect(asked).toEqual(['0 true', ...since.map(txid => `${txid} true`), '0 false'])
   })
 
-  test('any other refusal, and one that comes again, is told', async () => {
+  test('rethrows any other error, and an error that repeats', async () => {
     const same = refusal('[5-? (in-progress)] overlaps [20-? (in-progress)]')
     await expect(wholeManifest(() => Promise.reject(same))).rejects.toThrow('overlaps')
     const other = new Error('no')

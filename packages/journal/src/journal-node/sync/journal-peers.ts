@@ -86,7 +86,7 @@ export async function askPeer(
     const { committedTxnId: committedTxid = 0, logs } = manifest
     const { writerEpoch } = epochs
     const promisedEpoch = state?.lastPromisedEpoch ?? epochs.promisedEpoch
-    if (promisedEpoch === undefined) throw new PeerAnswerError('does not say what it promised')
+    if (promisedEpoch === undefined) throw new PeerAnswerError('did not report its promised epoch')
     const layoutVersion = told.layoutVersion ?? (await layoutOf(tools, url, journalId, logs))
     const info = { ...told, layoutVersion }
     return { address, info, promisedEpoch, writerEpoch, committedTxid, logs, web }
@@ -209,7 +209,7 @@ async function storageInfoOf(
   const plain = refusal.replace(/&apos;|&#39;/g, "'")
   const found = /namespaceId '(-?\d+) and clusterId '(.+?)' but/.exec(plain)
   if (found?.[2] === undefined) {
-    throw new PeerAnswerError(`does not say of which namespace it is (${refusal.slice(0, 200)})`)
+    throw new PeerAnswerError(`did not report its namespace (${refusal.slice(0, 200)})`)
   }
   const [, namespaceId = '', clusterID = ''] = found
   const { getJournalCTime } = QJournalProtocol
@@ -223,7 +223,7 @@ async function creationTimeOf(tools: PeerTools, url: string, namespaceId: string
   const text = await beanOf(tools, url, 'JournalNodeInfo')
   const found = new RegExp(`CreationTime=(\\d+), NamespaceId=${namespaceId}\\b`).exec(text)
   if (found !== null) return Number(found[1])
-  throw new PeerAnswerError('its metrics do not say when the namespace was made')
+  throw new PeerAnswerError('its metrics do not include the creation time of the namespace')
 }
 
 /**
@@ -268,7 +268,7 @@ async function headOf({ fetch, signal }: PeerTools, url: string): Promise<Uint8A
     if (head.length < HEADER_BYTES) throw error
   }
   if (head.length >= HEADER_BYTES) return head
-  throw new PeerAnswerError(`${url} gave ${head.length} bytes: no header of a segment`)
+  throw new PeerAnswerError(`${url} gave ${head.length} bytes, too few for a segment header`)
 }
 
 async function refusalOf({ fetch, signal }: PeerTools, url: string): Promise<string> {
@@ -294,7 +294,7 @@ async function epochsOf(
     return value === undefined ? undefined : Number(value)
   })
   if (writerEpoch !== undefined) return { writerEpoch, promisedEpoch }
-  throw new PeerAnswerError(`its metrics (${url}/jmx) tell no LastWriterEpoch`)
+  throw new PeerAnswerError(`its metrics (${url}/jmx) do not include LastWriterEpoch`)
 }
 
 async function beanOf({ fetch, signal }: PeerTools, url: string, name: string): Promise<string> {

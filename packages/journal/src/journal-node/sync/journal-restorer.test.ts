@@ -29,17 +29,17 @@ function chosen(...told: readonly PeerJournal[]): readonly string[] {
   })
 }
 
-describe('what a blank JournalNode takes from the others', () => {
-  test('every finalized segment that any of them has', () => {
+describe('choosing the segments to restore', () => {
+  test('takes every finalized segment that any peer has', () => {
     const found = chosen(peer('a', 1, [1, 4], [5, 9]), peer('b', 1, [5, 9], [10, 12]))
     expect(found).toEqual(['1-4 of a', '5-9 of a or b', '10-12 of b'])
   })
 
-  test('finalized counts more than in progress, however long that is', () => {
+  test('prefers a finalized copy to an in-progress copy of any length', () => {
     expect(chosen(peer('a', 2, [1, 9, 'open']), peer('b', 1, [1, 4]))).toEqual(['1-4 of b'])
   })
 
-  test('of parts in progress that of the newest writer, and of its parts the longest', () => {
+  test('prefers the in-progress copy of the newest writer, then the longest', () => {
     const [old, newer, longest] = [
       peer('a', 1, [1, 99, 'open']),
       peer('b', 2, [1, 4, 'open']),
@@ -49,30 +49,30 @@ describe('what a blank JournalNode takes from the others', () => {
     expect(chosen(longest, old)).toEqual(['1-5 open of c'])
   })
 
-  test('an old part whose txns stand in finalized segments is left', () => {
+  test('skips an in-progress segment that finalized segments cover', () => {
     const found = chosen(peer('a', 3, [1, 4], [5, 8]), peer('b', 1, [3, 6, 'open']))
     expect(found).toEqual(['1-4 of a', '5-8 of a'])
   })
 
-  test('a segment that was begun and holds nothing is left', () => {
+  test('skips an empty in-progress segment', () => {
     const found = chosen(peer('a', 3, [1, 4], [5, 4, 'open']), peer('b', 3, [1, 4]))
     expect(found).toEqual(['1-4 of a or b'])
   })
 })
 
-describe('nothing is taken', () => {
-  test('from histories that differ', () => {
+describe('nothing is restored', () => {
+  test('if finalized copies conflict', () => {
     expect(wantedSegments([peer('a', 1, [1, 4]), peer('b', 1, [1, 5])])).toBe(
       'a:8485 has finalized 1-4, b:8485 has finalized 1-5: nothing is restored from histories' +
         ' that differ',
     )
   })
 
-  test('from another namespace', () => {
+  test('if a peer belongs to another namespace', () => {
     const foreign = peer('b', 1, [1, 4])
     const info = { ...foreign.info, clusterID: 'c2' }
     expect(wantedSegments([peer('a', 1, [1, 4]), { ...foreign, info }])).toBe(
-      'b:8485 is of another namespace',
+      'b:8485 belongs to another namespace',
     )
   })
 })

@@ -48,7 +48,7 @@ export type Restoration =
   | { readonly kind: 'waiting'; readonly why: string; readonly dueMs?: number }
 
 /** The peers' last txid when a majority first answered after this journal was found unformatted. */
-export interface FirstLook {
+export interface FirstSample {
   /** The time at which the journal was found unformatted. */
   readonly openedMs: number
   readonly lastTxid: number
@@ -63,7 +63,7 @@ export async function restore(
   journal: JournalDriver,
   peers: JournalPeers,
   others: readonly JournalPeers['all'][number][],
-  memory: { firstLook?: FirstLook },
+  memory: { firstSample?: FirstSample },
 ): Promise<Restoration> {
   const dueMs = journal.openedMs + tools.majorityWaitMsMax
   const isEarly = tools.clock.now() <= dueMs
@@ -76,11 +76,11 @@ export async function restore(
   const wanted = wantedSegments(told)
   if (typeof wanted === 'string') return { kind: 'waiting', why: wanted }
   const { openedMs } = journal
-  if (memory.firstLook?.openedMs !== openedMs) {
-    memory.firstLook = { openedMs, lastTxid: lastTxidOf(told) }
+  if (memory.firstSample?.openedMs !== openedMs) {
+    memory.firstSample = { openedMs, lastTxid: lastTxidOf(told) }
   }
   if (isEarly) return { kind: 'waiting', why: tooEarly(tools), dueMs }
-  const { lastTxid } = memory.firstLook
+  const { lastTxid } = memory.firstSample
   if (!areAnswersOver(told, neededCount, lastTxid)) {
     return { kind: 'waiting', why: noNewSegment(lastTxid) }
   }
@@ -121,23 +121,23 @@ function missing(
   const known = told.map(({ address }) => formatAddress(address)).join(', ') || 'none'
   const lacking = silent.map(({ why }) => why).join('; ') || 'there are no more'
   return (
-    `it is blank, and to be restored from ${neededCount} others: ${known} answered,` +
+    `it is blank and must be restored from ${neededCount} other JournalNodes: ${known} answered,` +
     ` missing: ${lacking}`
   )
 }
 
 function tooEarly({ majorityWaitMsMax }: RestoreTools): string {
   return (
-    `it is blank, and to be restored from the others ${majorityWaitMsMax / 1_000} s after it was` +
-    ' found so: until then a writer may still count what was answered here before the disk was lost'
+    `it is blank and must be restored from the other JournalNodes ${majorityWaitMsMax / 1_000} s after it was` +
+    ' found blank: until then a writer may still count answers given before the disk was lost'
   )
 }
 
 function noNewSegment(lastTxid: number): string {
   return (
-    'it is blank, and to be restored from the others once the active NameNode has begun a new' +
-    ` segment, behind txid ${lastTxid}: until then it may still count what was answered here before` +
-    ' the disk was lost. NameNodes do that every two minutes; "hdfs dfsadmin -rollEdits" does it now'
+    'it is blank and must be restored from the other JournalNodes once the active NameNode has begun a new' +
+    ` segment after txid ${lastTxid}: until then it may still count answers given before` +
+    ' the disk was lost. NameNodes roll the log every two minutes; "hdfs dfsadmin -rollEdits" does it now'
   )
 }
 
@@ -148,7 +148,7 @@ export function wantedSegments(told: readonly PeerJournal[]): readonly WantedSeg
     ({ info }) =>
       info.namespceID !== first?.info.namespceID || info.clusterID !== first.info.clusterID,
   )
-  if (foreign !== undefined) return `${formatAddress(foreign.address)} is of another namespace`
+  if (foreign !== undefined) return `${formatAddress(foreign.address)} belongs to another namespace`
   const chosen = new Map<number, WantedSegment>()
   for (const from of told) {
     for (const log of from.logs) {
@@ -171,7 +171,7 @@ function conflictOf(one: WantedSegment, other: WantedSegment): string | undefine
   if (one.isInProgress || other.isInProgress || one.lastTxid === other.lastTxid) return undefined
   const say = ({ from, firstTxid, lastTxid }: WantedSegment): string =>
     `${formatAddress(from.address)} has finalized ${firstTxid}-${lastTxid}`
-  return `${say(one)}, ${say(other)}: nothing is restored from histories that differ`
+  return `${say(one)}, ${say(other)}: the journal is not restored because these copies conflict`
 }
 
 function bestOf(one: WantedSegment, other: WantedSegment): WantedSegment {

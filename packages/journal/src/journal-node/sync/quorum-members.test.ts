@@ -7,8 +7,8 @@ import type { JournalPeers, Quorum } from './quorum-members.ts'
 const SHARED = 'dfs.namenode.shared.edits.dir'
 const URI = 'qjournal://jn1:8485;jn2:8485;jn3:8486/ns1'
 
-describe('which JournalNodes belong together', () => {
-  test('a URI names them and the journal; the port may be left out', () => {
+describe('reading the quorum from the configuration', () => {
+  test('a URI gives the JournalNodes and the journal id, and ports are optional', () => {
     expect(parseQuorumUri('qjournal://a;b:1,[::1]:2/ns1')).toEqual({
       journalId: 'ns1',
       all: [
@@ -37,7 +37,7 @@ describe('which JournalNodes belong together', () => {
     ])
   })
 
-  test('a key without a suffix is of the only nameservice; of several nobody knows', () => {
+  test('a key without a suffix belongs to a nameservice only if there is exactly one', () => {
     const of = (nameservices: string): unknown => {
       const conf = Configuration.fromEntries([
         ['dfs.nameservices', nameservices],
@@ -49,7 +49,7 @@ describe('which JournalNodes belong together', () => {
     expect(of('ns1,ns2')).toBeUndefined()
   })
 
-  test('a shared directory is no quorum, and a wrong URI is told of', () => {
+  test('ignores a shared directory, and warns about an invalid URI', () => {
     const warnings: string[] = []
     const warn = (text: string): void => void warnings.push(text)
     expect(peersOf(Configuration.fromEntries([[SHARED, 'file:///mnt/edits']]), warn)).toEqual([])
@@ -59,7 +59,7 @@ describe('which JournalNodes belong together', () => {
   })
 })
 
-/** Names and their addresses; each address has a name again. */
+/** Builds a network with these DNS names and their reverse lookups. */
 function networkOf(ips: Readonly<Record<string, readonly string[]>>) {
   return {
     resolve(host: string): Promise<readonly string[]> {
@@ -83,26 +83,26 @@ function peers(uri: string): JournalPeers {
 const othersIn = (found: Quorum | string): unknown =>
   typeof found === 'string' ? found : found.others.map(({ host }) => host).join(', ')
 
-describe('which of them is this one', () => {
+describe('finding this JournalNode in its quorum', () => {
   test.each([
     ['by its name', 'jn1', 8485, 'jn1', [], 'jn2, jn3'],
     ['by the address it is bound to', '10.0.0.2', 8485, '0.0.0.0', [], 'jn1, jn3'],
     ['by an address of the machine', '0.0.0.0', 8486, '0.0.0.0', ['10.0.0.3'], 'jn1, jn2'],
-    // As a machine behind NAT is configured.
+    // This is the configuration of a machine behind NAT.
     ['by the name it is told by, wherever it is bound', '0.0.0.0', 8485, 'jn2', [], 'jn1, jn3'],
   ] as const)('%s', async (_, host, port, toldHost, local, others) => {
     const own = { bound: { host, port }, toldHost, local }
     expect(othersIn(await findQuorum(networkOf(HOSTS), peers(URI), own))).toBe(others)
   })
 
-  test('none is, in words that name what could not be resolved', async () => {
+  test('reports the unresolvable names if no address matches', async () => {
     const own = { bound: { host: '0.0.0.0', port: 8485 }, toldHost: '0.0.0.0', local: ['10.0.0.9'] }
     const found = await findQuorum(networkOf({ jn1: ['10.0.0.1'] }), peers(URI), own)
     const list = 'none of jn1:8485, jn2:8485, jn3:8486 is port 8485 of an address of this machine'
     expect(found).toBe(`${list}; jn2 cannot be resolved`)
   })
 
-  test('it looks again, and says so, until its name resolves', async () => {
+  test('logs a warning and retries until its name resolves', async () => {
     const told: string[] = []
     const tell = (_: object, text: string): void => void told.push(text)
     const logger = { ...silentLogger, warn: tell, info: tell }
@@ -145,11 +145,11 @@ describe('which of them is this one', () => {
   })
 })
 
-describe('one DNS name for all of them', () => {
+describe('one DNS name for all JournalNodes', () => {
   const RESOLVED = ['dfs.namenode.edits.qjournals.resolution-enabled', 'true'] as const
   const network = networkOf({ ...HOSTS, all: ['10.0.0.1', '10.0.0.2', '10.0.0.3', 'fe80::1'] })
 
-  test('stands for each host that it resolves to, by its own name', async () => {
+  test('expands to the host name of each address that it resolves to', async () => {
     const conf = Configuration.fromEntries([RESOLVED, [SHARED, 'qjournal://all:1/ns1']])
     const [named] = peersOf(conf, () => {})
     const { all } = await membersOf(network, named ?? peers(URI))
@@ -158,12 +158,12 @@ describe('one DNS name for all of them', () => {
     expect(othersIn(await findQuorum(network, named ?? peers(URI), own))).toBe('jn1, jn2')
   })
 
-  test('is one host where the key does not say so', async () => {
+  test('counts as one host unless resolution is enabled', async () => {
     const [named] = peersOf(Configuration.fromEntries([[SHARED, 'qjournal://all/ns1']]), () => {})
     expect((await membersOf(network, named ?? peers(URI))).all).toHaveLength(1)
   })
 
-  test('is resolved by DNS, and a resolver of somebody else is told of', () => {
+  test('is resolved by DNS, with a warning if a custom resolver is configured', () => {
     const warnings: string[] = []
     const resolver = ['dfs.namenode.edits.qjournals.resolver.impl', 'org.example.Zoo'] as const
     const conf = Configuration.fromEntries([RESOLVED, resolver, [SHARED, URI]])

@@ -8,7 +8,7 @@ const SHARED_EDITS = 'dfs.namenode.shared.edits.dir'
 const RESOLVER = 'dfs.namenode.edits.qjournals.resolver.impl'
 const DNS_RESOLVER = 'org.apache.hadoop.net.DNSDomainNameResolver'
 const RPC_PORT = 8485
-const LOOK_AGAIN_MS = 30_000
+const RETRY_MS = 30_000
 
 export interface JournalPeers {
   readonly journalId: string
@@ -172,9 +172,9 @@ export class QuorumSearch {
   readonly #options: QuorumSearchOptions
   readonly #peers: JournalPeers
   #cancel: Cancel | undefined
-  #looking: Promise<void> = Promise.resolve()
+  #searching: Promise<void> = Promise.resolve()
   #isStopped = false
-  #told = ''
+  #lastLogged = ''
 
   constructor(peers: JournalPeers, options: QuorumSearchOptions) {
     this.#peers = peers
@@ -183,25 +183,25 @@ export class QuorumSearch {
 
   /** Starts the search and resolves after the first attempt. */
   start(): Promise<void> {
-    this.#looking = this.#look()
-    return this.#looking
+    this.#searching = this.#search()
+    return this.#searching
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#cancel?.()
-    await this.#looking
+    await this.#searching
   }
 
-  async #look(): Promise<void> {
+  async #search(): Promise<void> {
     const { network, clock, logger, own, onFound } = this.#options
     const found = await findQuorum(network, this.#peers, own())
     if (this.#isStopped) return
     if (typeof found !== 'string') {
-      if (this.#told !== '') logger.info({}, 'this JournalNode has found itself in the list')
+      if (this.#lastLogged !== '') logger.info({}, 'this JournalNode has found itself in the list')
       return onFound(found)
     }
-    if (found !== this.#told) {
+    if (found !== this.#lastLogged) {
       const text =
         'this JournalNode does not find itself among those of the journal, and looks again every' +
         ' 30 s: until then it fetches no segment that it missed, and stays blank if its disk was' +
@@ -209,9 +209,9 @@ export class QuorumSearch {
         ' dfs.journalnode.rpc-bind-host says where to listen'
       logger.warn({ why: found }, text)
     }
-    this.#told = found
-    this.#cancel = clock.after(LOOK_AGAIN_MS, () => {
-      this.#looking = this.#look()
+    this.#lastLogged = found
+    this.#cancel = clock.after(RETRY_MS, () => {
+      this.#searching = this.#search()
     })
   }
 }

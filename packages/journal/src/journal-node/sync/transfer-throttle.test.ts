@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { readJournalNodeConfig, type SegmentFetch } from '../../index.ts'
 import { throttledFetch, throttledFile, TransferThrottle } from './transfer-throttle.ts'
 
-/** Time passes while somebody waits, and only then. */
+/** A clock that advances only while the code under test sleeps. */
 class PatientClock {
   #nowMs = 5_000
   now(): number {
@@ -27,7 +27,7 @@ function fileOf(bytes: Uint8Array) {
   return { path: '/f', read, close: async () => {} }
 }
 
-test('a file is sent whole, in the time that its rate gives it', async () => {
+test('sends a whole file at the configured rate', async () => {
   const clock = new PatientClock()
   const file = throttledFile(fileOf(content), new TransferThrottle(clock, 100))
   const sinceMs = clock.now()
@@ -42,7 +42,7 @@ test('a file is sent whole, in the time that its rate gives it', async () => {
   expect(clock.now() - sinceMs).toBeCloseTo(9_750)
 })
 
-test('time that was not used is made up for by half a second at most', async () => {
+test('carries over at most half a second of unused bandwidth', async () => {
   const clock = new PatientClock()
   const throttle = new TransferThrottle(clock, 100)
   clock.pass(60_000)
@@ -54,7 +54,7 @@ test('time that was not used is made up for by half a second at most', async () 
   expect(clock.now() - sinceMs).toBeCloseTo(500)
 })
 
-test('what is fetched comes at the rate; without one it is left alone', async () => {
+test('limits a download to the rate, and does not throttle without one', async () => {
   const clock = new PatientClock()
   const source: SegmentFetch = async (_url, _limits, onBytes) => {
     for (let at = 0; at < 1_000; at += 100) await onBytes(content.subarray(at, at + 100))

@@ -9,7 +9,7 @@ import { httpFetch, JournalNode, QuorumJournal, readJournalNodeConfig } from '..
 import { nodeFigures } from '../../node/index.ts'
 import { NAMESPACE, ops, segmentOps, startOp } from '../../../test/journal-world.ts'
 
-/* The web port of a JournalNode, over Node's own server: what NameNodes and dashboards ask. */
+/* Tests the requests of NameNodes and monitoring tools against a real HTTP server. */
 const runtime = createNodeRuntime()
 let directory: string
 let node: JournalNode
@@ -91,7 +91,7 @@ describe('/getJournal', () => {
     expect(body.at(-1)).toBe(0xff)
   })
 
-  test('a segment in progress is none for who wants finalized ones alone', async () => {
+  test('does not serve an in-progress segment if inProgressOk is false', async () => {
     const query = (txid: number): string =>
       `jid=ns1&segmentTxId=${txid}&storageInfo=${STORAGE}&inProgressOk=false`
     expect((await fetch(`${base}/getJournal?${query(1)}`)).status).toBe(200)
@@ -112,7 +112,7 @@ describe('/getJournal', () => {
     expect((await answer.text()).replaceAll('&#39;', "'")).toMatch(why)
   })
 
-  test('nothing but GET and HEAD is served', async () => {
+  test('serves only GET and HEAD', async () => {
     expect((await fetch(`${base}/getJournal`, { method: 'POST', body: 'x' })).status).toBe(405)
     const head = await fetch(`${base}/getJournal?jid=ns1&segmentTxId=1`, { method: 'HEAD' })
     expect(head.status).toBe(200)
@@ -121,8 +121,8 @@ describe('/getJournal', () => {
   })
 })
 
-describe('what dashboards read', () => {
-  test('/jmx has the bean of the journal by Java’s names', async () => {
+describe('monitoring endpoints', () => {
+  test('/jmx has the journal bean with the same attribute names as Hadoop', async () => {
     const name = 'Hadoop:service=JournalNode,name=Journal-ns1'
     const answer = await fetch(`${base}/jmx?qry=${encodeURIComponent(name)}`)
     const { beans } = (await answer.json()) as { beans: Record<string, unknown>[] }
@@ -158,17 +158,17 @@ describe('what dashboards read', () => {
     ['Hadoop:name=JournalNodeInfo', 0],
     ['java.lang:type=Memory', 0],
     ['Hadoop:service=??urnalNode,name=J*I*o', 1],
-    // As a regular expression it took minutes.
+    // This pattern took minutes when it was matched by a regular expression.
     ['*:*?*?*?*?*?*?*?*?*?*!', 0],
   ])('/jmx?qry=%s finds %i beans', async (name, count) => {
     const [status, answer] = await jmx(`qry=${name}`)
     expect(status).toBe(200)
     const { beans } = answer as { beans: { name: string }[] }
-    // Somebody has asked for a journal of that name before.
+    // An earlier test requested the journal "nope", which created its bean.
     expect(beans.filter(bean => !bean.name.endsWith('nope'))).toHaveLength(count)
   })
 
-  test('/jmx?get= gives one attribute, or says that there is none', async () => {
+  test('/jmx?get= returns one attribute, or an error if it does not exist', async () => {
     const name = `${SERVICE},name=Journal-ns1`
     const bean = { name, modelerType: 'Journal-ns1' }
     const found = { beans: [{ ...bean, TxnsWritten: 4 }] }
@@ -181,7 +181,7 @@ describe('what dashboards read', () => {
     expect((await jmx('qry=nonsense'))[0]).toBe(400)
   })
 
-  test('/jmx tells of journals that nobody asked for since the start', async () => {
+  test('/jmx lists stored journals that have not been opened since startup', async () => {
     const other = await start()
     const get = `get=${SERVICE},name=JournalNodeInfo::JournalsStatus`
     const [, answer] = await jmx(get, `http://${formatAddress(other.httpAddress)}`)
@@ -219,11 +219,11 @@ describe('what dashboards read', () => {
     expect(rpc['RpcProcessingTimeNumOps']).toBe(rpc['RpcCallSuccesses'])
   })
 
-  test('/prom has one line a number, labelled by journal', async () => {
+  test('/prom has one line for each metric, labeled by journal', async () => {
     const text = await (await fetch(`${base}/prom`)).text()
     expect(text).toContain('# TYPE journal_node_txns_written gauge\n')
     expect(text).toMatch(/\njournal_node_txns_written\{context="dfs",journalid="ns1",.*\} 4\n/)
-    // As Hadoop labels those of a process and of its RPC port.
+    // The process and RPC metrics have the same labels as in Hadoop.
     const port = `port="${node.rpcAddress.port}",servername="QJournalProtocolService"`
     expect(text).toContain(`\nrpc_num_open_connections{${port},context="rpc",hostname="host"} `)
     const jvm = 'context="jvm",processname="JournalNode",sessionid="null",hostname="host"'
@@ -231,13 +231,13 @@ describe('what dashboards read', () => {
     expect((await fetch(`${base}/metrics`)).status).toBe(200)
   })
 
-  test('load balancers learn whether it lives and keeps edits', async () => {
+  test('the health endpoints report liveness and readiness', async () => {
     for (const path of ['live', 'ready']) {
       expect(await (await fetch(`${base}/health/${path}`)).text()).toBe(`${path}\n`)
     }
   })
 
-  test('the page names the journal and where it stands', async () => {
+  test('the status page shows the journal and its state', async () => {
     const text = await (await fetch(`${base}/`)).text()
     expect(text).toContain('<td>ns1</td><td>yes</td><td>c1</td><td>4</td>')
   })

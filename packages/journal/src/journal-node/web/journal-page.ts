@@ -40,7 +40,7 @@ function restorationInWords(view: RestorationView | undefined): string {
 }
 
 function current({ segment }: RestorationView): string {
-  if (segment === undefined) return ' the next is asked for'
+  if (segment === undefined) return ' requesting the next one'
   const { firstTxid, lastTxid, from, fetchedBytes, totalBytes = '?' } = segment
   return ` now ${firstTxid}-${lastTxid} of ${from}: ${fetchedBytes} of ${totalBytes} bytes`
 }
