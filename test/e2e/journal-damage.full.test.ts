@@ -153,7 +153,7 @@ const [IN_HEADER, IN_OP, IN_LATER_OP] = [5, 20, 8 + 17 + 14] as const
 describe('damaged files', () => {
   test.each<readonly [what: string, damage: Damage, className: string, why: RegExp]>([
     ['an empty VERSION', put('VERSION', ''), INCONSISTENT, /VERSION lacks storageType/],
-    ['a cut VERSION', cut('VERSION', 60), INCONSISTENT, /VERSION (lacks|is of a)/],
+    ['a cut VERSION', cut('VERSION', 60), INCONSISTENT, /VERSION (lacks|has storage type)/],
     ['garbage in VERSION', put('VERSION', '\0\xff\n=\n'), INCONSISTENT, /VERSION lacks/],
     ['no VERSION', remove('VERSION'), NOT_FORMATTED, /not formatted/],
     [
@@ -374,7 +374,7 @@ describe('forbidden requests', () => {
     ],
     ['a layout without lengths', start(9, -55), INCORRECT_VERSION, /layout version -55/],
     ['an invalid layout version', start(9, 5), INCORRECT_VERSION, /layout version 5/],
-    ['to begin at a txid below 1', start(0), ILLEGAL_ARGUMENT, /a segment begins with txid 0/],
+    ['to begin at a txid below 1', start(0), ILLEGAL_ARGUMENT, /a segment cannot start at txid 0/],
     ['to end a segment too early', finish(6, 7), OUT_OF_SYNC, /only contains up to txid 8/],
     [
       'to finalize a segment past its last txid',

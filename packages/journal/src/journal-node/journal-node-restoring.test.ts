@@ -210,7 +210,8 @@ test('reports which peers are missing while too few of them answer', async () =>
 
 test('reports the remaining time while a writer may count an answer from before the loss', async () => {
   second = await start(1, silentLogger, httpFetch(runtime))
-  const words = /from the others 3600 s after it was found so: until then a writer may/
+  const words =
+    /from the other JournalNodes 3600 s after it was found blank: until then a writer may/
   const found = expect.stringMatching(words) as string
   await expect
     .poll(bean, IN_TIME)

@@ -66,7 +66,7 @@ describe('a reader', () => {
     await cluster.sim.runFor(100)
     const reader = await cluster.writer()
     const { lastTxid, edits } = await reader.read(1, TAIL)
-    expect(lastTxid).toBe(9) // the last one's commit is told with the next
+    expect(lastTxid).toBe(9) // the next batch reports the commit of the last edit
     expect(isEqual(edits, logOf([1, 6], 1, 9))).toBe(true)
     expect((await reader.read(1, { inProgressOk: true, onlyDurable: false })).lastTxid).toBe(10)
   })

@@ -392,7 +392,7 @@ test('refuses calls beyond the queue limit and answers the queued calls in order
   world.send(writer.journal(1, 3))
   const waiting = Array.from({ length: 1_000 }, () => world.send(writer.heartbeat()))
   const refusedTicket = world.send(writer.heartbeat())
-  expect(refused(world.answers.get(refusedTicket) ?? {})).toContain('1000 calls wait')
+  expect(refused(world.answers.get(refusedTicket) ?? {})).toContain('1000 calls are already queued')
   world.settle()
   expect(waiting.every(ticket => world.answers.get(ticket) !== undefined)).toBe(true)
 })

@@ -108,7 +108,9 @@ describe('the first op of a segment', () => {
     world.script = deaf
     const begin = world.journal(1)
     world.answer(0)
-    expect(refusalOf(world, world.journal(2))).toContain('of segment 1 yet, wait for it')
+    expect(refusalOf(world, world.journal(2))).toContain(
+      'wait until a majority has acknowledged OP_START_LOG_SEGMENT of segment 1',
+    )
     world.answer(1)
     expect(world.results.get(begin)).toBe('done')
     world.journal(2)

@@ -56,7 +56,11 @@ test('refuses a directory that another process has locked, and names that proces
 const DAMAGES: Readonly<Record<string, readonly [string, Uint8Array | string, string]>> = {
   'an epoch that is damaged': ['last-promised-epoch', 'x\n', 'last-promised-epoch holds no epoch'],
   'an epoch that is empty': ['last-writer-epoch', '', 'last-writer-epoch holds no epoch'],
-  'a VERSION of a NameNode': ['VERSION', 'storageType=NAME_NODE\n', 'VERSION is of a NAME_NODE'],
+  'a VERSION of a NameNode': [
+    'VERSION',
+    'storageType=NAME_NODE\n',
+    'VERSION has storage type NAME_NODE',
+  ],
   'a VERSION that is cut': ['VERSION', 'namespaceID=7\n', 'VERSION lacks storageType, clusterID'],
   'a decision that is damaged': ['paxos/9', '\x05abc', 'Bad persisted data for segment 9'],
   'a decision under another name': ['paxos/9', javaFile('paxos/26'), 'data for segment 9'],

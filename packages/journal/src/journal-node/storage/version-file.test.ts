@@ -44,7 +44,7 @@ test('reports why a VERSION file is invalid', () => {
   const text = Buffer.from(encodeVersion(INFO, 0)).toString()
   const change = (from: string, to: string): unknown =>
     decodeVersion(bytesOf(text.replace(from, to)))
-  expect(change('JOURNAL_NODE', 'NAME_NODE')).toContain('is of a NAME_NODE')
+  expect(change('JOURNAL_NODE', 'NAME_NODE')).toContain('has storage type NAME_NODE')
   expect(change('cTime', 'time')).toBe('lacks cTime')
   expect(change('-67', 'x')).toBe('has a non-numeric value for layoutVersion')
   expect(decodeVersion(bytesOf(''))).toContain('lacks storageType')

@@ -63,8 +63,8 @@ describe('choosing the segments to restore', () => {
 describe('nothing is restored', () => {
   test('if finalized copies conflict', () => {
     expect(wantedSegments([peer('a', 1, [1, 4]), peer('b', 1, [1, 5])])).toBe(
-      'a:8485 has finalized 1-4, b:8485 has finalized 1-5: nothing is restored from histories' +
-        ' that differ',
+      'a:8485 has finalized 1-4, b:8485 has finalized 1-5: the journal is not restored' +
+        ' because these copies conflict',
     )
   })
 
