@@ -74,14 +74,15 @@ describe.each(PAIRS)('$what', ({ word }) => {
   // `snapshotSizeFactor` limits how large a DIFF from the txn log may be, relative to the snapshot.
   test.each([
     { from: 'a SNAP', way: 'snap', factor: -1 },
-    { from: 'a DIFF from the log on disk', way: 'diff', factor: 100_000 },
+    { from: 'a DIFF from the log on disk', way: 'diff', factor: 1 },
   ] as const)('by $from when it was killed and missed many txns', async ({ way, factor }) => {
     const ensemble = await startLedBy(word, LEADER, teardown, {
-      extra: [`snapshotSizeFactor=${factor}`],
+      extra: [`snapshotSizeFactor=${factor}`, 'snapCount=2000', 'preAllocSize=64'],
     })
-    await fill(ensemble, 100, 100)
-    await ensemble.server(BACK).kill()
+    // The snapshot is larger than the missed txns, and those are more than the leader has in memory.
     await fill(ensemble, 3_000, 1_000)
+    await ensemble.server(BACK).kill()
+    await fill(ensemble, 600, 100)
     await comesBack(ensemble, ensemble.server(BACK), way)
     await expectOneTree(teardown, ensemble, '/load-0')
   })
