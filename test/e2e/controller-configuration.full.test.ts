@@ -130,7 +130,7 @@ const ROWS: readonly Row[] = [
     name: 'formatting with nobody at the keyboard',
     args: ['-formatZK'],
     code: 2,
-    says: ['/hadoop-ha/mycluster already exists', 'Standard input is closed, taken as N'],
+    says: ['/hadoop-ha/mycluster already exists', 'Standard input is closed, so the answer is N'],
   },
 ]
 

@@ -14,7 +14,7 @@ export async function confirm(io: Terminal, question: string): Promise<boolean> 
     io.stderr(`${question} (Y or N) `)
     const line = await io.readLine()
     if (line === undefined) {
-      io.stderr('\nStandard input is closed, taken as N.\n')
+      io.stderr('\nStandard input is closed, so the answer is N.\n')
       return false
     }
     const text = line.trim()

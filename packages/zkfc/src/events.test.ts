@@ -59,7 +59,7 @@ const examples: readonly (readonly [ControllerEvent, string])[] = [
   [
     { ...base, kind: 'controllerStopping', mode: 'keep', returnByWallTime: 1_700_000_010_000 },
     'nn2: controller is stopping and keeps the role for a restart; it must be back by ' +
-      '22:13:30 UTC, else another controller takes over (the time is ' +
+      '22:13:30 UTC, or another controller takes over (the limit is set by ' +
       'ha.zookeeper.session-timeout.ms)',
   ],
   [

@@ -282,8 +282,8 @@ const DESCRIPTIONS: { readonly [K in EventKind]: (event: EventOf<K>) => string }
     `controller is stopping and ${STOP_WORDS[e.mode]}` +
     (e.returnByWallTime === undefined
       ? ''
-      : `; it must be back by ${timeOfDay(e.returnByWallTime)}, else another controller takes ` +
-        'over (the time is ha.zookeeper.session-timeout.ms)'),
+      : `; it must be back by ${timeOfDay(e.returnByWallTime)}, or another controller takes ` +
+        'over (the limit is set by ha.zookeeper.session-timeout.ms)'),
   controllerStopped: e => `controller stopped, exit code ${e.exitCode}`,
   healthChanged: e => `health is ${HEALTH_WORDS[e.to]} (was ${HEALTH_WORDS[e.from]})`,
   healthConnectionEnded: e => `the health connection ${CONNECTION_WORDS[e.how]}`,

@@ -195,7 +195,9 @@ async function readNode(client: ZooKeeper, path: string): Promise<NodeRef | stri
   try {
     const { data } = await client.getData(path)
     const named = decodeBreadcrumb(data ?? new Uint8Array(0))
-    return typeof named === 'string' ? `a NameNode that cannot be read (${named})` : named
+    return typeof named === 'string'
+      ? `a NameNode whose name cannot be read from the lock (${named})`
+      : named
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
     if (error.codeName === 'noNode') return undefined

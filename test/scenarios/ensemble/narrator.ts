@@ -189,9 +189,10 @@ export class Narrator {
     },
     'the role ended': (sid, { role, reason }) =>
       this.#tell(sid, `ends ${String(role)}: ${this.#withNames(String(reason))}`),
-    'the current epoch was caught up with the log': (sid, { before, epoch }) =>
+    'currentEpoch was raised to the epoch of the last txn in the log': (sid, { before, epoch }) =>
       this.#tell(sid, `catches up currentEpoch with its log, from ${before} to ${epoch}`),
-    'torn tail of the txn log cut off': sid => this.#tell(sid, 'cuts off the torn tail of its log'),
+    'removed an incomplete record from the end of the txn log': sid =>
+      this.#tell(sid, 'cuts off the torn tail of its log'),
   }
 
   #withNames(text) {

@@ -182,13 +182,13 @@ function whyNotPaused({ answer }: Answered): string {
     return 'It does not support pauses and may cause a failover: stop it until the pause is over'
   }
   if (answer.kind === 'refused') return 'It continues as before'
-  return 'It learns of the pause from the coordination service, but not while that is down'
+  return 'It will read the pause from the coordination service as soon as it can reach that service'
 }
 
 function whyNotResumed({ answer }: Answered): string {
   if (answer.kind === 'foreign') return 'It does not support pauses'
   if (answer.kind === 'refused') return 'Its pauses are unchanged'
-  return 'It learns of this from the coordination service. Otherwise the pause ends at the time that was set'
+  return 'It will read the end of the pause from the coordination service. If it cannot, it stays paused until the original end time'
 }
 
 const POLL_INTERVAL_MS = 500

@@ -137,7 +137,7 @@ function buildPrompt({ tools, kind, plan }: Scene, victims: readonly Victim[]): 
   const fence =
     victims.length === 0
       ? ''
-      : `${from.id} may then be fenced by ${methods.join(', then ')}: if that switches its host off, this drill ends with it.\n`
+      : `${from.id} may then be fenced by ${methods.join(', then ')}: if fencing switches this host off, the drill ends without a result.\n`
   return (
     `\nThis is the running cluster ${nameservice}. The drill will ${action}.\n` +
     `Clients cannot write for ${outage}.\n${fence}Go on?`

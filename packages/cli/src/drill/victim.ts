@@ -42,7 +42,8 @@ export class Freeze {
     const stdio = ['pipe', 'ignore', 'ignore'] as const
     const guard = execa('sh', args, { detached: true, stdio, reject: false, cleanup: false })
     this.#endGuard = () => void guard.stdin.end()
-    if (guard.pid === undefined) throw new Error('sh cannot be started: nothing was done')
+    if (guard.pid === undefined)
+      throw new Error('sh cannot be started, so the drill has changed nothing')
     for (const { pid } of victims) signalProcess(pid, 'SIGSTOP')
   }
 

@@ -103,7 +103,7 @@ describe('manual transitions', () => {
   test('--forcemanual aborts without sending anything if standard input is closed', async () => {
     const found = await automatic('-transitionToStandby --forcemanual nn1')
     expect(found.rc).toBe(255)
-    expect(found.stderr).toMatch(/Standard input is closed, taken as N\.\nAborted\n$/)
+    expect(found.stderr).toMatch(/Standard input is closed, so the answer is N\.\nAborted\n$/)
     expect(cluster.calls).toEqual([])
   })
 })

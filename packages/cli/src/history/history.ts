@@ -53,7 +53,7 @@ async function runWithEvents(
     const whose = given.ns === undefined ? '' : ` for ${given.ns}`
     io.stderr(
       `no controller of this host has stored any events${whose} in ${collected.directories.join(' or ')}. Run ` +
-        'this where a NameNode runs, with the -D baton.zkfc.state-dir=… of its controller if it has one\n',
+        'this on the host of a NameNode. If its controller runs with -D baton.zkfc.state-dir=…, add the same option\n',
     )
     io.stderr(await missingConfigurationHint(io, generic))
   }

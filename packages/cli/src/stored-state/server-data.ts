@@ -224,7 +224,7 @@ async function refuseRootForOtherOwner(dataDir: string): Promise<void> {
   const owner = await stat(dataDir).catch(() => undefined)
   if (owner === undefined || owner.uid === 0) return
   throw new InputError(
-    `${dataDir} belongs to another user, whose server could not read files that root writes there. ` +
+    `${dataDir} belongs to another user. If root restores the files, the server cannot read them. ` +
       `Run this as that user: sudo -u '#${owner.uid}' baton server restore …`,
   )
 }

@@ -82,8 +82,8 @@ test('zkcli explains each server that it tried, and exits with 3 within the time
     stdout: '',
     stderr:
       `No server granted a session in 200 ms (-server ${servers}/top):\n` +
-      '  127.0.0.1:1  refuses connections: nothing listens there; is it started,' +
-      ' is this its clientPort?\n' +
+      '  127.0.0.1:1  refuses connections: nothing listens there; check that the server runs' +
+      ' and that this is its clientPort\n' +
       '  no-such-host.invalid:2181  the host name does not resolve\n' +
       `  127.0.0.1:${port}  is not a ZooKeeper server: it answers "hello"\n`,
   })

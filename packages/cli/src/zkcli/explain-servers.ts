@@ -7,8 +7,8 @@ import { formatAddress, unreachable, type Address, type Runtime } from '@baton/r
 
 const UNREACHED: Readonly<Record<string, string>> = {
   ECONNREFUSED:
-    'refuses connections: nothing listens there; is it started, is this its clientPort?',
-  ETIMEDOUT: 'does not answer: is the host up, does a firewall drop the port?',
+    'refuses connections: nothing listens there; check that the server runs and that this is its clientPort',
+  ETIMEDOUT: 'does not answer: check that the host is up and that no firewall blocks the port',
   ENOTFOUND: 'the host name does not resolve',
   EHOSTUNREACH: 'there is no route to this host',
   ENETUNREACH: 'there is no route to this network',

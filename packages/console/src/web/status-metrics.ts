@@ -14,7 +14,7 @@ export function statusMetrics(statuses: readonly NameserviceStatus[]): string {
   return prometheusText([
     {
       name: 'baton_status_outcome',
-      help: 'The verdict of baton status. ready: a NameNode is active, and another can take over.',
+      help: 'The verdict of baton status. ready means that a NameNode is active and another can take over.',
       type: 'gauge',
       samples: statuses.flatMap(({ nameservice, verdict }) =>
         Object.entries(OUTCOMES).map(([name, outcome]) => ({

@@ -72,7 +72,7 @@ describe('malformed documents', () => {
     const names = [...'bcdefgh']
     const grow = names.map((name, at) => `<!ENTITY ${name} "${`&${'abcdefg'[at]};`.repeat(10)}">`)
     const xml = `<!DOCTYPE c [<!ENTITY a "aaaaaaaaaa">${grow.join('')}]><c>&h;</c>`
-    expect(errorOf(() => parseXml(xml)).message).toMatch(/grow beyond/)
+    expect(errorOf(() => parseXml(xml)).message).toMatch(/expanded entities are longer than/)
   })
 
   test('rejects elements that are nested too deeply', () => {

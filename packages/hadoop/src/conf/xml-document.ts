@@ -124,8 +124,9 @@ function declareEntities(
     const expand = (): string => {
       left -= value.length + 1
       depth += 1
-      if (left < 0) refuse(`entities grow beyond ${EXPANDED_LENGTH_MAX} characters`)
-      if (depth > ENTITY_DEPTH_MAX) refuse('entities refer to each other too deeply')
+      if (left < 0)
+        refuse(`the expanded entities are longer than ${EXPANDED_LENGTH_MAX} characters`)
+      if (depth > ENTITY_DEPTH_MAX) refuse('entity references are nested too deeply')
       const text = value.replace(/&([^;&\s]+);/g, (_, inner: string) => {
         const code = /^#(?:x([\da-f]{1,6})|(\d{1,7}))$/i.exec(inner)
         if (code === null) return entities[inner] ?? refuse(`"&${inner};" is not declared`)

@@ -158,7 +158,7 @@ const COUNTED: readonly MetricRow[] = [
   ),
   summary(
     'connection_token_deficit',
-    'Tokens missing from the throttle bucket when a client connected',
+    'Tokens missing from the token bucket of the connection throttle when a client connected',
     s => s.metrics.connectionTokenDeficit,
   ),
   counter(
@@ -289,12 +289,12 @@ const MEASURED: readonly MetricRow[] = [
   ),
   summary(
     'unavailable_time',
-    'Time from the start of an election until this server served, ms',
+    'Time from the start of an election until this server began to serve clients, ms',
     s => s.metrics.unavailableTime,
   ),
   summary(
     'leader_unavailable_time',
-    'Time from the start of an election until this server served as leader, ms',
+    'Time from the start of an election until this server began to serve as leader, ms',
     s => s.metrics.leaderUnavailableTime,
   ),
   summary('inflight_diff_count', 'Concurrent DIFF synchronizations', s => s.metrics.diffsInFlight),
@@ -307,7 +307,7 @@ const MEASURED: readonly MetricRow[] = [
   ),
   summary(
     'sync_processor_batch_size',
-    'Txns that shared a sync of the log',
+    'Txns written per sync of the txn log',
     s => s.metrics.syncedTogether,
   ),
   counter(
@@ -383,10 +383,10 @@ const ABSENT: readonly MetricRow[] = [
     counter: 'dead_watchers_queued dead_watchers_cleared add_dead_watcher_stall_time',
     quantiles: 'dead_watchers_cleaner_latency',
   }),
-  ...without('the scheme ensemble is not supported', {
+  ...without('Baton does not support the authentication scheme "ensemble"', {
     counter: 'ensemble_auth_success ensemble_auth_fail ensemble_auth_skip',
   }),
-  ...without('handshakes have no limit of their own', {
+  ...without('Baton does not limit or count TLS handshakes separately', {
     gauge: 'outstanding_tls_handshake non_mtls_remote_conn_count non_mtls_local_conn_count',
     counter: 'tls_handshake_exceeded insecure_admin_count',
   }),
@@ -394,7 +394,7 @@ const ABSENT: readonly MetricRow[] = [
     quantiles: 'om_proposal_process_time_ms om_commit_process_time_ms',
   }),
   ...without(
-    'a request has no queues between its stages; readlatency and updatelatency measure its total time',
+    'Baton has no queues between request processors. See readlatency and updatelatency for the total time of a request',
     {
       quantiles: `prep_processor_queue_time_ms close_session_prep_time read_commitproc_time_ms
       write_commitproc_time_ms local_write_committed_time_ms server_write_committed_time_ms
@@ -411,11 +411,11 @@ const ABSENT: readonly MetricRow[] = [
       netty_queued_buffer_capacity`,
     },
   ),
-  ...without('throttled requests wait, and are dropped with their connection', {
+  ...without('Baton delays throttled requests, and drops them only if their connection closes', {
     counter: `large_requests_rejected stale_requests stale_requests_dropped
       stale_replies`,
   }),
-  ...without('a request has no queues between its stages', {
+  ...without('Baton has no queues between request processors', {
     counter: `prep_processor_request_queued outstanding_changes_queued outstanding_changes_removed
       request_commit_queued skip_learner_request_to_next_processor_count
       requests_not_forwarded_to_commit_processor cnxn_closed_without_zk_server_running`,

@@ -48,7 +48,10 @@ export async function openSaslAcceptor(options: Options): Promise<SaslAcceptor |
   const gssapi = options.gssapi ?? (await LibGssapi.load())
   await gssapi.checkKeytab(sasl.keytab, sasl.principal)
   const { principal = 'every principal of the keytab' } = sasl
-  logger.info({ principal }, `clients can log in by SASL with Kerberos, to ${principal}`)
+  logger.info(
+    { principal },
+    `clients can log in by SASL with Kerberos; the server accepts tickets for ${principal}`,
+  )
   const [, realm = ''] = gssapi.principal('somebody').split('@')
   return {
     begin: () => new KerberosAcceptance(gssapi.accept(sasl.keytab, sasl.principal)),

@@ -150,7 +150,7 @@ describe('an unsupported setting', () => {
       'baton.server.holdM: unknown key, which is ignored;' + ' did you mean baton.server.holdMs?',
       expect.stringMatching(/^admin\.portUnification: ignored; the AdminServer/),
       expect.stringMatching(
-        /^metricsProvider\.maxQueueSize, metricsProvider\.num\w+: ignored; the metrics/,
+        /^metricsProvider\.maxQueueSize, metricsProvider\.num\w+: ignored; Baton collects metrics/,
       ),
       expect.stringMatching(/^tcpKeepAlive: ignored; these settings tune/),
     ])

@@ -420,7 +420,7 @@ function warnAboutMaxBuffer({ values: { server, peers }, warnings }: Checked): v
   const inZooCfg = peers.frameBytesMax ?? server.frameBytesMax
   if (inZooCfg === server.frameBytesMax) return
   warnings.push(
-    `${FRAMES.key}=${inZooCfg}: ZooKeeper does not read it in this file, so requests` +
+    `${FRAMES.key}=${inZooCfg}: this key has no effect in zoo.cfg, as in ZooKeeper, so requests` +
       ` of more than ${server.frameBytesMax} bytes are refused. Give every server the flag` +
       ` -D${FRAMES.key}=${inZooCfg}, in SERVER_JVMFLAGS or java.env`,
   )

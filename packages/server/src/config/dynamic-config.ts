@@ -46,7 +46,8 @@ export class DynamicConfig {
       await replaceFile(disk, await disk.realPath(file), Buffer.from(after, 'latin1'), access)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      const remedy = 'Baton has it in the data directory, but Apache ZooKeeper would not find it'
+      const remedy =
+        'Baton uses the copy in its data directory, but Apache ZooKeeper would not find that copy'
       logger.warn(
         { file, path, error: error.message },
         `the new quorum configuration cannot be written beside zoo.cfg: ${remedy}`,

@@ -55,8 +55,8 @@ export async function readJvmFlags(sources: FlagSources): Promise<JvmFlags> {
   if (needsShell === undefined) return collectFlags(variables, scripts, [])
   if (exec === undefined) {
     const warning =
-      `${needsShell.file} line ${needsShell.line} is not a plain assignment. Only the server runs` +
-      ' this script, so the server may get other JVM flags than this command has read'
+      `${needsShell.file} line ${needsShell.line} is not a plain assignment. This command does not run` +
+      ' the script, so it may miss JVM flags that the server gets'
     return { ...collectFlags(variables, scripts, [warning]), isExact: false }
   }
   const debianFile = scripts.has(DEBIAN_FILE) ? DEBIAN_FILE : undefined

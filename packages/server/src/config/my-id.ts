@@ -86,7 +86,7 @@ export function withMyId(config: ServerConfig, myId: number): ServerConfig {
   const clients = ownClientAddress(quorum, own, problems)
   const { host } = clients.clientAddress
   if (!isLoopback(own.quorumAddress.host) && isLoopback(host)) {
-    const remedy = 'remove that address to serve clients on the address of this server too'
+    const remedy = 'to serve clients on other hosts too, remove that address from the configuration'
     warnings.push(`clients are served on ${host} only; ${remedy}`)
   }
   if (problems.length > 0) throw new ConfigError(config.file, problems)

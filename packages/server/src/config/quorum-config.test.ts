@@ -283,7 +283,7 @@ describe('the addresses of this server', () => {
     const own = withMyId(parse(line(';2182'), `clientPortAddress=localhost\n${TICKS}`), 1)
     expect([own.clientAddress.host, own.clientsOnLoopback]).toEqual(['localhost', false])
     expect(own.warnings).toEqual([
-      'clients are served on localhost only; remove that address to serve clients on the address of this server too',
+      'clients are served on localhost only; to serve clients on other hosts too, remove that address from the configuration',
     ])
   })
 

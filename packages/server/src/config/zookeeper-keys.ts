@@ -61,14 +61,14 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
     'admin.portUnification': OFF,
     'admin.httpVersion': ['11'],
   }),
-  warned('ignored; the metrics of Baton need no queue and no threads', {
+  warned('ignored; Baton collects metrics without a queue or worker threads', {
     'metricsProvider.': ANY,
   }),
   warned('ignored; key stores are always reloaded when they change', {
     'client.certReload': [...OFF, 'true'],
     sslQuorumReloadCertFiles: [...OFF, 'true'],
   }),
-  warned('ignored; TLS handshakes have no limit of their own, so use maxCnxns', {
+  warned('ignored; Baton has no separate limit for TLS handshakes, so use maxCnxns', {
     'netty.server.earlyDropSecureConnectionHandshakes': OFF,
     'netty.server.outstandingHandshake.limit': OFF,
   }),

@@ -75,7 +75,7 @@ export function decodeElectionHeader(bytes: Uint8Array): ElectionHeader | undefi
 
 function checkedSid(sid: bigint): number {
   if (sid < 0n || sid > BigInt(SID_MAX)) {
-    throw new JuteError(`server id ${sid}; 0 to ${SID_MAX} are allowed`)
+    throw new JuteError(`server id ${sid} is not in the range 0 to ${SID_MAX}`)
   }
   return Number(sid)
 }
@@ -114,7 +114,7 @@ export function decodeNotification(payload: Uint8Array): Notification {
   const reader = new Reader(payload)
   const length = payload.byteLength
   if (length < BYTES_WITHOUT_PEER_EPOCH) {
-    throw new JuteError(`notification of ${length} bytes; the shortest has 28`)
+    throw new JuteError(`a notification has ${length} bytes, but at least 28 are required`)
   }
   const stateNumber = reader.int()
   const state = STATES[stateNumber]

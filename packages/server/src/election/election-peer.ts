@@ -170,7 +170,8 @@ export class ElectionPeer {
     const { header } = this.#host
     if (header !== undefined) connection.send(header.slice())
     if (this.#options.weDial) return this.adopt(connection)
-    if (this.#knockMs === KNOCK_MS_MIN) discard(connection, 'the larger id dials back')
+    if (this.#knockMs === KNOCK_MS_MIN)
+      discard(connection, 'the server with the larger id opens the election connection')
     else this.#awaitRival(connection)
     // An exiting process still accepts connections for a moment, so one knock proves nothing.
     this.#retryIn(this.#knockMs)
@@ -186,7 +187,7 @@ export class ElectionPeer {
     const cancel = clock.after(connectTimeoutMs, () => this.#endKnock())
     this.#endKnock = () => {
       cancel()
-      discard(knock, 'the larger id dials back')
+      discard(knock, 'the server with the larger id opens the election connection')
     }
     knock.onClose = () => cancel()
     knock.onData = bytes => {
@@ -269,7 +270,7 @@ export class ElectionPeer {
     const link = this.#link
     const now = this.#host.clock.now()
     if (link !== undefined && !this.#knocks.isBelow(now)) this.#reportRival(knock, link)
-    discard(knock, 'the larger id dials')
+    discard(knock, 'the server with the larger id opens the election connection')
     if (link === undefined) return elsewhere ? this.#dialElsewhere(elsewhere) : this.dial()
     if (this.#knockedAt === undefined || now - this.#knockedAt < DOUBT_MS) {
       // Either the knock crossed our dial, or the peer's machine has forgotten the connection. In
@@ -277,7 +278,8 @@ export class ElectionPeer {
       this.#knockedAt ??= now
       return this.#resend()
     }
-    if (this.#replacements.isBelow(now)) this.#drop(link, 'the peer knows of no link')
+    if (this.#replacements.isBelow(now))
+      this.#drop(link, 'the peer no longer has this election connection')
   }
 
   #resend(): void {
@@ -295,7 +297,7 @@ export class ElectionPeer {
     this.#cancelRetry()
     this.#endKnock()
     this.#abortDial()
-    if (before !== undefined) discard(before, 'another link took its place')
+    if (before !== undefined) discard(before, 'a newer election connection has replaced this one')
     connection.onData = bytes => this.receive(connection, bytes)
     connection.onDrain = () => this.#onDrain(connection)
     connection.onClose = () => this.#onClose(connection)

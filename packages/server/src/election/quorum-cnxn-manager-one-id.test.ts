@@ -98,7 +98,7 @@ test.each([
     expect(payload.length).toBeLessThanOrEqual(RIVAL_FRAME_BYTES_MAX)
     expect(RIVAL_FRAME_BYTES_MAX).toBeLessThan(28)
     expect(decodeRival(payload)).toBe(text)
-    expect(() => decodeNotification(payload)).toThrow('the shortest has 28')
+    expect(() => decodeNotification(payload)).toThrow('at least 28 are required')
   },
 )
 

@@ -95,7 +95,7 @@ describe('a connection is closed with one warning that says why', () => {
       '(server 3) sent an invalid notification: frame of 2147',
     ],
     ['a frame of negative length', [header(3), i32(-5)], 'frame of -5 bytes'],
-    ['an empty frame', [header(3), i32(0)], 'notification of 0 bytes'],
+    ['an empty frame', [header(3), i32(0)], 'a notification has 0 bytes'],
     [
       'a torn notification',
       [header(3), i32(30), whole.subarray(4, 34)],

@@ -200,9 +200,9 @@ describe('the next value of an epoch file', () => {
 
 test('epochs never decrease, and saves do not overlap', async () => {
   const epochs = await open(diskWith({ acceptedEpoch: '7', currentEpoch: '6' }), 1)
-  await expect(epochs.saveAccepted(6)).rejects.toThrow('not taken back')
+  await expect(epochs.saveAccepted(6)).rejects.toThrow('acceptedEpoch never decreases')
   await expect(epochs.saveCurrent(5)).rejects.toThrow('never falls')
-  await expect(epochs.saveCurrent(8)).rejects.toThrow('accepted before')
+  await expect(epochs.saveCurrent(8)).rejects.toThrow('never exceeds acceptedEpoch')
   const saving = epochs.saveAccepted(8)
   await expect(epochs.saveCurrent(7)).rejects.toThrow('one epoch is saved at a time')
   await saving

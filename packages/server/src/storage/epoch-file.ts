@@ -104,14 +104,14 @@ export class EpochFiles {
    * Marks the empty history as valid, because this server founds an ensemble with blank servers.
    */
   async found(): Promise<void> {
-    assert(this.#current === 0, 'only a server without an epoch is founded')
+    assert(this.#current === 0, 'only a server without a current epoch can found an ensemble')
     await this.#save(() => this.#write(CURRENT, 0))
     this.#blank = false
   }
 
   /** Saves the accepted epoch durably. Saves must not overlap, and the epoch must not decrease. */
   async saveAccepted(epoch: number): Promise<void> {
-    assert(epoch >= this.#accepted, 'a promise is not taken back')
+    assert(epoch >= this.#accepted, 'acceptedEpoch never decreases')
     await this.#save(async () => {
       const isNext = epoch > this.#current
       this.#nextIsThere ||= isNext
@@ -129,7 +129,7 @@ export class EpochFiles {
   /** Saves the current epoch durably. The epoch's initial history must already be durable. */
   async saveCurrent(epoch: number): Promise<void> {
     assert(epoch >= this.#current, 'the current epoch never falls')
-    assert(epoch <= this.#accepted, 'an epoch is accepted before it is taken over')
+    assert(epoch <= this.#accepted, 'currentEpoch never exceeds acceptedEpoch')
     await this.#save(async () => {
       await this.#put(CURRENT, epoch)
       await this.#disk.syncDirectory(this.#directory)
@@ -200,7 +200,10 @@ export class EpochFiles {
       )
     }
     const epoch = proven ? unfinished : ofLog
-    logger.info({ before, epoch }, 'the current epoch was caught up with the log')
+    logger.info(
+      { before, epoch },
+      'currentEpoch was raised to the epoch of the last txn in the log',
+    )
     await this.#write(CURRENT, epoch)
     this.#current = epoch
   }

@@ -204,7 +204,7 @@ describe('a crash at any byte', () => {
       const logger = new RecordingLogger()
       const { tree } = await open(disk, {}, logger)
       expect(dump(tree)).toBe(dump(maker.tree))
-      expect(logger.lines).toEqual(['torn tail of the txn log cut off'])
+      expect(logger.lines).toEqual(['removed an incomplete record from the end of the txn log'])
       expect(disk.get(LOG).length).toBe(file.length)
     }
   })

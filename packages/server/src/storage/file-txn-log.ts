@@ -210,7 +210,10 @@ export class FileTxnLog {
 
   /** Records that the files now end at `zxid`. Call it only inside `exclusively`. */
   rebase(zxid: number): void {
-    assert(this.#exclusive && this.#file === undefined, 'the log is rebased while nobody writes')
+    assert(
+      this.#exclusive && this.#file === undefined,
+      'the txn log is rebased only while no write is in progress',
+    )
     this.#appendedZxid = zxid
     this.#syncedZxid = zxid
   }

@@ -369,7 +369,7 @@ export class FileTxnSnapLog {
 
   /** Runs `run` with exclusive access to the files, after any snapshot or purge has ended. */
   async #rewrite<T>(run: () => Promise<T>): Promise<T> {
-    assert(!this.#rewriting, 'one rewriting runs at a time')
+    assert(!this.#rewriting, 'only one truncation or snapshot installation runs at a time')
     this.#rewriting = true
     try {
       await Promise.allSettled([this.#snapshotting, this.#purging])
@@ -386,7 +386,7 @@ export class FileTxnSnapLog {
     const kept = await keepAside(disk, { dataDir, dataLogDir, lastZxid: this.syncedZxid })
     logger.warn(
       { kept },
-      `${why}. This server's previous files are kept in the directories that \`kept\` names. ` +
+      `${why}. This server's previous files are kept in the directories listed in the field \`kept\`. ` +
         'Compare them with the current data, and remove them if nothing is missing',
     )
   }

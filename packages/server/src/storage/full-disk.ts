@@ -12,7 +12,7 @@ const LOG_INTERVAL_MS = 60_000
 /** The log message for a full disk, for the txn log and for the server's other files. */
 const MESSAGES = {
   log: 'the disk of the txn log is full: writes wait until there is room, and reads go on',
-  data: 'the disk of dataDir is full: this server cannot join a leader, or be one, until there is room',
+  data: 'the disk of dataDir is full: this server can neither follow nor lead until space is freed',
 }
 const REMEDY =
   'Free some space; set autopurge.purgeInterval to delete old snapshots and logs ' + 'automatically'

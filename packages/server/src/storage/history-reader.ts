@@ -103,7 +103,7 @@ async function readListedFiles(
     )
   }
   if (gap !== undefined && until !== undefined && 'timeMs' in until) {
-    problems.push(`${gap}, and some of them may have been made before that time`)
+    problems.push(`${gap}, and some of them may be older than the requested time`)
   }
   if (replay.differs) {
     problems.push('the tree does not match a digest in the files')
@@ -182,7 +182,8 @@ async function lastZxidUntil(
   }
   const oldest = logs[0]
   if (oldest === undefined) {
-    const why = 'there are no txn logs to look up a time in: give a snapshot or a zxid'
+    const why =
+      'a time can be looked up only in txn logs, and there are none: give a snapshot or a zxid'
     throw new PersistenceError(directory, why)
   }
   throw new PersistenceError(oldest.path, 'the oldest txn is newer than the requested time')

@@ -149,7 +149,7 @@ function mustBeApart(inSnapshots: DataFiles, inLogs: DataFiles): void {
   if (strayLog !== undefined) {
     throw new PersistenceError(
       strayLog.path,
-      'a txn log in the directory of the snapshots, though dataLogDir names another. ' +
+      'this txn log is in the snapshot directory, but dataLogDir names a different directory. ' +
         'Move all log.* files to dataLogDir/version-2, or unset dataLogDir',
     )
   }
@@ -157,7 +157,7 @@ function mustBeApart(inSnapshots: DataFiles, inLogs: DataFiles): void {
   if (straySnapshot === undefined) return
   throw new PersistenceError(
     straySnapshot.path,
-    'a snapshot in the directory of the txn logs, though dataDir names another. ' +
+    'this snapshot is in the txn log directory, but dataDir names a different directory. ' +
       'Move all snapshot.* files to dataDir/version-2, or unset dataLogDir',
   )
 }

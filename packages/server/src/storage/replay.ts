@@ -204,7 +204,10 @@ export class Replay {
     const { log, end } = tail
     if (end.torn) {
       const { validEnd, fileBytes } = end
-      this.#logger.warn({ path: log.path, validEnd, fileBytes }, 'torn tail of the txn log cut off')
+      this.#logger.warn(
+        { path: log.path, validEnd, fileBytes },
+        'removed an incomplete record from the end of the txn log',
+      )
     }
     await withFile(disk, log.path, 'write', async file => {
       if (end.fileBytes > end.validEnd) await file.truncate(end.validEnd)
@@ -251,7 +254,7 @@ function withoutSnapshot(log: DataFile): DamageError {
   return new DamageError(
     log.path,
     'there is a txn log, but no snapshot to begin from. If this data comes from ZooKeeper before ' +
-      '3.5, set zookeeper.snapshot.trust.empty=true; else snapshots are missing',
+      '3.5, set zookeeper.snapshot.trust.empty=true. Otherwise snapshots are missing',
   )
 }
 

@@ -57,7 +57,7 @@ export class SnapshotBodyReader {
 
   /** Consumes the next bytes, which the caller may then reuse. Throws `JuteError` if malformed. */
   push(bytes: Uint8Array): SnapshotBodyResult {
-    assert(this.#part !== 'done', 'nothing is pushed behind the end')
+    assert(this.#part !== 'done', 'no bytes are pushed after the end of the snapshot')
     const reader = new Reader(this.#rest.join(bytes))
     while (this.#readOne(reader));
     this.#onBody?.(reader.buffer.subarray(0, reader.offset))
@@ -161,7 +161,7 @@ export class SnapshotBodyReader {
     if (reader.view.getInt32(at) < 0) throw new JuteError('snapshot: a node without a path')
     if (this.#tree.restore(reader)) return true
     const path = reader.buffer.toString('utf8', at + INT_BYTES, dataAt)
-    throw new JuteError(`snapshot: ${JSON.stringify(path)} comes twice or has no parent`)
+    throw new JuteError(`snapshot: ${JSON.stringify(path)} appears twice or has no parent`)
   }
 
   #isEndPath(reader: Reader, pathLength: number): boolean {

@@ -137,7 +137,8 @@ export class SnapshotDecoder {
       endZxid = reader.long()
       this.#seals.check(reader)
     }
-    if (reader.remaining > 0) throw new JuteError(`${reader.remaining} bytes after the last seal`)
+    if (reader.remaining > 0)
+      throw new JuteError(`${reader.remaining} unexpected bytes follow the last checksum`)
     return { tree, sessions, digest, endZxid }
   }
 }
@@ -157,7 +158,7 @@ class Seals {
     this.#summed = reader.offset
     const value = reader.long()
     if (value !== this.#sum || reader.string() !== SEAL_MARK) {
-      throw new JuteError('a checksum does not fit')
+      throw new JuteError('a checksum does not match the data')
     }
   }
 }

@@ -68,7 +68,7 @@ async function damageAt(
     if (await hasOnlyDamagedHeader(log, at))
       return 'whose content is complete but whose header is wrong'
     if (await isUnwritten(log, at, log.size)) return undefined
-    return 'but no part of it is missing'
+    return 'which is complete and so was not cut short by a crash'
   }
   const far =
     log.size % JAVA_FILE_STEP_BYTES === 0

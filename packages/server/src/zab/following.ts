@@ -370,7 +370,7 @@ export class Following implements PeerRole {
 
   #receiveSnapshot(zxid: number): void {
     const cnxn = this.#cnxn
-    assert(cnxn !== undefined, 'a snapshot comes over a connection')
+    assert(cnxn !== undefined, 'the connection to the leader is open when a snapshot arrives')
     cnxn.pause()
     this.#context.logger.info({ zxid: formatZxid(zxid) }, 'the leader sends its snapshot')
     this.#receiver = new SnapshotReceiver(cnxn, {
@@ -453,7 +453,8 @@ export class Following implements PeerRole {
   #onRevalidated(data: Buffer): void {
     // An effect handler must not throw.
     const said = decodeIfValid(Revalidated, data)
-    if (said === undefined) return this.#onEnd('a REVALIDATE that cannot be read')
+    if (said === undefined)
+      return this.#onEnd('the leader sent a REVALIDATE packet that cannot be read')
     this.#proposer?.onRevalidated(said.sessionId, said.isValid, said.keeps === true)
   }
 }

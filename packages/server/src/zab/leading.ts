@@ -161,7 +161,9 @@ export class Leading implements PeerRole {
     if (this.#isBehindWithFullDisk)
       return this.#onEnd('its disk is full, so another server should lead')
     if (lists.shouldStepDown(this.syncedSids, runtime.clock.now())) {
-      this.#onEnd('all servers of the new list have that list, and this server is not in it')
+      this.#onEnd(
+        'this server is not in the new list of servers, and all servers in that list now use it',
+      )
     }
     endTurn()
   }

@@ -90,7 +90,7 @@ export class LearnerCnxn {
 
   #feed(bytes: Uint8Array): void {
     const raw = this.#raw
-    assert(raw !== undefined, 'somebody reads the stream')
+    assert(raw !== undefined, 'the snapshot stream has a reader')
     const end = raw(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))
     if (end === undefined) return
     this.#raw = undefined
@@ -117,7 +117,7 @@ export class LearnerCnxn {
    * Sends the bytes after the current packet to `reader`. Call it while paused, then `resumeRaw`.
    */
   readRaw(reader: RawReader): void {
-    assert(this.#paused, 'the decoder stopped behind the packet that announced it')
+    assert(this.#paused, 'the decoder is paused after the packet that announces the snapshot')
     this.#raw = reader
   }
 
@@ -163,7 +163,7 @@ export class LearnerCnxn {
    * stream ends. Rejects if `write` rejects or the connection closes.
    */
   async stream(write: (send: (bytes: Buffer) => Promise<void>) => Promise<void>): Promise<void> {
-    assert(!this.#streaming, 'one stream at a time')
+    assert(!this.#streaming, 'only one snapshot is streamed at a time')
     this.flush()
     this.#streaming = true
     try {

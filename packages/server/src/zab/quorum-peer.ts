@@ -344,7 +344,8 @@ export class QuorumPeer {
     }
     this.#refuseEarlyLearners(`server ${vote.leader} leads, not this one`)
     const leader = this.#lists.all.servers.get(vote.leader)
-    if (leader === undefined) throw new Error(`server ${vote.leader} was elected and is not known`)
+    if (leader === undefined)
+      throw new Error(`server ${vote.leader} was elected, but is not in the quorum configuration`)
     const list = this.#lists.listOf(vote.leader)
     const mayHaveMoved = config.reconfigEnabled && list.version !== this.#lists.all.version
     const address = mayHaveMoved ? quorumAddressBy(list, leader) : leader.quorumAddress

@@ -39,7 +39,7 @@ test('a member without a quorum logs the reasons after 5 s and then every minute
   }
   expect(at(4_000)).toEqual([])
   expect(at(5_000)).toEqual([
-    'no leader to serve with for 5 s; 1 of 3 servers heard: ' +
+    'no working leader for 5 s; 1 of 3 servers reachable: ' +
       'server 2 at zk2:3888 refuses connections (does it run?); ' +
       'server 3 at zk3:3888 does not resolve (check its server.N line)',
   ])
@@ -56,7 +56,7 @@ test('a member without a quorum logs the reasons after 5 s and then every minute
   knowsHistory = true
   expect(at(265_000)).toEqual([
     expect.stringMatching(
-      /; servers 1 and 3 cannot vote, [^`]* follows as soon as there is a leader/,
+      /; servers 1 and 3 cannot vote\. [^`]* follows as soon as there is a leader/,
     ),
   ])
   absent = []

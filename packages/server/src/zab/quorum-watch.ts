@@ -31,11 +31,11 @@ const AGAIN_AFTER_MS = 60_000
 const WORDS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'refuses connections (does it run?)',
   ENOTFOUND: 'does not resolve (check its server.N line)',
-  ETIMEDOUT: 'does not answer (is the host up, does a firewall drop the port?)',
+  ETIMEDOUT: 'does not answer (check that the host is up and that no firewall blocks the port)',
 }
 
 const NEW =
-  'cannot vote, being new in the list or without data while other servers have data (start ' +
+  'cannot vote. A server has no vote if it is new in the list, or if it has no data while others do (start ' +
   'all servers; a server without a vote follows as soon as there is a leader)'
 /** For when all servers are connected, but those with data are not a majority. */
 const LOST =
@@ -108,7 +108,7 @@ export class QuorumWatch {
     const known = faults.length === 0 ? '' : `: ${faults.join('; ')}`
     logger.warn(
       { heard, serverCount },
-      `no leader to serve with for ${seconds} s; ${heard} of ${serverCount} servers heard${known}`,
+      `no working leader for ${seconds} s; ${heard} of ${serverCount} servers reachable${known}`,
     )
   }
 }

@@ -131,7 +131,7 @@ const RENEWAL_INTERVAL_MS = 30_000
 const RESTORED_GRACE_MS = 500
 
 const NO_EVIDENCE =
-  'neither the JournalNodes nor the coordination service confirm that no other NameNode is taking over'
+  'another NameNode may be taking over: neither the JournalNodes nor the coordination service can rule that out'
 
 function initialState(): LeaseState {
   return {

@@ -62,7 +62,8 @@ export class RoleResumption implements SessionUser {
         if (!this.#session.owns(result)) {
           return this.#fail('the old session does not hold the lock')
         }
-        if (!this.#isOurData(result)) return this.#fail('the lock holds other data than ours')
+        if (!this.#isOurData(result))
+          return this.#fail('the data of the lock was not written by this controller')
         return this.#read('resumeCrumb', 'crumb')
       case 'resumeCrumb':
         if (!this.#isOurData(result)) return this.#fail('the breadcrumb is not ours')

@@ -119,7 +119,7 @@ export class TransitionWatch {
     transition.isLogged = true
     const text =
       `the NameNode needs more than ${usualMs} ms to become ${transition.to}. ` +
-      'The controller keeps the lock and waits as long as the NameNode works'
+      'The controller keeps the lock and waits as long as the NameNode shows activity'
     this.#context.event({ kind: 'decision', text })
   }
 }

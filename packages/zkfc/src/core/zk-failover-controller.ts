@@ -600,7 +600,7 @@ export class ZkFailoverController
     if (this.pauses.ours !== undefined) return this.#keepRole()
     if (isReady || !this.#holdsRole) return this.#handOver()
     const text =
-      'no other NameNode is ready to take over with its controller, so this NameNode stays active'
+      'no other NameNode is ready to take over (it must be healthy and have a running controller), so this NameNode stays active'
     this.#context.event({ kind: 'decision', text })
     this.#keepRole()
   }

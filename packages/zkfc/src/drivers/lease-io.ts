@@ -215,7 +215,7 @@ export class LeaseIo {
     const pid = this.#core.state.identity?.pid
     const cause =
       `this controller is stopping and leaves the NameNode (process ${pid}) frozen, because ` +
-      'another NameNode may be active. Start the controller again, and it will continue or kill ' +
+      'another NameNode may be active. Start the controller again, and it will resume or kill ' +
       `the NameNode. Otherwise run \`kill -KILL ${pid}\`, or \`kill -CONT ${pid}\` if you are ` +
       'sure that no other NameNode has been active since'
     this.#options.runtime.logger.error({ pid }, cause)

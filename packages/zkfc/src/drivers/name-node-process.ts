@@ -86,8 +86,8 @@ export class NameNodeProcess {
       this.#checkAtMs = runtime.clock.now() + RECHECK_MS
       if (config.leaseMs === 0 && config.hungLimitMs === 0) return
       return this.#warn(
-        `cannot freeze or kill the NameNode: ${describeFreezeProblem(problem)}. Until then, a ` +
-          'failover after the loss of this host or a hang needs a working fencing method',
+        `cannot freeze or kill the NameNode: ${describeFreezeProblem(problem)}. Until this is corrected, a ` +
+          'failover needs a working fencing method if this host is lost or the NameNode hangs',
       )
     }
     if (identity === undefined || config.hungLimitMs === 0) return

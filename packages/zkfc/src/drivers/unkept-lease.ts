@@ -32,7 +32,7 @@ export class UnkeptLease {
       if (stat === undefined || clientIfUnkept() !== client) return
       client.submit({ kind: 'delete', path, version: -1 }, error => {
         if (error === undefined || error.codeName === 'noNode') return
-        const text = `${path} offers a lease that this controller does not keep, and cannot be deleted (${error.codeName}). Delete it with baton zkcli`
+        const text = `the outdated lease znode ${path} cannot be deleted (${error.codeName}). Delete it with baton zkcli`
         logger.warn({ path }, text)
       })
     })

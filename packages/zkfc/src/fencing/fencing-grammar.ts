@@ -28,7 +28,7 @@ export interface ParsedLine extends FencingLine {
 const METHOD = /^([A-Za-z0-9.$]+)(?:\((.+)\))?$/
 /** Matches only ASCII whitespace, like Java's `trim`. A no-break space is a syntax error. */
 const BLANK_ENDS = /^[ \t\v\f\r\n]+|[ \t\v\f\r\n]+$/g
-const SHELL_INSTEAD = 'call a program that does the same with shell(...)'
+const SHELL_INSTEAD = 'use shell(...) to call an equivalent program'
 
 /** Parses the methods. Throws one `BadFencingConfigurationError` that lists all invalid lines. */
 export function parseFencingMethods(value: string): readonly ParsedLine[] {
@@ -59,7 +59,7 @@ function parseLine(text: string, number: number): ParsedLine | string {
   const written = match?.[1]
   if (written === undefined) return `Unable to parse line: ${explain(text)}`
   if (WINDOWS_ONLY.has(written)) {
-    return `${written} runs on Windows only; to use it from here ${SHELL_INSTEAD}`
+    return `${written} runs on Windows only; instead, ${SHELL_INSTEAD}`
   }
   const method = methodNamed(written)
   if (method !== undefined) {

@@ -18,7 +18,7 @@ test('one separating comma makes two commands and causes a warning', () => {
   const { commands, warning } = splitShellArgument('/bin/prepare.sh x, /bin/fence.sh $source_host')
   expect(commands).toEqual(['/bin/prepare.sh x', '/bin/fence.sh $source_host'])
   expect(warning).toContain('put the comma in quotes')
-  expect(warning).toContain("'/bin/fence.sh …' for the node")
+  expect(warning).toContain("'/bin/fence.sh …'. The controller runs only the second")
 })
 
 test('several commas make one command and cause a warning', () => {

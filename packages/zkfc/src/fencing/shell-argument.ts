@@ -19,17 +19,17 @@ export function splitShellArgument(argument: string): ShellCommands {
   const [comma] = commas
   if (comma === undefined) return { commands: [argument] }
   if (commas.length > 1) {
-    const warning = 'several unquoted commas: the whole argument is run as one command'
+    const warning =
+      'the argument has several unquoted commas, so it is not split and runs as one command'
     return { commands: [argument], warning }
   }
   const first = argument.slice(0, comma).trim()
   const second = argument.slice(comma + 1).trim()
   if (first === '' || second === '') return { commands: [argument] }
   const warning =
-    `the comma makes this two commands: '${shownCommand(first)}' for a node that becomes active, ` +
-    `'${shownCommand(second)}' ` +
-    'for the node that must stop being active (a controller runs only the second). ' +
-    'If it is one command, put the comma in quotes'
+    `the comma splits this into two commands, '${shownCommand(first)}' and ` +
+    `'${shownCommand(second)}'. The controller runs only the second. ` +
+    'If you meant one command, put the comma in quotes'
   return { commands: [first, second], warning }
 }
 

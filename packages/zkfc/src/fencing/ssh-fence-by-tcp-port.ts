@@ -258,8 +258,8 @@ export class SshFenceByTcpPort implements FenceMethod {
       result.exitCode === SSH_OWN_EXIT_CODE && KEY_OPEN_TO_OTHERS.test(result.stderr)
     if (!isIgnored || options.signal?.aborted === true) return result
     const key = SSH_KEYS.keyFiles.key
-    const text = `ssh ignores a key file that other users can read (${key}), so an ssh agent supplies it`
-    logger.warn({ key, files: keyFiles }, `${text}. Set its mode to 0600`)
+    const text = `ssh ignores a key file that other users can read (${key}), so the controller passes the key through an ssh agent`
+    logger.warn({ key, files: keyFiles }, `${text}. Set the mode of the file to 0600`)
     const withAgent = ['ssh-agent', 'sh', '-c', WITH_AGENT, 'sh', String(keyFiles.length)]
     return run([...withAgent, ...keyFiles, ...this.#command(true), ...last])
   }

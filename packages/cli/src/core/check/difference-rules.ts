@@ -46,7 +46,8 @@ const ROWS: readonly Row[] = [
     key: 'ha.zookeeper.quorum',
     severity: 'error',
     consequence: 'controllers that use different coordination services make two NameNodes active',
-    consequenceIfShared: 'the controller with fewer servers loses its connection sooner',
+    consequenceIfShared:
+      'a controller that lists fewer servers can be disconnected while the others still reach one',
     plain: list(2181),
   },
   {

@@ -22,7 +22,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
     severity: 'notice',
     find: running => {
       if (running.statuses.length === 0 || answersAnything(running)) return []
-      const why = 'no part of the cluster answers this host: only the files were compared'
+      const why =
+        'this host cannot reach any daemon of the cluster, so only the files were compared'
       return [
         {
           key: '',
@@ -185,7 +186,8 @@ export const RUNNING_RULES: readonly Rule<Compared>[] = [
       namedNodes.flatMap(({ znode, nameserviceId, namenodeId, port, zkfcPort }) => {
         const known = conf.getTrimmedStrings(suffixed('dfs.ha.namenodes', nameserviceId))
         const list = suffixed('dfs.ha.namenodes', nameserviceId)
-        const remedy = 'make the files of that host the same as these, and restart its controller'
+        const remedy =
+          'give the host of that controller the same configuration files as this host, and restart the controller'
         if (!known.includes(namenodeId)) {
           const why = `${znode} names ${namenodeId}, which is not one of ${known.join(', ')}: a controller runs with a different configuration`
           return [about(conf, list, why, remedy)]

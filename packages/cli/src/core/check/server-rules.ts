@@ -89,7 +89,11 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     name: 'ticks-differ',
     severity: 'warning',
     find: ({ servers }) =>
-      differing(servers, LIMITS, 'which value applies depends on which server is the leader'),
+      differing(
+        servers,
+        LIMITS,
+        'the value in effect changes when another server becomes the leader',
+      ),
   },
   {
     name: 'rights-differ',
@@ -166,7 +170,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
           const { quorum, tickTimeMs, file } = config
           const limit = quorum?.syncLimitMs || (quorum?.syncLimit ?? 0) * tickTimeMs
           if (limit <= ms) return []
-          const why = `a server that is cut off keeps its clients for ${limit} ms (syncLimit x tickTime), and a controller's session ends after ${ms} ms: this causes an unnecessary failover`
+          const why = `a server that is cut off keeps its clients for ${limit} ms (syncLimit x tickTime), but a controller's session expires after ${ms} ms. The session can expire before the controller moves to another server, which causes an unnecessary failover`
           const remedy = `set syncLimit=${Math.max(1, Math.floor(ms / tickTimeMs))}, or increase ${found.key}`
           return [{ key: 'syncLimit', files: [file, ...found.files], why, remedy }]
         }),

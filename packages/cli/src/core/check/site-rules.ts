@@ -61,7 +61,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         key => /^dfs\.journalnode\./.test(key) && isSet(conf, key),
       )
       if (nameNodesOf(conf).length > 0 || isOther) return []
-      const why = 'no nameservice with NameNodes is named, so nothing can fail over'
+      const why = 'the files define no nameservice with NameNodes, so nothing can fail over'
       const remedy = 'set dfs.nameservices and dfs.ha.namenodes.NAMESERVICE in hdfs-site.xml'
       return [{ key: 'dfs.nameservices', files: [directory], why, remedy }]
     },
@@ -273,18 +273,18 @@ const TIME_OUTS: readonly {
   {
     setting: CONTROLLER_KEYS.sessionTimeoutMs,
     isWrong: ms => ms < 4_000,
-    why: 'an election of the coordination service may take longer, and then causes an unnecessary failover',
+    why: 'a leader election in the coordination service may take longer than this timeout, which causes an unnecessary failover',
   },
   {
     setting: CONTROLLER_KEYS.sessionTimeoutMs,
     isWrong: (ms, conf) => ms > conf.read(CONTROLLER_KEYS.healthTimeoutMs),
-    why: 'a host that dies is noticed later than a NameNode that hangs (ha.health-monitor.rpc-timeout.ms)',
+    why: 'it takes longer to detect a dead host than a hung NameNode (ha.health-monitor.rpc-timeout.ms)',
     remedy: '; choose less than ha.health-monitor.rpc-timeout.ms, or increase that',
   },
   {
     setting: CONTROLLER_KEYS.gracefulFenceTimeoutMs,
     isWrong: ms => ms > 30_000,
-    why: 'if the old active NameNode hangs, none is active for this long before it is fenced',
+    why: 'if the old active NameNode hangs, the failover waits this long before it fences that NameNode',
   },
   {
     setting: CONTROLLER_KEYS.newActiveTimeoutMs,
@@ -294,7 +294,7 @@ const TIME_OUTS: readonly {
   {
     setting: SSH_KEYS.connectTimeoutMs,
     isWrong: ms => ms > 30_000,
-    why: 'if the host of the old active NameNode is down, none is active for this long before the next method is tried',
+    why: 'if the host of the old active NameNode is down, the failover waits this long before it tries the next fencing method',
     remedy: ', and less is enough within one data center',
   },
 ]
@@ -411,7 +411,7 @@ export function describeWeakness(all: readonly Address[], what: string): string 
   const each = new Set(all.map(address => formatAddress(address).toLowerCase()))
   const hosts = new Set(all.map(({ host }) => host.toLowerCase()))
   if (each.size < count)
-    return `names one of the ${what} twice: there are fewer of them than it seems`
+    return `names one of the ${what} twice, so the list has fewer servers than entries`
   if (count === 1) return `names only one of the ${what}: if it fails, no failover is possible`
   if (count === 2) return `two ${what} tolerate no failure`
   if (hosts.size === 1)

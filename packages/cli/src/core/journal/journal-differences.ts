@@ -63,9 +63,9 @@ const IS_BLANK =
   'a Baton JournalNode restores itself from the others in its dfs.namenode.shared.edits.dir ' +
   '(see its log). A Hadoop 3.4 JournalNode does not: replace it with baton journalnode'
 const ALL_ARE_BLANK =
-  'all are blank, as in a new journal: hdfs namenode -format formats them for a new cluster, ' +
-  'hdfs namenode -initializeSharedEdits for one that has data; ' +
-  'if they held edits before, first check that their disks are mounted'
+  'all are blank, as in a new journal. For a new cluster, run hdfs namenode -format. ' +
+  'For a cluster that has data, run hdfs namenode -initializeSharedEdits. ' +
+  'If the JournalNodes held edits before, first check that their disks are mounted'
 const NONE_HAS_EDITS =
   'first start the JournalNodes that are down: all others are blank, so only they can have the edits'
 const LACKS_FINALIZED =
@@ -111,7 +111,7 @@ function findMissingEverywhere({ answered, dueTxid }: Survey): readonly Problem[
     )
     if (before.length < majorityOf(answered.length)) return
     const segment = `${firstTxid}-${lastTxid}`
-    const problem = 'is on none of them: these edits are missing'
+    const problem = 'is on none of these JournalNodes: these edits are missing'
     problems.push({ journalNode: 'all that answered', segment, problem, advice: ON_NONE })
   }
   let endTxid: number | undefined

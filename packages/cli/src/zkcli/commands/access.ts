@@ -25,7 +25,7 @@ export const ACCESS_COMMANDS: CommandTable = {
     help: 'set the ACL of a znode: scheme:id:perms,... (perms from cdrwa)',
     options: {
       s: 'print its stat',
-      v: ['version', 'only if this is its aclVersion'],
+      v: ['version', 'set the ACL only if the znode has this aclVersion'],
       R: 'also set it on all descendants',
     },
     usage: 'path acl',

@@ -31,7 +31,7 @@ export const ENSEMBLE_COMMANDS: CommandTable = {
     help: 'change the membership; the servers need reconfigEnabled=true',
     options: {
       s: 'print its stat',
-      v: ['version', 'only if this is the version in config'],
+      v: ['version', 'change the membership only if config shows this version'],
       add: [SERVERS, 'servers to add or change'],
       remove: ['N,...', 'servers to remove'],
       members: [SERVERS, 'the complete new membership'],

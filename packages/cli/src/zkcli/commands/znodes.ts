@@ -16,7 +16,7 @@ import { parseNumber, ArgumentError, type ParsedCommand } from '../arguments.ts'
 
 const STAT = 'also print the stat'
 const WATCH = 'watch for the next change'
-const VERSION = ['version', 'only if this is its version'] as const
+const VERSION = ['version', 'act only if the znode has this version'] as const
 
 export const ZNODE_COMMANDS: CommandTable = {
   ls: {

@@ -78,7 +78,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   constructor(options: ElectionOptions, state: ElectionState = initialElectionState()) {
     assert(
       options.observer || options.verifier.voters.has(options.sid),
-      `server ${options.sid} is a voter or an observer as its list of servers says`,
+      `server ${options.sid} must have the role (voter or observer) that the quorum configuration gives it`,
     )
     this.#options = options
     this.state = state

@@ -146,7 +146,10 @@ export function hierarchical(
 function byId(servers: Iterable<QuorumServer>): ReadonlyMap<number, QuorumServer> {
   const members = new Map<number, QuorumServer>()
   for (const server of servers) {
-    assert(!members.has(server.sid), `server.${server.sid} stands once in a configuration`)
+    assert(
+      !members.has(server.sid),
+      `server.${server.sid} appears only once in a quorum configuration`,
+    )
     members.set(server.sid, server)
   }
   return members
@@ -199,7 +202,7 @@ function groupLines(groupOf: ReadonlyMap<number, number>): string {
   const members = new Map<number, number[]>()
   for (const sid of inHashMapOrder([...groupOf.keys()])) {
     const group = groupOf.get(sid)
-    assert(group !== undefined, 'a sid that was taken from the map is in it')
+    assert(group !== undefined, 'every server in the group map has a group')
     members.set(group, [...(members.get(group) ?? []), sid])
   }
   return inHashMapOrder([...members.keys()])

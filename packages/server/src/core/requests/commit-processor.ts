@@ -72,7 +72,10 @@ export class CommitProcessor {
     const queue = request?.queue
     if (queue === undefined) this.#final.apply(header, txn, undefined)
     else {
-      assert(queue.peek() === request, 'deliveries keep the order in which a session submitted')
+      assert(
+        queue.peek() === request,
+        'the requests of a session are delivered in the order in which they were submitted',
+      )
       this.#dequeue(queue)
       this.#final.apply(header, txn, request)
       this.#answerReads(queue)

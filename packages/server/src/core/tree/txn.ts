@@ -70,7 +70,7 @@ export function writeTxn(writer: Writer, header: TxnHeader, txn: Txn): void {
 function writeBody(writer: Writer, txn: Txn): void {
   if (txn.type === OpCode.multi) {
     const parts: SubTxn[] = txn.body.map(part => {
-      assert(isPart(part.type), `a multi may hold ${opCodeName(part.type)}`)
+      assert(isPart(part.type), `${opCodeName(part.type)} must be an operation that a multi allows`)
       const inner = new Writer(TXN_INITIAL_BYTES)
       writeBody(inner, part)
       return { type: part.type, data: inner.finish() }
@@ -99,7 +99,9 @@ export function decodeTxn(bytes: Uint8Array): {
   const txn = readBody(reader, header.type)
   const digest = reader.remaining >= TXN_DIGEST_BYTES ? TxnDigest.read(reader) : undefined
   if (reader.remaining > 0) {
-    throw new JuteError(`txn ${opCodeName(header.type)}: ${reader.remaining} bytes after its end`)
+    throw new JuteError(
+      `txn ${opCodeName(header.type)}: ${reader.remaining} unexpected bytes after its end`,
+    )
   }
   return { header, txn, digest }
 }

@@ -95,7 +95,7 @@ export class CommittedLog implements RecentTxns {
   #at(i: number): CommittedTxn {
     const at = (this.#first + i) % this.#size
     const bytes = this.#buffers[at]
-    assert(bytes !== undefined, 'the place is taken')
+    assert(bytes !== undefined, 'the requested slot of the committed log holds a txn')
     return { zxid: this.#zxidAt(i), bytes: bytes.subarray(this.#starts[at], this.#ends[at]) }
   }
 

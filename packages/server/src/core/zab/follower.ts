@@ -123,7 +123,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #sendLearnerInfo(): void {
     const { state } = this
-    assert(state.phase === 'connecting', 'one connection serves one attempt')
+    assert(state.phase === 'connecting', 'a follower connects to the leader only once per attempt')
     this.#enter('waitingForEpoch')
     const { observer, sid, isFounded } = this.#options
     const info = encode(LearnerInfo, {
@@ -141,7 +141,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     const { state } = this
     assert(
       FOLLOWER_PHASES[state.phase].takes !== 'nothing',
-      'no packet is taken while the lists are saved or the history is replaced',
+      'no packet is processed while the quorum configurations are saved or the history is replaced',
     )
     switch (packet.type) {
       case PacketType.leaderInfo:
@@ -173,7 +173,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (state.phase !== 'waitingForEpoch') return this.#end('LEADERINFO out of order')
     const info = decodeIfValid(LeaderInfo, data)
     if (info === undefined) {
-      return this.#end('the leader speaks a protocol before ZooKeeper 3.4')
+      return this.#end('the leader uses a protocol older than that of ZooKeeper 3.4')
     }
     const epoch = epochOf(zxid)
     state.newEpoch = epoch
@@ -255,7 +255,10 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #beginSync(): void {
     const { state } = this
-    assert(state.syncPacket !== undefined, 'a packet began the history')
+    assert(
+      state.syncPacket !== undefined,
+      'the leader has sent DIFF, TRUNC or SNAP before its history',
+    )
     const { type, zxid } = state.syncPacket
     state.syncPacket = undefined
     state.committedZxid = zxid
@@ -264,7 +267,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     } else if (type === PacketType.trunc) {
       if (zxid > state.lastLoggedZxid) {
         const own = formatZxid(state.lastLoggedZxid)
-        return this.#end(`TRUNC to ${formatZxid(zxid)}, but the log ends at ${own}`)
+        return this.#end(`the leader sent TRUNC to ${formatZxid(zxid)}, but the log ends at ${own}`)
       }
       this.#enter('truncating')
       this.#effects.emit({ kind: 'truncate', zxid })

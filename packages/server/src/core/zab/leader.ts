@@ -279,7 +279,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   #onAck(id: number, learner: LearnerState, zxid: number): void {
     if (counterOf(zxid) === 0) return this.#onAckNewLeader(id, learner, zxid)
     if (!hasOurHistory(learner)) {
-      return this.#close(id, 'ACK of a proposal before that of NEWLEADER')
+      return this.#close(id, 'the learner acknowledged a proposal before it acknowledged NEWLEADER')
     }
     if (zxid > this.state.lastLoggedZxid) {
       return this.#close(id, `ACK of ${formatZxid(zxid)}, which was never proposed`)
@@ -476,7 +476,9 @@ function findRefusalReason(
     if (present === sid && now - heardAt < tickMs) return `server ${sid} is already connected`
   }
   const late = phase !== 'discovery' && epoch > newEpoch
-  return late ? `it accepted epoch ${epoch}, this leader has ${newEpoch}` : undefined
+  return late
+    ? `it has accepted epoch ${epoch}, which is newer than this leader's epoch ${newEpoch}`
+    : undefined
 }
 
 /** Returns the reason for closing a learner that has been silent for `limitMs`. */

@@ -127,7 +127,8 @@ function planFromLog(peerZxid: number, view: SyncView, isEpochZero: boolean): Sy
   const { upToZxid, log, logBytes, snapshotBytes, snapshotSizeFactor } = view
   if (snapshotSizeFactor < 0)
     return snap('snapshotSizeFactor turns off synchronization from the log')
-  if (log === undefined || logBytes === undefined) return snap('the log does not reach back')
+  if (log === undefined || logBytes === undefined)
+    return snap('the log does not reach back to the last zxid of the learner')
   if (logBytes > snapshotBytes * snapshotSizeFactor) {
     return snap(
       `${logBytes} bytes of log are too large compared with a snapshot of ${snapshotBytes} ` +

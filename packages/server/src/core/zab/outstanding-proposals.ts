@@ -33,7 +33,7 @@ export class OutstandingProposals {
     state.lastLoggedZxid = zxid
     state.proposals.push({ zxid, data, proposedAt: now })
     if (list !== undefined) {
-      assert(state.change === null, 'the list of servers is changed once at a time')
+      assert(state.change === null, 'only one reconfiguration is in progress at a time')
       state.change = { zxid, list }
     }
     this.#send(state.followers, { type: PacketType.proposal, zxid, data })

@@ -72,7 +72,7 @@ const CASES = [
     [FIRST],
     [
       `nn1: ${IS_ACTIVE}`,
-      'nn2: the controller of nn1 holds the lock. This one takes over once that is free',
+      'nn2: the controller of nn1 holds the lock. This controller takes over once the lock is free',
     ],
   ],
   [
@@ -380,7 +380,7 @@ const CASES = [
     [
       'nn1: the NameNode (process 42) has not answered for 12.0 s. It keeps its role because it ' +
         'is busy: it used 11.5 s of processor time',
-      'nn2: the controller of nn1 holds the lock. This one takes over once that is free',
+      'nn2: the controller of nn1 holds the lock. This controller takes over once the lock is free',
     ],
   ],
 ]

@@ -115,8 +115,8 @@ const ROWS: readonly Row[] = [
       ? {
           since: roleAt,
           reason:
-            `the controller of ${holder ?? 'another NameNode'} holds the lock. This one takes over ` +
-            'once that is free',
+            `the controller of ${holder ?? 'another NameNode'} holds the lock. This controller takes over ` +
+            'once the lock is free',
         }
       : undefined,
   ({ last }) => ({ since: last.at, reason: `under way: ${describeDeed(last)}` }),

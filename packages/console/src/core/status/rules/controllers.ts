@@ -66,7 +66,9 @@ function withoutController(
     const key = `dfs.ha.zkfc.port.${nameservice}.${id}`
     const remedy =
       `compare ${key} in hdfs-site.xml of this host and of ${host}, and correct the wrong one` +
-      (lock === undefined ? `. If this one is right, on ${host}: systemctl start baton-zkfc` : '')
+      (lock === undefined
+        ? `. If the value on this host is right, run on ${host}: systemctl start baton-zkfc`
+        : '')
     return [
       { about, why, remedy, gist: `the controller of ${id} is not at the configured address` },
     ]

@@ -49,7 +49,7 @@ export const OUTAGE_RULES: readonly Rule[] = [
     find: view =>
       frozen(view).map(({ id, host }) => ({
         about: id,
-        why: 'its own controller has frozen it, because it reaches neither the JournalNodes nor the coordination service, and another NameNode may be active by now',
+        why: 'its own controller has frozen it. The controller reaches neither the JournalNodes nor the coordination service, so another NameNode may be active by now',
         remedy: `restore the network of ${host}, or start the missing components listed below. The NameNode then continues, or is killed if another one has taken over`,
         never: 'resume it by hand (kill -CONT): clients could read old data from it',
         gist: `${id} is frozen`,
@@ -207,7 +207,7 @@ function inTransition(view: View, { node, transition }: Transition): Found {
     : `Its controller waits as long as the NameNode makes progress, and otherwise gives up in ${ageText(leftMs)}`
   const progress = progressText(view, transition)
   if (to === 'active') {
-    const why = `it has been becoming active for ${ageText(runningMs)} and is still reading edits. ${progress}`
+    const why = `it began to become active ${ageText(runningMs)} ago and is still reading edits. ${progress}`
     return { about: id, why, remedy: `wait. ${limit}`, never: FORCED, gist: `${id} is catching up` }
   }
   const why = `it has been stepping down for a switchover for ${ageText(runningMs)}, and has to finish other work first, such as saveNamespace. ${progress}`

@@ -27,7 +27,7 @@ export const PAUSE_RULES: readonly Rule[] = [
             if (!isAlive || known.length === pauses.length) return []
             const why =
               'it is running but has not confirmed the pause, so it may still start a failover'
-            const remedy = `repeat baton pause. If it is Hadoop's own, which does not support pauses, stop it on ${host} until the pause is over`
+            const remedy = `repeat baton pause. Hadoop's own controller does not support pauses: if this is one, stop it on ${host} until the pause is over`
             return [{ about: `controller of ${id}`, why, remedy }]
           }),
   },

@@ -85,7 +85,7 @@ export const ROLE_RULES: readonly Rule[] = [
       const named = election.breadcrumb
       if (named === active.id) return []
       const what = named === undefined ? 'nobody' : named
-      const why = `the next failover would fence ${what} in place of ${active.id}, so that two could be active (znode ActiveBreadCrumb)`
+      const why = `the znode ActiveBreadCrumb names ${what}, although ${active.id} is active. The next failover would not fence ${active.id}, so two NameNodes could be active`
       const remedy =
         'make the other NameNode active once, which corrects the znode: baton switchover'
       const never = 'restart a controller before that'

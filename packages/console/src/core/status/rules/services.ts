@@ -143,7 +143,7 @@ export const MISSING_MEMBER_RULES: readonly Rule[] = [
         view.electionState === undefined
           ? 'no server answers'
           : "the controllers' znode does not exist"
-      const why = `the configuration of this host names ${servers}, where ${what}. The controllers are working, with other settings`
+      const why = `the configuration of this host names ${servers}, where ${what}. The controllers are working, so they must use different settings`
       const remedy =
         'do not start or format anything. Correct ha.zookeeper.quorum or ha.zookeeper.parent-znode in' +
         ` core-site.xml of this host: the file of ${participant?.host} is correct`
