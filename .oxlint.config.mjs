@@ -1,12 +1,12 @@
 /**
- * Rules of the design (packages/README.md) that a machine keeps, beside the usual ones.
+ * Lint rules: the usual ones, and rules that enforce the design described in packages/README.md.
  */
 import { globSync } from 'tinyglobby'
 
-/** Who may import whom: packages of one floor never meet. A newcomer reads this table first. */
-const FLOORS = {
+/** Lists what each package may import. Packages of the same layer never import each other. */
+const LAYERS = {
   runtime: [],
-  // For tests: no other package may import it.
+  // Only tests may import the simulation package.
   simulation: ['runtime'],
   jute: [],
   security: [],
@@ -24,10 +24,13 @@ const FLOORS = {
   ],
 }
 
-/** What decides stands in `core/` of its package: synchronous, told the time, free of the world. */
+/** The `core/` folders hold decision logic. It is synchronous, does no I/O and reads no clock. */
 const CORES = 'packages/*/src/core/**'
 
-/** Where the real world is allowed. All else runs on the interfaces of `runtime`, simulated too. */
+/**
+ * The files that may use Node's I/O and timers directly. All other source files use the interfaces
+ * of the `runtime` package, so that they can also run in the simulation.
+ */
 const WORLDLY = [
   'packages/cli/**',
   'packages/*/src/node/**',
@@ -56,7 +59,7 @@ const IN_CORES = [
   ...banned(['process'], 'a value given to the constructor'),
 ]
 
-/** The interfaces of `runtime`, which a core is not given. */
+/** The I/O and clock interfaces of the `runtime` package. Code in `core/` must not use them. */
 const WORLD = Object.fromEntries(
   ['Runtime', 'Clock', 'Network', 'Disk', 'Exec'].map(name => [
     name,
@@ -64,7 +67,7 @@ const WORLD = Object.fromEntries(
   ]),
 )
 
-/** These are functions of their input; chance comes from `Random`. */
+/** Allows only deterministic parts of `node:crypto`. Random values must come from `Random`. */
 const ONLY_HASHES = {
   name: 'node:crypto',
   allowImportNames: [
@@ -74,13 +77,13 @@ const ONLY_HASHES = {
   message: 'Use `runtime.random`.',
 }
 const PROGRAMS = { name: 'node:child_process', message: 'Use execa.' }
-const importRule = (floor, more = []) => {
-  const lower = FLOORS[floor].flatMap(name => [`!@baton/${name}`, `!@baton/${name}/**`])
+const importRule = (layer, more = []) => {
+  const lower = LAYERS[layer].flatMap(name => [`!@baton/${name}`, `!@baton/${name}/**`])
   const group = ['@baton/*', '@baton/*/**', ...lower]
-  const floors = { group, message: `${floor} may import only: ${FLOORS[floor].join(', ') || '-'}` }
+  const layers = { group, message: `${layer} may import only: ${LAYERS[layer].join(', ') || '-'}` }
   return [
     'error',
-    { paths: more.length === 0 ? [PROGRAMS] : [ONLY_HASHES], patterns: [floors, ...more] },
+    { paths: more.length === 0 ? [PROGRAMS] : [ONLY_HASHES], patterns: [layers, ...more] },
   ]
 }
 const NO_NODE = {
@@ -95,14 +98,14 @@ const NO_NODE = {
   ],
   message: 'Use Network, Disk, Exec, Clock or Random.',
 }
-const imports = Object.keys(FLOORS).flatMap(floor => {
-  const files = [`packages/${floor}/src/**`]
+const imports = Object.keys(LAYERS).flatMap(layer => {
+  const files = [`packages/${layer}/src/**`]
   return [
-    { files, excludeFiles: TESTS, rules: { 'no-restricted-imports': importRule(floor) } },
+    { files, excludeFiles: TESTS, rules: { 'no-restricted-imports': importRule(layer) } },
     {
       files,
       excludeFiles: [...TESTS, ...WORLDLY],
-      rules: { 'no-restricted-imports': importRule(floor, [NO_NODE]) },
+      rules: { 'no-restricted-imports': importRule(layer, [NO_NODE]) },
     },
   ]
 })
@@ -125,12 +128,12 @@ const config = {
     'typescript/no-non-null-assertion': 'error',
     'unicorn/no-new-array': 'off',
     'unicorn/prefer-string-starts-ends-with': 'off',
-    // It would take away the copy of a list that changes while a loop goes over it.
+    // This rule would forbid copying an array that is modified while a loop iterates over it.
     'unicorn/no-useless-spread': 'off',
   },
   overrides: [
     ...imports,
-    // It runs before anything is installed.
+    // This script runs before the dependencies are installed, so it cannot use execa.
     { files: ['packages/cli/prepare.mjs'], rules: { 'no-restricted-imports': 'off' } },
     {
       files: ['packages/*/src/**'],
@@ -162,7 +165,8 @@ const config = {
   ],
 }
 
-// A path without files guards nothing, and an exception for it would wait for a file that needs none.
+// Fail if a pattern matches no file. A rule with such a pattern checks nothing, and an exception
+// with such a pattern would silently exempt a file that is added later.
 const patterns = config.overrides.flatMap(({ files, excludeFiles = [] }) => [
   ...files,
   ...excludeFiles,
@@ -173,10 +177,10 @@ for (const pattern of new Set(patterns)) {
   }
 }
 
-// A package without a floor could import anything.
+// Every package needs a row in LAYERS. Otherwise it could import any other package.
 for (const file of globSync('packages/*/package.json')) {
   const [, name] = file.split('/')
-  if (!(name in FLOORS)) throw new Error(`.oxlint.config.mjs: FLOORS has no row for ${name}`)
+  if (!(name in LAYERS)) throw new Error(`.oxlint.config.mjs: LAYERS has no row for ${name}`)
 }
 
 export default config
