@@ -12,9 +12,9 @@ const PHASES: Readonly<Record<Phase['name'], string>> = {
   activated: 'standby became active',
 }
 
-/** The scale is at least this long, so that a short outage does not fill the whole width. */
+/** The shortest span of the time axis, so that a short outage does not fill the whole width. */
 const SCALE_MIN_MS = 10_000
-/** Even a very short outage gets a visible bar. A narrow phase gets no separator. */
+/** Minimum widths: of an outage's bar, and of a phase that gets a separator line in that bar. */
 const WIDTH_MIN_PERCENT = 0.4
 const PHASE_MIN_PERCENT = 1.5
 
@@ -53,7 +53,7 @@ export function failovers({ failovers: all, problems, open, outageMs }: Shown): 
   )
 }
 
-/** The text for a list without failovers. It is more cautious if the history is incomplete. */
+/** Renders the text for an empty list of failovers. It says so if the history may be incomplete. */
 function noneYet(problems: readonly string[]): Element {
   const known =
     problems.length === 0 ? 'There has been no failover yet.' : 'No failover is known here.'
@@ -67,7 +67,7 @@ function soFar(durationMs: number): Failover['outage'] {
   return { durationMs, seenMs: durationMs, text: `${durationText(durationMs)} so far` }
 }
 
-/** Renders the axis that all bars share. */
+/** Renders the time axis that the outage bars of all failovers share. */
 function scale(longestMs: number): Child {
   const ends = ['0 s', durationText(longestMs)].map(text => element('span', {}, text))
   return element('p', { class: 'axis', 'aria-hidden': 'true' }, ends)
@@ -133,7 +133,10 @@ function phasesText(phases: readonly Phase[]): string {
   return texts.length === 0 ? '' : `Time until: ${texts.join(' · ')}`
 }
 
-/** Renders an outage. The unobserved part is pale: the outage began somewhere within it. */
+/**
+ * Renders an outage as a bar. If no controller saw the outage begin, the period in which it may
+ * have begun is drawn pale.
+ */
 function bar(
   phases: readonly Phase[],
   { durationMs, seenMs }: NonNullable<Failover['outage']>,

@@ -32,7 +32,7 @@ export function lanes(status: NameserviceStatus, periods: readonly ActivePeriod[
     )
     const since = own.find(({ untilMs }) => untilMs === null)?.fromMs ?? controller?.lock?.sinceMs
     const isLast = lastActive?.namenodeId === id
-    // A NameNode that does not answer may still be active, unless an event has ended its period.
+    // A NameNode that does not answer is drawn as perhaps active, because it may still be serving.
     const name = state === 'active' || isLast ? 'active' : state === null ? 'active perhaps' : ''
     const untilMs = isLast ? lastActive.untilMs : atMs
     const now = name !== '' && since !== undefined ? bar(name, span, since, untilMs) : undefined

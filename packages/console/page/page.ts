@@ -16,9 +16,15 @@ import {
 } from './verdict.ts'
 import { dayOf, sentence, timeOfDay } from './words.ts'
 
-/** Updates come once a second, but hung components can delay one by a few seconds. */
+/**
+ * The page warns after this long without an update. Updates come once a second, but a hung server
+ * in the cluster can delay one by a few seconds.
+ */
 const SILENT_AFTER_MS = 6_000
-/** A hidden tab polls rarely: only its title is visible, and browsers limit open connections. */
+/**
+ * The poll interval of a hidden browser tab. It is long because only the tab's title is visible,
+ * and browsers limit the number of open connections.
+ */
 const BACKGROUND_EVERY_MS = 30_000
 
 interface Update {

@@ -8,7 +8,10 @@ import { ageText } from '@baton/runtime'
 import { drawing, element, type Child } from './dom.ts'
 import { numberText } from './words.ts'
 
-/** `active` marks the active NameNode and the lock holder. `missing` needs attention. */
+/**
+ * How a component is highlighted in the diagram. `active` marks the active NameNode and the lock
+ * holder. `missing` marks a component that needs attention.
+ */
 type Grade = 'active' | 'well' | 'missing' | 'unknown'
 
 interface Part {
@@ -152,7 +155,7 @@ function fencingText({ fencing }: NameNodeStatus): string | undefined {
   return fencing && proof ? `${proof} ${ageText(fencing.ageMs)} ago` : undefined
 }
 
-/** Returns undefined if automatic failover is off. */
+/** Describes a NameNode's controller for the diagram. Undefined if automatic failover is off. */
 function controller({ id, controller: own }: NameNodeStatus, atMs: number): Part | undefined {
   if (own === null) return undefined
   const { address, isAlive, lock } = own

@@ -30,7 +30,10 @@ export function summarize(status: NameserviceStatus): Summary {
   return { name, tone, says: serving, more, hostLoss: lost }
 }
 
-/** Summarizes another cluster. Its events do not show whether a failover is possible. */
+/**
+ * Summarizes a nameservice of another cluster, which is known only from its controllers' events.
+ * Those events do not show whether a failover is possible.
+ */
 export function summarizeOtherCluster({ nameservice: name, active }: HeardNameservice): Summary {
   const more = 'According to the events of its controllers.'
   if (active === null) return { name, tone: 'alarm', says: 'NO NameNode is active', more }
@@ -41,7 +44,10 @@ export function sortByUrgency<T extends Summary>(all: readonly T[]): readonly T[
   return MOST_URGENT_FIRST.flatMap(tone => all.filter(one => one.tone === tone))
 }
 
-/** Renders the verdict of a single nameservice, or how many of several need attention. */
+/**
+ * Renders the page header: the verdict if there is one nameservice, or else the number of
+ * nameservices that need attention.
+ */
 export function verdict(all: readonly Summary[]): Element {
   const [first, second] = sortByUrgency(all)
   if (first === undefined) return header(NONE)
@@ -74,7 +80,7 @@ interface Finding {
   readonly about: string
   readonly why: string
   readonly remedy: string | null
-  /** An action that would do harm now. */
+  /** A warning about an action that the operator must not take, because it would do harm. */
   readonly never?: string | undefined
 }
 

@@ -20,11 +20,11 @@ import { HTTP_ADDRESS, STATE_DIRECTORY, ZKFC_KEYS } from './zkfc-settings.ts'
 import { readJaasLogin } from './zookeeper/zookeeper-jaas.ts'
 import { openZooKeeperTls } from './zookeeper/zookeeper-tls.ts'
 
-/** The settings that need no parsing beyond their rows in the tables of keys. */
+/** The configuration keys whose values are used as parsed, without further processing. */
 const KEYS = {
   ...CONTROLLER_KEYS,
   ...ZKFC_KEYS,
-  // The controller allows as much time to raise the epoch as a NameNode does.
+  // The controller uses a NameNode's timeouts when it raises the epoch on the JournalNodes.
   getJournalStateMs: QJOURNAL_MAJORITY_KEYS.getJournalStateMs,
   newEpochMs: QJOURNAL_MAJORITY_KEYS.newEpochMs,
 }
@@ -47,7 +47,7 @@ export interface ZkfcConfig extends Readonly<ValuesOf<typeof KEYS>> {
   readonly sasl?: BeginSaslLogin
   /** The size limits for RPC requests and responses. */
   readonly frameLimits: Pick<IpcClientOptions, 'requestBytesMax' | 'responseBytesMax'>
-  /** `newActiveTimeoutMs` comes from a file or from the command line, and is not the default. */
+  /** True if the operator has set `newActiveTimeoutMs` in a file or on the command line. */
   readonly isNewActiveTimeoutSet: boolean
   readonly sharedEdits: string
   readonly stateDirectory: string
@@ -99,7 +99,7 @@ export async function readZkfcConfig(
     webTls,
     ...(sasl && { sasl }),
     frameLimits: conf.readAll(FRAME_KEYS, problems),
-    // With a limit of 0, a dead NameNode is fenced like any other.
+    // A time limit of 0 turns off the check that the process is gone, so a dead NameNode is fenced.
     processEvidenceMs: values.fencesDeadProcess ? 0 : values.processEvidenceMs,
     isNewActiveTimeoutSet: conf.sourceOf(KEYS.newActiveTimeoutMs.key) !== 'default',
     sharedEdits: conf.getTrimmed('dfs.namenode.shared.edits.dir') ?? '',
@@ -150,7 +150,10 @@ function parentPath(conf: Configuration, nameserviceId: string): string {
   return parent.endsWith('/') ? `${parent}${nameserviceId}` : `${parent}/${nameserviceId}`
 }
 
-/** A value that is only a port uses the host of the controller's RPC address. */
+/**
+ * Reads the address for metrics and health. If only a port is configured, the host is taken from
+ * the controller's RPC address.
+ */
 function httpAddress(conf: Configuration, nameserviceId: string): Address | undefined {
   const value = conf.getTrimmed(HTTP_ADDRESS.key) ?? ''
   if (value === '') return undefined
@@ -166,7 +169,10 @@ function httpAddress(conf: Configuration, nameserviceId: string): Address | unde
   }
 }
 
-/** Hadoop's controller ignores this key, so an invalid value must not keep ours from starting. */
+/**
+ * Reads `hadoop.tmp.dir`. Hadoop's controller ignores this key, so an invalid value must not keep
+ * Baton's controller from starting.
+ */
 function temporaryDirectory(conf: Configuration): string {
   try {
     return conf.getPath('hadoop.tmp.dir') ?? '/tmp'
@@ -202,7 +208,7 @@ function parseAcl(conf: Configuration, text: string): readonly ACL[] {
   })
 }
 
-/** The value is a secret, so an error gives only the position of the invalid entry. */
+/** Parses `ha.zookeeper.auth`. The value is secret, so an error gives only an entry's position. */
 function parseAuth(text: string): ZkfcConfig['auth'] {
   return commaList(text).map((entry, at) => {
     const colon = entry.indexOf(':')

@@ -19,10 +19,12 @@ export interface NodeName {
   readonly address: string
 }
 
-/** A controller that may see only the first NameNode in a breadcrumb. */
+/** Another controller that may read only the first of several NameNodes in a breadcrumb. */
 export interface BreadcrumbReader {
   readonly namenodeId: string
-  /** True if the controller is Hadoop's. False if it does not answer, so that it may be. */
+  /**
+   * True if the controller is Hadoop's. False if it does not answer, so that its kind is unknown.
+   */
   readonly isForeign: boolean
   /** The NameNodes that this controller would not fence if it took over. */
   readonly misses: readonly string[]
@@ -70,10 +72,10 @@ export interface EventDetails {
   /** The result of checking whether the NameNode's recorded process still exists. */
   processEvidence: { readonly verdict: 'gone' | 'alive' | 'unknown'; readonly pid?: number }
   /**
-   * The verdict on a NameNode that does not answer or that waits for its disk. The first three
-   * verdicts prove a hang. `isEnded` says whether the process is killed, which needs another
-   * NameNode to be ready. `of` is the outstanding item, `cpuMs` is the CPU time used during the
-   * silence, and `threads` lists the deadlocked threads.
+   * The verdict on a NameNode that does not answer or that waits for its disk. `stopped`, `disk`
+   * and `deadlock` prove a hang. `isEnded` says whether the process is killed, which needs another
+   * NameNode to be ready. `of` says which request or disk wait is pending, `cpuMs` is the CPU time
+   * used during the silence, and `threads` lists the deadlocked threads.
    */
   silenceJudged: {
     readonly verdict: 'stopped' | 'disk' | 'deadlock' | 'busy' | 'idle' | 'unknown'
@@ -134,7 +136,10 @@ export interface EventDetails {
   activationEnded: { readonly outcome: 'active' | 'failed' | 'unknown' }
   standbyStarted: object
   standbyEnded: { readonly ok: boolean }
-  /** From the first sign of trouble (or the request) to the end, as this controller saw it. */
+  /**
+   * A failover has ended. The event covers the time from the first sign of trouble, or from the
+   * operator's request, as this controller saw it.
+   */
   failoverEnded: {
     readonly ok: boolean
     readonly from?: NodeName
@@ -175,8 +180,8 @@ export interface FailoverStep {
 export type EventKind = keyof EventDetails
 
 /**
- * The end of the `decision` text for a NameNode that stayed active while the lock was won again.
- * The history recognizes stored events by this text, so it must not change.
+ * The end of the message that is logged when a controller wins the lock again and its NameNode is
+ * still active. The history recognizes stored events by this text, so it must not change.
  */
 export const ALREADY_ACTIVE = 'is active already: it is not told again'
 
@@ -267,7 +272,7 @@ function attemptWord({ ok, method }: FenceAttempt): string {
   return fencesNothing(method) ? 'counts as fenced, though this method does nothing' : 'fenced'
 }
 
-/** The lease is not one of the configured methods, so it has no number. */
+/** Names a fencing attempt. Fencing by lease is not a configured method, so it has no number. */
 function methodWord({ attempt, number, methodCount }: EventOf<'fencingAttempt'>): string {
   return attempt.method === LEASE_METHOD
     ? 'lease of its own controller'

@@ -32,9 +32,12 @@ export interface FormatOptions {
   readonly interactive: boolean
   /** Asks whether to delete the znode's contents. Resolves to false for "no" or without input. */
   readonly confirm: (parentPath: string) => Promise<boolean>
-  /** Asks any other question in the same way. */
+  /** Asks the operator a yes-or-no question. Resolves to false for "no" or without input. */
   readonly ask: (question: string) => Promise<boolean>
-  /** The configured NameNodes. Their addresses identify them under another nameservice. */
+  /**
+   * The configured NameNodes. Their addresses are used to detect that they already take part in the
+   * election of another nameservice.
+   */
   readonly nodes: readonly NodeRef[]
   /** Prints a message for the operator. */
   readonly tell?: (text: string) => void

@@ -35,7 +35,7 @@ export interface ControllerReport {
   readonly nameNode: { readonly reported: string; readonly expected: string }
   /** The role in the election. `standby` means that another controller holds the lock. */
   readonly role: string
-  /** The elector's current task or phase, by its name in the core. */
+  /** The name of the elector's current task or phase, such as `backoff`. */
   readonly task: string
   readonly session: { readonly state: string; readonly id: string | null }
   /** The NameNode whose controller was last seen holding the lock. Null if none or unknown. */
@@ -101,7 +101,7 @@ export interface TransitionReport {
   readonly leftMs: number
   /** Whether the operator has configured the limit, so that progress does not extend it. */
   readonly isLimitFixed: boolean
-  /** This and `fileCount` are null until the NameNode's web port has reported them. */
+  /** `txid` and `fileCount` are null until the NameNode's web port has reported them. */
   readonly txid: number | null
   readonly fileCount: number | null
 }
@@ -249,7 +249,10 @@ export class Reporter {
     }
   }
 
-  /** The lease keeper never hears of a process that was not found, so its report lacks the cause. */
+  /**
+   * Returns the state of the lease, and adds the reason if the NameNode cannot be frozen. The lease
+   * keeper does not know that reason when the NameNode's process was not found.
+   */
   #lease(): LeaseReport | null {
     const lease = this.#sources.lease()
     const freezeProblem = this.#sources.freezeProblem()

@@ -27,7 +27,8 @@ export const ZKFC_KEYS = {
   /** The time limit for deleting the breadcrumb after the NameNode has confirmed standby. */
   crumbDeleteMs: row('baton.zkfc.breadcrumb-delete.limit.ms', ms(1), 2000),
   /**
-   * Whether to skip fencing a stored address that no longer resolves, if a new one is configured.
+   * Whether to skip fencing the address in the breadcrumb if its host name no longer resolves and
+   * the NameNode has a new configured address.
    */
   trustConfiguredAddress: row('baton.zkfc.breadcrumb.trust-configured-address', lenientFlag, false),
   fenceConnectTimeoutMs: row('baton.zkfc.graceful-fence.connect-timeout.ms', ms(1), 2000),
@@ -42,10 +43,14 @@ export const ZKFC_KEYS = {
       fencesDeadProcess: row('baton.zkfc.fence-dead-process', lenientFlag, false),
       /** An active NameNode that is proven to hang for this long is killed. 0 disables that. */
       hungLimitMs: row('baton.zkfc.hung-namenode.limit.ms', ms(), 12_000),
-      /** How long a busy NameNode may be silent. With 0, being busy earns it no extra time. */
+      /**
+       * How long a NameNode whose process is busy may go without answering. With 0, only the health
+       * timeout applies.
+       */
       busyLimitMs: row('baton.zkfc.busy-namenode.limit.ms', ms(), 300_000),
       /**
-       * How long evidence that our active NameNode was not replaced is valid. 0 disables the lease.
+       * The lease time. The controller freezes its active NameNode if it cannot confirm for this
+       * long that no other NameNode is taking over. 0 disables the lease.
        */
       leaseMs: row('baton.zkfc.lease.ms', lease, 4000),
       /** With 0, the fencing methods are rehearsed only at startup. */
@@ -54,7 +59,9 @@ export const ZKFC_KEYS = {
   ),
 }
 
-/** This key and the next need more parsing than their rows provide. See `config.ts`. */
+/**
+ * `STATE_DIRECTORY` and `HTTP_ADDRESS` are declared as text here, and are parsed in `config.ts`.
+ */
 export const STATE_DIRECTORY = row('baton.zkfc.state-dir', text, undefined, { unit: 'directory' })
 export const HTTP_ADDRESS = row('baton.zkfc.http-address', text, undefined, {
   unit: 'port, or host:port',

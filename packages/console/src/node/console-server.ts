@@ -22,9 +22,12 @@ export type Admission = HttpAnswer | (Pick<HttpAnswer, 'headers'> & { readonly s
 
 export interface ConsoleAccess {
   readonly logger: Logger
-  /** Without it, the server uses plain HTTP. */
+  /** The TLS key and certificate. If absent, the server uses plain HTTP. */
   readonly tls?: TlsSource
-  /** Without it, no login is required. `identify` must not reject because of a bad request. */
+  /**
+   * Authenticates requests. If absent, no login is required. `identify` must resolve with an error
+   * response for a bad request, and not reject.
+   */
   readonly logIn?: { identify(target: string, request: HttpRequest): Promise<Admission> }
 }
 

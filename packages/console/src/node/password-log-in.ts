@@ -15,7 +15,10 @@ export class PasswordLogIn {
     this.#known = known
   }
 
-  /** Parses `name:password` lines. For a bad file, returns an error text that quotes nothing. */
+  /**
+   * Parses `name:password` lines. For an invalid file it returns an error message, which never
+   * quotes the file because that could reveal a password.
+   */
   static read(text: string): PasswordLogIn | string {
     const known = new Set<string>()
     for (const [at, spaced] of text.split(/\r?\n/).entries()) {

@@ -24,7 +24,7 @@ export class EventQueue {
   #waiting: QueuedEvent[] = []
   /** How many events at the head of the queue are being written. */
   #takenCount = 0
-  /** How many were dropped while they were being written. */
+  /** How many events were dropped from the queue while they were being written. */
   #takenDroppedCount = 0
   #dropped: Dropped | undefined
   /** How many events were ever dropped. */

@@ -173,7 +173,10 @@ export class RedisEventSink {
     return toStreamEntry(event, { keyPrefix, source: this.#source, sequence })
   }
 
-  /** The entry has sequence 0, because it comes from the sink and not from the controller. */
+  /**
+   * Builds the stream entry that reports dropped events. Its sequence number is 0, because the sink
+   * creates it and not the controller.
+   */
   #droppedEntry({ last, count }: Dropped): StreamEntry {
     const { at, nameserviceId, namenodeId } = last
     const cause = 'the event store could not be written for too long'

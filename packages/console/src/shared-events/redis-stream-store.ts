@@ -63,7 +63,7 @@ export class RedisStreamStore implements StreamStore {
       maxRetriesPerRequest: 0,
       retryStrategy: () => null,
     })
-    // Only this event has the cause of a failed connect. The promise just rejects with "closed".
+    // Only the `error` event says why a connect failed. `connect()` just rejects with "closed".
     let cause: Error | undefined
     redis.on('error', (error: Error) => {
       cause = error

@@ -4,7 +4,7 @@ import type { ControllerEvent } from '@baton/zkfc'
 import type { Redis } from 'ioredis'
 import { fieldOf, plainError, type RedisStreamStore } from './redis-stream-store.ts'
 
-/** The limit per nameservice. It covers many failovers, or some hours of failing retries. */
+/** How many events are kept per nameservice: enough for many failovers, or hours of retries. */
 const EVENTS_MAX = 5_000
 /** How many entries one request reads. */
 const PAGE_LENGTH = 1_000

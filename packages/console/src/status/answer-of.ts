@@ -32,7 +32,7 @@ export async function toAnswer<T>(asked: Promise<T>): Promise<Answer<T>> {
     if (error instanceof NotInAnswer || error instanceof ProtocolError) {
       return { kind: 'withheld', why: error.message }
     }
-    // This does not count as silence, because the RPC query decides whether a NameNode is running.
+    // A failed HTTP request does not mark the NameNode as down. Only the RPC query decides that.
     if (error instanceof HttpError) {
       return { kind: 'withheld', why: 'its web port does not answer' }
     }

@@ -54,7 +54,10 @@ export class FencingRehearsal {
     }
   }
 
-  /** If `whyNot` gives a reason to skip the rehearsal, only the configuration is checked. */
+  /**
+   * Rehearses the fencing methods (a dry run). If `whyNot` gives a reason to skip the rehearsal,
+   * only the configuration is checked.
+   */
   async ask(whyNot: string | undefined): Promise<FencingFacts> {
     const known = { mistakes: this.#mistakes, methods: this.#fencer?.methodNames ?? [] }
     const { isOurs } = this.#options

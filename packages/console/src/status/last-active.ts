@@ -6,7 +6,10 @@ import { toActivePeriods } from '../web/active-periods.ts'
 import { atMostEvery } from './at-most-every.ts'
 import type { LastActive } from '../core/status/facts.ts'
 
-/** The result is cached, because the files are large and change little during an outage. */
+/**
+ * How long the last active NameNode is cached. The event files are large, and change little during
+ * an outage.
+ */
 const ASKED_EVERY_MS = 5_000
 
 export interface LastActiveOptions {
@@ -50,7 +53,8 @@ export function findLastActive(
   const last = toActivePeriods(roleChanges(all, nodes)).at(-1)
   if (last !== undefined) {
     const { namenode: namenodeId, fromMs, untilMs } = last
-    // If the controller died with its NameNode, no event records the end. Use its last event.
+    // If the controller died together with its NameNode, no event says when the NameNode stopped
+    // being active. The time of that controller's last event is used instead.
     const lastEvent = all.findLast(event => event.namenodeId === namenodeId)
     seen.push({ namenodeId, untilMs: untilMs ?? lastEvent?.at ?? fromMs ?? 0 })
   }
@@ -62,8 +66,9 @@ export function findLastActive(
 const LOCK_EVENTS: ReadonlySet<string> = new Set(['lockHeldByOther', 'lockAcquired', 'lockLost'])
 
 /**
- * If the last lock event shows a local controller waiting for another's lock, the holder counts
- * as active until the local controller's last heartbeat.
+ * Infers the last active NameNode from a standby controller on this host. If that controller last
+ * saw another one hold the lock, the holder's NameNode counts as active until the standby
+ * controller's last heartbeat.
  */
 function findWatchedHolder(
   events: readonly ControllerEvent[],

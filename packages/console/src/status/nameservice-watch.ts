@@ -211,7 +211,8 @@ export class NameserviceWatch {
     const first = await Promise.all(this.#parts.map(part => this.#askNameNode(part)))
     const active = first.flatMap((node, at) => (isActive(node) ? [at] : []))
     const found = active.length < 2 ? first : await this.#askActiveAgain(first, active)
-    // Only the superuser may check health, so an answer means that this is the controllers' user.
+    // Only the HDFS superuser may call monitorHealth. So if a NameNode answered that call, this
+    // process is taken to run as the same user as the controllers.
     const isControllerUser = found.some(({ health }) => health.kind === 'told')
     return Promise.all(
       this.#parts.map(async ({ fencing }, at) => {
@@ -256,9 +257,9 @@ export class NameserviceWatch {
   }
 
   /**
-   * Two "active" answers may be from before and after a failover. So this queries those NameNodes
-   * one after the other, and the first one again at the end. If all still report active, they
-   * really were active at the same time.
+   * Checks whether several NameNodes really are active at once. One "active" answer could be from
+   * before a failover and another from after it. So these NameNodes are queried one after the
+   * other, and the first one again at the end. All of them must still report active.
    */
   async #askActiveAgain(
     found: readonly Asked[],
@@ -289,7 +290,10 @@ interface Coordination {
   close(): Promise<void>
 }
 
-/** Resolves with undefined if plain HTTP is available, or if the key stores cannot be read. */
+/**
+ * Sets up TLS for the NameNodes' web ports. Resolves with undefined if plain HTTP is available, or
+ * if the key stores cannot be read.
+ */
 async function openHttpsNetwork({
   conf,
   runtime,
@@ -310,7 +314,8 @@ async function openCoordination(
   const own = target?.conf ?? conf
   const read = (from: Configuration) => readZkfcConfig(from, nameservice, runtime)
   try {
-    // This user may not be allowed to read the password file. Most znodes are readable without it.
+    // The current user may not be allowed to read the file in `ha.zookeeper.auth`. Continue without
+    // credentials then, because most znodes are readable without them.
     const config = await read(own).catch((error: unknown) => {
       const isForbidden = error instanceof ConfigurationError && /EACCES/.test(error.message)
       if (isForbidden) return read(own.with([['ha.zookeeper.auth', '']]))

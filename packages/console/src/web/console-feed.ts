@@ -6,14 +6,16 @@ const POLL_EVERY_MS = 1_000
 /** The poll interval during and shortly after a failover, so that its end is shown at once. */
 const FAST_POLL_MS = 250
 const MOVING_MS = 5_000
-/** Polls may overlap, because a hung component makes a poll take 2 s. */
+/** How many status polls may run at once. They overlap when a hung server delays each by 2 s. */
 const POLLS_MAX = 3
 
 export type Message = 'status' | 'history'
 
 /** A client that receives every update. */
 export interface Viewer {
-  /** True if the viewer has not consumed the previous updates. It later gets only the newest. */
+  /**
+   * True if the viewer has not read the previous updates yet. It later gets only the newest one.
+   */
   readonly isBehind: boolean
   /** Sends an update. `text` is one line of JSON. */
   show(message: Message, text: string): void
@@ -55,7 +57,7 @@ export class ConsoleFeed {
     const history = this.#shown.get('history')
     if (history !== undefined) viewer.show('history', history)
     const status = this.#shown.get('status')
-    // An old status could show a NameNode as active that has died since.
+    // Send the cached status only if it is fresh. An old one could show a dead NameNode as active.
     if (status !== undefined && this.#isFresh) viewer.show('status', status)
     this.#cancel ??= this.#clock.every(FAST_POLL_MS, () => this.#onTick())
     this.#onTick()

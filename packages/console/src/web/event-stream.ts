@@ -1,7 +1,10 @@
 import type { HttpReader } from '@baton/runtime'
 import type { Message, Viewer } from './console-feed.ts'
 
-/** Sends server-sent events to one browser. A slow browser gets only the newest of each kind. */
+/**
+ * Sends server-sent events to one browser. If the browser reads slowly, it gets only the newest
+ * status and the newest history.
+ */
 export class EventStream implements Viewer {
   readonly #reader: HttpReader
   readonly #waiting = new Map<Message, string>()

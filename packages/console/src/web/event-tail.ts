@@ -1,6 +1,6 @@
 import type { ControllerEvent, EventsPage, EventsRequest } from '@baton/zkfc'
 
-/** This limit covers many failovers, or some hours of failing retries. */
+/** How many events are kept per controller: enough for many failovers, or hours of retries. */
 const EVENTS_MAX = 5_000
 
 /** Follows the events of one controller. It reads the newest page first, then only new events. */

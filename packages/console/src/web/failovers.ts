@@ -21,7 +21,7 @@ export interface ConsoleHistory {
   readonly problems: readonly string[]
   /** Sorted with the newest first. */
   readonly failovers: readonly Failover[]
-  /** The periods in which each NameNode was active. The name is part of the JSON format. */
+  /** The periods in which each NameNode was active. The JSON format fixes the field's name. */
   readonly turns: readonly ActivePeriod[]
   /** The nameservices of other clusters, whose components are not queried. */
   readonly heard: readonly HeardNameservice[]

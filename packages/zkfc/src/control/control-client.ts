@@ -19,7 +19,10 @@ export type ControllerAnswer<T> =
   /** The call failed: there was no connection, no login, or no answer in time. */
   | { readonly kind: 'silent'; readonly why: string; readonly error: IpcError }
 
-/** The client for all requests to a controller. A peer's failure is a result, not a rejection. */
+/**
+ * The client for all requests to a controller. A failed request resolves with a result that
+ * describes the failure, and does not reject.
+ */
 export class ControlClient {
   readonly #ipc: IpcClient
   readonly #options: CallOptions
@@ -55,15 +58,16 @@ export class ControlClient {
   }
 
   /**
-   * Tells the controller that the next request to cede is part of a switchover, so that it waits for a
-   * slow step-down and its NameNode is not fenced. `isExpected: false` withdraws the announcement.
+   * Tells the controller that the next cedeActive request belongs to `baton switchover`. The
+   * controller then waits for a slow transition to standby, so that its NameNode is not fenced.
+   * `isExpected: false` withdraws the announcement.
    */
   announceSwitchover(address: Address, isExpected: boolean): Promise<ControllerAnswer<Empty>> {
     return this.#ask(address, ControlProtocol.announceSwitchover, { isExpected })
   }
 
   /**
-   * Asks the controller to activate its NameNode. Hadoop's controller supports this and cedeActive.
+   * Asks the controller to make its NameNode active. Hadoop's controller supports this call too.
    */
   gracefulFailover(address: Address): Promise<ControllerAnswer<Empty>> {
     return this.#ask(address, ZKFCProtocol.gracefulFailover, {})

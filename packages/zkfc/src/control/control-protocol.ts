@@ -9,17 +9,20 @@ import type { PauseRequest, ResumeRequest } from './pause-requests.ts'
  */
 export const ControlProtocol = {
   name: CONTROL_PROTOCOL,
-  /** This and `getEvents` are read-only, and are open to every client that may connect. */
+  /** `getControllerStatus` and `getEvents` are read-only, so any client may call them. */
   getControllerStatus: defineJsonMethod<Empty, ControllerReport>(
     CONTROL_PROTOCOL,
     'getControllerStatus',
   ),
   getEvents: defineJsonMethod<EventsRequest, EventsPage>(CONTROL_PROTOCOL, 'getEvents'),
-  /** This and the next three methods are only for administrators, like `gracefulFailover`. */
+  /** Only administrators may call `pause`, `resume`, `retry` and `announceSwitchover`. */
   pause: defineJsonMethod<PauseRequest, ControllerReport>(CONTROL_PROTOCOL, 'pause'),
   resume: defineJsonMethod<ResumeRequest, ControllerReport>(CONTROL_PROTOCOL, 'resume'),
   retry: defineJsonMethod<Empty, ControllerReport>(CONTROL_PROTOCOL, 'retry'),
-  /** Sent to the controller of the active NameNode, before and after `baton switchover` moves the role. */
+  /**
+   * `baton switchover` sends this to the active NameNode's controller before and after it moves the
+   * active role.
+   */
   announceSwitchover: defineJsonMethod<{ readonly isExpected: boolean }, Empty>(
     CONTROL_PROTOCOL,
     'announceSwitchover',

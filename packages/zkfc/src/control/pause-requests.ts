@@ -11,7 +11,7 @@ export interface Pause {
 
 /** A pause as controllers store it and exchange it. */
 export interface PauseRecord extends Pause {
-  /** When the pause was last changed or ended. Of two records, the later one wins. */
+  /** When the pause was last changed or ended. Of two records for one pause, the later wins. */
   readonly changedMs: number
   /** Set when the pause is over and a controller has since confirmed which NameNode is active. */
   readonly isSettled?: true
@@ -20,7 +20,7 @@ export interface PauseRecord extends Pause {
 export interface PauseRequest {
   readonly namenodeId?: string
   readonly reason: string
-  /** At most `PAUSE_MS_MAX` from now, so that a forgotten pause does not last forever. */
+  /** When the pause ends: at most `PAUSE_MS_MAX` from now, so that a forgotten pause expires. */
   readonly untilMs: number
 }
 

@@ -74,7 +74,10 @@ export interface ActivationState {
   phase: ActivationPhase
   /** The step to continue with once the lock is verified. */
   next: Step
-  /** Grows when an attempt starts or is revoked, so that late replies can be recognized. */
+  /**
+   * The number of the current attempt. It is incremented when an attempt starts or is revoked, so
+   * that late replies can be recognized.
+   */
   attempt: number
   startedMs: number
   breadcrumbVersion: number
@@ -82,12 +85,12 @@ export interface ActivationState {
   namesOwn: boolean
   /** The NameNodes that still have to be fenced, in order. */
   toFence: readonly NodeRef[]
-  /** The id of the running fence, graceful or not, or 0. */
+  /** The id of the running fencing operation (graceful or forced), or 0 if there is none. */
   fencing: number
   fencingSinceMs: number
   /** The outcome as a message: why the attempt failed, or what the NameNode confirmed. */
   text: string
-  /** The previous active NameNode. It is reported in the `failoverEnded` event, as `steps` is. */
+  /** The previous active NameNode, for the `failoverEnded` event. */
   from: NodeName | null
   steps: FailoverStep[]
 }
@@ -122,7 +125,7 @@ export interface ActivationOwner {
   isBreadcrumbUpToDate(isThere: boolean): boolean
   /** Whether this controller has frozen its own NameNode. */
   readonly isFrozen: boolean
-  /** The breadcrumb has to be updated before the activation goes on. */
+  /** Called if the breadcrumb has to be updated before the activation can continue. */
   onBreadcrumbOutdated(): void
   /** Called when the controller has won the lock. */
   onAttemptStarted(): void
@@ -179,13 +182,19 @@ export class Activation implements SessionUser {
     return this.state.phase
   }
 
-  /** True from winning the lock until the confirmation. False while the activation is revoked. */
+  /**
+   * Whether an activation is in progress: from winning the lock until the NameNode is confirmed
+   * active. False while a failed activation is being revoked.
+   */
   get isUnderWay(): boolean {
     const { phase } = this.state
     return phase !== 'off' && phase !== 'givingUp' && phase !== 'surrender'
   }
 
-  /** Whether the attempt has gone beyond reading the breadcrumb. A pause then lets it finish. */
+  /**
+   * Whether the activation has gone beyond reading the breadcrumb. If so, a pause that begins now
+   * lets the activation finish.
+   */
   get hasActed(): boolean {
     return this.state.phase !== 'off' && this.state.next !== 'readCrumb'
   }
@@ -209,7 +218,8 @@ export class Activation implements SessionUser {
   }
 
   /**
-   * While disconnected, an attempt may continue only as long as the session cannot have expired.
+   * When the activation must be given up. While ZooKeeper is disconnected, this is the earliest
+   * time at which the session can expire. Otherwise there is no deadline.
    */
   get deadline(): number {
     const isCutOff = this.#session.state.link === 'disconnected' && this.isUnderWay
@@ -428,7 +438,10 @@ export class Activation implements SessionUser {
     this.#nameNode.call({ call, purpose: 'activate', attempt: this.state.attempt })
   }
 
-  /** The check of the lock is valid only now, so the call must not wait behind another call. */
+  /**
+   * Sends transitionToActive directly after the lock check. If another call to the NameNode is
+   * pending, the check would be stale by then, so the activation goes back to the step `open`.
+   */
   #transition(): void {
     if (this.#nameNode.isBusy) return this.#proceed('open')
     this.#call('active')
@@ -465,7 +478,8 @@ export class Activation implements SessionUser {
 
   #onStateBefore(outcome: CallOutcome): void {
     if (!outcome.ok || outcome.state !== 'active') return this.#call('open')
-    // The NameNode may be active by a call of an earlier attempt, and the next call sends it to standby.
+    // The NameNode may be active only because of an earlier attempt, and a queued call may be about
+    // to send it to standby. So check its state again after that call.
     if (this.#nameNode.isBusy) return this.#proceed('open')
     this.#nameNode.expect('active')
     this.state.text = `${this.#settings.localName} ${ALREADY_ACTIVE}`
@@ -536,7 +550,7 @@ export class Activation implements SessionUser {
     this.#revoke()
   }
 
-  /** The lock is lost together with the session. */
+  /** Called when the ZooKeeper session has ended, which also releases the lock. */
   onSessionGone(cause: string): void {
     const { isUnderWay } = this
     this.state.text = cause
@@ -553,7 +567,9 @@ export class Activation implements SessionUser {
     this.#revoke()
   }
 
-  /** Cancels the pending steps. A NameNode that was sent transitionToActive is sent to standby. */
+  /**
+   * Cancels the activation. If transitionToActive was already sent, transitionToStandby follows.
+   */
   #revoke(): void {
     const s = this.state
     s.attempt += 1

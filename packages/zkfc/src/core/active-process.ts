@@ -29,7 +29,7 @@ export interface ActiveProcessState {
   identity: ProcessIdentity | null
   /** The id of the running search, or 0. */
   recordingId: number
-  /** The number of searches during this connection. */
+  /** How often the NameNode's process was searched for since the health connection opened. */
   searchCount: number
   /** When the last search began. */
   searchedMs: number
@@ -54,7 +54,10 @@ export class ActiveProcess {
     this.#context = context
   }
 
-  /** Looks for the process, unless it is known, being looked for, or was recently not found twice. */
+  /**
+   * Starts a search for the NameNode's process, unless the process is known or a search is running.
+   * After two failed searches, it searches only every `SEARCH_AGAIN_MS`.
+   */
   record(): void {
     const s = this.state
     if (!s.isLinked || s.identity !== null || s.recordingId !== 0) return
@@ -79,14 +82,14 @@ export class ActiveProcess {
 
   onConnectionEnded(): void {
     this.state.isLinked = false
-    // A process that is found from now on may not be the one that reported active.
+    // Discard a running search: the process that it finds may not be the one that reported active.
     this.state.recordingId = 0
   }
 
   onConnectionNew(): void {
     const s = this.state
     s.isLinked = true
-    // This may be another process, so the old record proves nothing about it.
+    // A new connection may lead to a restarted NameNode, so forget the recorded process.
     s.identity = null
     s.recordingId = 0
     s.searchCount = 0
@@ -118,7 +121,10 @@ export class ActiveProcess {
     this.state.proof = null
   }
 
-  /** Returns undefined if the check will be repeated, or if this result was not expected. */
+  /**
+   * Handles the result of checking whether the NameNode's process is gone. Returns undefined if the
+   * check will be repeated, or if no such result was expected.
+   */
   onEvidence(input: Extract<InputBody, { kind: 'evidence' }>): 'gone' | 'unproven' | undefined {
     const { proof, identity } = this.state
     const { now } = this.#context

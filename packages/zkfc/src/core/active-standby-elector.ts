@@ -47,13 +47,13 @@ type ElectorTask =
   | 'monitor'
   | 'proveSync'
   | 'proveLock'
-  /** A `SessionUser` is using the session. */
+  /** Another component, such as the activation, has exclusive use of the ZooKeeper session. */
   | 'lent'
   | 'closing'
   | 'backoff'
-  /** Like `backoff`, but the controller keeps the lock while it waits. */
+  /** Fencing has failed. The controller keeps the lock and waits before it tries again. */
   | 'fenceAgain'
-  /** This controller may not contend for the lock, or another one goes first. */
+  /** The controller is not allowed to contend for the lock, or lets another one try first. */
   | 'heldBack'
   /** The election's parent znode is missing, and an operator has to create it again. */
   | 'awaitParent'
@@ -66,7 +66,10 @@ interface Task {
   readonly onDue?: () => void
 }
 
-/** The delay that lets the controller of an active NameNode, which may be starting, lock first. */
+/**
+ * How long a standby's controller waits before it contends for the lock. This gives the active
+ * NameNode's controller, which may still be starting, time to take the lock first.
+ */
 export const HEAD_START_MS = 3000
 const PARENT_EVERY_MS = 1000
 
@@ -92,9 +95,9 @@ export interface ElectorState {
    */
   newElection: 'no' | 'suspected' | 'awaited'
   /**
-   * Whether ZooKeeper may have lost the breadcrumb, so that its absence does not prove that no
-   * fencing is needed. Set if a session ended unexpectedly since our NameNode was last active, or
-   * if the parent znode was new when the controller started.
+   * Whether ZooKeeper may have lost the breadcrumb. A missing breadcrumb then does not prove that
+   * fencing is unnecessary. Set if a session ended unexpectedly since our NameNode was last active,
+   * or if the parent znode was new when the controller started.
    */
   mayHaveLostBreadcrumb: boolean
   /** The id of the pending read that finds the active NameNode for a graceful failover, or 0. */
@@ -111,7 +114,7 @@ export interface ElectionListener {
   chooseUser(): SessionUser
   /** Another controller holds the lock. */
   onStandby(): void
-  /** A restarted controller kept the role. */
+  /** Called when a restarted controller has kept the lock and its NameNode stays active. */
   onRoleResumed(): void
   /** The controller has left the election and has no session. */
   onElectionLeft(): void
@@ -138,7 +141,9 @@ export class ActiveStandbyElector {
   readonly #listener: ElectionListener
   /** The component that uses the session during the task `lent`. */
   #user: SessionUser | undefined
-  /** Set while a session from before a restart has not yet been shown to hold the lock. */
+  /**
+   * Set after a restart, while the controller checks that its stored session still holds the lock.
+   */
   #resumption: RoleResumption | undefined
 
   constructor(
@@ -298,7 +303,10 @@ export class ActiveStandbyElector {
     }
   }
 
-  /** Handles the end of the session and of its lock. That alone does not demote the NameNode. */
+  /**
+   * Handles the end of the ZooKeeper session, which also releases the lock. The NameNode is not
+   * sent to standby for this reason alone.
+   */
   #onSessionGone(cause: string): void {
     const s = this.state
     const wasClosing = this.session.state.link === 'closing'
@@ -494,7 +502,8 @@ export class ActiveStandbyElector {
   #onLockChanged(event: 'nodeDeleted' | 'nodeChanged'): void {
     const s = this.state
     if (s.task !== 'none' || !this.session.state.wanted || !this.session.isConnected) {
-      // The lock changed during another task. After a deletion it has to be verified again.
+      // The lock znode changed while another task was running. If it was deleted, it must be read
+      // again before the controller acts as its owner.
       if (event === 'nodeDeleted') this.session.distrust()
       return
     }
@@ -575,7 +584,9 @@ export class ActiveStandbyElector {
     return this.state.role === 'active'
   }
 
-  /** Whether no task is running that could change the role. */
+  /**
+   * Whether the elector is idle or only watching the lock, so that its role is not about to change.
+   */
   get isQuiet(): boolean {
     return this.state.task === 'none' || this.state.task === 'monitor'
   }
@@ -605,12 +616,17 @@ export class ActiveStandbyElector {
     this.#openLater(nextMs)
   }
 
-  /** The lock belongs to another controller, or to nobody. */
+  /**
+   * Called when a read has shown that the lock belongs to another controller, or does not exist.
+   */
   onLockLost(): void {
     this.state.role = 'neutral'
   }
 
-  /** Contends for the lock after `delayMs`. Returns false if the controller was not held back. */
+  /**
+   * Ends the task `heldBack`: the controller contends for the lock after `delayMs`. Returns false
+   * and does nothing if the elector is in another task.
+   */
   contend(delayMs = 0): boolean {
     if (this.state.task !== 'heldBack') return false
     if (delayMs === 0) this.#goOn()
@@ -618,7 +634,10 @@ export class ActiveStandbyElector {
     return true
   }
 
-  /** After a pause, catches up on the transition to standby that the pause suppressed. */
+  /**
+   * Checks the lock again after a pause. If another controller holds it, our NameNode now gets the
+   * transitionToStandby that was not sent during the pause.
+   */
   recheckLock(): void {
     const s = this.state
     if (!this.isQuiet || this.isActive) return

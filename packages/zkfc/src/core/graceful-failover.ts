@@ -97,7 +97,8 @@ export class GracefulFailover {
   }
 
   /**
-   * Whether other controllers may already have ceded. A pause then no longer stops the failover.
+   * Whether the failover has gone so far that other controllers may have ceded the active role.
+   * From then on, a pause no longer stops the failover.
    */
   get isMoving(): boolean {
     return this.state.phase !== 'idle' && this.state.phase !== 'reading'
@@ -208,7 +209,8 @@ export class GracefulFailover {
     const text = `cedeActive to the controller of ${s.asking} failed: ${input.outcome.text}`
     this.#context.event({ kind: 'decision', text })
     if (s.asking !== s.oldActive || s.early?.ok === true) return this.#askNext()
-    // That controller may have ceded although its reply was lost, so it is released with the rest.
+    // The other controller may have ceded although the call failed. So it is told to rejoin the
+    // election, like those that confirmed the request.
     s.ceded.push(s.asking)
     s.failure = { className: IO_EXCEPTION, message: text }
     this.#releaseAll()

@@ -38,7 +38,7 @@ export interface NameNodeSample {
 
 export interface DiskSample {
   readonly name: string
-  /** Reads, writes and flushes since the boot. */
+  /** The number of reads, writes and flushes that the disk has completed since the host booted. */
   readonly finishedCount: number
   readonly waitingCount: number
 }
@@ -56,9 +56,9 @@ export interface Silence {
 
 /** Samples that are further apart than this say nothing about the time between them. */
 export const GAP_MAX_MS = 3000
-/** Work is measured over this time. */
+/** The period over which the NameNode's CPU use, disk reads and edits are measured. */
 const WORK_SPAN_MS = 5000
-/** A fraction of one CPU. */
+/** A NameNode that uses at least this fraction of one CPU counts as busy. */
 const BUSY_SHARE = 0.05
 const BUSY_READ_BYTES_PER_MS = 1000
 
@@ -70,7 +70,10 @@ const PROOFS: readonly (readonly ['stopped' | 'disk' | 'deadlock', Proof])[] = [
   ['deadlock', isDeadlocked],
 ]
 
-/** Judges a silence from all samples since the unanswered request, the oldest first. */
+/**
+ * Decides whether a NameNode that does not answer is hung or busy. `samples` are all samples of its
+ * process since the unanswered request, the oldest first.
+ */
 export function judgeSilence(samples: readonly NameNodeSample[], silence: Silence): HangVerdict {
   const seen = seenThroughout(samples, silence)
   const how = seen && PROOFS.find(([, holds]) => holds(seen))?.[0]
@@ -83,7 +86,8 @@ export function judgeSilence(samples: readonly NameNodeSample[], silence: Silenc
 }
 
 /**
- * Returns the samples that cover the limit, or undefined if it has not passed or there is a gap.
+ * Returns the samples of the last `limitMs`. Returns undefined if the NameNode has not been silent
+ * for that long, or if the samples have a gap.
  */
 function seenThroughout(
   samples: readonly NameNodeSample[],
@@ -126,7 +130,10 @@ function hasDeadDisk(samples: readonly NameNodeSample[]): boolean {
   return states.some(disk => disk.isStill && disk.hasWork) || states.every(disk => disk.isStill)
 }
 
-/** Requires the same threads in at least two dumps, because some lock waits have a timeout. */
+/**
+ * Whether at least two thread dumps show the same deadlocked threads. One dump is not enough,
+ * because some lock waits end with a timeout.
+ */
 function isDeadlocked(samples: readonly NameNodeSample[]): boolean {
   const dumps = samples.flatMap(({ deadlock }) =>
     deadlock === undefined ? [] : [deadlock.join('\n')],

@@ -38,7 +38,7 @@ const OUTSTANDING = ['health', 'namespace', 'disk'] as const
 type Outstanding = (typeof OUTSTANDING)[number]
 
 export interface HangWatchState {
-  /** Since when each item has been outstanding, or Infinity if it is not. */
+  /** Since when each kind of request or disk wait has been pending, or Infinity if it is not. */
   outstanding: Record<Outstanding, number>
   /** The id of the pending namespace request, or 0. */
   namespaceId: number
@@ -48,7 +48,7 @@ export interface HangWatchState {
   sampleId: number
   sampleDueMs: number
   lastThoroughMs: number
-  /** When the process was last seen working while something was outstanding. */
+  /** When the process was last seen working while a request or a disk wait was pending. */
   busyMs: number
   /** The start of the silence that has been reported, or Infinity if none has. */
   reportedSinceMs: number
@@ -64,10 +64,13 @@ export interface HangWatchOwner {
 
 const ROUTINE_INTERVAL_MS = 2000
 const SAMPLE_INTERVAL_MS = 1000
-/** A thread dump halts all threads, so an answer that is only a little late does not trigger it. */
+/**
+ * How long a request must be unanswered before a thread dump is taken. A dump halts all threads of
+ * the NameNode, so a slightly late answer must not trigger one.
+ */
 const THOROUGH_AFTER_MS = 2000
 const THOROUGH_INTERVAL_MS = 4000
-/** More samples than any verdict needs. */
+/** How many samples of the process are kept. This is more than any hang verdict needs. */
 const SAMPLES_MAX = 60
 
 const newState = (): HangWatchState => ({
@@ -106,7 +109,7 @@ export class HangWatch {
     return Math.min(...Object.values(this.state.outstanding))
   }
 
-  /** Marks an item as outstanding. An item that is outstanding already keeps its earlier time. */
+  /** Records the start of a request or disk wait. If one is already pending, its time is kept. */
   onAsked(what: Outstanding): void {
     const s = this.state
     s.outstanding[what] = Math.min(s.outstanding[what], this.#context.now)
@@ -125,7 +128,7 @@ export class HangWatch {
     s.reportedSinceMs = Infinity
   }
 
-  /** Forgets all outstanding items and samples. */
+  /** Forgets all pending requests, disk waits and samples of the NameNode's process. */
   forget(): void {
     Object.assign(this.state, newState())
   }
@@ -170,8 +173,9 @@ export class HangWatch {
   }
 
   /**
-   * One request can wait for an unrelated disk while all others are served, as `refreshNodes` does
-   * for its hosts file. Such a wait counts only while the controller's own requests are stuck too.
+   * Removes harmless disk waits from a sample. One RPC can wait for an unrelated disk while all
+   * others are served, as `refreshNodes` does for its hosts file. Such a wait counts only while the
+   * controller's own requests are stuck too.
    */
   #withoutHarmlessWaits(sample: Omit<NameNodeSample, 'atMs'>): NameNodeSample {
     const { now: atMs } = this.#context
@@ -204,7 +208,8 @@ export class HangWatch {
     const successorSample = samples.findLast(sample => sample.hasSuccessor !== undefined)
     const hasSuccessor = successorSample?.hasSuccessor === true
     if (verdict.kind === 'hung' && hasSuccessor && successorSample.atMs < nowMs) {
-      // The successor was ready some seconds ago. It has to be ready now, so it is asked again.
+      // The standby was ready some seconds ago, but it must be ready at the moment of the kill. So
+      // take another sample now, which queries the standby again.
       s.lastThoroughMs = -Infinity
       s.sampleDueMs = nowMs
       return

@@ -69,8 +69,8 @@ export interface HealthMonitorState {
 }
 
 /**
- * How a verdict was reached. Only `refused` and `hung` can lead to a proof that the process is
- * gone, because a hung process has been killed.
+ * Why the health monitor reached its verdict. The controller tries to prove that the NameNode's
+ * process is gone only after `refused`, or after `hung`, in which case it has killed the process.
  */
 export interface HealthCause {
   readonly how: 'replied' | 'unhealthy' | 'refused' | 'hung' | 'silence' | 'error'
@@ -90,7 +90,10 @@ export interface HealthListener {
 
 type ConnectFailure = Extract<HealthInput, { kind: 'healthConnectFailed' }>['how']
 
-/** Closing its sockets takes a killed process a few ms, on a starved host some tens. */
+/**
+ * How long a connection that was closed without an answer is retried at once. A killed process
+ * closes its sockets within a few ms, or within tens of ms on an overloaded host.
+ */
 const QUICK_LIMIT_MS = 200
 const QUICK_PAUSE_MS = 10
 /** A tick that is later than this means that the controller's process was stalled. */
@@ -215,7 +218,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     s.fresh = true
     s.waiting = this.#context.nextId()
     this.watch.onAsked('health')
-    // The driver enforces the limit. The core's own deadline is a fallback.
+    // The code that connects enforces `limitMs` itself. This deadline is only a fallback.
     s.dueMs = Math.max(
       this.#context.now + limitMs,
       s.silentSinceMs + this.#settings.healthTimeoutMs,
@@ -252,7 +255,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   }
 
   /**
-   * Reports a new connection at its first answer. Until then the old process record stays valid.
+   * Reports a new connection to the listener when the NameNode first answers on it. Until then, the
+   * controller keeps the process identity that it recorded on the previous connection.
    */
   #answered(): void {
     if (!this.state.fresh) return
@@ -268,7 +272,8 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
       return this.#connectAfter(this.#settings.connectRetryIntervalMs)
     }
     this.#excludeOwnDelay()
-    // This shows neither life nor death, so keep trying until the health timeout expires.
+    // This failure does not show whether the NameNode is running, so retry until the health
+    // timeout.
     if (this.#context.now >= this.#timeoutAtMs()) return this.#giveUp({ how: 'silence', text })
     if (how === 'reset' && this.#mayAskAtOnce()) return this.#connectAfter(QUICK_PAUSE_MS)
     this.#connectAfter(this.#settings.connectRetryIntervalMs)
@@ -303,7 +308,7 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
   #timeoutAtMs(): number {
     const s = this.state
     const { healthTimeoutMs, busyLimitMs } = this.#settings
-    // No input announces the thaw, so check again after each interval.
+    // The monitor is not woken when a frozen NameNode is resumed, so it checks after each interval.
     if (s.isFrozen) return this.#context.now + this.#settings.checkIntervalMs
     const busyMs = Math.min(
       this.watch.state.busyMs + healthTimeoutMs,
@@ -380,14 +385,15 @@ export class HealthMonitor implements TransitionListener, HangWatchOwner {
     const s = this.state
     s.suspendedUntilMs = -Infinity
     if (!isAlive || (s.phase !== 'status' && s.phase !== 'health')) return
-    // The NameNode answered the transition, so the health call behind it gets a new timeout.
+    // The NameNode has answered the transition. The health call that waited for it gets a new
+    // timeout.
     this.#heard()
     s.dueMs = Math.max(s.dueMs, this.#context.now + this.#settings.healthTimeoutMs)
   }
 
   /**
-   * While this controller has frozen the process (SIGSTOP), its silence is ignored. Its exit is
-   * still noticed. After the thaw the NameNode gets the full timeout to answer.
+   * Records whether this controller has frozen the NameNode (SIGSTOP). A frozen NameNode's silence
+   * is ignored, but its exit is still noticed. After SIGCONT it gets the full timeout to answer.
    */
   setFrozen(isFrozen: boolean): void {
     const s = this.state

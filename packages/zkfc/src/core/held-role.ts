@@ -5,7 +5,7 @@ import type { ZkFailoverController } from './zk-failover-controller.ts'
 export type HeldRole =
   /** The controller holds the lock, and this process is active or about to become active. */
   | { readonly kind: 'held'; readonly identity: ProcessIdentity; readonly stage: RoleStage }
-  /** The role would be `held`, but the NameNode's process has not been found yet. */
+  /** The controller holds the lock, but has not yet identified its NameNode's process. */
   | { readonly kind: 'findingProcess' }
   /** The NameNode may be active, but the controller may not hold the lock. */
   | { readonly kind: 'lockLost' }
@@ -15,13 +15,15 @@ export type HeldRole =
 export type RoleStage = 'writingBreadcrumb' | 'activating' | 'active'
 
 /**
- * The role is held from the moment at which the breadcrumb is about to be written. From then on the
- * next controller has to fence this NameNode, so the lease is written together with the breadcrumb.
+ * Derives whether our NameNode holds the active role, for the lease. The role counts as held just
+ * before the breadcrumb is written. From then on the next controller has to fence this NameNode, so
+ * the lease is written together with the breadcrumb.
  */
 export function deriveHeldRole(controller: ZkFailoverController): HeldRole {
   const { elector, nameNode, process } = controller
   const stage = activationStage(controller) ?? (elector.isActive ? 'active' : undefined)
-  // After a hand-over the NameNode is not polled any more, so its confirmation has to be enough.
+  // A stopping controller no longer polls its NameNode after it has handed over the role. So a
+  // confirmed transitionToStandby also counts as evidence that the NameNode is not active.
   const isInactive = nameNode.reportsInactiveWithNoCallPending || nameNode.state.hasSteppedDown
   if (isInactive && (stage === undefined || stage === 'active')) return { kind: 'released' }
   if (stage === undefined) return { kind: 'lockLost' }

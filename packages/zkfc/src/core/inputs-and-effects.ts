@@ -107,7 +107,7 @@ export type HealthInput =
 export type HangInput =
   /** Any answer, even an error, shows that the namespace lock was free. */
   | { readonly kind: 'namespaceAnswered'; readonly id: number }
-  /** The sample is absent if the process cannot be inspected. */
+  /** A sample of the NameNode's process. `sample` is absent if the process cannot be inspected. */
   | {
       readonly kind: 'processSampled'
       readonly id: number
@@ -124,7 +124,7 @@ export interface Called {
 /** What the web port of our NameNode reports during a transition. */
 export interface ProgressSample {
   readonly txid: number
-  /** Files and directories. */
+  /** The number of files and directories in the NameNode's namespace. */
   readonly fileCount: number
   /** Processor time since the process started. */
   readonly cpuMs: number
@@ -222,7 +222,7 @@ export type InputBody =
   /** Pause records from the state file or from the znode in which controllers share them. */
   | { readonly kind: 'pausesReceived'; readonly records: readonly PauseRecord[] }
 
-/** Facts that the driver attaches to every input. */
+/** Facts that the I/O code attaches to every input of the controller's state machine. */
 export interface InputCircumstances {
   /** The time of the last contact on the current ZooKeeper session. Absent without a session. */
   readonly heardMs?: number
@@ -284,9 +284,15 @@ export type Effect =
   | Question<'gracefulFence'>
   /** Queries the state of another NameNode. Answered by `called`. */
   | Question<'askState'>
-  /** Checks that another controller is Baton's. Answered by `called`; `remote` means Hadoop's. */
+  /**
+   * Checks whether another controller is Baton's. The result arrives as the input `called`. A
+   * `remote` error there means that the controller is Hadoop's.
+   */
   | Question<'askController'>
-  /** Can another NameNode and its controller take over now? Answered by `successorFound`. */
+  /**
+   * Checks whether another NameNode and its controller can take over now. The result arrives as the
+   * input `successorFound`.
+   */
   | { readonly kind: 'findSuccessor'; readonly id: number }
   | { readonly kind: 'runFencing'; readonly id: number; readonly node: NodeRef }
   | { readonly kind: 'abortFencing'; readonly id: number }

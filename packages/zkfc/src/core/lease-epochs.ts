@@ -1,7 +1,7 @@
-/*
- * Compares the epochs that the JournalNodes have promised with a baseline: what they had promised
- * when nobody could have been taking over. The controller cannot ask its NameNode for its epoch, so
- * the baseline gives only bounds for it.
+/**
+ * Compares the JournalNodes' promised epochs with a baseline. The baseline holds their promised
+ * epochs from a time when no other controller could have been taking over. The controller cannot
+ * ask its NameNode for its writer epoch, so the baseline gives only bounds for that epoch.
  */
 
 /** One entry per JournalNode: its `promisedEpoch`, or null if it did not answer. */

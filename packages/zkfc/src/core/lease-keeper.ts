@@ -48,7 +48,7 @@ import type { WaitingClients } from './waiting-clients.ts'
  * and a newer epoch is no proof of a replacement until there has been new evidence.
  */
 export interface LeaseSettings {
-  /** The lease time L. */
+  /** The lease time: how long the NameNode may run without evidence that nobody is taking over. */
   readonly leaseMs: number
   readonly journalNodeCount: number
 }
@@ -66,7 +66,7 @@ export interface LeaseState {
   /** The id of the pending request for the NameNode's state, or 0. */
   ownStateId: number
 
-  /** When the request for the newest evidence was sent. */
+  /** When the controller sent the request whose answer last showed that nobody was taking over. */
   evidenceMs: number
   /** When the next round of requests is due. */
   roundMs: number
@@ -74,26 +74,35 @@ export interface LeaseState {
   probes: Probe[]
   /** The latest answer of each JournalNode. */
   epochs: (number | null)[]
-  /** What the JournalNodes had promised when nobody could have been taking over. */
+  /** The JournalNodes' promised epochs from a time when no other controller was taking over. */
   baseline: Epochs
-  /** The baseline was confirmed after the NameNode took its epoch, so a higher one is another's. */
+  /**
+   * Whether `baseline` was confirmed after our NameNode became active. If so, a higher promised
+   * epoch proves that another NameNode is taking over.
+   */
   isBaselineProof: boolean
 
   renewal: Renewal | null
-  /** When the last successful renewal was sent. -Infinity: the lease znode may be out of date. */
+  /**
+   * When the last successful write of the lease znode was sent. -Infinity means that the znode may
+   * be out of date.
+   */
   renewedMs: number
   /** The next renewal is not sent before this time. */
   renewMs: number
-  /** A successor may rely on the lease znode, so the lease must be kept even if renewals fail. */
+  /**
+   * Whether the lease znode may have been written. Another controller may then rely on it, so the
+   * NameNode must be frozen in time even if later writes of the znode fail.
+   */
   wasOffered: boolean
   isRecording: boolean
 
   frozenMs: number
   /** The process has been seen stopped since `frozenMs`. */
   isFreezeVerified: boolean
-  /** The last freeze had no effect, so no lease is offered. */
+  /** Whether the last SIGSTOP failed to stop the NameNode. No lease is offered in that case. */
   hasFreezeFailed: boolean
-  /** When the signal of this phase is sent again. */
+  /** When SIGSTOP or SIGKILL is sent to the NameNode again. */
   signalMs: number
   waitingClients: WaitingClients | null
   killReason: string
@@ -114,20 +123,32 @@ interface Probe {
 interface Renewal {
   readonly id: number
   readonly sentMs: number
-  /** The epochs that were known when the renewal was sent. Its success makes them the baseline. */
+  /**
+   * The JournalNodes' promised epochs as known when this write of the lease znode was sent. They
+   * become the baseline for later comparisons if the renewal succeeds.
+   */
   readonly epochs: Epochs
 }
 
-/** A successor waits this much longer than L, to allow for clocks that run at different rates. */
+/**
+ * The controller that takes over waits this much longer than the lease time, to allow for clocks
+ * that run at different rates.
+ */
 export const LEASE_MARGIN_MS = 1000
 
-/** The answer to an older probe is too late to be evidence. */
+/**
+ * How many rounds of epoch requests to the JournalNodes are remembered. An answer to an older round
+ * comes too late to extend the lease.
+ */
 const PROBES_MAX = 8
 const WALL_JUMP_MS_MAX = 1000
 const PREPARE_AGAIN_MS = 5000
-/** Renewing now and then restores a lease znode that somebody has deleted. */
+/** The lease znode is written at least this often, which restores it if somebody has deleted it. */
 const RENEWAL_INTERVAL_MS = 30_000
-/** A restarted controller has this long to find evidence before it freezes an active NameNode. */
+/**
+ * A restarted controller has this long to confirm that nobody is taking over. After that it freezes
+ * its active NameNode.
+ */
 const RESTORED_GRACE_MS = 500
 
 const NO_EVIDENCE =
@@ -182,7 +203,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     return Math.min(roundMs, signalMs, freezeAtMs, this.#renewAtMs)
   }
 
-  /** The keeper will freeze the NameNode in time, so the lease may be written. */
+  /**
+   * Whether the lease znode may be written, because this controller can freeze its NameNode in
+   * time.
+   */
   get canOffer(): boolean {
     const { phase, hasFreezeFailed } = this.state
     return (phase === 'kept' || phase === 'frozen') && !hasFreezeFailed
@@ -232,7 +256,9 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     }
   }
 
-  /** Does whatever is due after an input. */
+  /**
+   * Runs after each input, and performs the actions that are due, such as freezing the NameNode.
+   */
   #advance(): void {
     const s = this.state
     if (s.phase === 'kept' && !s.mustAskFirst && this.#now >= this.#freezeAtMs) this.#freeze()
@@ -244,7 +270,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
 
   // Gaps in the controller's own running time
 
-  /** The monotonic clock stops while the host is suspended, so the age of all evidence is unknown. */
+  /**
+   * Detects that the host was suspended, from a jump of the wall clock. The monotonic clock stops
+   * during a suspension, so the controller no longer knows how much of the lease time is left.
+   */
   #noticeSuspension(aheadMs: number): void {
     const s = this.state
     const hasJumped = s.wallAheadMs !== null && aheadMs > s.wallAheadMs + WALL_JUMP_MS_MAX
@@ -254,7 +283,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#dropRequests()
   }
 
-  /** The NameNode should have been frozen so long ago that a successor may already be active. */
+  /**
+   * Detects that this controller was stalled for longer than the lease time. It then missed the
+   * moment to freeze its NameNode, and another NameNode may already be active.
+   */
   #noticeStall(): void {
     const s = this.state
     const lapsedMs = s.evidenceMs + this.#settings.leaseMs + LEASE_MARGIN_MS
@@ -286,14 +318,18 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     if (s.phase === 'killing') return
     s.stage = stage
     s.holdsLock = true
-    // The lease znode is bound to the breadcrumb, which may have been written since the last renewal.
+    // A lease is valid for one version of the breadcrumb. The breadcrumb may have been rewritten
+    // since the last renewal, so renew the lease.
     this.#renewSoon()
     if (stage === 'active') return this.#onSeenActive()
     s.isKnownActive = false
     s.isBaselineProof = false
   }
 
-  /** The NameNode may have taken a new epoch, which the answers to earlier probes do not show. */
+  /**
+   * Called when our NameNode is seen active. It may have taken a new epoch when it became active,
+   * and the JournalNodes' answers to earlier requests do not show that epoch.
+   */
   #onSeenActive(): void {
     const s = this.state
     if (s.isKnownActive) return
@@ -373,7 +409,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       this.#effects.emit({ kind: 'checkClients', identity: s.identity })
     }
     if (s.phase !== 'kept') return
-    // One more round just before the freeze finds a NameNode that has stepped down in the meantime.
+    // Schedule one more round of requests just before the freeze. If the NameNode has stepped down
+    // meanwhile, that round shows it, and the NameNode is not frozen.
     const lastChanceMs = this.#freezeAtMs - this.#settings.leaseMs / 32
     if (lastChanceMs > this.#now) s.roundMs = Math.min(s.roundMs, lastChanceMs)
     const isStateInDoubt = s.mustAskFirst || (s.stage === 'active' && !s.isKnownActive)
@@ -392,7 +429,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#onEvidence(probe.sentMs)
   }
 
-  /** A successor reads the lease before it raises the epoch, so these answers are from before. */
+  /**
+   * Stores the JournalNodes' first answers as the baseline. They cannot contain the epoch of a
+   * controller that relies on our lease, because the lease has not been written yet.
+   */
   #recordFirstBaseline(): void {
     const s = this.state
     if (s.isRecording || majorityEpoch(s.epochs) === undefined) return
@@ -413,7 +453,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const s = this.state
     const isGuarding = s.phase === 'kept' || s.phase === 'frozen'
     if (!isGuarding || s.stage === 'writingBreadcrumb') return Infinity
-    // A busy service may take more than a round, so the keeper waits while an answer would count.
+    // A busy ZooKeeper may answer late. So a pending renewal is not repeated for as long as its
+    // answer could still extend the lease.
     const earliestMs = s.renewal === null ? s.renewMs : s.renewal.sentMs + this.#freezeAfterMs
     const hasNewEpochs = s.epochs.some((epoch, at) => epoch !== null && epoch !== s.baseline[at])
     const neededMs = Math.min(this.#evidenceOldMs, s.renewedMs + RENEWAL_INTERVAL_MS)
@@ -452,11 +493,13 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     const s = this.state
     s.renewedMs = sentMs
     s.wasOffered = true
-    // Nobody was taking over, so whatever the JournalNodes had promised by then is no successor's.
+    // The renewal shows that no other controller was taking over. So the epochs that were known
+    // when it was sent are not a successor's, and they become the new baseline.
     const merged = epochs.map((epoch, at) => epoch ?? s.baseline[at] ?? null)
     if (merged.some((epoch, at) => epoch !== s.baseline[at])) this.#setBaseline(merged)
     if (majorityEpoch(epochs) !== undefined) s.isBaselineProof = s.isKnownActive
-    // After an activation the JournalNodes are no evidence until the new epoch is in the baseline.
+    // An activation raises the epoch. Renew again at once to get that epoch into the baseline,
+    // because until then the JournalNodes' answers cannot extend the lease.
     else if (s.isKnownActive && !s.isBaselineProof) s.renewMs = this.#now
     this.#onEvidence(sentMs)
     if (!s.hasFreezeFailed) this.#reportStanding('')
@@ -465,7 +508,8 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
   #onEvidence(sentMs: number): void {
     const s = this.state
     s.evidenceMs = Math.max(s.evidenceMs, sentMs)
-    // An answer that was under way for too long says nothing about the present.
+    // Ignore an answer that took so long that the time it would add to the lease has already
+    // passed.
     if (this.#now >= sentMs + this.#freezeAfterMs) return
     s.mustAskFirst = false
     s.waitingClients = null
@@ -490,13 +534,13 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
       if (state === 'active') this.#onSeenActive()
       if (state === 'inactive') this.#release('it is not active')
     } else if (state === 'inactive' && !s.holdsLock && s.phase === 'kept') {
-      // The activation was given up, but the NameNode may still carry it out. So the keeper leaves
-      // the standby alone and goes on asking.
+      // The activation was given up, but the NameNode may still carry out transitionToActive. So it
+      // is not frozen while it is a standby, and its state is queried again.
       s.mustAskFirst = true
     }
   }
 
-  // Freezing, thawing and killing
+  // Freezing (SIGSTOP), resuming (SIGCONT) and killing the NameNode
 
   #freeze(): void {
     const s = this.state
@@ -526,7 +570,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#killIfJustified({ clients: { waitingMs, isAnotherActive: input.isAnotherActive } })
   }
 
-  /** `news`: the facts that count only at the moment at which they are learned. */
+  /**
+   * Kills the frozen NameNode if `reasonToKill` finds a reason. `news` holds facts that were just
+   * learned. They are not stored, because they may soon be out of date.
+   */
   #killIfJustified(news: FrozenFacts): void {
     const s = this.state
     if (s.phase !== 'frozen') return
@@ -540,7 +587,10 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     this.#signal('kill')
   }
 
-  /** SIGSTOP is repeated for as long as the freeze lasts, because anybody can send SIGCONT. */
+  /**
+   * Sends a signal to the NameNode. SIGSTOP is repeated for as long as the NameNode has to stay
+   * frozen, because any other program could send SIGCONT.
+   */
   #signal(signal: LeaseSignal): void {
     const s = this.state
     assert(s.identity !== null, 'only a known process is signalled')
@@ -610,12 +660,15 @@ export class LeaseKeeper implements Core<LeaseInput, LeaseEffect> {
     return this.#settings.leaseMs / 4
   }
 
-  /** By this time the next round should have brought newer evidence. */
+  /** The time by which the next round of requests should have extended the lease. */
   get #evidenceOldMs(): number {
     return this.state.evidenceMs + 1.5 * this.#intervalMs
   }
 
-  /** The freeze comes an eighth of L early, to allow for a late timer. */
+  /**
+   * How long the NameNode may run without evidence that nobody is taking over. This is 7/8 of the
+   * lease time, to allow for a late timer.
+   */
   get #freezeAfterMs(): number {
     return (this.#settings.leaseMs * 7) / 8
   }

@@ -3,13 +3,19 @@ import type { HeldRole } from './held-role.ts'
 import type { ProcessIdentity } from './inputs-and-effects.ts'
 import type { Epochs } from './lease-epochs.ts'
 
-/** The lease file. It is written before the lease is offered, so that a restart finds it. */
+/**
+ * The content of the lease file. The file is written before the lease znode, so that a restarted
+ * controller knows which process it has to freeze.
+ */
 export interface LeaseRecord {
   readonly identity: ProcessIdentity
   readonly epochs: Epochs
 }
 
-/** What a write of the lease znode, and the reads of lock and breadcrumb after it, have shown. */
+/**
+ * The result of renewing the lease: a write of the lease znode, followed by reads of the lock and
+ * the breadcrumb.
+ */
 export type RenewalResult =
   /** The write was committed, and after it nobody else had the lock or the breadcrumb. */
   | { readonly outcome: 'renewed' }

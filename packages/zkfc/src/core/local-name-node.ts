@@ -39,12 +39,16 @@ export interface LocalNameNodeState {
   /** Whether a transitionToActive has been sent since the last report. */
   isReportOld: boolean
   /**
-   * Whether the NameNode has confirmed standby since its last report, with no late call to undo it.
+   * Whether the NameNode has confirmed transitionToStandby since its last status report, and no
+   * unanswered transitionToActive can still take effect.
    */
   hasSteppedDown: boolean
   /** The number of consecutive reports of an unexpected state. */
   mismatchCount: number
-  /** Whether it has been active under this controller. Later transitions then need extra checks. */
+  /**
+   * Whether the NameNode has been active since this controller started. Later transitions then need
+   * extra checks.
+   */
   wasActive: boolean
   /** Whether transitionToActive has succeeded and the lock has not been read again since. */
   isUnconfirmed: boolean
@@ -61,13 +65,17 @@ export interface LocalNameNodeState {
 }
 
 /**
- * The RPC server admits 64 requests, each of which may be a cede. The rest is for our own calls.
+ * The limit on queued calls to the NameNode. The RPC server admits 64 requests, and each may be a
+ * cedeActive that queues one call. The rest is for the controller's own calls.
  */
 const CALLS_MAX = 80
 
-/** Is notified of transitions, during which a silent NameNode does not count as dead. */
+/**
+ * Is notified when a transition of the NameNode starts and ends. In between, a NameNode that does
+ * not answer does not count as dead.
+ */
 export interface TransitionListener {
-  /** Called again whenever `untilMs` moves. */
+  /** Called when a transition starts, and again whenever its deadline `untilMs` changes. */
   onTransitionStarted(untilMs: number): void
   onTransitionEnded(isAlive: boolean): void
 }
@@ -112,7 +120,8 @@ export class LocalNameNode {
     s.isReportOld = false
     s.hasSteppedDown = false
     if (state !== 'active' || !s.mayActLate) return
-    // The late call has made the NameNode active, and the lock has not been verified since.
+    // An unanswered transitionToActive has taken effect after all. The lock has not been read
+    // since.
     s.mayActLate = false
     s.isUnconfirmed = true
   }
@@ -156,7 +165,10 @@ export class LocalNameNode {
     return reported !== 'active' && reported !== 'unknown' && !isReportOld && !mayActLate
   }
 
-  /** Whether the NameNode reports that it is not active, and has not been under this controller. */
+  /**
+   * Whether the NameNode reports that it is not active, and has never been active since this
+   * controller started.
+   */
   get isInactiveAndNeverActivated(): boolean {
     const { reported, wasActive } = this.state
     return !wasActive && reported !== 'active' && reported !== 'unknown'
@@ -250,7 +262,7 @@ export class LocalNameNode {
     this.#listener.onTransitionStarted(this.watch.limitAtMs)
   }
 
-  /** Returns the end of the current transition if the controller has waited long enough for it. */
+  /** Gives up on a transition that has taken too long, and returns the input that ends its call. */
   onTick(): Called | undefined {
     const { now } = this.#context
     if (now >= this.watch.giveUpAtMs) {

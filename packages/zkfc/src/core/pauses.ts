@@ -24,9 +24,12 @@ export interface PausesState {
   isReporting: boolean
 }
 
-/** More than any number of NameNodes. It bounds the records accepted from a znode or file. */
+/** The most pause records that are accepted from a znode or file. No cluster has more NameNodes. */
 const RECORDS_MAX = 64
-/** Clocks may differ by a day. */
+/**
+ * The longest remaining time that a valid pause can have. It allows for clocks that differ by a
+ * day.
+ */
 const LEFT_MS_MAX = PAUSE_MS_MAX + 24 * 3_600_000
 /** The `untilMs` of a pause that an operator has ended. It is in the past on every clock. */
 const OVER = 0
@@ -60,7 +63,10 @@ export class Pauses {
     return this.state.holding.find(pause => (pause.namenodeId ?? namenodeId) === namenodeId)
   }
 
-  /** Whether a pause has ended and no controller has held the lock for an active NameNode since. */
+  /**
+   * Whether a pause has ended, but no controller has confirmed since then that it holds the lock
+   * and that its NameNode is active.
+   */
   get isUnsettled(): boolean {
     const { records, holding } = this.state
     return records.some(record => record.isSettled !== true && !holding.includes(record))
@@ -79,7 +85,10 @@ export class Pauses {
     return this.state.holding.length > 0
   }
 
-  /** Whether any pause has begun or ended since `before` was the list of pauses in effect. */
+  /**
+   * Compares the pauses in effect with the earlier list `before`, and says whether any pause has
+   * begun or ended.
+   */
   changesSince(before: readonly PauseRecord[]): {
     readonly begun: boolean
     readonly ended: boolean
@@ -105,7 +114,10 @@ export class Pauses {
     this.take(ended.map(pause => ({ ...pause, untilMs: OVER, changedMs })))
   }
 
-  /** A time after all known records, even if another host's clock is ahead. */
+  /**
+   * The timestamp for a new pause record. It is later than that of every known record, even if
+   * another host's clock is ahead.
+   */
   get #nextChangeMs(): number {
     const known = this.state.records.map(record => record.changedMs + 1)
     return Math.max(this.#context.wallMs, ...known)
@@ -168,7 +180,8 @@ export function pauseOf({ namenodeId, reason, owner, sinceMs, untilMs }: PauseRe
 }
 
 /**
- * Keeps the newest record of each scope. The result does not depend on the order of the records.
+ * Merges pause records, keeping the newest one for the nameservice and for each NameNode. The
+ * result does not depend on the order of the records.
  */
 export function mergeRecords(
   known: readonly PauseRecord[],

@@ -40,7 +40,8 @@ export class RetryBackoff {
     this.refusal = text
     const doublings = Math.min(this.#failures - 1, 16)
     const ceilingMs = Math.min(backoffMaxMs, backoffBaseMs * 2 ** doublings)
-    // A linear congruential step (Numerical Recipes): enough to keep two controllers apart.
+    // A linear congruential generator (Numerical Recipes). It is random enough to keep two
+    // controllers from retrying at the same time.
     this.#jitter = (Math.imul(this.#jitter, 1_664_525) + 1_013_904_223) >>> 0
     const delayMs = Math.round(ceilingMs / 2 + (ceilingMs / 2) * (this.#jitter / 2 ** 32))
     return { failures: this.#failures, isNew, delayMs }

@@ -49,7 +49,10 @@ export interface RoleKeeperState {
   isOutdated: boolean
   /** Whether a failover from before the pause has failed, and no NameNode has been active since. */
   isFailoverOpen: boolean
-  /** The id of the paused NameNode for which the lock was released. */
+  /**
+   * The id of a paused NameNode. This controller released the lock so that the controller of that
+   * NameNode can take it.
+   */
   leftTo: string
   crumb: { readonly version: number; readonly data: Uint8Array; readonly names: readonly NodeRef[] }
   /** The states that the other NameNodes reported in a poll that found one of them active. */
@@ -114,13 +117,17 @@ export class RoleKeeper implements SessionUser {
     return !this.isNeeded || !this.state.isOutdated
   }
 
-  /** Another NameNode may be active beside ours, and has to be fenced. */
+  /**
+   * Whether the breadcrumb names several NameNodes. Another one may then be active beside ours, and
+   * has to be fenced.
+   */
   get namesOthers(): boolean {
     return this.readers.state.names.length > 1
   }
 
   /**
-   * During a pause, a controller contends only if it has a role to keep or a failover to finish.
+   * Whether the controller may contend for the lock. During a pause it does so only if its NameNode
+   * has the active role, or if it has a failover to finish.
    */
   get mayContend(): boolean {
     const { nameNode, pauses } = this.#parts
@@ -130,7 +137,8 @@ export class RoleKeeper implements SessionUser {
   }
 
   /**
-   * An activation that has already acted is completed. Otherwise the breadcrumb is checked again.
+   * Called when a pause begins or ends. The breadcrumb is then checked again. The exception is a
+   * pause that begins when an activation is already past reading the breadcrumb.
    */
   onPausesChanged(hasEnded: boolean): void {
     if (hasEnded || !this.#parts.activation.hasActed) this.state.isOutdated = true
@@ -183,7 +191,8 @@ export class RoleKeeper implements SessionUser {
     const names = isUsable ? namedIn(data) : []
     this.state.crumb = { data, version, names: typeof names === 'string' ? [] : names }
     this.state.active = null
-    // The breadcrumb may belong to another cluster. The activation will report that.
+    // The breadcrumb may belong to another cluster, so leave it alone. The activation reports the
+    // error.
     if (result.ok && !isUsable) return this.#decide()
     const isHeld = this.#isHeld
     if (isHeld && !this.#hasRole) return this.#decide()
@@ -236,7 +245,10 @@ export class RoleKeeper implements SessionUser {
     elector.session.ask({ op: 'setData', path: 'crumb', data, version })
   }
 
-  /** The active NameNode comes first, because Hadoop's controller reads only the first entry. */
+  /**
+   * Lists the NameNodes for the new breadcrumb: all that may be active. The one that is known to be
+   * active comes first, because Hadoop's controller reads only the first entry.
+   */
   #whoMayBeActive(answers: readonly StateAnswer[]): readonly NodeRef[] {
     const { local } = this.#settings
     const { nameNode } = this.#parts

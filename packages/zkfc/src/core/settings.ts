@@ -18,9 +18,12 @@ export interface FailoverSettings extends Readonly<Pick<Configured, Used>> {
   readonly localName: string
   /** Every other NameNode of the nameservice, in configured order. */
   readonly others: readonly NodeRef[]
-  /** The shared edits are in a journal quorum, whose epochs fence a writer. */
+  /** Whether the shared edits are on JournalNodes, whose epochs keep an old active from writing. */
   readonly sharedEditsFenced: boolean
-  /** The operator has configured `newActiveTimeoutMs`, so progress does not extend it. */
+  /**
+   * Whether the operator has set `newActiveTimeoutMs`. If so, the timeout is not extended for a
+   * NameNode that is making progress.
+   */
   readonly isNewActiveTimeoutSet: boolean
   readonly threadDumps: boolean
   readonly parentPath: string

@@ -8,9 +8,9 @@ export interface StateAnswer {
 }
 
 /**
- * Queries the other NameNodes for their state, or their controllers for their kind, in parallel and
- * without changing anything. After an operator has moved the active role by hand, only the
- * NameNodes know which of them is active.
+ * Queries in parallel either the other NameNodes for their state, or their controllers for whether
+ * they are Baton's or Hadoop's. The queries change nothing. They are needed after an operator has
+ * moved the active role by hand, when only the NameNodes know which of them is active.
  */
 export class StateInquiry {
   readonly state: { asked: ReadonlyMap<number, NodeRef>; answers: readonly StateAnswer[] } = {

@@ -11,7 +11,10 @@ export class StepContext {
   readonly #effects = new Effects<Effect>()
   #lastId = 0
 
-  /** Starts a step and returns its list of effects. Without `wallMs`, the last offset is kept. */
+  /**
+   * Starts handling one input, and returns the list that collects its effects. Without `wallMs`,
+   * the wall clock is assumed to have advanced like the monotonic clock.
+   */
   begin(now: number, wallMs = now + this.wallAheadMs): readonly Effect[] {
     this.now = now
     this.wallAheadMs = wallMs - now

@@ -21,7 +21,7 @@ export interface WatchedTransition {
   sample: (ProgressSample & { readonly atMs: number }) | null
   /** When the txid or the number of files was last seen to change. */
   advancedMs: number
-  /** When the NameNode was last seen to advance or to use the processor. */
+  /** When the NameNode was last seen to load edits or to use the CPU. */
   workedMs: number
   /** The id of the pending sample, or 0. */
   sampleId: number
@@ -31,7 +31,10 @@ export interface WatchedTransition {
 }
 
 const SAMPLE_EVERY_MS = 2000
-/** A fraction of one CPU. An idle NameNode that answers these samples uses far less. */
+/**
+ * A NameNode counts as working if it uses this fraction of one CPU. An idle NameNode that only
+ * answers the controller's HTTP requests uses far less.
+ */
 const WORKING_CPU_SHARE = 0.1
 
 export class TransitionWatch {
@@ -76,7 +79,7 @@ export class TransitionWatch {
     return Math.max(advancedMs + newActiveTimeoutMs, busyUntilMs)
   }
 
-  /** The same as `limitAtMs`, but Infinity if the call has its own timeout. */
+  /** When the controller gives up on the transition. Infinity if the RPC has its own timeout. */
   get giveUpAtMs(): number {
     const hasTimeout =
       this.state.transition?.to === 'active' && this.#settings.isNewActiveTimeoutSet

@@ -1,4 +1,4 @@
-/** An unbroken series of checks that found requests waiting in a frozen NameNode's sockets. */
+/** A period in which every check found client requests waiting in a frozen NameNode's sockets. */
 export interface WaitingClients {
   readonly sinceMs: number
   readonly checkedMs: number

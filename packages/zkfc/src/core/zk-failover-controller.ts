@@ -82,7 +82,9 @@ export interface ControllerState {
   switchoverUntilMs: number
   quits: Quit[]
   stopping: 'no' | 'keep' | 'handOver'
-  /** The stop has been requested and has not begun. */
+  /**
+   * Whether a stop of the controller has been requested, but has to wait for an activation to end.
+   */
   isStopDeferred: boolean
   /** The id of the pending query for a successor before a hand-over, or 0. */
   successorQueryId: number
@@ -313,11 +315,12 @@ export class ZkFailoverController
     this.nameNode.expect(state)
     if (state !== 'active') return
     this.process.record()
-    // Wait for the NameNode's own report: an operator may have moved the role late in the pause.
+    // Mark ended pauses as settled only now that the NameNode has reported its state. An operator
+    // may have moved the active role just before the pause ended.
     if (this.elector.isActive) this.pauses.settle()
   }
 
-  /** Catches up on the actions that the pause suppressed. */
+  /** Called when a pause ends. Performs the actions that were suppressed during the pause. */
   #onResumed(): void {
     if (this.state.stopping !== 'no') return
     const { elector, nameNode } = this
@@ -357,7 +360,8 @@ export class ZkFailoverController
     const { expected } = this.nameNode.state
     const consecutiveCount = this.nameNode.countMismatch()
     this.#context.event({ kind: 'stateMismatch', expected, reported: state, consecutiveCount })
-    // The report may have been in transit when the state changed, so only a second one counts.
+    // The NameNode's report may predate a transition, so act only on a second unexpected state in a
+    // row.
     if (consecutiveCount < 2) return
     const text =
       `Local service ${this.#settings.localName} has changed the serviceState to ${state}. ` +
@@ -402,8 +406,9 @@ export class ZkFailoverController
   }
 
   /**
-   * An activation that was given up waits for the NameNode's answer before it opens a new session.
-   * A frozen NameNode cannot answer, and needs that session to be thawed.
+   * Stops waiting for the reply to transitionToActive if the NameNode is frozen (SIGSTOP). An
+   * aborted activation normally waits for that reply before it opens a new ZooKeeper session. But a
+   * frozen NameNode cannot reply, and the controller needs the new session in order to resume it.
    */
   #stopWaitingIfFrozen(): void {
     if (!this.isFrozen || this.activation.isUnderWay) return
@@ -455,7 +460,8 @@ export class ZkFailoverController
   }
 
   /**
-   * Leaves the election, after a short attempt to prove that the process is gone if that may work.
+   * Leaves the election because the NameNode is not healthy. If its process may be gone, the
+   * controller first tries briefly to prove that, which makes fencing unnecessary.
    */
   #leaveUnhealthy(cause: HealthCause): void {
     const isProvable =
@@ -513,7 +519,8 @@ export class ZkFailoverController
       case 'cede':
         this.state.delayUntilMs = this.#context.now + (ended.cede?.periodMs ?? 0)
         this.#quit('cede', proof, ended.cede?.request)
-        // A pause that began during a long step-down holds the successor back, so ours has to return.
+        // A pause began while our NameNode was stepping down, so the other NameNode will not take
+        // over. Treat the switchover as failed, so that our NameNode becomes active again.
         if (ended.isForSwitchover === true && this.pauses.ours !== undefined) {
           this.keeper.onFailoverFailed()
         }
@@ -539,9 +546,10 @@ export class ZkFailoverController
   }
 
   /**
-   * Hadoop's `cedeActive` gives the lock up when the step-down times out, and the successor then fences
-   * a NameNode that may only be saving its namespace. For a switchover the lock is kept until the
-   * NameNode has stepped down. Any other request to cede ends that wait: the operator wants a fence.
+   * Handles cedeActive. Hadoop releases the lock when transitionToStandby times out, and the next
+   * controller then fences a NameNode that may only be saving its namespace. So for `baton
+   * switchover` the lock is kept until the NameNode has stepped down. Any other cedeActive ends
+   * that wait, because the operator then wants the NameNode to be fenced.
    */
   #cede(cede: NonNullable<EndedCall['cede']>, callerContext: string | undefined): void {
     const { nameNode } = this
@@ -557,7 +565,8 @@ export class ZkFailoverController
 
   #onSwitchoverAnnounced(input: Extract<ServiceRequest, { kind: 'switchoverAnnounced' }>): void {
     const { others, gracefulFenceTimeoutMs } = this.#settings
-    // The successor's controller asks the others to cede one after the other, this one last.
+    // The next active's controller sends cedeActive to one controller after the other, and to this
+    // one last. So allow time for all of those calls.
     const withinMs = (others.length + 1) * 2 * gracefulFenceTimeoutMs
     this.state.switchoverUntilMs = input.isExpected ? this.#context.now + withinMs : -Infinity
     this.#context.emit({ kind: 'answer', request: input.request })
@@ -577,7 +586,10 @@ export class ZkFailoverController
     s.isStopDeferred = true
   }
 
-  /** Leaving the election would revoke an activation that was sent, so the stop waits for its end. */
+  /**
+   * Continues a requested stop of the controller. If transitionToActive has been sent, the stop
+   * waits until the activation ends, because leaving the election would revoke it.
+   */
   #continueStop(): void {
     const s = this.state
     const isSent = this.nameNode.has('activate', 'active') || this.nameNode.state.isUnconfirmed
@@ -611,7 +623,10 @@ export class ZkFailoverController
     else this.#quit('stop')
   }
 
-  /** The session is kept only if the role is certainly held and the NameNode is healthy. */
+  /**
+   * Stops the controller and leaves the NameNode as it is. The ZooKeeper session is stored for a
+   * restart only if the controller certainly holds the active role and the NameNode is healthy.
+   */
   #keepRole(): void {
     const s = this.state
     s.stopping = 'keep'

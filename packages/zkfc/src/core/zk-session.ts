@@ -26,7 +26,9 @@ export interface ZkSessionState {
   suspect: boolean
   /** Whether no watch has been set on the lock since it changed or since the session began. */
   unwatched: boolean
-  /** The time of the last heartbeat step. `lagMs` is when this process last noticed a stall. */
+  /**
+   * `beatMs` is when this process last checked itself for a stall, `lagMs` when it last found one.
+   */
   beatMs: number
   lagMs: number
   /** The wall clock minus the monotonic clock at the last step, or null before the first step. */
@@ -34,7 +36,10 @@ export interface ZkSessionState {
 }
 
 const BEAT_LAG_MAX_MS = 200
-/** A smaller jump is a clock correction. A larger one counts as a stall and costs one lock read. */
+/**
+ * A forward jump of the wall clock above this limit counts as a stall of this process, and the lock
+ * is read again. A smaller jump is taken for a clock correction.
+ */
 const WALL_JUMP_MAX_MS = 1000
 const RETRY_MS = 1000
 
@@ -120,7 +125,9 @@ export class ZkSession {
     this.state.suspect = false
   }
 
-  /** A watch fires only once, so it has to be set again. */
+  /**
+   * Records that the watch on the lock has fired. A watch fires only once, so it must be set again.
+   */
   onWatchFired(): void {
     this.state.unwatched = true
   }
@@ -192,7 +199,10 @@ export class ZkSession {
     return this.state.heardMs + this.state.timeoutMs
   }
 
-  /** Whether nothing has happened since the last contact that could have cost us the lock. */
+  /**
+   * Whether the lock can be relied on without another read: the session is connected, and there has
+   * been no unchecked disconnect, change of the lock or stall of this process.
+   */
   get isTrusted(): boolean {
     const s = this.state
     return s.link === 'connected' && !s.suspect && s.heardMs > s.lagMs
@@ -204,9 +214,7 @@ export class ZkSession {
     return this.isTrusted && this.#context.now - s.heardMs <= s.timeoutMs / 3
   }
 
-  /**
-   * The time of the next heartbeat step, by which the core notices that this process has stalled.
-   */
+  /** When the next periodic timer is due. If that timer fires late, this process has stalled. */
   get nextBeatMs(): number {
     const { wanted, link, timeoutMs, beatMs } = this.state
     if (!wanted || link === 'none' || timeoutMs === 0) return Infinity
@@ -262,12 +270,16 @@ export interface SessionLender {
   releaseLock(): void
 }
 
-/** Errors after which the request may or may not have been applied. It is read back and retried. */
+/**
+ * ZooKeeper errors after which a request may or may not have been applied. The controller reads the
+ * znode to find out, and repeats the request if necessary.
+ */
 const NOT_TAKEN: ReadonlySet<string> = new Set([
   'connectionLoss',
   'operationTimeout',
   'sessionMoved',
-  // Apache ZooKeeper sends these under load. Hadoop's controller exits on them; this one retries.
+  // ZooKeeper returns these two errors under load. Hadoop's controller exits on them; Baton's
+  // retries.
   'requestTimeout',
   'throttledOp',
 ])

@@ -9,11 +9,17 @@ export interface BreadcrumbGuardOptions {
   readonly zk: Pick<ZkSessionIo, 'client' | 'createBreadcrumb'>
   readonly ownData: () => Uint8Array
   readonly events: Pick<EventSender, 'send'>
-  /** Called when the breadcrumb was written. A lease is valid for one version of it. */
+  /**
+   * Called when the breadcrumb was written. A lease is valid for only one version of the
+   * breadcrumb, so it then has to be renewed.
+   */
   readonly onChanged: () => void
 }
 
-/** `zkfc -formatZK -force` deletes one znode after the other, and fails if one comes back at once. */
+/**
+ * The delay before a deleted breadcrumb is written again. `zkfc -formatZK -force` deletes the
+ * znodes one by one, and fails if one of them reappears at once.
+ */
 const RESTORE_AFTER_MS = 500
 
 /**
@@ -25,7 +31,7 @@ const RESTORE_AFTER_MS = 500
  */
 export class BreadcrumbGuard {
   readonly #options: BreadcrumbGuardOptions
-  /** The client of the session in which the breadcrumb is guarded, if it is. */
+  /** The ZooKeeper client that watches the breadcrumb, or undefined while it is not watched. */
   #client: ZooKeeper | undefined
   #cancelTimer: Cancel = () => {}
 
@@ -33,7 +39,10 @@ export class BreadcrumbGuard {
     this.#options = options
   }
 
-  /** Call this after each step of the controller's core, and with false at the end. */
+  /**
+   * Starts or stops watching the breadcrumb. Call this after each input that the controller has
+   * handled, and with false at shutdown.
+   */
   follow(isNeeded: boolean): void {
     const client = isNeeded ? this.#options.zk.client : undefined
     if (client === this.#client) return

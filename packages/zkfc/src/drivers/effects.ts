@@ -1,7 +1,10 @@
 import type { Effect } from '../core/inputs-and-effects.ts'
 import type { ZkfcParts } from './zkfc-parts.ts'
 
-/** Starts the work for one effect. Its result reaches the core as an input. */
+/**
+ * Starts the I/O that the controller's state machine has requested in `effect`. The result returns
+ * to the state machine as an input.
+ */
 export function carryOut(p: ZkfcParts, effect: Effect): void {
   const run = CARRY_OUT[effect.kind] as (p: ZkfcParts, effect: Effect) => void
   run(p, effect)
@@ -60,7 +63,10 @@ async function storeSession({ options, start, zk }: ZkfcParts): Promise<boolean>
   })
 }
 
-/** Stores the session, pings and disconnects, so that the lock outlasts a restart. */
+/**
+ * Stores the ZooKeeper session on disk, pings the server and disconnects without closing the
+ * session, so that the lock survives a restart of the controller.
+ */
 async function keepSession(p: ZkfcParts, id: number): Promise<void> {
   await p.lease?.keeper.withdraw()
   const returnByWallTime = p.options.runtime.clock.wallTime() + p.zk.timeoutMs

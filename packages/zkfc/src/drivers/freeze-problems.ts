@@ -104,7 +104,8 @@ export async function explainUnseenOwner(
     if (!NAMENODE_COMMAND.test(await read(`/proc/${pid}/cmdline`))) continue
     const status = await read(`/proc/${pid}/status`)
     if (numbersOf('Uid', status)[0] !== socketUid) continue
-    // A NameNode whose files are readable does not hold the socket: it has another nameservice.
+    // Skip a NameNode whose /proc entries are readable. The search would have found the socket
+    // there, so that NameNode belongs to another nameservice.
     if ((await ifReadable(() => proc.link(`/proc/${pid}/ns/pid`))) !== undefined) continue
     if (numbersOf('NSpid', status).length > 1) return FREEZE_PROBLEMS.otherPidNamespace
     // Root in a container may lack the capability to look at other users' processes.

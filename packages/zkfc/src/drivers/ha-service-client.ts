@@ -79,7 +79,10 @@ export class HaServiceClient {
     return ips.includes(local.host)
   }
 
-  /** The call has no timeout. The core knows when silence is expected, so it keeps the deadline. */
+  /**
+   * Calls getServiceStatus without a timeout. The health monitor enforces the deadline, because it
+   * knows when the NameNode is expected to be silent.
+   */
   askStatus(id: number): void {
     this.#health?.call(HAServiceProtocol.getServiceStatus, {}, NO_TIMEOUT).then(
       status => this.#step({ kind: 'statusReplied', id, status }),
@@ -155,7 +158,8 @@ export class HaServiceClient {
   }
 
   transitionToActive(id: number, limitMs: number): void {
-    // It stays in `#active`, so that `closeForActive` ends a call that has no time-out.
+    // The connection stays in `#active` during the call, so that `closeForActive` can abort a call
+    // that has no timeout.
     const connection = this.#active
     if (connection === undefined) {
       const text = 'the connection to the NameNode was closed before the call was sent'
@@ -202,7 +206,10 @@ export function statusOf(
   return ipc.call(address, HAServiceProtocol.getServiceStatus, {}, limits).catch(unlessOfPeer)
 }
 
-/** A standby in safe mode cannot take over, and may stay in safe mode for half an hour. */
+/**
+ * Whether a NameNode is a standby that can take over. One in safe mode cannot, and it may stay in
+ * safe mode for half an hour.
+ */
 export function isReadyStandby(status: ServiceStatus | undefined): boolean {
   return status?.state === 'standby' && status.readyToBecomeActive
 }

@@ -48,7 +48,10 @@ export class LeaseFile {
     }
   }
 
-  /** A file that stays behind is harmless, because a restarted controller asks the NameNode first. */
+  /**
+   * Deletes the lease file. A failure is harmless, because a restarted controller queries the
+   * NameNode's state before it freezes the NameNode.
+   */
   async remove(): Promise<void> {
     const { path } = this
     try {

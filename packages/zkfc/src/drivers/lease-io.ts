@@ -25,14 +25,17 @@ import type { BreadcrumbWrite } from './zk-session-io.ts'
 /** Access to the epochs of the JournalNodes that hold the shared edits. */
 export interface JournalQuorum {
   readonly journalNodes: readonly Address[]
-  /** The name is the same on every host that has the same JournalNodes configured. */
+  /** Identifies the set of JournalNodes. It is equal on all hosts that configure the same ones. */
   readonly name: string
   ask(
     ipc: IpcClient,
     limits: { readonly limitMs: number },
     onAnswer: (journalNode: number, epoch: number) => void,
   ): void
-  /** Rejects with an `Error` that says why there is no majority. */
+  /**
+   * Raises the promised epoch on a majority of the JournalNodes. Rejects with an `Error` that says
+   * why there is no majority.
+   */
   raise(
     ipc: IpcClient,
     namespace: NamespaceInfo,
@@ -64,10 +67,13 @@ export interface LeaseIoOptions {
 
 const WITHDRAW_MS_MAX = 1000
 const OUTLAST_POLL_MS = 100
-/** An activation waits this long for the lease. After that the lease follows the breadcrumb. */
+/**
+ * How long an activation waits for the lease to be ready. After that, the breadcrumb is written
+ * alone and the lease znode is written later.
+ */
 const PREPARE_MS_MAX = 1000
 
-/** The driver of `core/lease-keeper.ts`. */
+/** Performs the I/O for `core/lease-keeper.ts`: requests, signals and the lease file. */
 export class LeaseIo {
   readonly #options: LeaseIoOptions
   readonly #core: LeaseKeeper
@@ -93,7 +99,7 @@ export class LeaseIo {
     })
   }
 
-  /** Whether this controller keeps its NameNode from running. */
+  /** Whether this controller has frozen its NameNode with SIGSTOP. */
   get isFrozen(): boolean {
     return this.#core.state.phase === 'frozen'
   }
@@ -125,7 +131,10 @@ export class LeaseIo {
     this.#step({ kind: 'restored', record, isStopped: processes.isStopped(record.identity) })
   }
 
-  /** Call this after each step of the controller's core. */
+  /**
+   * Passes the controller's current role to the lease keeper. Call this after each input that the
+   * controller has handled.
+   */
   follow(): void {
     const role = this.#options.role()
     const isNews = !isSameRole(role, this.#role)
@@ -170,7 +179,7 @@ export class LeaseIo {
     this.#isWithdrawn = true
     if (this.#core.state.phase === 'off') return
     const isRemoved = await within(runtime.clock, WITHDRAW_MS_MAX, znode.withdraw())
-    // `close` reports a NameNode that stays frozen.
+    // A frozen NameNode stays frozen. `close` logs that, so nothing is logged here.
     if (this.isFrozen) return
     if (isRemoved) return this.#step({ kind: 'released' })
     const text =
@@ -180,9 +189,10 @@ export class LeaseIo {
   }
 
   /**
-   * Keeps the lease after a hand-over in which the NameNode did not step down, because the next
-   * controller may rely on it. Resolves once the NameNode is inactive or gone, or once that
-   * controller has had `gracefulMs` for its request to step down and has waited out the lease.
+   * Keeps enforcing the lease while the controller stops, if the NameNode did not step down. The
+   * next controller may rely on the lease. Resolves once the NameNode is inactive or gone. At the
+   * latest, it resolves when the next controller has had `gracefulMs` for graceful fencing plus the
+   * lease time.
    */
   async outlast(gracefulMs: number): Promise<void> {
     const { runtime, leaseMs, path } = this.#options
@@ -202,7 +212,9 @@ export class LeaseIo {
     return this.#options.processes.signal(identity, 'probe') === 'done'
   }
 
-  /** A frozen NameNode stays frozen, because another one may be active. */
+  /**
+   * Stops enforcing the lease. A frozen NameNode stays frozen, because another one may be active.
+   */
   async close(): Promise<void> {
     this.#runner.close()
     for (const cancel of this.#waitingWrites.values()) cancel()
@@ -275,7 +287,10 @@ export class LeaseIo {
     this.#step(problem === undefined ? { kind: 'recorded' } : { kind: 'recorded', problem })
   }
 
-  /** The call has no time-out, so that a NameNode answers it as soon as it serves again. */
+  /**
+   * Queries our NameNode's state. The call has no timeout, so that the answer arrives as soon as
+   * the NameNode serves requests again.
+   */
   async #askOwnState(id: number): Promise<void> {
     this.#step({ kind: 'ownState', id, state: await this.#askState(this.#options.own, 0) })
   }

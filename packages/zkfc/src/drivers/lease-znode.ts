@@ -23,12 +23,15 @@ const NO_DATA = new Uint8Array(0)
 
 export interface LeaseOffer {
   readonly leaseMs: number
-  /** The JournalNodes that the controller asks, as text. */
+  /** Identifies the set of JournalNodes whose promised epochs the controller polls. */
   readonly quorum: string
 }
 
 interface StoredOffer extends LeaseOffer {
-  /** The breadcrumb's `mzxid`. It is empty if both znodes were written together. */
+  /**
+   * The breadcrumb's `mzxid`. It is empty if the lease and the breadcrumb were written in one
+   * `multi`.
+   */
   readonly crumb: string
 }
 
@@ -47,7 +50,7 @@ export class LeaseZnode {
   readonly #options: LeaseZnodeOptions
   readonly #crumbPath: string
   readonly #ownPath: string
-  /** A renewal that is under way must not bring a withdrawn lease back. */
+  /** Set once the lease is withdrawn, so that a pending renewal does not write the znode again. */
   #isWithdrawn = false
 
   constructor(options: LeaseZnodeOptions) {
@@ -92,7 +95,10 @@ export class LeaseZnode {
     })
   }
 
-  /** The write and the reads are sent at once, and the session carries them out in that order. */
+  /**
+   * Writes the lease znode, then checks whether another controller is taking over. The write and
+   * the reads are sent together, and ZooKeeper executes them in that order.
+   */
   #writeAndCheck(
     client: ZooKeeper,
     write: OperationOf<'create' | 'setData'>,
@@ -113,8 +119,9 @@ export class LeaseZnode {
   }
 
   /**
-   * After a committed write in the same session, these reads are not stale. A successor
-   * writes the breadcrumb while it holds the lock, which is why the lock is read first.
+   * Reads the lock and the breadcrumb to see whether another controller is taking over. The reads
+   * are not stale, because they follow a committed write in the same session. The lock is read
+   * first, because the other controller writes the breadcrumb while it holds the lock.
    */
   #checkForSuccessor(client: ZooKeeper, done: (result: RenewalResult) => void): void {
     const { parentPath, namenodeId } = this.#options
@@ -126,13 +133,17 @@ export class LeaseZnode {
     client.submit({ kind: 'getData', path: this.#crumbPath }, (error, found) => {
       if (error !== undefined && error.codeName !== 'noNode') return done(failure(error))
       const objection = found && this.#objectionIn(found.data)
-      // Without lock and breadcrumb, a successor may have come and gone.
+      // If both the lock and the breadcrumb are missing, another controller may have taken over and
+      // left again, so the lease is not renewed.
       const isOurs = lock === 'ours' || (lock === 'free' && found !== undefined)
       done(objection ?? (isOurs ? { outcome: 'renewed' } : UNKNOWN))
     })
   }
 
-  /** Returns undefined if the breadcrumb names our NameNode as the one that was active last. */
+  /**
+   * Returns the result of a renewal that the breadcrumb prevents. Returns undefined if the
+   * breadcrumb names our NameNode as the last active one.
+   */
   #objectionIn(breadcrumb: Uint8Array | null): RenewalResult | undefined {
     const named = namedIn(breadcrumb ?? NO_DATA)
     if (typeof named === 'string') return UNKNOWN
@@ -158,7 +169,10 @@ export class LeaseZnode {
     })
   }
 
-  /** Reads the valid lease of another NameNode. A text says why it has none. */
+  /**
+   * Reads the lease of another NameNode. If it has no valid lease, resolves with the reason as
+   * text.
+   */
   read(namenodeId: string): Promise<LeaseOffer | string> {
     const client = this.#options.client()
     const none = `the controller of ${namenodeId} has offered no lease`
@@ -192,7 +206,7 @@ function toMultiOp(write: BreadcrumbWrite, acl: readonly ACL[]): MultiOp {
   return { type: OpCode.create, body: { path, data, acl, flags: CreateMode.persistent } }
 }
 
-/** These errors pass: the request may have been carried out, or a later one will succeed. */
+/** Temporary ZooKeeper errors: the request may have been applied, or a later one will succeed. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'connectionLoss',
   'nodeExists',

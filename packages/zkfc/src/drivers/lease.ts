@@ -14,7 +14,10 @@ import type { LocalProcesses } from './local-processes.ts'
 import type { Targets } from './start-checks.ts'
 import type { ZkSessionIo } from './zk-session-io.ts'
 
-/** `keeper` keeps the lease of our own NameNode. `fence` waits out the lease of another one. */
+/**
+ * The two sides of the lease. `keeper` freezes our own NameNode before its lease expires. `fence`
+ * waits until the lease of another NameNode has expired.
+ */
 export interface Lease {
   readonly keeper: LeaseIo
   readonly fence: LeaseFence

@@ -60,9 +60,9 @@ export interface LocalProcesses {
    */
   signal(identity: ProcessIdentity, signal: ProcessSignal): 'done' | 'gone' | 'refused'
   /**
-   * Whether no thread of the process can run its program until the process is continued. A thread
-   * that waits for a disk counts if it has to stop before it leaves the kernel. The threads need a
-   * moment to stop after the signal. False if the process has ended.
+   * Whether all threads of the process are stopped and cannot run user code until SIGCONT. A thread
+   * that waits for a disk counts as stopped if it must stop before it leaves the kernel. The
+   * threads need a moment to stop after the signal. False if the process has exited.
    */
   isStopped(identity: ProcessIdentity): boolean
   /**
@@ -80,7 +80,7 @@ export interface LocalProcesses {
   sample?(identity: ProcessIdentity, withThreads: boolean): Promise<ProcessSample | undefined>
 }
 
-/** A scan that exceeds these limits gives up. */
+/** A scan of /proc gives up after this many processes or file descriptors. */
 const PROCESSES_MAX = 50_000
 const DESCRIPTORS_MAX = 2_000_000
 const BOOT_ID = '/proc/sys/kernel/random/boot_id'
@@ -132,7 +132,8 @@ export class ProcessScan implements LocalProcesses {
     }
     const sockets = [...listeners.values()].flat()
     const [socket] = sockets
-    // The caller has reached the NameNode on this host, so the port is forwarded from here.
+    // The caller has reached the NameNode on this host, but no socket here listens on the port. So
+    // the port is forwarded to another network namespace.
     if (socket === undefined || [...listeners.values()].some(found => found.length === 0)) {
       return { problem: FREEZE_PROBLEMS.otherNetworkNamespace }
     }
@@ -146,7 +147,8 @@ export class ProcessScan implements LocalProcesses {
     const there = await this.#namespaces(String(pid))
     if (found.state !== 'running' || there === undefined)
       return { problem: FREEZE_PROBLEMS.ended(pid) }
-    // The pid may have been reused since the scan, so check that the start time is the owner's.
+    // The pid may have been reused since the scan. Check again that the process holds the sockets,
+    // so that the start time that was just read belongs to their owner.
     const isSoleOwner = owners.length === 1 && (await this.#holdsAll(`/proc/${pid}/fd`, sockets))
     if (!isSoleOwner) return { problem: FREEZE_PROBLEMS.severalOwners(owners) }
     // A process in a container has another pid inside than outside.
@@ -169,7 +171,8 @@ export class ProcessScan implements LocalProcesses {
     const found = await this.#find(identity.pid)
     if (found.state === 'unreadable') return 'unknown'
     if (found.state === 'running' && found.startTicks === identity.startTicks) return 'alive'
-    // Read after the process was seen gone: a listener found now belongs to somebody else.
+    // Read the listeners only after the process was seen to be gone, so that a new owner is
+    // noticed.
     const listeners = await this.#listeners([...new Set([...ports, ...identity.ports])])
     if (listeners === undefined) return 'unknown'
     const sockets = [...listeners.values()].flat()
@@ -208,9 +211,11 @@ export class ProcessScan implements LocalProcesses {
     if (typeof this.#findNow(identity) === 'string') return false
     const states = this.#attemptNow(() => this.#threadStatesNow(identity.pid)) ?? []
     if (states.length === 0 || !states.every(state => 'TtD'.includes(state))) return false
-    // The first thread that stops for SIGSTOP (T) has marked all others. A debugger (t) does not.
+    // Once one thread has stopped for SIGSTOP (state T), the kernel has marked all others to stop
+    // too. That does not hold for a thread that a debugger has stopped (state t).
     if (states.includes('T') || !states.includes('D')) return true
-    // Linux hands a pending signal to one thread. Any other thread would wake up and continue.
+    // A thread in a disk wait (D) has not handled the pending SIGSTOP yet. That is safe only if it
+    // is the only thread, because any other thread could wake up and continue.
     const status = this.#statusNow(identity.pid)
     return states.length === 1 && hasSignal('ShdPnd', SIGSTOP, status)
   }
@@ -241,7 +246,9 @@ export class ProcessScan implements LocalProcesses {
     return FREEZE_PROBLEMS[outcome === 'gone' ? 'ended' : 'signalRefused'](identity.pid)
   }
 
-  /** The cases in which kill() would succeed, but do nothing or hit another process. */
+  /**
+   * Returns the reason if kill() would succeed but have no effect, or would hit another process.
+   */
   #whySignalsMiss(pid: number): FreezeProblem | undefined {
     // `NSpid` has one id for each namespace from that of /proc down to that of the process.
     if (numbersOf('NSpid', this.#statusNow('self')).length > 1) return FREEZE_PROBLEMS.foreignProc
@@ -262,7 +269,7 @@ export class ProcessScan implements LocalProcesses {
     }
   }
 
-  /** Returns `gone` also if another process has reused the pid. */
+  /** Reads the stat of the process. Returns `gone` if it has exited or its pid has been reused. */
   #findNow({ pid, startTicks, bootId }: ProcessIdentity): ProcStat | 'gone' | 'refused' {
     try {
       const stat = parseStat(this.#proc.readNow(`/proc/${pid}/stat`))
@@ -287,7 +294,10 @@ export class ProcessScan implements LocalProcesses {
     return text?.trim() || undefined
   }
 
-  /** Returns undefined if a table cannot be read. A kernel without IPv6 has no tcp6 table. */
+  /**
+   * Finds the listening sockets on `ports` in /proc/net. Returns undefined if a table cannot be
+   * read. A kernel without IPv6 has no tcp6 table.
+   */
   async #listeners(ports: readonly number[]): Promise<Listeners | undefined> {
     const found = new Map<number, ListeningSocket[]>(ports.map(port => [port, []]))
     for (const table of TCP_TABLES) {

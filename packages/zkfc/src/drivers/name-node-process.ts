@@ -27,14 +27,20 @@ export interface NameNodeProcessOptions {
   readonly step: (input: InputBody) => void
 }
 
-/** A search reads all open files of this user's processes, so a failed one is repeated rarely. */
+/**
+ * The delay before a failed search for the NameNode's process is repeated. It is long because a
+ * search reads all open files of this user's processes.
+ */
 const RECHECK_MS = 30_000
 
-/** Finds, watches and kills the process of the local NameNode on behalf of the core. */
+/** Finds, samples and kills the process of the local NameNode when the controller requests it. */
 export class NameNodeProcess {
   readonly #options: NameNodeProcessOptions
   #freezeProblem: FreezeProblem | undefined
-  /** The result of the last search on this health connection, until the next reply confirms it. */
+  /**
+   * The result of the last search for the NameNode's process. It is held here until the next health
+   * reply shows that the NameNode was still running.
+   */
   #inspection: Inspection | undefined
   /** The process that answers on this health connection, once a search has found it. */
   #identity: ProcessIdentity | undefined
@@ -51,7 +57,9 @@ export class NameNodeProcess {
     return this.#freezeProblem
   }
 
-  /** A new health connection may lead to a new process, which has to be checked again. */
+  /**
+   * Called when a health connection opens. The NameNode may have restarted, so it is checked again.
+   */
   onConnected(): void {
     this.#connectionCount += 1
     this.#inspection = undefined
@@ -60,9 +68,10 @@ export class NameNodeProcess {
   }
 
   /**
-   * Checks whether the NameNode can be frozen, so that operators learn of a problem while it is
-   * still a standby. Call this after each health reply. A result counts only at the next reply,
-   * because a NameNode that exits during the search would sample like one that is hidden.
+   * Checks whether the NameNode can be frozen (SIGSTOP), so that operators learn of a problem while
+   * it is still a standby. Call this after each health reply. A result is used only at the next
+   * reply, because a NameNode that exits during the search looks like one that is hidden from this
+   * user.
    */
   async checkAccess(): Promise<void> {
     const { runtime, localProcesses, nameNode, ports } = this.#options
@@ -103,7 +112,10 @@ export class NameNodeProcess {
     this.#lastWarning = text
   }
 
-  /** An activation waits for this, so it uses the result of the standby's search if there is one. */
+  /**
+   * Identifies the NameNode's process before an activation. The activation waits for this, so a
+   * process that was found while the NameNode was a standby is reused.
+   */
   async record(id: number): Promise<void> {
     const { runtime, nameNode, localProcesses, ports, step } = this.#options
     const shared = await nameNode.sharesHost(runtime.network)

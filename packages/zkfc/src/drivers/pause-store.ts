@@ -115,7 +115,8 @@ export class PauseStore {
     client.submit({ kind: 'getData', path }, (error, value) => {
       if (client !== this.#client) return
       if (error !== undefined && BUSY.has(error.codeName)) return this.#readLater(client)
-      // Any other error ends the connection, and the znode is read again after the reconnect.
+      // Any error other than `noNode` ends the connection. The znode is read again after the
+      // reconnect.
       if (error !== undefined && error.codeName !== 'noNode') return
       const records = (value?.data && decodePauses(value.data)) ?? []
       this.#shared = { records, version: value?.stat.version ?? NO_ZNODE }
@@ -157,7 +158,10 @@ export class PauseStore {
 
 const NO_ZNODE = -1
 const RACES: ReadonlySet<string> = new Set(['badVersion', 'nodeExists'])
-/** Errors that are retried later. `noNode` means that the parent is missing, as in -formatZK. */
+/**
+ * ZooKeeper errors that are retried later: the server is busy, or (`noNode`) the parent znode is
+ * missing, as during -formatZK.
+ */
 const BUSY: ReadonlySet<string> = new Set(['throttledOp', 'requestTimeout'])
 const LATER: ReadonlySet<string> = new Set(['noNode', ...BUSY])
 

@@ -4,8 +4,8 @@ export interface ProcReader {
   list(path: string): Promise<readonly string[]>
   link(path: string): Promise<string>
   /**
-   * Synchronous versions of the three methods above. The asynchronous ones need Node's thread pool,
-   * which a dead disk may block completely.
+   * Synchronous versions of `read`, `list` and `link`. The asynchronous ones need Node's thread
+   * pool, which a dead disk may block completely.
    */
   readNow(path: string): string
   listNow(path: string): readonly string[]
@@ -20,7 +20,7 @@ export type ProcessSignal = 'probe' | 'stop' | 'continue' | 'kill'
 export interface ProcStat {
   /** The state letter, as described in `man 5 proc`. */
   readonly state: string
-  /** Clock ticks from boot to its start. */
+  /** When the process or thread started, in clock ticks since boot. */
   readonly startTicks: string
   readonly flags: number
   /** The CPU time in user mode and kernel mode together. */

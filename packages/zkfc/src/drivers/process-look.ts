@@ -10,7 +10,10 @@ export type ProcessSample = Omit<NameNodeSample, 'atMs' | 'txid'>
 /** Returns the output of `jstack`, or undefined if it is late. Rejects with a system error. */
 export type DumpJavaThreads = (pid: number) => Promise<string | undefined>
 
-/** `USER_HZ`, the same on every Linux that Node runs on. */
+/**
+ * The length of a clock tick in /proc (1 / `USER_HZ`). It is the same on every Linux that runs
+ * Node.
+ */
 const TICK_MS = 10
 const SIGQUIT = 3
 /** A NameNode locks each of its storage directories by a file of this name. */
@@ -31,7 +34,8 @@ export class ProcessSampler {
   readonly #proc: ProcReader
   readonly #dumpJavaThreads: DumpJavaThreads
   /**
-   * The disks of the process. They are cached, because finding them reads every open descriptor.
+   * The disks that hold the NameNode's storage directories. They are cached, because finding them
+   * reads every open file descriptor of the process.
    */
   #known: { readonly startTicks: string; readonly disks: ReadonlySet<string> } | undefined
 
@@ -110,7 +114,7 @@ export class ProcessSampler {
 
   /** Whether the process is a JVM that handles SIGQUIT. That signal would kill other programs. */
   #isJavaWithDumps(pid: number): boolean {
-    // The kernel adds the suffix after an update of the JDK has replaced the file.
+    // The kernel appends " (deleted)" to the path after a JDK update has replaced the executable.
     const isJava = /\/java( \(deleted\))?$/.test(this.#proc.linkNow(`/proc/${pid}/exe`))
     return isJava && hasSignal('SigCgt', SIGQUIT, this.#proc.readNow(`/proc/${pid}/status`))
   }
@@ -140,7 +144,10 @@ function numberAfter(name: string, text: string): number {
   return Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1] ?? NaN)
 }
 
-/** See `Documentation/admin-guide/iostats.rst` of the kernel: fields 1, 5, 9, 12 and 16. */
+/**
+ * Parses a line of /proc/diskstats. It uses the fields 1, 5, 9, 12 and 16, which the kernel's
+ * `Documentation/admin-guide/iostats.rst` describes.
+ */
 function diskIn(line: string, wanted: ReadonlySet<string>): ProcessSample['disks'] {
   const [major, minor, , ...counts] = line.trim().split(/\s+/)
   const name = `${major}:${minor}`

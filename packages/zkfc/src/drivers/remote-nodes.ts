@@ -11,7 +11,7 @@ import { isReadyStandby, outcomeOf, statusOf } from './ha-service-client.ts'
 
 const READY_LIMIT_MS = 1000
 
-/** Calls the other NameNodes and their controllers. Each result becomes an input of the core. */
+/** Calls the other NameNodes and their controllers, and passes each result to this controller. */
 export class RemoteNodes {
   readonly #ipc: IpcClient
   readonly #targets: readonly HaServiceTarget[]
@@ -77,11 +77,15 @@ export class RemoteNodes {
       control.getControllerStatus(zkfcAddress),
     ])
     if (!isReadyStandby(status) || controller.kind === 'silent') return false
-    // Java's controller cannot report its state. It answers with an error, which shows that it runs.
+    // Hadoop's controller cannot report its state. Its error reply shows that it is running, so it
+    // counts as ready.
     return controller.kind !== 'told' || this.#isWaitingForLock(controller.value)
   }
 
-  /** A controller that is stopping, has ceded or has an unhealthy NameNode has left the election. */
+  /**
+   * Whether another controller is a standby that would take the lock. That is not the case if it is
+   * stopping, has ceded or has an unhealthy NameNode, because it has then left the election.
+   */
   #isWaitingForLock({ namenodeId, role, session, pauses }: ControllerReport): boolean {
     const isOfThirdNameNode = (pause: Pause): boolean =>
       pause.namenodeId !== namenodeId &&
@@ -109,7 +113,10 @@ export class RemoteNodes {
   }
 }
 
-/** A refusal, for example for lack of a ticket, does not show which kind of controller it is. */
+/**
+ * Determines from a status reply whether a controller is Baton's or Hadoop's. A refused request,
+ * for example for lack of a Kerberos ticket, leaves that unknown.
+ */
 function whoseController(answer: ControllerAnswer<unknown>): CallOutcome {
   switch (answer.kind) {
     case 'told':

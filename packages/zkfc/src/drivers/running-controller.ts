@@ -8,13 +8,15 @@ import { settingsOf, zooKeeperUnreachable } from './start-checks.ts'
 import { createParts } from './zkfc-parts.ts'
 import type { CoreOwner, StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
 
-/** Connects the core to the drivers: it passes inputs to the core and carries out its effects. */
+/** Runs the controller's state machine (the core): passes inputs to it and performs its effects. */
 export class RunningController implements CoreOwner {
   readonly core: ZkFailoverController
   readonly parts: ZkfcParts
   readonly onFatal: (text: string) => void
   readonly onEnded: (exitCode: number) => void
-  /** Replaced by `openSession`, which waits for the result. */
+  /**
+   * Called with whether the parent znode exists. `openSession` sets this to wait for the result.
+   */
   onParentChecked: (exists: boolean) => void = () => {}
   readonly #runner: CoreRunner<Input, Effect>
 
@@ -87,7 +89,7 @@ export class RunningController implements CoreOwner {
     nameNode.closeForActive()
     await rpc.close()
     ipc.close()
-    // Do not wait for this, because it may be blocked by a DNS lookup.
+    // Do not wait for the HTTP port to close, because a DNS lookup may block that.
     void web?.close()
   }
 }

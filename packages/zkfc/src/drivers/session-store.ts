@@ -224,8 +224,9 @@ function hostsOf(list: string): readonly string[] {
 const KEY_FIELDS = ['cluster', 'nameserviceId', 'namenodeId', 'quorum', 'bootId'] as const
 
 /**
- * Moves the file of an earlier version by copying it, because the paths may be on different file
- * systems. It overwrites the target: the earlier version ran last, as after a rollback.
+ * Moves the state file from the path that an earlier Baton version used. It is copied, because the
+ * paths may be on different file systems. An existing target is overwritten: if both files exist,
+ * the earlier version ran last, as after a rollback.
  */
 async function moveFormer(
   { disk, logger }: Pick<Runtime, 'disk' | 'logger'>,

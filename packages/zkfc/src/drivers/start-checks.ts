@@ -157,7 +157,10 @@ export function createFencers(
 }
 
 const HADOOP_HEALTH_TIMEOUT_MS = 45_000
-/** A hang that is proven within this share of the health timeout needs no fencing. */
+/**
+ * A hang must be proven within this fraction of the health timeout. The NameNode is then killed
+ * before the timeout expires, and needs no fencing.
+ */
 const PROOF_SHARE = 0.8
 
 export function settingsOf(config: ZkfcConfig, targets: Targets): FailoverSettings {
@@ -189,8 +192,9 @@ const BIND_FAILURES: Readonly<Record<string, (address: Address) => string>> = {
 }
 
 /**
- * Like Hadoop's, this controller listens on its NameNode's address. Many systems map their own host
- * name to a loopback address in /etc/hosts, and other hosts then cannot request a failover.
+ * Returns a warning if the controller listens on a loopback address, where other hosts cannot
+ * request a failover. Like Hadoop's, it listens on its NameNode's address, and many systems map
+ * their own host name to a loopback address in /etc/hosts.
  */
 export function loopbackWarning({ local, others }: Targets): string | undefined {
   const isOnLoopback = ({ name }: HaServiceTarget): boolean =>
@@ -205,7 +209,10 @@ export function loopbackWarning({ local, others }: Targets): string | undefined 
   )
 }
 
-/** A dead process is exempt from fencing only if JournalNodes hold the shared edits. */
+/**
+ * Returns a warning if the shared edits are not on JournalNodes. A NameNode must then be fenced
+ * even if its process is known to be gone.
+ */
 export function sharedEditsWarning({
   sharedEdits,
 }: Pick<ZkfcConfig, 'sharedEdits'>): string | undefined {

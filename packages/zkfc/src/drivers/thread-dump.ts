@@ -13,7 +13,7 @@ export interface NameNodeWeb {
   readonly url: string
 }
 
-/** `ticketFor` is undefined if Kerberos is off. */
+/** Sets up HTTP access to the NameNode's web port. `ticketFor` is undefined if Kerberos is off. */
 export function nameNodeWeb(
   { clock, network }: Pick<Runtime, 'clock' | 'network'>,
   { web: url }: HaServiceTarget,
@@ -53,7 +53,10 @@ export async function fetchTxid(
 
 const PROGRESS_LIMITS: Limits = { timeoutMs: 5000, bytesMax: 4096 }
 
-/** Reads single attributes, because other attributes of these beans wait for the namespace lock. */
+/**
+ * Fetches the txid, file count and CPU time from `/jmx`. It reads single attributes, because other
+ * attributes of the same beans wait for the namespace lock.
+ */
 export async function fetchProgress(web: NameNodeWeb): Promise<ProgressSample | undefined> {
   const [txid, fileCount, cpuNanos] = await Promise.all([
     fetchTxid(web, PROGRESS_LIMITS),
@@ -74,7 +77,10 @@ async function fetchNumber(
   return digits === undefined ? undefined : Number(digits)
 }
 
-/** Returns the part of the body that has arrived if the time or size limit is reached. */
+/**
+ * Fetches a page from the NameNode's web port. At the time or size limit, it returns the part of
+ * the body that has arrived.
+ */
 async function fetchText(
   { access, url }: NameNodeWeb,
   path: string,

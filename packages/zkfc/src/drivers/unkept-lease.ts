@@ -5,14 +5,16 @@ export interface UnkeptLeaseOptions {
   /** The path of our own lease znode. */
   readonly path: string
   readonly logger: Logger
-  /** Returns the session's client if our NameNode is active and no lease is kept for it. */
+  /**
+   * Returns the ZooKeeper client if our NameNode is active and this controller enforces no lease.
+   */
   readonly clientIfUnkept: () => ZooKeeper | undefined
 }
 
 /**
- * Deletes a lease znode that nobody keeps any more, so that no successor relies on it. An earlier
- * run may have offered the lease, or this run for an earlier process of the NameNode. It is still
- * valid if the breadcrumb has not been written since.
+ * Deletes our lease znode if this controller no longer enforces that lease, so that no other
+ * controller relies on it. The znode may be left from an earlier run of the controller, or from an
+ * earlier process of the NameNode. It would count as valid until the breadcrumb is written again.
  */
 export class UnkeptLease {
   readonly #options: UnkeptLeaseOptions
@@ -22,7 +24,10 @@ export class UnkeptLease {
     this.#options = options
   }
 
-  /** Call this after each step of the controller's core. A reconnect repeats the check. */
+  /**
+   * Deletes the lease znode if it is not enforced. Call this after each input that the controller
+   * has handled. The check is repeated after a reconnect to ZooKeeper.
+   */
   follow(): void {
     const { path, logger, clientIfUnkept } = this.#options
     const client = clientIfUnkept()

@@ -33,7 +33,7 @@ export class WebPort {
     this.#logger = options.runtime.logger
   }
 
-  /** A second call does nothing. */
+  /** Starts listening in the background. A second call does nothing. */
   open(): void {
     const { address, answer } = this.#options
     this.#server ??= startOf(this.#options)

@@ -31,7 +31,10 @@ export type SessionRuntime = Pick<Runtime, 'clock' | 'random' | 'network' | 'log
  * the core in the order in which they arrive.
  */
 export class ZkSessionIo {
-  /** Sends a write of the breadcrumb. The lease replaces this, to add its own znode to the write. */
+  /**
+   * Sends a write of the breadcrumb. If a lease is used, this function is replaced by one that
+   * writes the lease znode in the same `multi`.
+   */
   writeBreadcrumb: (client: ZooKeeper, write: BreadcrumbWrite, reply: Reply) => void = submitTo
   readonly #runtime: SessionRuntime
   readonly #config: ZkfcConfig
@@ -42,7 +45,10 @@ export class ZkSessionIo {
   #handle = 0
   #stopFollowing: Cancel = () => {}
 
-  /** `nodes` are all NameNodes. `onConnected` can send its requests before the core does. */
+  /**
+   * `nodes` are all NameNodes of the nameservice. `onConnected` is called first on each connection,
+   * so its requests reach ZooKeeper before those of the election.
+   */
   constructor(
     runtime: SessionRuntime,
     config: ZkfcConfig,
@@ -89,7 +95,10 @@ export class ZkSessionIo {
     this.#followEnsemble(client)
   }
 
-  /** Follows changes of the ensemble's servers, after a delay that lets the election go first. */
+  /**
+   * Starts watching for reconfigurations of the ensemble. This is delayed, so that the election's
+   * requests are sent first.
+   */
   #followEnsemble(client: ZooKeeper): void {
     const { clock, logger } = this.#runtime
     const { quorum: connectString } = this.#config
@@ -201,7 +210,8 @@ export class ZkSessionIo {
   }
 
   /**
-   * Returns the same function for all watches of a session, so that the client deduplicates them.
+   * Returns the watcher for a session. It is the same function for all of the session's watches, so
+   * that the ZooKeeper client reports each event only once.
    */
   #watch(handle: number): (event: WatchedEvent) => void {
     if (this.#watcher?.handle !== handle) {
@@ -232,7 +242,8 @@ export class ZkSessionIo {
   #onState(handle: number, client: ZooKeeper, state: SessionState): void {
     // A leftover timer would keep the process alive and delay its restart.
     if (state === 'closed' && client === this.#client) this.#stopFollowing()
-    // `close` reports `closed` itself, and the core has no use for `connecting`.
+    // Two states are not passed on: `close()` reports `closed` itself, and the elector does not
+    // need `connecting`.
     if (state === 'connecting' || state === 'closed' || handle !== this.#handle) return
     const session = client.session
     if (state === 'connected') this.#onConnected(client)

@@ -37,7 +37,10 @@ import { ZkfcRpcServer } from './zkfc-rpc-server.ts'
 
 export interface ZkfcOptions {
   readonly runtime: Runtime
-  /** The configuration as loaded. The controller promotes the suffixed keys itself. */
+  /**
+   * The configuration as loaded. The controller itself applies the keys that have its nameservice
+   * or NameNode id as a suffix.
+   */
   readonly conf: Configuration
   readonly identity: Identity
   readonly localProcesses: LocalProcesses
@@ -76,7 +79,7 @@ export interface StartedWith {
   readonly resume: SessionCredentials | undefined
 }
 
-/** The object that runs the core. */
+/** The object that runs the controller's state machine, `ZkFailoverController`. */
 export interface CoreOwner {
   readonly core: ZkFailoverController
   /** Passes an input to the core, together with the current times. */

@@ -14,7 +14,7 @@ import type {
   ServiceRequest,
 } from '../core/inputs-and-effects.ts'
 
-/** The limit on requests that wait for the core. Hadoop has three handlers and a queue. */
+/** The limit on RPC requests that wait for an answer. Hadoop has three handlers and a queue. */
 const REQUESTS_MAX = 64
 /** At most this many refusals per minute become events, so that they cannot flood the history. */
 const REFUSALS_MAX = 10
@@ -184,7 +184,8 @@ export class ZkfcRpcServer {
   }
 
   /**
-   * Returns the NameNode of a request. An unknown id throws, so that it never means all NameNodes.
+   * Returns the NameNode that a pause or resume request names. An unknown id throws, so that a
+   * typing error cannot apply the request to all NameNodes.
    */
   #subjectOf({ namenodeId }: ResumeRequest): { readonly namenodeId?: string } {
     if (namenodeId === undefined) return {}

@@ -70,7 +70,8 @@ export class Zkfc {
       await this.#enterElection(this.#controller)
     } catch (error) {
       this.#isOver = true
-      // A reattached session stays open, so that a failed start does not cost the role.
+      // If the start fails, a session from before the restart stays open, so that the lock is not
+      // lost.
       const isResumed = this.#controller?.parts.start.resume !== undefined
       await this.#close(!isResumed)
       this.#controller?.parts.events.close()
@@ -213,7 +214,8 @@ export class Zkfc {
   }
 
   /**
-   * After a hand-over the controller may not come back, so it has to see its lease through first.
+   * Finishes a stop. After a hand-over the controller may never be restarted. So it first keeps
+   * enforcing its lease for as long as the next controller may rely on it.
    */
   async #onEnded(exitCode: number): Promise<void> {
     const { core, parts } = this.#controller ?? {}

@@ -3,7 +3,10 @@ import type { Runtime } from '@baton/runtime'
 import { namedIn, znodeData } from '../core/active-breadcrumb.ts'
 import type { NodeRef } from '../core/inputs-and-effects.ts'
 
-/** DNS may be down together with a rack. After this time the hosts count as different. */
+/**
+ * The time limit of a DNS lookup, because DNS may fail together with a rack. After it, the two host
+ * names that are being compared count as different hosts.
+ */
 const LOOKUP_LIMIT_MS = 200
 
 /**
@@ -21,7 +24,10 @@ export class ZnodeSpelling {
     this.#nodes = nodes
   }
 
-  /** Returns the data in our own spelling. It is synchronous unless a DNS lookup is needed. */
+  /**
+   * Rewrites the host names in a lock or breadcrumb as this controller spells them. The result is
+   * synchronous unless a DNS lookup is needed.
+   */
   ours(data: Uint8Array): Uint8Array | Promise<Uint8Array> {
     const stored = namedIn(data)
     if (typeof stored === 'string') return data

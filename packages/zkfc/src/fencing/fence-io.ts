@@ -21,7 +21,10 @@ export interface FenceIoOptions {
   readonly connectTimeoutMs: number
   /** Returns why the controller cannot log in to its own NameNode, or undefined if it can. */
   readonly whyLockedOut: () => string | undefined
-  /** The configured addresses. A znode has a host as Java prints it, which may not be reachable. */
+  /**
+   * The NameNodes with their configured addresses. These are preferred to the host in a znode,
+   * which is spelled as Java prints it and may not be reachable.
+   */
   readonly targets: readonly HaServiceTarget[]
   /** The NameNodes of `targets` that this controller may have to fence. */
   readonly others: readonly NodeRef[]
@@ -34,8 +37,8 @@ export interface FenceIoOptions {
 }
 
 /**
- * Performs the two stages of fencing when the core asks for them: the request to step down, and
- * the fencing methods. While neither is running, it rehearses the methods.
+ * Performs the two stages of fencing for the controller: graceful fencing (transitionToStandby) and
+ * the configured fencing methods. While neither is running, it tests the methods in dry runs.
  */
 export class FenceIo {
   readonly #options: FenceIoOptions

@@ -115,7 +115,10 @@ export interface FenceMethod {
   rehearse(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict>
 }
 
-/** `partly` means that the checks passed, but a full test might have fenced the target. */
+/**
+ * The outcome of a rehearsal (a dry run) of a fencing method. `partly` means that the harmless
+ * checks passed, and that a full test was skipped because it might have fenced the target.
+ */
 export type RehearsalOutcome = 'proven' | 'partly' | 'failed'
 
 /** The time limit for rehearsing one method. Connecting to a dead host takes long to fail. */

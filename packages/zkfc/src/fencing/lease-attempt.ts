@@ -1,6 +1,9 @@
 import type { FenceAttempt } from './fence-method.ts'
 
-/** Runs fencing by lease (`lease-fence.ts`) once, in parallel with the methods it can replace. */
+/**
+ * Runs fencing by lease (`lease-fence.ts`) once: it waits until the old NameNode must have been
+ * frozen by its own controller. This runs in parallel with methods such as `sshfence`.
+ */
 export class LeaseAttempt {
   readonly #tryLease: (signal: AbortSignal) => Promise<FenceAttempt>
   readonly #stop = new AbortController()

@@ -49,7 +49,10 @@ export class Rehearser {
     })
   }
 
-  /** Seeds the jitter from the clock, so that it does not change a failover's random numbers. */
+  /**
+   * Starts the rehearsals. Their jitter is seeded from the clock and not from `Random`, so that
+   * they do not change the random numbers that a failover gets.
+   */
   start(): void {
     this.#runner.step({ kind: 'begin', jitterSeed: this.#options.clock.wallTime() })
   }

@@ -44,7 +44,10 @@ export const SHELL_KEYS = {
 
 const ABBREVIATED_LENGTH = 20
 const PROGRAM = /^\s*(\/[\w./+@%-]+)(?=[\s;&|]|$)/
-/** Matches a single program with arguments. A second program in the command might really fence. */
+/**
+ * Matches a command that is a single program with arguments. Only such a command is rehearsed,
+ * because a second program might ignore the rehearsal variable and really fence.
+ */
 const SIMPLE_COMMAND = /^[^;&|<>()`\n]*$/
 /**
  * Examines a script without running it. Prints the time limit that the script declares, if any, and

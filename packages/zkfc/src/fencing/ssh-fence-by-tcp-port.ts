@@ -81,7 +81,10 @@ const KEY_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/Permission denied/, 'this account may not read'],
   [/passphrase/, 'has a passphrase that the controller cannot enter'],
 ]
-/** The timeout of the final connect. It allows one lost SYN, which is sent again after 1 s. */
+/**
+ * The timeout of the test connection to the fenced NameNode's port. It allows for one lost SYN,
+ * which is sent again after 1 s.
+ */
 const LAST_CONNECT_TIMEOUT_MS = 2000
 
 const POLICY_OPTIONS = {
@@ -138,7 +141,10 @@ export class SshFenceByTcpPort implements FenceMethod {
     this.#surroundings = surroundings
   }
 
-  /** Skips the node that becomes active. Hadoop kills that node too, so its failover fails. */
+  /**
+   * `sshfence` is not run against the NameNode that becomes active. Hadoop does run it there and
+   * kills that NameNode, so its manual failover fails.
+   */
   appliesTo(role: FenceRole): boolean {
     return role !== 'becomingActive'
   }
@@ -224,7 +230,10 @@ export class SshFenceByTcpPort implements FenceMethod {
     return { outcome: 'failed', text: loginCause(result, target) }
   }
 
-  /** Runs the rehearsal script. A port that accepts but has no holder there is a failure. */
+  /**
+   * Runs the rehearsal script on the target's host. The rehearsal fails if the NameNode's port
+   * accepts connections but the script finds no process that holds it.
+   */
   async #tryCommands(target: FenceTarget, signal: AbortSignal): Promise<RehearsalVerdict> {
     const limitS = Math.floor((REHEARSAL_LIMIT_MS - REMOTE_MARGIN_MS) / 1000)
     const result = await this.#ssh(
@@ -367,7 +376,10 @@ function noVerdictCause(exitCode: number, target: FenceTarget): string {
   )
 }
 
-/** ssh prints these before it connects, so they are the cause only if the host was reached. */
+/**
+ * Matches ssh's warnings about an unusable key file. ssh prints them before it connects, so they
+ * explain a failure only if the host was reached.
+ */
 const KEY_UNUSABLE = /Load key |invalid format|bad permissions|Identity file .* not accessible/
 const KEY_CAUSE = `a key of ${SSH_KEYS.keyFiles.key} cannot be used`
 
@@ -428,7 +440,7 @@ function readSettings(conf: FencingConfiguration): Omit<SshSettings, 'user' | 'p
   }
 }
 
-/** ssh splits this option's value at blanks unless quoted. */
+/** Quotes a path for an ssh option, because ssh would split an unquoted value at spaces. */
 function quoted(path: string): string {
   return `"${path}"`
 }

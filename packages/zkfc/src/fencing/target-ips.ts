@@ -8,7 +8,7 @@ import type { Cancel, Runtime } from '@baton/runtime'
  * may be reassigned to another machine. A lookup that fails quickly gives no address, as in Hadoop.
  */
 
-/** A lookup in /etc/hosts or a DNS cache takes only a few ms. */
+/** How long fencing waits for a DNS lookup. /etc/hosts or a DNS cache answers within a few ms. */
 const ANSWER_LIMIT_MS = 200
 const REFRESH_INTERVAL_MS = 60_000
 

@@ -42,7 +42,7 @@ export class EventFile {
   }
 
   #take(event: ControllerEvent): void {
-    // A thread dump is long, and the log has it already.
+    // The text of a thread dump is not stored, because it is long and is already in the log.
     const kept = event.kind === 'threadDump' ? { ...event, text: '' } : event
     this.#queue.push(lineOf(kept))
     this.#last = kept

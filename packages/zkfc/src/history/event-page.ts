@@ -9,7 +9,7 @@ import { eventOf, OLDER } from './event-file.ts'
  * it stays valid when the file is rotated.
  */
 const PAGE_BYTES = 128 * 1024
-/** Enough for any line, except for a few with a lot of command output. */
+/** How much is read to find one line. Only a few events with much command output are longer. */
 const LINE_BYTES = 16 * 1024
 
 /** A request with neither field gets the newest page. */
@@ -72,7 +72,8 @@ async function readFrom(parts: readonly Part[], request: EventsRequest): Promise
     const bytes = await part.file.read(place.offset, PAGE_BYTES)
     const end = bytes.lastIndexOf(NEWLINE) + 1
     const isLast = place.index === parts.length - 1
-    // The rest of an older file is a line that a crash has torn.
+    // An incomplete line at the end of the rotated file was torn by a crash. Go on to the next
+    // file.
     if (end === 0 && !isLast) {
       place = { index: place.index + 1, offset: 0 }
       continue
@@ -94,7 +95,8 @@ const NEWLINE = 10
 
 /** Opens the rotated file and the current file, and returns them in that order. */
 async function openParts(disk: Pick<Disk, 'open'>, path: string): Promise<readonly Part[]> {
-  // In this order, a concurrent rotation makes us open one file twice instead of missing it.
+  // Open the current file first. A concurrent rotation then makes us open one file twice, which is
+  // detected below, instead of missing it.
   const current = await openPart(disk, path)
   const older = await openPart(disk, `${path}${OLDER}`)
   if (older !== undefined && older.id === current?.id) {

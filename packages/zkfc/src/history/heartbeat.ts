@@ -70,7 +70,8 @@ export class Heartbeat {
       const bytes = new TextEncoder().encode(`${text.padEnd(LENGTH)}\n`)
       await withFile(disk, this.#path, 'write', file => file.write(0, bytes))
     } catch (error) {
-      // The event file is on the same disk, and its writer logs the error.
+      // A disk error is not logged here. The event file is on the same disk, and its writer logs
+      // it.
       if (!(error instanceof DiskError)) throw error
     } finally {
       this.#isWriting = false

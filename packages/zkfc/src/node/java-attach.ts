@@ -6,7 +6,10 @@ const SOCKET_WITHIN_MS = 3000
 const SOCKET_POLL_MS = 20
 /** A JVM answers only after a garbage collection has finished, which can take minutes. */
 const ANSWER_WITHIN_MS = 600_000
-/** The protocol version, the command and three arguments. `-l` would halt a large heap too long. */
+/**
+ * The attach request: the protocol version, the command and three empty arguments. The option `-l`
+ * is not used, because it would halt a JVM with a large heap for too long.
+ */
 const REQUEST = '1\0threaddump\0\0\0\0'
 
 /**

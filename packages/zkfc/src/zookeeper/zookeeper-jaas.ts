@@ -41,7 +41,9 @@ export async function readJaasLogin(
 /** The variables in which Hadoop's scripts pass JVM options to a controller. Later ones win. */
 const VARIABLES = ['HADOOP_OPTS', 'HADOOP_ZKFC_OPTS', 'HDFS_ZKFC_OPTS']
 
-/** Extracts the `-D` properties for the ZooKeeper login from those variables. */
+/**
+ * Extracts the `-D` properties for the ZooKeeper login from `HADOOP_OPTS` and similar variables.
+ */
 export function loginProperties(
   env: Readonly<Record<string, string | undefined>>,
 ): readonly (readonly [string, string])[] {

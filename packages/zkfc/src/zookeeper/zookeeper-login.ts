@@ -100,8 +100,9 @@ function loginOf(
 }
 
 /**
- * Keeps tickets for all ZooKeeper servers in advance. The controller may first connect to a server
- * during an outage, when it cannot wait for a KDC. Resolves to a function that stops this.
+ * Fetches Kerberos tickets for all ZooKeeper servers in advance and keeps them fresh. The
+ * controller may have to connect to another server during an outage, when it cannot wait for a KDC.
+ * Resolves to a function that stops the refreshing.
  */
 export async function keepTickets(
   config: ZkfcConfig,

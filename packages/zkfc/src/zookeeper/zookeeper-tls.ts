@@ -11,7 +11,7 @@ export async function openZooKeeperTls(
   conf: Configuration,
   runtime: TlsRuntime,
 ): Promise<TlsSource | undefined> {
-  // If the general key is set, it overrides the controller's own key.
+  // If `hadoop.zk.ssl.enabled` is set, it overrides the controller's own key.
   if (!(isOn(conf, ENABLED) ?? isOn(conf, ENABLED_HERE) ?? false)) return undefined
   const [keyStore, trustStore] = await Promise.all(
     ['keystore', 'truststore'].map(kind => storeOf(conf, kind, runtime.disk)),

@@ -80,7 +80,10 @@ export class CoreWorld {
     if (body.kind === 'tick' && this.core.wakeAt <= this.now) this.problem = 'ticks pile up'
   }
 
-  /** Runs the storm and the recovery. Returns a description of any problem, or an empty string. */
+  /**
+   * Runs a period of random faults, then one without faults. Returns a description of any problem
+   * that was found, or an empty string.
+   */
   run(): string {
     this.input({ kind: 'start', resume: false, jitterSeed: this.random.int(1000) })
     this.after(50, () => this.input({ kind: 'begin', appData: DATA['own'] ?? new Uint8Array(0) }))

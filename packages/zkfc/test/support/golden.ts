@@ -164,7 +164,10 @@ export class Player {
     return make(this.core, args.slice(1))
   }
 
-  /** Replays all inputs in a new core, and returns those whose effects differ. */
+  /**
+   * Replays all inputs in a new controller. Returns the inputs whose effects differ from the first
+   * run.
+   */
   differences(): readonly Input[] {
     const core = new ZkFailoverController(this.settings)
     return this.#steps

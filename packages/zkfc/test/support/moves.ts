@@ -1,7 +1,9 @@
 import type { FailoverSettings } from '../../src/core/settings.ts'
 import { Player } from './golden.ts'
 
-/** Common openings for tests, in the input syntax of the golden files. */
+/**
+ * Input sequences that bring a controller into a known state, in the syntax of the golden files.
+ */
 export const STANDBY = [
   'start',
   'session connected session=0x10',

@@ -1,7 +1,7 @@
 /**
  * Decides when to notify the operator: after a failover, when a NameNode cannot be made active, and
- * when the next failure would cause an outage. Each case is reported once. This core runs in the
- * controller's process, but is independent of the controller's core.
+ * when the next failure would cause an outage. Each case is reported once. This state machine runs
+ * in the failover controller's process, but has no influence on its decisions.
  */
 import { Effects, type Core } from '@baton/runtime'
 import { adviceOn, ControllerStory, describeChange } from '@baton/zkfc'

@@ -16,7 +16,10 @@ export interface ReportedProof extends FencingProof {
 
 const BEST_FIRST = ['proven', 'partly', 'failed'] as const
 
-/** Returns the best result. One working method is enough, because all are tried in turn. */
+/**
+ * Returns the best result among rehearsals (dry runs) of fencing methods. One working method is
+ * enough, because real fencing tries all methods in order.
+ */
 export function pickBestProof<T extends Pick<FencingProof, 'outcome'>>(
   proofs: readonly T[],
 ): T | undefined {
@@ -28,7 +31,7 @@ interface Rehearsed extends Pick<FencingProof, 'outcome' | 'method'> {
   readonly isOld?: boolean
 }
 
-/** Describes the method that can still fence if others fail. Undefined if there is none. */
+/** Describes a fencing method that may still work although others failed, if there is one. */
 export function describeSpareMethod(proofs: readonly Rehearsed[]): string | undefined {
   const mayFence = ({ outcome, isOld, method }: Rehearsed): boolean =>
     outcome !== 'failed' && isOld !== true && !isLeftToPeople(method)

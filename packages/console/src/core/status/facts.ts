@@ -13,10 +13,13 @@ export type Answer<T> =
 /** The timeout of each query: long enough for a busy server, short enough for an operator. */
 export const ANSWER_WITHIN_MS = 2_000
 
-/** The `why` of a timeout. Rules compare against it to detect a hung process or a lost host. */
+/**
+ * The reason text of a query that timed out. Status rules compare against this text to detect a
+ * hung process or a lost host.
+ */
 export const NO_ANSWER = `no answer in ${ANSWER_WITHIN_MS / 1_000} s`
 
-/** The `why` of a refused connection: the host is up, but the program is not running. */
+/** The reason text of a refused connection: the host is up, but the program is not running. */
 export const REFUSED = 'nothing listens there'
 
 export interface NameserviceFacts {
@@ -43,7 +46,7 @@ export interface NameserviceFacts {
   readonly journalNodes: readonly JournalNodeFacts[] | undefined
   /** The ZooKeeper session timeout. The lock of a lost host remains for this long. */
   readonly sessionTimeoutMs: number
-  /** Derived from the controllers' events. It is looked up only while no NameNode is active. */
+  /** The last active NameNode, from the controllers' events. Set only while none is active. */
   readonly lastActive?: LastActive | undefined
 }
 
@@ -87,9 +90,12 @@ export interface FencingFacts {
   readonly methods: readonly string[]
   /** Errors in the fencing configuration. */
   readonly mistakes: readonly string[]
-  /** The methods that failed a rehearsal from this host. `withheld` if no rehearsal was run. */
+  /**
+   * The fencing methods that failed a rehearsal (a dry run) from this host. The kind of the answer
+   * is `withheld` if no rehearsal was run.
+   */
   readonly failures: Answer<readonly string[]>
-  /** Describes the method that can still fence despite `failures`, if there is one. */
+  /** Describes a fencing method that may still work although those in `failures` do not. */
   readonly spare?: string | undefined
 }
 
@@ -130,6 +136,9 @@ export interface JournalFacts {
   readonly lastTxid: number
   /** The JournalNode's `lastPromisedEpoch`. */
   readonly epoch: number
-  /** True if a second query showed that it still lacks edits that the others had at the first. */
+  /**
+   * True if the JournalNode lags: when queried again a little later, it still lacked edits that the
+   * other JournalNodes already had at the first query.
+   */
   readonly isBehind: boolean
 }

@@ -5,7 +5,7 @@ import { isEverythingDown } from './rules/outage.ts'
 import { listAnswers, adviseOnRefusal, type View } from './view.ts'
 
 export interface Finding extends Found {
-  /** The name of the rule that found it. */
+  /** The name of the status rule that produced this finding. */
   readonly rule: string
   readonly severity: Severity
 }
@@ -36,7 +36,10 @@ export const CUT_OFF: Finding = {
   gist: 'nothing answers this host',
 }
 
-/** If no component answers at all, this host is more likely cut off than the cluster down. */
+/**
+ * True if no component answers. It is then more likely that this host has lost its network than
+ * that the whole cluster is down.
+ */
 function isCutOff(view: View): boolean {
   return listAnswers(view).every(({ kind }) => kind === 'silent')
 }

@@ -18,10 +18,16 @@ export interface HostLoss {
   readonly text: string
 }
 
-/** A placeholder for clusters that rely on the lease alone. It fails at once. */
+/**
+ * Matches `shell(false)`, a fencing method that fails at once. Clusters that rely only on the lease
+ * configure it as a placeholder.
+ */
 const FAILS_AT_ONCE = /^shell\((?:(?:\/usr)?\/bin\/)?false\)/
 const BEST_FIRST: readonly HostLoss['outcome'][] = ['covered', 'perhaps', 'unfenced', 'nobody']
-/** The timeout of the request to step down, plus the margin for clock drift. */
+/**
+ * The time that a failover takes in addition to the lease time: the timeout of graceful fencing,
+ * plus the margin for clock drift.
+ */
 const LEASE_OVERHEAD_MS = 6_000
 
 export function predictHostLoss(
@@ -49,7 +55,8 @@ function predictTakeover(
       text: `no standby takes over: ${people} leaves the decision to a person`,
     }
   }
-  // The lease is awaited while `sshfence` runs. Without it, a script's success counts at once.
+  // A method such as `shell(true)` succeeds without fencing. If it comes after `sshfence`, the old
+  // NameNode's lease is awaited first. Otherwise the standby takes over at once, unprotected.
   const idle = methods.findIndex(fencesNothing)
   if (idle >= 0 && !methods.slice(0, idle).some(needsHost)) {
     const text = `${id} takes over, but ${active.id} may keep running: ${methods[idle]} fences nothing`
@@ -71,7 +78,10 @@ function predictTakeover(
   return { outcome: 'perhaps', text }
 }
 
-/** A failover waits for the end of each script, even after the lease has expired. */
+/**
+ * Describes the delay that fencing scripts add. A failover waits for each script to end, even after
+ * the old active NameNode's lease has expired.
+ */
 function describeScriptDelay(methods: readonly string[], proofs: readonly FencingProof[]): string {
   const scripts = methods.filter(method => !needsHost(method) && !FAILS_AT_ONCE.test(method))
   if (scripts.length === 0) return ''

@@ -25,7 +25,7 @@ export interface NameserviceStatus {
   readonly journalNodes: readonly JournalNodeStatus[]
 }
 
-/** In this and the following types, null means unknown. `silence` says why a query failed. */
+/** The status of one NameNode. Null in a field means unknown. `silence` says why a query failed. */
 export interface NameNodeStatus {
   readonly id: string
   readonly address: string
@@ -43,7 +43,10 @@ export interface NameNodeStatus {
   readonly silence?: string
 }
 
-/** The worst outcome among each controller's best method, and the age of the oldest result. */
+/**
+ * Whether a NameNode could be fenced. Each controller contributes the outcome of its best method.
+ * This is the worst of those outcomes, with the age of the oldest result.
+ */
 export interface FencingStatus {
   /** `nothing` means that the best method succeeds without fencing, like `shell(/bin/true)`. */
   readonly outcome: FencingProof['outcome'] | 'nothing'

@@ -27,7 +27,7 @@ export interface Verdict {
   readonly severity: Severity | null
 }
 
-/** These rules affect clients, but do not prevent a failover. */
+/** The status rules whose findings affect clients, but do not prevent a failover. */
 const NOT_BLOCKING_FAILOVER: ReadonlySet<string> = new Set(['active-in-safe-mode'])
 
 export function decideVerdict(view: View, findings: readonly Finding[]): Verdict {
@@ -63,7 +63,7 @@ export function decideVerdict(view: View, findings: readonly Finding[]): Verdict
   return judged('ready', serving, `${candidate.id} can take over${how}`)
 }
 
-/** These rules mean that too few components answered for any verdict. */
+/** The status rules whose findings mean that too few components answered to give a verdict. */
 const NO_VERDICT_RULES: ReadonlySet<string> = new Set(['nothing-answers', 'not-let-in'])
 
 const REASONS_MAX = 3
@@ -99,13 +99,19 @@ function describeWriteProblem({ active, isJournalLost }: View): string {
 
 const NOBODY = 'No standby can take over: '
 
-/** The opening words for rules whose effect is not simply that no standby can take over. */
+/**
+ * How the verdict's sentence about failover begins, by rule name. Only rules that need other words
+ * than "No standby can take over" are listed.
+ */
 const CONSEQUENCES: Readonly<Record<string, string>> = {
   'fencing-would-fail': 'If it hangs, no standby can take over: ',
   'fences-nothing': 'A failover could damage the file system: ',
 }
 
-/** Lists every finding of the most severe rule, because several NameNodes may be down. */
+/**
+ * Says why no failover is possible. It lists every finding of the most severe rule, because several
+ * NameNodes may be down.
+ */
 function explainNoFailover(findings: readonly Finding[], candidate: string | undefined): string {
   const [worst] = findings.filter(({ gist }) => gist !== undefined)
   if (worst?.rule === 'active-hangs' && candidate !== undefined) {

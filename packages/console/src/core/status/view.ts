@@ -10,7 +10,7 @@ import type {
 } from './facts.ts'
 import { predictHostLoss, type HostLoss } from './host-loss.ts'
 
-/** The facts, plus derived values that several rules need. */
+/** The collected answers of a nameservice, plus derived values that several status rules need. */
 export interface View extends NameserviceFacts {
   readonly active: readonly NameNodeFacts[]
   /** The NameNodes that are neither active nor observers, including those that do not answer. */

@@ -14,9 +14,12 @@ import { REHEARSAL_LIMIT_MS } from '../../fencing/fence-method.ts'
 import type { RehearsalOutcome } from '../../fencing/fence-method.ts'
 import type { MethodRehearsal } from '../../fencing/node-fencer.ts'
 
-/** A method that passes its key through an agent logs in twice. */
+/**
+ * The time limit of one round of rehearsals. It allows for two ssh logins, which a fencing method
+ * needs if it passes its key through an ssh agent.
+ */
 const ROUND_LIMIT_MS = 2.5 * REHEARSAL_LIMIT_MS
-/** The delay after real fencing, while hosts reboot and operators work on them. */
+/** How long rehearsals are suspended after real fencing, while hosts reboot or are repaired. */
 const AFTER_FENCE_MS = 60_000
 /** The interval varies by this fraction, so that controllers do not rehearse at the same time. */
 const JITTER = 0.1

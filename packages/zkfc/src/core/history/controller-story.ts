@@ -29,7 +29,8 @@ export class ControllerStory {
     if (this.#events.length > EVENTS_MAX) this.#events.shift()
     if (event.kind !== 'failoverEnded' || !event.ok) return undefined
     const change = roleChanges(this.#events, this.#nodes).at(-1)
-    // The next change needs only the last event, which says which NameNode is active.
+    // Keep only the last event. It says which NameNode is active, and the next failover needs no
+    // more.
     this.#events = this.#events.slice(-1)
     return change
   }

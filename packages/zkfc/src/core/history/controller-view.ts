@@ -11,9 +11,13 @@ export interface ControllerView {
   last: ControllerEvent
   stoppedAt: number | undefined
   health: { readonly state: HealthState; readonly at: number; readonly cause: string } | undefined
-  /** The last verdict on its active NameNode, while that NameNode is not answering. */
+  /**
+   * While the controller's active NameNode does not answer: the last verdict on whether it hangs.
+   */
   silence: EventOf<'silenceJudged'> | undefined
-  /** Since when its NameNode is frozen, because its host is cut off. */
+  /**
+   * Since when the controller has kept its NameNode frozen (SIGSTOP) because the host is cut off.
+   */
   frozenAt: number | undefined
   /** Since when the controller has had no connection to ZooKeeper. */
   disconnectedAt: number | undefined

@@ -45,12 +45,18 @@ export interface WithoutActive {
   readonly precision: 'exact' | 'least' | 'most' | 'between'
 }
 
-/** The NameNode ids by nameservice. With two NameNodes, they identify an unnamed lock holder. */
+/**
+ * The NameNode ids by nameservice. If an event does not name the lock holder and there are only two
+ * NameNodes, the holder must be the other one.
+ */
 export type NameNodeIds = Readonly<Record<string, readonly string[]>>
 
 interface Draft {
   readonly from: string | undefined
-  /** The restart of the controller of `from`, if it has not seen its NameNode active since. */
+  /**
+   * The event with which the old active NameNode's controller restarted. Set only if that
+   * controller has not seen its NameNode active since.
+   */
   readonly unseen: Started | undefined
   readonly events: ControllerEvent[]
 }
@@ -74,9 +80,9 @@ const FORERUNNERS: ReadonlySet<EventKind> = new Set([
 const FORERUNNER_MS_MAX = 10_000
 
 /**
- * The controller of the active NameNode may win the lock again after a restart or a pause. That is
- * a change only if one of these events follows, which show that another NameNode was active
- * meanwhile or that the NameNode has to be activated again.
+ * The events that confirm a real change after the active NameNode's controller has won the lock
+ * again, as it may after a restart or a pause. They show that another NameNode was active
+ * meanwhile, or that the NameNode has to be activated again.
  */
 const CONFIRMING: Readonly<Partial<Record<EventKind, (event: ControllerEvent) => boolean>>> = {
   breadcrumbRead: event => event.kind === 'breadcrumbRead' && event.names !== undefined,
@@ -106,7 +112,9 @@ export function roleChanges(
   return changes.sort((a, b) => a.at - b.at)
 }
 
-/** For each kind of event that shows it, whether the controller holds the lock afterwards. */
+/**
+ * Whether a controller holds the lock after an event of each kind. Other kinds do not show that.
+ */
 const HOLDS_LOCK: Readonly<Partial<Record<EventKind, boolean>>> = {
   ...{ lockAcquired: true, sessionReattach: true },
   ...{ controllerStarted: false, lockHeldByOther: false, lockLost: false, electionLeft: false },
@@ -146,12 +154,16 @@ class ChangeFinder {
   #wonAnew: ControllerEvent[] = []
   /** The NameNode whose controller holds the lock and is about to activate it. */
   #contender: string | undefined
-  /** All start events, including later ones. Each says when its NameNode was last active. */
+  /**
+   * All `controllerStarted` events, including those after the event being processed. Each says when
+   * the controller's NameNode was last active.
+   */
   readonly #starts: readonly Started[]
   /** The first restart of the active NameNode's controller since that NameNode was seen active. */
   #unseen: Started | undefined
   /**
-   * `#unseen`, if the controller reattached. It kept the lock, but the NameNode may have exited.
+   * The same event as `#unseen`, if the restarted controller reattached to its ZooKeeper session.
+   * It then kept the lock, but its NameNode may have exited meanwhile.
    */
   #reattached: Started | undefined
 
@@ -187,7 +199,8 @@ class ChangeFinder {
     if (event.kind === 'lockAcquired') return !isOfActive
     const isConfirmed = CONFIRMING[event.kind]?.(event) === true
     if (isOfActive && this.#wonAnew.length > 0 && isConfirmed) return true
-    // A stalled controller learns late that it lost the lock. Another NameNode is active by now.
+    // A stalled controller reports late that it lost the lock. If another NameNode is already
+    // active, that event does not begin a new change.
     const isKnown = isOfActive || (event.kind === 'lockLost' && this.#active === undefined)
     return isKnown && LEAVING[event.kind]?.(event) === true
   }
@@ -247,7 +260,8 @@ class ChangeFinder {
         if (!this.#hasMoved()) this.#close(this.#active, at)
         return
       case 'leaseChanged':
-        // The network is back, and nobody has taken over.
+        // The frozen NameNode was resumed (SIGCONT). If nobody is taking over, it stays the active
+        // one.
         if (event.what === 'thawed' && this.#contender === undefined) this.#close(namenodeId, at)
         return
       case 'lockHeldByOther':
@@ -306,7 +320,10 @@ class ChangeFinder {
     this.#unseen = undefined
   }
 
-  /** Whether the controller of `by` also restarted after `seenAt`, so that everything was down. */
+  /**
+   * Whether the controller of the NameNode `by` also restarted after `seenAt`. If so, no controller
+   * was running to observe the start of the outage.
+   */
   #wasUnwatched(seenAt: number | undefined, at: number, by: string | undefined): boolean {
     if (seenAt === undefined) return false
     return this.#starts.some(
@@ -314,7 +331,10 @@ class ChangeFinder {
     )
   }
 
-  /** Finds the next start of the controller of `id`, which reports what it had stored on disk. */
+  /**
+   * Finds the next start event of the controller of the NameNode `id`. That event says when the
+   * NameNode was last active.
+   */
   #nextStart({ at, nameserviceId }: ControllerEvent, id: string | undefined): Started | undefined {
     return this.#starts.find(
       start => start.at >= at && start.namenodeId === id && start.nameserviceId === nameserviceId,
@@ -366,7 +386,8 @@ function describeCause(
   const request = find('gracefulFailoverRequested')
   if (request !== undefined) {
     const ended = find('gracefulFailoverEnded')
-    // A request times out during a long step-down, and the role moves all the same.
+    // A failover request can time out while the old active is slow to step down. If the role moved
+    // anyway, the request is not described as failed.
     const isMoved = to === request.namenodeId && !events.some(isFailedTry)
     const failed = ended?.ok === false && !isMoved ? `, which failed${because(ended.cause)}` : ''
     const reason = request.reason === undefined ? '' : ` (${request.reason})`
@@ -438,7 +459,7 @@ export function isServingAgain(event: ControllerEvent): boolean {
 interface Outage {
   readonly from: string | undefined
   readonly to: string | undefined
-  /** When `from` was last active, if its controller stored that. */
+  /** When the old active NameNode was last active, if its controller stored that time on disk. */
   readonly seenAt: number | undefined
   /** Whether the controller restarted, so that its events do not show when the outage began. */
   readonly isUnseen: boolean
@@ -485,7 +506,8 @@ function findOutageStart(
   const find = finderIn(events)
   const frozen = events.find(event => isFrozen(event) && event.namenodeId === from)
   if (frozen !== undefined) return { at: frozen.at, precision: 'exact' }
-  // A controller that has just started knows only how long it has been polling.
+  // Ignore a controller's first health verdict: the NameNode may have failed long before it
+  // started.
   const health = events.find(
     (event): event is Extract<ControllerEvent, { kind: 'healthChanged' }> =>
       event.kind === 'healthChanged' && event.namenodeId === from && event.from !== 'initializing',
@@ -506,7 +528,9 @@ function findOutageStart(
   return free && { at: free.at, precision: 'least' }
 }
 
-/** After everything was restarted, the outage began at some time before the first event. */
+/**
+ * Uses the first event as the latest possible start of an outage, for example after a full restart.
+ */
 function findFirstSign(events: readonly ControllerEvent[]): Begin | undefined {
   const [first] = events
   return first && { at: first.at, precision: 'least' }

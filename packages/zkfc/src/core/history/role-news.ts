@@ -18,7 +18,7 @@ const PAUSE_REPEAT_MS = 600_000
 /**
  * Writes the log lines that an operator looks for first. One line says why this NameNode took over.
  * Other lines are repeated while no NameNode is active, with advice, or while a pause is in effect.
- * This is a separate core, which the controller's core does not know.
+ * This class only reads events, and has no influence on the controller's decisions.
  */
 export class RoleNews implements Core<ControllerEvent | 'tick', NewsLine> {
   readonly #effects = new Effects<NewsLine>()

@@ -22,7 +22,7 @@ type Row = (
   others: readonly ControllerView[],
 ) => Pick<Finding, 'since' | 'reason' | 'advice'> | undefined
 
-/** The possible reasons. The first one that applies is reported. */
+/** The possible reasons why a NameNode is or is not active. The first that applies is reported. */
 const ROWS: readonly Row[] = [
   ({ stoppedAt }) =>
     stoppedAt === undefined
@@ -33,7 +33,7 @@ const ROWS: readonly Row[] = [
           advice: '`systemctl start baton-zkfc` on its host',
         },
   ({ pauses, last, namenodeId, failure }) => {
-    // A controller with a failed activation keeps trying, which a later row reports.
+    // After a failed activation the controller keeps trying, so a later entry reports that instead.
     if (failure !== undefined) return undefined
     const pause = pauses.find(({ namenodeId: of = namenodeId }) => of === namenodeId)
     return pause === undefined || pause.untilMs <= last.at

@@ -6,7 +6,8 @@ import { errorIfNoCandidate, type Found, type Rule } from './rule.ts'
 
 export const CONTROLLER_RULES: readonly Rule[] = [
   {
-    // This rule comes first. If no controller runs, the first to start makes its NameNode active.
+    // This rule is listed first, so that the operator starts the active NameNode's controller
+    // first. If no controller runs, the first one to start makes its own NameNode active.
     name: 'active-without-controller',
     severity: view => (isNoControllerRunning(view) ? 'error' : 'warning'),
     find: view =>

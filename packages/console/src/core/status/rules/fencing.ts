@@ -85,7 +85,10 @@ export const FENCING_RULES: readonly Rule[] = [
   },
 ]
 
-/** Returns the methods in order. The controllers' reports win over this host's configuration. */
+/**
+ * Returns the fencing methods for a NameNode, in order. The methods that the controllers report
+ * take precedence over this host's configuration.
+ */
 function listMethods(
   { nameNodes }: View,
   { id, fencing: { methods } }: NameNodeFacts,
@@ -104,8 +107,8 @@ function fencedByNothing(view: View, node: NameNodeFacts): readonly Found[] {
       ? 'Both may then write, which damages the file system'
       : 'The old one can no longer write, but may keep answering clients with old data'
   const why = `${method} fences nothing, but counts as a success. If ${id} hangs or is cut off, a second NameNode becomes active. ${so}`
-  // Removing the method is not always safe: a controller needs at least one method to start,
-  // and without a lease, this method is the only way to replace a lost host.
+  // It is not always safe to remove a method that fences nothing. A controller needs at least one
+  // method to start, and without a lease only such a method lets a standby replace a lost host.
   const remedy = methods.every(fencesNothing)
     ? 'put sshfence on a line before it in dfs.ha.fencing.methods, and keep it as the last method'
     : view.hostLoss?.outcome === 'covered'

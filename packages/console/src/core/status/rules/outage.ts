@@ -76,7 +76,10 @@ export const OUTAGE_RULES: readonly Rule[] = [
   },
 ]
 
-/** True if a rule in this file has advice for the NameNode. Other advice could then do harm. */
+/**
+ * True if an outage rule in this file already gives advice about the NameNode `id`. Other rules
+ * should then give none, because conflicting advice could do harm.
+ */
 export function isExplained(view: View, id: string): boolean {
   const isUnfenced = failuresIn(view).some(({ failure }) => failure.unfenced === id)
   const isFenced = fencesIn(view).some(({ fencing }) => fencing.namenodeId === id)
@@ -156,7 +159,10 @@ interface Fence {
   readonly forMs: number
 }
 
-/** Returns the fences in progress during an outage. Retries are left to `fencing-failed`. */
+/**
+ * Returns the fencing attempts that are running during an outage. Attempts that follow a failure
+ * are omitted, because the rule `fencing-failed` reports them.
+ */
 function fencesIn({ active, nameNodes }: View): readonly Fence[] {
   if (active.length > 0) return []
   return nameNodes.flatMap(by => {
@@ -233,7 +239,10 @@ function adviseRestart(node: NameNodeFacts): string {
   return whyNot(node.status) === REFUSED ? start : `kill its process (kill -9), then ${start}`
 }
 
-/** A restarted NameNode is a standby and confirms that when asked, so it needs no fencing. */
+/**
+ * Returns advice for a NameNode that could not be fenced. A restart helps, because a restarted
+ * NameNode confirms that it is a standby and then needs no fencing.
+ */
 function adviseOnFailedFence(node: NameNodeFacts): string {
   const { id, host, status } = node
   if (status.kind === 'told')
@@ -314,7 +323,10 @@ function adviseOnOutage(view: View): string {
 
 const NEXT = 'correct the problems below; a controller then acts by itself'
 
-/** A silent NameNode may still be active. `-failover` fences it; `-transitionToActive` does not. */
+/**
+ * Returns the haadmin command that activates a NameNode. If another NameNode does not answer, it
+ * may still be active, so the advice is `-failover`, which fences, and not `-transitionToActive`.
+ */
 function adviseManualFailover({ nameNodes }: View, { id }: NameNodeFacts): string {
   const silent = nameNodes.find(({ status }) => status.kind !== 'told')
   return silent === undefined

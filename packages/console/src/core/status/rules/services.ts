@@ -13,7 +13,10 @@ interface Member {
   readonly answer: Answer<unknown>
 }
 
-/** A hung program needs `restart`, because `start` does nothing while its process exists. */
+/**
+ * Picks the systemctl command for a server. A hung server needs `restart`, because `start` does
+ * nothing while its process exists.
+ */
 function verbFor({ answer }: Member): 'start' | 'restart' {
   return answer.kind === 'told' || whyNot(answer) === REFUSED ? 'start' : 'restart'
 }
@@ -116,7 +119,8 @@ export const LOST_SERVICE_RULES: readonly Rule[] = [
       if (election?.isFormatted !== false || usesOtherEnsemble(view)) return []
       const about = 'coordination service'
       const gist = 'the znode of the controllers is missing'
-      // A controller that is waiting for the znode has used it before, so the name is correct.
+      // A controller that waits for the parent znode has used that znode before. So the znode was
+      // lost, and its name is not misconfigured.
       if (nameNodes.some(({ controller }) => reportOf(controller)?.task === 'awaitParent')) {
         const why = `it has lost the znode of the controllers of ${nameservice}. No failover is possible until it is created again`
         const remedy = 'baton zkfc -formatZK on one host: the controllers continue by themselves'
@@ -170,7 +174,8 @@ export const MISSING_MEMBER_RULES: readonly Rule[] = [
   },
   {
     name: 'quorum-out-of-date',
-    // A missing server is only a notice, because operators may omit observers on purpose.
+    // A member that `ha.zookeeper.quorum` omits is only a notice, because operators may leave out
+    // observers on purpose. A listed server that is no longer a member is a warning.
     severity: ({ staleQuorum }) => (staleQuorum?.removed.length ? 'warning' : 'notice'),
     find: ({ staleQuorum, coordinationServers }) => {
       const { removed = [], added = [], chroot = '' } = staleQuorum ?? {}
