@@ -135,7 +135,7 @@ describe('exit codes', () => {
     })
   }
 
-  test('the error for a missing parent znode lists the existing nameservices and the source of ours', async () => {
+  test('the error for a missing parent znode lists the existing nameservices and says where ours was configured', async () => {
     const { stderr } = await run(await formatted(), { entries: misspelt })
     expect(stderr).toContain(
       'There is no /hadoop-ha/mycluter at zk:2181. Below /hadoop-ha there is',
@@ -143,14 +143,14 @@ describe('exit codes', () => {
     expect(stderr).toContain('mycluster. Is the name misspelt? dfs.nameservices = "mycluter" (-D)')
   })
 
-  test('the error names the key that disables automatic failover', async () => {
+  test('if automatic failover is disabled, the startup error names the key that disables it', async () => {
     const entries = [['dfs.ha.automatic-failover.enabled.mycluster', 'no']] as const
     const { exitCode, stderr } = await run(await formatted(), { entries })
     expect(exitCode).toBe(5)
     expect(stderr).toContain('dfs.ha.automatic-failover.enabled.mycluster = "no" (-D): set it to')
   })
 
-  test('the error says that the server refused the ACL', async () => {
+  test('if ZooKeeper refuses the configured ACL, the error message says so', async () => {
     const entries = [
       ['ha.zookeeper.acl', 'nonsense:x:rwcda'],
       ['ha.zookeeper.parent-znode', '/a'],
@@ -160,7 +160,7 @@ describe('exit codes', () => {
     expect(stderr).toContain('the server refuses the ACL in ha.zookeeper.acl')
   })
 
-  test('an empty fencing value passes the start check, as in Java', async () => {
+  test("the controller starts with an empty dfs.ha.fencing.methods, as Hadoop's does", async () => {
     const world = await formatted()
     const entries = [['dfs.ha.fencing.methods', '']] as const
     const { exitCode } = await run(world, { entries, signal: 'SIGTERM' })
@@ -203,7 +203,7 @@ describe('exit codes', () => {
 describe('-formatZK', () => {
   const fresh = [['ha.zookeeper.parent-znode', '/a/b/c']] as const
 
-  test('creates all ancestors, and formats an existing znode only with -force', async () => {
+  test('-formatZK creates the parent znode with its ancestors, and replaces an existing one only with -force', async () => {
     const world = await formatted()
     expect((await run(world, { args: ['-formatZK'], entries: fresh })).exitCode).toBe(0)
     const again = { args: ['-formatZK', '-nonInteractive'], entries: fresh }
@@ -216,14 +216,14 @@ describe('-formatZK', () => {
     expect((await run(world, forced)).exitCode).toBe(0)
   })
 
-  test('warns about the holder of the lock before it formats with -force', async () => {
+  test('-formatZK -force warns before it formats if a controller holds the lock', async () => {
     const world = await withActive('nn2')
     const { exitCode, stderr } = await run(world, { args: ['-formatZK', '-force'] })
     expect(exitCode).toBe(0)
     expect(stderr).toMatch(/^WARNING: the failover controller of nn2 \(nn2:8020\) holds the lock/)
   })
 
-  test('asks a second time if a controller holds the lock', async () => {
+  test('-formatZK asks for a second confirmation if a controller holds the lock', async () => {
     const world = await withActive('nn2')
     const denied = await run(world, { args: ['-formatZK'], stdin: ['Y', 'N'] })
     expect(denied.exitCode).toBe(2)
@@ -231,7 +231,7 @@ describe('-formatZK', () => {
     expect((await run(world, { args: ['-formatZK'], stdin: ['Y', 'Y'] })).exitCode).toBe(0)
   })
 
-  test('does not start a second election for the same NameNodes under a misspelt nameservice', async () => {
+  test('-formatZK does not start a second election for the same NameNodes under a misspelt nameservice', async () => {
     const world = await withActive('nn2')
     const given = { args: ['-formatZK', '-nonInteractive'], entries: misspelt }
     const denied = await run(world, given)
@@ -250,7 +250,7 @@ describe('-formatZK', () => {
     ['a closed input', [], 2],
   ]
   for (const [name, stdin, expected] of answers) {
-    test(`prompts for confirmation and handles ${name}`, async () => {
+    test(`-formatZK prompts for confirmation and handles ${name}`, async () => {
       const { exitCode, stderr } = await run(await formatted(), { args: ['-formatZK'], stdin })
       expect(exitCode).toBe(expected)
       expect(stderr).toContain('The configured parent znode /hadoop-ha/mycluster already exists.')
@@ -267,7 +267,7 @@ test('a standby controller exits with code 0 on a signal', async () => {
   }
 })
 
-test('SIGTERM keeps the role for a restart or hands it over, as on-stop says', async () => {
+test('on SIGTERM the controller keeps or hands over the active role, as baton.zkfc.on-stop says', async () => {
   for (const [onStop, state] of [
     ['keep', 'active'],
     ['hand-over', 'standby'],

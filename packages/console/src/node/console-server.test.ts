@@ -54,7 +54,7 @@ function ask(
   })
 }
 
-test('the security policy forbids external resources and framing', async () => {
+test('the Content-Security-Policy of the console forbids external resources and framing', async () => {
   const { status, headers, text } = await ask('/')
   expect([status, text]).toEqual([200, 'index.html'])
   const policy = headers['content-security-policy']
@@ -63,7 +63,7 @@ test('the security policy forbids external resources and framing', async () => {
   expect(policy).not.toContain('unsafe')
 })
 
-test('serves the status as JSON and as an event stream', async () => {
+test('the console serves the cluster status as JSON and as server-sent events', async () => {
   const now = { nameservices, history }
   expect(JSON.parse((await ask('/status.json')).text)).toEqual(now)
   const stream = await ask('/events', { until: 'event: status' })
@@ -71,7 +71,7 @@ test('serves the status as JSON and as an event stream', async () => {
   expect((await ask('/health/live')).text).toBe('ok\n')
 })
 
-test('the metrics contain the verdict and the findings', async () => {
+test('the metrics of the console contain the overall cluster status and each problem found', async () => {
   const lines = (await ask('/metrics')).text.split('\n')
   expect(lines.filter(line => /^baton.* [^0]$/.test(line))).toEqual([
     'baton_status_outcome{nameservice="ns",outcome="not_ready"} 1',
@@ -86,11 +86,14 @@ test.each([
   ['evil.example.com', 421],
   ['localhost.example.com:8490', 421],
   ['127.0.0.1.example.com', 421],
-])('on loopback a request for the host "%s" gets %i', async (host, status) => {
-  expect((await ask('/status.json', { host })).status).toBe(status)
-})
+])(
+  'a console that listens on loopback answers a request with the Host header "%s" with status %i',
+  async (host, status) => {
+    expect((await ask('/status.json', { host })).status).toBe(status)
+  },
+)
 
-test('rejects POST requests and paths outside the page', async () => {
+test('the console rejects POST requests, and paths that are not part of its page', async () => {
   expect((await ask('/status.json', { method: 'POST' })).status).toBe(405)
   expect((await ask('/../package.json')).status).toBe(404)
 })

@@ -57,7 +57,7 @@ const judged = (outcome, text, rule) => ({
 const WELL = judged('ready', 'nn2 is active. nn1 can take over')
 const ALONE = judged('notReady', 'nn2 is active. No standby can take over: nn1 is down', 'down')
 
-test('reports repeated fencing failures once, and then the failover', async () => {
+test('the operator is notified once of repeated fencing failures, and again when the failover succeeds', async () => {
   const { sent, tell } = start({})
   for (let tries = 0; tries < 3; tries += 1) await tell(CANNOT_FENCE)
   expect(sent).toEqual([
@@ -69,7 +69,7 @@ test('reports repeated fencing failures once, and then the failover', async () =
   expect(sent.slice(1)).toEqual([expect.stringMatching(/^failover: ns: nn2 took over from nn1/)])
 })
 
-test('reports that no standby is ready after two polls, and again if the problem returns', async () => {
+test('the operator is notified once two polls find no ready standby, and again if the problem returns', async () => {
   const looks = [ALONE, ALONE, ALONE, undefined, WELL, ALONE, WELL, ALONE, ALONE]
   const { sim, sent, tell } = start({ looks })
   await tell(TAKES_OVER)
@@ -79,7 +79,7 @@ test('reports that no standby is ready after two polls, and again if the problem
   expect(sent.slice(1)).toEqual([lost, lost])
 })
 
-test('retries a failed delivery three times, then logs it and continues', async () => {
+test('a notification that cannot be delivered is retried three times, then logged and skipped', async () => {
   let count = 0
   const { sim, lines, tell } = start({ send: async () => `no (${(count += 1)})` })
   await tell(TAKES_OVER)

@@ -8,7 +8,7 @@ beforeEach(() => {
 const range = (from: number, to: number): readonly string[] =>
   Array.from({ length: to - from + 1 }, (_, index) => String(from + index))
 
-test('each event is one entry of its nameservice’s stream, in order', async () => {
+test('each controller event is written in order as one entry in the Redis stream of its nameservice', async () => {
   const store = new FakeStore()
   const sink = makeSink(store)
   for (let number = 1; number <= 200; number += 1) {
@@ -24,7 +24,7 @@ test('each event is one entry of its nameservice’s stream, in order', async ()
   expect(store.openCount).toBe(0)
 })
 
-test('the listener returns at once and throws nothing, whatever the store does', async () => {
+test('passing an event to the Redis sink never blocks or throws, even if Redis fails', async () => {
   for (const mood of ['down', 'hung'] as const) {
     const store = new FakeStore()
     store.mood = mood
@@ -37,7 +37,7 @@ test('the listener returns at once and throws nothing, whatever the store does',
   }
 })
 
-test('after an outage everything is written in order, with one line in the log', async () => {
+test('after a Redis outage all queued events are written in order, and the outage is logged once', async () => {
   const store = new FakeStore()
   store.mood = 'down'
   const sink = makeSink(store)
@@ -51,7 +51,7 @@ test('after an outage everything is written in order, with one line in the log',
   expect(lines.at(-1)).toMatch(/works again/)
 })
 
-test('reconnects after the timeout if the store hangs during a write', async () => {
+test('the sink reconnects after its timeout if Redis hangs during a write', async () => {
   const store = new FakeStore()
   const sink = makeSink(store)
   sink.listener(decision(1))
@@ -101,7 +101,7 @@ test('events in a hung write count toward the queue limit', async () => {
   await sink.close()
 })
 
-test('close aborts a hung connection attempt', async () => {
+test('closing the sink aborts a hung attempt to connect to Redis', async () => {
   const store = new FakeStore()
   store.mood = 'hung'
   const sink = makeSink(store, { commandTimeoutMs: 60_000 })
@@ -110,7 +110,7 @@ test('close aborts a hung connection attempt', async () => {
   expect(store.abortedCount).toBe(1)
 })
 
-test('close writes the queued events if the store is available', async () => {
+test('closing the sink writes the queued events if Redis is available', async () => {
   const store = new FakeStore()
   const sink = makeSink(store)
   sink.listener(decision(1))
@@ -119,7 +119,7 @@ test('close writes the queued events if the store is available', async () => {
   await sink.close()
 })
 
-test('close returns despite a hung store and logs the unwritten events', async () => {
+test('closing the sink completes even if Redis hangs, and logs that events were not written', async () => {
   const store = new FakeStore()
   store.mood = 'hung'
   const sink = makeSink(store, { commandTimeoutMs: 60_000 })
@@ -129,7 +129,7 @@ test('close returns despite a hung store and logs the unwritten events', async (
   expect(lines.join('\n')).toContain('not written')
 })
 
-test('an event too long for an entry keeps its text', async () => {
+test('an event that is too large for a Redis stream entry is stored as its text, without the JSON', async () => {
   const store = new FakeStore()
   const sink = makeSink(store)
   const text = 'x'.repeat(100_000)

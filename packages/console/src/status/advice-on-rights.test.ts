@@ -2,7 +2,7 @@ import { Configuration } from '@baton/hadoop'
 import { expect, test } from 'vitest'
 import { adviceOnRights } from './advice-on-rights.ts'
 
-test('advises kinit with Kerberos, and sudo without it', () => {
+test('a user who lacks permissions is advised to run kinit if Kerberos is on, and sudo if it is off', () => {
   const conf = Configuration.fromEntries([
     ['dfs.namenode.keytab.file', '/etc/nn.keytab'],
     ['dfs.namenode.kerberos.principal', 'nn/_HOST@EXAMPLE.COM'],

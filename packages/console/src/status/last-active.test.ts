@@ -47,7 +47,7 @@ test.each([
     [seen('nn1', 6_500)],
     ['nn1', 7_000],
   ],
-])('finds the last active NameNode when %s', (_name, events, heartbeats, last) => {
+])('the last active NameNode is found when %s', (_name, events, heartbeats, last) => {
   const [namenodeId, untilMs] = last ?? []
   const expected = last === undefined ? undefined : { namenodeId, untilMs }
   expect(findLastActive(events, heartbeats, NODES)).toEqual(expected)

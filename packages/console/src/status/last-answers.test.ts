@@ -2,7 +2,7 @@ import { Simulation } from '@baton/simulation'
 import { expect, test } from 'vitest'
 import { LastAnswers } from './last-answers.ts'
 
-test('waits for a hung component only once, and uses its answer as soon as it recovers', async () => {
+test('status polls wait for a hung server only once, and use its answer as soon as it recovers', async () => {
   const sim = new Simulation({ seed: 'lastAnswers' })
   const seen: (readonly [string, number])[] = []
   let isDone = false

@@ -32,7 +32,7 @@ function viewer(isBehind = false) {
 }
 const numbersIn = ({ shown }) => shown.flatMap(text => /"number":(\d+)/.exec(text)?.[1] ?? [])
 
-test('polls once a second for a hundred viewers, and stops when they leave', () =>
+test('the console polls the cluster once a second even for a hundred viewers, and stops when they leave', () =>
   withFeed(10, async ({ feed, looks, sleep }) => {
     await sleep(5_000)
     expect(looks).toHaveLength(0)
@@ -46,7 +46,7 @@ test('polls once a second for a hundred viewers, and stops when they leave', () 
     expect(looks).toHaveLength(10)
   }))
 
-test('a new viewer gets the history but no outdated status', () =>
+test('a browser that connects to the console gets the failover history, but no outdated status', () =>
   withFeed(10, async ({ feed, sleep }) => {
     const leave = feed.join(viewer())
     await sleep(100)
@@ -61,7 +61,7 @@ test('a new viewer gets the history but no outdated status', () =>
     )
   }))
 
-test('does not poll while all viewers are behind', () =>
+test('the console does not poll the cluster while no viewer has read its previous updates', () =>
   withFeed(10, async ({ feed, looks, sleep }) => {
     const slow = viewer(true)
     feed.join(slow)
@@ -72,7 +72,7 @@ test('does not poll while all viewers are behind', () =>
     expect(looks).toHaveLength(1)
   }))
 
-test('a hung poll neither delays nor overwrites later polls', () =>
+test('a status poll that hangs neither delays later polls nor overwrites their results', () =>
   withFeed(
     number => (number === 2 ? 2_500 : 10),
     async ({ feed, sleep }) => {
@@ -83,7 +83,7 @@ test('a hung poll neither delays nor overwrites later polls', () =>
     },
   ))
 
-test('polls faster during a failover, and then once a second again', () =>
+test('the console polls the cluster faster during a failover, and once a second afterwards', () =>
   withFeed(
     10,
     async ({ feed, looks, sleep }) => {

@@ -42,7 +42,7 @@ test('the phases of a failover add up to the time without an active NameNode', (
   ])
 })
 
-test('separates the observed part of an outage from its upper bound', () => {
+test('a failover shows both the observed duration of its outage and the longest possible duration', () => {
   const hung = { from: 'healthy', to: 'notResponding', cause: 'no answer', silentMs: 900 }
   const [, , ...rest] = FENCED
   const events = [...NN1_ACTIVE, [5100, 'nn1', 'healthChanged', hung], ...rest]
@@ -50,7 +50,7 @@ test('separates the observed part of an outage from its upper bound', () => {
   expect(historyFrom(events).failovers[0]?.outage).toMatchObject(outage)
 })
 
-test('marks an unfinished failover, and keeps only the first and last steps of a long one', () => {
+test('the failover list marks an unfinished failover, and shows only the first and last steps of a long one', () => {
   const tries = Array.from({ length: 100 }, (_, at) => [
     [9000 + at * 10, 'nn2', 'lockAcquired'],
     [9001 + at * 10, 'nn2', 'retryScheduled', { what: 'becoming active', delayMs: 9, attempt: at }],
@@ -62,7 +62,7 @@ test('marks an unfinished failover, and keeps only the first and last steps of a
   expect(last?.steps.at(-1)?.atMs).toBe(9991)
 })
 
-test('active periods exclude the outages between them', () => {
+test('the periods in which each NameNode was active do not include the outages between them', () => {
   const stays = [
     [7000, 'nn2', 'lockLost'],
     [7010, 'nn2', 'lockAcquired'],

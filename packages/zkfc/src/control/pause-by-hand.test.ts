@@ -47,7 +47,7 @@ async function moveByHand({ tell, world }) {
   await world.sim.runFor(20_000)
 }
 
-test("after a manual move while the old active's controller is down, the right NameNode is fenced", async () => {
+test("the right NameNode is fenced after a manual failover during which the old active's controller was down", async () => {
   const { world, stop, resume, ...rest } = await paused()
   stop('nn1')
   await moveByHand({ world, ...rest })
@@ -59,7 +59,7 @@ test("after a manual move while the old active's controller is down, the right N
   expect(madeSafeBefore(world, 'nn1')).toEqual(['nn2'])
 })
 
-test("after a manual move while the new active's controller is down, a later hang is fenced", async () => {
+test('a NameNode that was activated by hand while its controller was down is fenced if it later hangs', async () => {
   const { world, stop, resume, ...rest } = await paused()
   stop('nn2')
   await moveByHand({ world, ...rest })
@@ -69,7 +69,7 @@ test("after a manual move while the new active's controller is down, a later han
   expect(world.fenced).toEqual(['nn2'])
 })
 
-test('after a manual move while no controller runs, the first to restart finds the active NameNode', async () => {
+test('after a manual failover while no controller runs, the first controller to restart finds the active NameNode', async () => {
   const { world, stop, ...rest } = await paused(25_000)
   for (const id of ['nn1', 'nn2']) stop(id)
   await moveByHand({ world, ...rest })
@@ -79,7 +79,7 @@ test('after a manual move while no controller runs, the first to restart finds t
   expect(madeSafeBefore(world, 'nn1')).toEqual(['nn2'])
 })
 
-test('a pause during a failing failover stops the fencing, but lets the failover complete', async () => {
+test('pausing automatic failover while fencing keeps failing stops the fencing, but the failover can still complete', async () => {
   const world = new World({ onFence: () => 1 })
   await world.startAll('nn1')
   const { sim } = world

@@ -85,7 +85,7 @@ test('a pause that is set during a ZooKeeper outage still applies afterwards', a
   expect(moves()).toEqual([])
 })
 
-test('only an administrator may pause, and a pause has a reason and an end', async () => {
+test('only an administrator may pause automatic failover, and must give a reason and an end time', async () => {
   const { world, tell, pause } = await started()
   const [refused] = await pause(['nn1'], 60, 'guest')
   expect(refused.error.message).toMatch(/^Disallowed RPC access from guest/)

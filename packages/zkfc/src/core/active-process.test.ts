@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ActiveProcess } from './active-process.ts'
 
-test('a process that was not found twice is searched for again every 30 s', () => {
+test('after two failed searches for the NameNode process, the controller searches again every 30 s', () => {
   const searchedAt: number[] = []
   const context = { now: 0, nextId: () => 1, emit: () => searchedAt.push(context.now) }
   const process = new ActiveProcess({}, context)

@@ -23,7 +23,7 @@ const stuck: Change = () => ({ diskWaits: ['7/30'] })
 const dump = (second: number, ...deadlock: string[]): Partial<NameNodeSample> =>
   second % 4 === 0 ? { deadlock } : {}
 
-describe('a hang is proven', () => {
+describe('process samples that prove a hang', () => {
   const rows: readonly (readonly [string, Change, string])[] = [
     ['is stopped', stopped, 'stopped'],
     ['waits for a dead disk', stuck, 'disk'],
@@ -44,19 +44,22 @@ describe('a hang is proven', () => {
       'disk',
     ],
   ]
-  test.each(rows)('for a NameNode that %s, but only after the limit', (_name, change, how) => {
-    expect(judged(12, change)).toEqual({ kind: 'hung', how })
-    expect(judged(11, change).kind).not.toBe('hung')
-    const busyUntil =
-      (second: number): Change =>
-      at =>
-        at < second ? { ...dump(at), cpuMs: at * 900 } : change(at)
-    expect(judged(40, busyUntil(28))).toEqual({ kind: 'hung', how })
-    expect(judged(40, busyUntil(29)).kind).not.toBe('hung')
-  })
+  test.each(rows)(
+    'a NameNode that %s counts as hung, but only after the time limit',
+    (_name, change, how) => {
+      expect(judged(12, change)).toEqual({ kind: 'hung', how })
+      expect(judged(11, change).kind).not.toBe('hung')
+      const busyUntil =
+        (second: number): Change =>
+        at =>
+          at < second ? { ...dump(at), cpuMs: at * 900 } : change(at)
+      expect(judged(40, busyUntil(28))).toEqual({ kind: 'hung', how })
+      expect(judged(40, busyUntil(29)).kind).not.toBe('hung')
+    },
+  )
 })
 
-describe('no hang is proven', () => {
+describe('process samples that prove no hang', () => {
   const rows: readonly (readonly [string, Change, string])[] = [
     ['holds a lock and works', at => ({ cpuMs: at * 990 }), 'busy'],
     [
@@ -81,16 +84,16 @@ describe('no hang is proven', () => {
       'idle',
     ],
   ]
-  test.each(rows)('for a NameNode that %s', (_name, change, kind) => {
+  test.each(rows)('a NameNode that %s does not count as hung', (_name, change, kind) => {
     expect(judged(12, change)).toEqual({ kind })
   })
 })
 
-test('one dump alone proves no deadlock', () => {
+test('a deadlock in a single thread dump is not enough for a NameNode to count as hung', () => {
   expect(judged(12, at => (at === 12 ? { deadlock: ['a'] } : {}))).toEqual({ kind: 'idle' })
 })
 
-test('no hang is proven if samples are missing', () => {
+test('a NameNode does not count as hung if samples of its process are missing', () => {
   expect(judged(20, stopped, at => at < 6 || at > 15).kind).toBe('idle')
   expect(judged(20, stopped, at => at < 6)).toEqual({ kind: 'unknown' })
   expect(judged(20, stopped, () => false)).toEqual({ kind: 'unknown' })

@@ -113,8 +113,8 @@ beforeEach(() => {
   beside = new Beside()
 })
 
-describe('an active NameNode is killed', () => {
-  test('13 s after it was stopped', () => {
+describe('killing a hung active NameNode', () => {
+  test('an active NameNode is killed 13 s after its process was stopped', () => {
     beside.answers = silent
     beside.sample = () => ({ isStopped: true })
     beside.run(12_900)
@@ -125,7 +125,7 @@ describe('an active NameNode is killed', () => {
     expect(beside.told).toEqual(['health stopped'])
   })
 
-  test('when its threads are deadlocked, even if it answers health checks', () => {
+  test('an active NameNode whose threads are deadlocked is killed, even if it answers health checks', () => {
     beside.answers = { health: true, namespace: false }
     beside.sample = () => ({ deadlock: ['a', 'b'] })
     beside.run(13_100)
@@ -133,7 +133,7 @@ describe('an active NameNode is killed', () => {
     expect(beside.told).toEqual(['namespace deadlock'])
   })
 
-  test('when its disk is dead, even if it answers every request', () => {
+  test('an active NameNode whose disk is dead is killed, even if it answers every request', () => {
     const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 1 }]
     beside.sample = () => ({ diskWaits: ['5/1'], disks })
     beside.run(14_100)
@@ -141,7 +141,7 @@ describe('an active NameNode is killed', () => {
     expect(beside.told).toEqual(['disk disk'])
   })
 
-  test('sooner if the configured health timeout is shorter', () => {
+  test('a hung active NameNode is killed sooner if a shorter health timeout is configured', () => {
     beside = new Beside({ healthTimeoutMs: 3000, hungLimitMs: 2400 })
     beside.answers = silent
     beside.sample = () => ({ isStopped: true })
@@ -150,8 +150,8 @@ describe('an active NameNode is killed', () => {
   })
 })
 
-describe('an active NameNode keeps its role', () => {
-  test('while it is busy, even if it answers nothing', () => {
+describe('an active NameNode that must not be killed', () => {
+  test('an active NameNode whose process is busy stays active, even if it answers no request', () => {
     beside.answers = silent
     beside.sample = nowMs => ({ cpuMs: nowMs })
     beside.run(100_000)
@@ -161,14 +161,14 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.told).toEqual(['health busy', 'answers after 99 s'])
   })
 
-  test('while it answers health checks and only the namespace request is slow', () => {
+  test('a NameNode stays active if it answers health checks and only a request that needs the namespace lock is slow', () => {
     beside.answers = { health: true, namespace: false }
     beside.run(100_000)
     expect(beside.verdicts).toEqual([])
     expect(beside.told).toEqual(['namespace idle'])
   })
 
-  test('while its disk is slow', () => {
+  test('a NameNode whose disk is slow stays active', () => {
     const disk = (nowMs: number) => ({ name: '8:0', finishedCount: nowMs, waitingCount: 1 })
     beside.sample = nowMs => ({
       diskWaits: [`5/${Math.floor(nowMs / 20_000)}`],
@@ -179,7 +179,7 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.told.slice(0, 2)).toEqual(['disk idle', 'answers after 14 s'])
   })
 
-  test('though it was stopped, until another NameNode is ready', () => {
+  test('an active NameNode whose process was stopped is not killed until another NameNode is ready', () => {
     beside.answers = silent
     beside.sample = () => ({ isStopped: true })
     beside.hasSuccessor = false
@@ -190,7 +190,7 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.verdicts).toEqual(['notResponding: hung @23'])
   })
 
-  test('while one request waits for a disk, until the other requests are stuck too', () => {
+  test('a NameNode with one request stuck on a disk is not killed until other requests are stuck too', () => {
     const disks = [{ name: '8:0', finishedCount: 7, waitingCount: 0 }]
     beside.sample = () => ({ diskWaits: ['5/1'], requestDiskWaits: ['5/1'], disks })
     beside.run(100_000)
@@ -200,7 +200,7 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.told.at(-1)).toBe('health disk')
   })
 
-  test('if the successor was ready a moment ago, but is not ready now', () => {
+  test('a hung NameNode is not killed if the standby was ready a moment ago, but is not ready now', () => {
     beside.answers = silent
     beside.sample = () => ({ isStopped: true })
     beside.run(12_000)
@@ -209,7 +209,7 @@ describe('an active NameNode keeps its role', () => {
     expect(beside.endedAt).toBe(0)
   })
 
-  test('while this controller has frozen it, and for a full timeout afterwards', () => {
+  test('a NameNode does not count as dead while its controller has frozen it, or for a full timeout afterwards', () => {
     beside.setFrozen(true)
     beside.answers = silent
     beside.sample = () => ({ isStopped: true })
@@ -222,7 +222,7 @@ describe('an active NameNode keeps its role', () => {
   })
 })
 
-describe('a NameNode that is silent for the whole timeout counts as dead', () => {
+describe('the health timeout', () => {
   const rows: readonly (readonly [string, (of: Beside) => void, number])[] = [
     ['does nothing', () => {}, 46],
     ['cannot be inspected', of => (of.sample = undefined), 46],
@@ -234,11 +234,14 @@ describe('a NameNode that is silent for the whole timeout counts as dead', () =>
     ],
     ['stays busy beyond the busy limit', of => (of.sample = nowMs => ({ cpuMs: nowMs })), 300],
   ]
-  test.each(rows)('if it %s', (_name, arrange, atSecond) => {
-    beside.answers = silent
-    arrange(beside)
-    beside.run(400_000)
-    expect(beside.verdicts).toEqual([`notResponding: silence @${atSecond}`])
-    expect(beside.endedAt).toBe(0)
-  })
+  test.each(rows)(
+    'a NameNode that does not answer counts as dead after the timeout if it %s',
+    (_name, arrange, atSecond) => {
+      beside.answers = silent
+      arrange(beside)
+      beside.run(400_000)
+      expect(beside.verdicts).toEqual([`notResponding: silence @${atSecond}`])
+      expect(beside.endedAt).toBe(0)
+    },
+  )
 })

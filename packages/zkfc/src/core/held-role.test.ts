@@ -21,7 +21,7 @@ const ELECTED = [
   'zk noNode',
 ]
 
-test('the role is held from the moment at which the breadcrumb is about to be written', () => {
+test('for the lease, a NameNode counts as holding the active role from just before the breadcrumb is written', () => {
   const player = new Player()
   expect(kindsOf(player, ELECTED).slice(-2)).toEqual(['released', 'held'])
   // The steps: write the breadcrumb, connect, activate, read the lock again, get a report.
@@ -29,7 +29,7 @@ test('the role is held from the moment at which the breadcrumb is about to be wr
   expect(kindsOf(player, lines)).toEqual(lines.map(() => 'held'))
 })
 
-test('a NameNode that may still become active is not released', () => {
+test('the lease is not released while the NameNode may still become active', () => {
   const player = new Player()
   kindsOf(player, [...ELECTED, 'zk ok', 'called ok'])
   const lines = ['called noAnswer "no answer"', 'called ok standby', '+1000 status standby']

@@ -165,9 +165,9 @@ function leased(options) {
   return world
 }
 
-describe('a NameNode that nobody has replaced', () => {
+describe('the lease of an active NameNode that has not been replaced', () => {
   test.each([false, true])(
-    'is frozen within L, and continues after an hour (paused: %s)',
+    'a NameNode whose host is cut off is frozen within the lease time, and resumed when the network returns an hour later (paused: %s)',
     isPaused => {
       const world = leased({ isPaused })
       world.runWithout(EVERYBODY, LEASE_MS)
@@ -181,17 +181,20 @@ describe('a NameNode that nobody has replaced', () => {
   test.each([
     ['the coordination service', ['zk']],
     ['the JournalNodes', [0, 1, 2]],
-  ])('is not frozen by an outage of %s, and either one thaws it', (_, services) => {
-    const world = leased()
-    world.runWithout(services, 60_000)
-    expect(world.news).toEqual(['kept'])
-    world.runWithout(EVERYBODY, 30_000)
-    world.lock = 'free'
-    world.runWithout(services, LEASE_MS + 1000)
-    expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
-  })
+  ])(
+    'an outage of only %s does not freeze the NameNode, and does not keep a frozen one from being resumed',
+    (_, services) => {
+      const world = leased()
+      world.runWithout(services, 60_000)
+      expect(world.news).toEqual(['kept'])
+      world.runWithout(EVERYBODY, 30_000)
+      world.lock = 'free'
+      world.runWithout(services, LEASE_MS + 1000)
+      expect(world.news).toEqual(['kept', 'frozen', 'thawed'])
+    },
+  )
 
-  test('is not thawed by an answer that took longer than L', () => {
+  test('a frozen NameNode is not resumed by an answer that took longer than the lease time to arrive', () => {
     const world = leased()
     world.runWithout(EVERYBODY, LEASE_MS)
     world.delayMs = () => LEASE_MS / 2
@@ -199,14 +202,14 @@ describe('a NameNode that nobody has replaced', () => {
     expect(world.news).toEqual(['kept', 'frozen'])
   })
 
-  test('keeps running if the coordination service takes more than a second to answer', () => {
+  test('the NameNode is not frozen if ZooKeeper takes more than a second to answer', () => {
     const world = leased()
     world.delayMs = () => 600
     world.runWithout([0, 1, 2], 20_000)
     expect(world.news).toEqual(['kept'])
   })
 
-  test('keeps running while a JournalNode catches up to its epoch', () => {
+  test("the NameNode is not frozen when a lagging JournalNode catches up to the NameNode's epoch", () => {
     const world = leased({ epochs: [7, 7, 5] })
     world.runWithout(['zk'], 2000)
     world.epochs = [7, 7, 7]
@@ -214,7 +217,7 @@ describe('a NameNode that nobody has replaced', () => {
     expect(world.news).toEqual(['kept'])
   })
 
-  test('keeps running after an operator has moved the role away and back', () => {
+  test('the NameNode is not frozen after an operator has made another NameNode active and then switched back', () => {
     const world = leased()
     world.epochs = [7, 7, 7]
     world.run(5000)
@@ -222,7 +225,7 @@ describe('a NameNode that nobody has replaced', () => {
     expect(world.news).toEqual(['kept'])
   })
 
-  test('is not killed for the epoch that it takes during its activation', () => {
+  test('the NameNode is not killed because of the new epoch that it takes when it becomes active', () => {
     const world = new World()
     world.hold('activating')
     world.run(2000)
@@ -233,28 +236,31 @@ describe('a NameNode that nobody has replaced', () => {
   })
 })
 
-describe('a NameNode that was replaced', () => {
+describe('the lease of a NameNode that another NameNode has replaced', () => {
   test.each([
     ['the JournalNodes', ['zk'], 'promised the newer epoch 7'],
     ['the breadcrumb', [0, 1, 2], 'the breadcrumb names nn2'],
-  ])('is killed as soon as %s can tell, also during a pause', (_, stillCut, reason) => {
-    const world = leased({ isPaused: true })
-    world.runWithout(EVERYBODY, 20_000)
-    world.replace()
-    world.runWithout(stillCut, LEASE_MS + 1000)
-    expect(world.news).toEqual(['kept', 'frozen', 'ended'])
-    expect(world.lastText).toContain(reason)
-    expect(world.records.at(-1)).toBeUndefined()
-  })
+  ])(
+    'a frozen NameNode is killed once a read of %s shows that it was replaced, even while failover is paused',
+    (_, stillCut, reason) => {
+      const world = leased({ isPaused: true })
+      world.runWithout(EVERYBODY, 20_000)
+      world.replace()
+      world.runWithout(stillCut, LEASE_MS + 1000)
+      expect(world.news).toEqual(['kept', 'frozen', 'ended'])
+      expect(world.lastText).toContain(reason)
+      expect(world.records.at(-1)).toBeUndefined()
+    },
+  )
 
-  test('is killed within L if it does not step down', () => {
+  test('a replaced NameNode that stays active is killed within the lease time', () => {
     const world = leased()
     world.replace()
     world.run(LEASE_MS)
     expect(world.isKilled).toBe(true)
   })
 
-  test('is left alone if its activation was given up and it says that it is a standby', () => {
+  test('a NameNode that reports standby after an aborted activation is neither frozen nor killed', () => {
     const world = new World({ state: 'inactive' })
     world.hold('activating')
     world.run(2000)
@@ -267,7 +273,7 @@ describe('a NameNode that was replaced', () => {
     expect(world.running).toBe(false)
   })
 
-  test('is left alone if it has stepped down, even if it says so only at the last moment', () => {
+  test('a replaced NameNode that reports standby just before its lease expires is neither frozen nor killed', () => {
     const world = leased()
     world.replace()
     world.run(2000)
@@ -277,12 +283,24 @@ describe('a NameNode that was replaced', () => {
   })
 })
 
-describe('a frozen NameNode whose controller learns nothing', () => {
+describe('a frozen NameNode whose controller reaches neither ZooKeeper nor the JournalNodes', () => {
   test.each([
-    ['is killed if clients wait and another NameNode is active', { isAnotherActive: true }, true],
-    ['is spared if no client waits', { isAnotherActive: true, areClientsWaiting: false }, false],
-    ['is spared unless another NameNode says that it is active', {}, false],
-    ['is spared during a pause', { isAnotherActive: true, isPaused: true }, false],
+    [
+      'the frozen NameNode is killed if clients wait for it and another NameNode is active',
+      { isAnotherActive: true },
+      true,
+    ],
+    [
+      'the frozen NameNode is not killed if no client waits for it',
+      { isAnotherActive: true, areClientsWaiting: false },
+      false,
+    ],
+    ['the frozen NameNode is not killed if no other NameNode reports active', {}, false],
+    [
+      'the frozen NameNode is not killed while automatic failover is paused',
+      { isAnotherActive: true, isPaused: true },
+      false,
+    ],
   ])('%s', (_, options, isKilled) => {
     const world = leased({ areClientsWaiting: true, ...options })
     world.runWithout(EVERYBODY, 22_000)
@@ -291,7 +309,7 @@ describe('a frozen NameNode whose controller learns nothing', () => {
     expect(world.isKilled).toBe(isKilled)
   })
 
-  test('is not killed for the time in which the controller was stalled', () => {
+  test('a stall of the controller does not count toward the client waiting time after which the NameNode is killed', () => {
     const world = leased({ areClientsWaiting: true, isAnotherActive: true })
     world.runWithout(EVERYBODY, 10_000)
     world.stall(60_000)
@@ -300,8 +318,8 @@ describe('a frozen NameNode whose controller learns nothing', () => {
   })
 })
 
-describe('a freeze', () => {
-  test('is repeated within a tenth of a second after a stray SIGCONT', () => {
+describe('freezing a NameNode with SIGSTOP', () => {
+  test('a frozen NameNode is stopped again within 100 ms if another program sends it SIGCONT', () => {
     const world = leased()
     world.runWithout(EVERYBODY, 10_000)
     world.running = true
@@ -312,7 +330,7 @@ describe('a freeze', () => {
     ])
   })
 
-  test('that has no effect is reported as a problem, and ends the offer of the lease', () => {
+  test('if SIGSTOP has no effect, the controller reports a problem and withdraws its lease', () => {
     const world = leased({ ignoresStop: true })
     world.runWithout(EVERYBODY, 10_000)
     world.runWithout([], 10_000)
@@ -320,7 +338,7 @@ describe('a freeze', () => {
     expect(world.lastText).toContain('could not be frozen')
   })
 
-  test('follows at once when a suspended host wakes up with an active NameNode', () => {
+  test('an active NameNode is frozen at once when its host wakes from suspend and is cut off', () => {
     const world = leased()
     world.cut = new Set(EVERYBODY)
     world.give({ kind: 'tick', wallMs: world.now + 60_000 })
@@ -330,19 +348,19 @@ describe('a freeze', () => {
 })
 
 describe('the lease znode', () => {
-  test('is written again if the first write was lost', () => {
+  test('the controller writes the lease znode again if its first write was lost', () => {
     const world = leased({ cut: new Set(['zk']) })
     world.runWithout([], LEASE_MS)
     expect(world.news).toEqual(['kept'])
   })
 
-  test('that could never be written causes no freeze', () => {
+  test('a NameNode that is cut off is not frozen if ZooKeeper has refused every write of its lease znode', () => {
     const world = leased({ isRefusing: true })
     world.runWithout(EVERYBODY, 60_000)
     expect([world.running, world.news]).toEqual([true, ['problem']])
   })
 
-  test('that can no longer be written is still honored', () => {
+  test('a NameNode that is cut off is still frozen if its lease znode was written once and later writes are refused', () => {
     const world = leased()
     world.isRefusing = true
     world.run(60_000)
@@ -373,25 +391,25 @@ describe.each([
 ])('after a %s of the controller', (_, afterGap) => {
   const replaced = { lock: 'theirs', breadcrumb: 'nn2', epochs: [7, 7, 7] }
 
-  test('an active NameNode is frozen unless there is evidence at once', () => {
+  test('an active NameNode is frozen if neither ZooKeeper nor the JournalNodes answer at once', () => {
     const world = afterGap({ cut: new Set(EVERYBODY) })
     world.run(600)
     expect(world.running).toBe(false)
   })
 
-  test('a standby is left alone, however long it takes to answer', () => {
+  test('a standby NameNode is neither frozen nor killed, however long it takes to report its state', () => {
     const world = afterGap({ ...replaced, state: 'inactive', silentUntilMs: 100_000 })
     world.run(200_000)
     expect([world.running, world.isKilled, world.phase]).toEqual([true, false, 'off'])
   })
 
-  test('a NameNode that cannot be asked is left alone', () => {
+  test('a NameNode whose state cannot be queried is neither frozen nor killed', () => {
     const world = afterGap({ ...replaced, state: 'unknown' })
     world.run(60_000)
     expect([world.running, world.isKilled]).toEqual([true, false])
   })
 
-  test('a newer epoch is no proof, because the NameNode may have taken it itself', () => {
+  test('a newer epoch on the JournalNodes does not get the NameNode killed, because the epoch may be its own', () => {
     const world = afterGap({ epochs: [7, 7, 7], lock: 'free', cut: new Set(['zk']) })
     world.run(60_000)
     world.runWithout([], LEASE_MS + 1000)
@@ -405,7 +423,7 @@ describe.each([
   })
 })
 
-test('a restarted controller thaws a frozen NameNode that nobody has replaced', () => {
+test('a restarted controller resumes its frozen NameNode if no other NameNode has taken over', () => {
   const world = new World({ running: false, cut: new Set(['zk']) })
   world.give({ kind: 'restored', record: RECORD, isStopped: true })
   world.run(100)
@@ -445,7 +463,7 @@ function takeOver({ seed, waitMs }) {
   return world.wasRunning
 }
 
-test('a successor that waits for L and the margin finds the old NameNode frozen', () => {
+test('the old active NameNode is always frozen once the next controller has waited for the lease time plus the margin', () => {
   const seeds = fc.integer({ min: 0, max: 2 ** 31 })
   const holds = fc.property(
     seeds,
@@ -454,7 +472,7 @@ test('a successor that waits for L and the margin finds the old NameNode frozen'
   fc.assert(holds, { numRuns: 300 })
 })
 
-test('a successor that does not wait can find the old NameNode running', () => {
+test('the old active NameNode may still be running if the next controller does not wait for the lease time', () => {
   const split = Array.from({ length: 100 }, (_, seed) => takeOver({ seed, waitMs: 0 }))
   expect(split).toContain(true)
 })

@@ -15,7 +15,7 @@ function at(wallMs) {
 }
 const asked = hours => ({ reason: 'disks', owner: 'hdfs', untilMs: NOW_MS + hours * HOUR_MS })
 
-test('a resumed pause is over on every host, even on one whose clock is behind', () => {
+test('a failover pause that an operator has ended is over on every host, even on one whose clock is behind', () => {
   const ahead = at(NOW_MS + 300_000)
   const behind = at(NOW_MS)
   ahead.pause(asked(2))
@@ -26,7 +26,7 @@ test('a resumed pause is over on every host, even on one whose clock is behind',
   expect(behind.ours).toBeUndefined()
 })
 
-test('a clock that is set back by weeks revives no pause, and one set back by minutes keeps it', () => {
+test('setting the clock back by weeks does not revive an old pause, and setting it back by minutes does not end a current one', () => {
   const then = at(NOW_MS)
   then.pause(asked(7 * 24))
   for (const [wallMs, isPaused] of [

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { RetryBackoff } from './retry-backoff.ts'
 
-test('a failure long after the previous one restarts the count and is reported again', () => {
+test('an activation failure long after the previous one resets the backoff and is reported again', () => {
   const backoffMaxMs = 30_000
   const backoff = new RetryBackoff({ backoffBaseMs: 1000, backoffMaxMs })
   const fail = (startedMs, endedMs) => backoff.onFailure('not fenced', startedMs, endedMs)

@@ -10,14 +10,14 @@ const REWON = ['session connected session=0x11', 'zk ok', 'zk ok data=own versio
 describe('a call that is queued between the lock check and transitionToActive', () => {
   const ceding = [...ACTIVATING, 'cede 10000']
 
-  test('is sent first, and the lock is checked again afterwards', () => {
+  test('the queued call is sent to the NameNode first, and the lock is checked again before transitionToActive', () => {
     const player = played(ceding)
     const opened = player.play('called ok').join('\n')
     expect(opened).toContain('call=transitionToStandby')
     expect(opened).not.toContain('transitionToActive')
   })
 
-  test('a confirmed cede is not followed by transitionToActive', () => {
+  test('transitionToActive is not sent after the NameNode has confirmed standby for a cedeActive request', () => {
     const player = played([...ceding, 'called ok'])
     const effects = ['called ok', 'called ok', '+1', 'session closed', '+100']
       .flatMap(line => player.play(line))
@@ -26,7 +26,7 @@ describe('a call that is queued between the lock check and transitionToActive', 
     expect(effects).toContain('answer 900 ok')
   })
 
-  test('a cede during a second read of the lock also prevents transitionToActive', () => {
+  test('transitionToActive is not sent if cedeActive arrives while the lock is being checked again', () => {
     const player = played([...ACTIVATING, 'pause 900', 'called ok', 'cede 10000', 'zk ok'])
     const effects = ['zk ok owner=me', 'called ok', 'called ok', 'called ok']
       .flatMap(line => player.play(line))
@@ -51,12 +51,12 @@ describe('a call that is queued between the lock check and transitionToActive', 
 describe('the pending connect of an aborted activation', () => {
   const lost = [...ACTIVATING, 'session expired', '+3000', ...REWON]
 
-  test('is canceled at once', () => {
+  test('aborting an activation cancels its pending connect to the NameNode at once', () => {
     expect(last([...ACTIVATING, 'session expired'])).toContain('closeForActive')
     expect(last([...ACTIVATING, 'cede 10000', 'session expired'])).toContain('closeForActive')
   })
 
-  test('does not disturb the next activation if it ends late', () => {
+  test('a connect of an aborted activation that completes late does not affect the next activation', () => {
     for (const end of ['called ok', 'called noAnswer "aborted"', 'called refused "x"']) {
       const player = played([...lost, end])
       expect(player.core.nameNode.state.current?.call).toBe('open')
@@ -64,7 +64,7 @@ describe('the pending connect of an aborted activation', () => {
     }
   })
 
-  test('does not delay the exit of a stopping controller', () => {
+  test('a stopping controller exits without waiting for its pending connect to the NameNode', () => {
     const player = played([...ACTIVATING, 'stop keep', 'session closed'])
     expect(player.play('called noAnswer "aborted"').join('\n')).toContain('ended')
   })
@@ -88,7 +88,7 @@ test('a NameNode whose activation is about to be revoked does not count as activ
   expect(player.play('called ok standby').join('\n')).toContain('openForActive')
 })
 
-test('ticks do not pile up if closing the session takes longer than the backoff', () => {
+test("the controller's timer does not fire repeatedly if closing the session takes longer than the backoff", () => {
   const player = played([...ACTIVATING, 'called remote "x"'])
   expect(() => player.play('+3000')).not.toThrow()
   expect(player.play('session closed').join('\n')).toContain('openSession')
@@ -104,13 +104,13 @@ describe('while the controller waits for the lock of its earlier session to expi
     'zk ok owner=0x9 data=own',
   ]
 
-  test('it keeps waiting as long as the owner is the same', () => {
+  test('the controller keeps waiting as long as the same session owns the lock', () => {
     const player = played([...waiting, 'zk ok owner=0x9', 'watch changed'])
     expect(player.play('zk ok owner=0x9')).toEqual([])
     expect(player.core.elector.state.role).toBe('waiting')
   })
 
-  test('it demotes its NameNode if the lock has passed to another controller', () => {
+  test('the controller sends its NameNode to standby if the lock has passed to another controller', () => {
     for (const seen of [['zk ok owner=0x9', 'watch changed'], []]) {
       const player = played([...waiting, ...seen])
       expect(player.play('zk ok owner=0x20').join('\n')).toContain('zk sync lock')
@@ -120,13 +120,13 @@ describe('while the controller waits for the lock of its earlier session to expi
     }
   })
 
-  test('it verifies a lock whose owner changed during a connection loss', () => {
+  test('the controller verifies the lock again if its owner changed during a connection loss', () => {
     const lost = ['zk ok owner=0x9', 'session disconnected', '+50 session connected']
     expect(last([...waiting, ...lost, 'zk ok owner=0x20'])).toContain('zk sync lock')
   })
 })
 
-test('a request that ZooKeeper rejects under load is read back after a second', () => {
+test('if ZooKeeper rejects a request under load, the controller checks a second later whether it was applied', () => {
   for (const error of ['throttledOp', 'requestTimeout', 'operationTimeout']) {
     const player = played([...STANDBY, '+10 watch deleted', `zk ${error}`])
     expect(player.play('+900').join('\n')).not.toContain('zk ')
@@ -150,7 +150,7 @@ test('a lock deleted during the fence is noticed before the breadcrumb is writte
   expect(last([...lines, 'zk ok', 'zk noNode'])).not.toContain('setData')
 })
 
-test('the result of aborted fencing is not mistaken for the result of the current fencing', () => {
+test('the late result of a canceled fencing attempt is not taken for the result of the current attempt', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
   const player = played(fencing)
   const old = player.core.activation.state.fencing

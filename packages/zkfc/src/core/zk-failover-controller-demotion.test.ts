@@ -8,13 +8,13 @@ import { ACTIVE, played, SENT, last } from '../../test/support/moves.ts'
 describe('right after the activation, before the NameNode has reported active once', () => {
   const expired = [...ACTIVE, 'session expired', 'session connected session=0x11']
 
-  test('the loss of the lock is verified before the NameNode is demoted', () => {
+  test('the controller verifies that it has lost the lock before it sends the NameNode to standby', () => {
     const found = last([...expired, 'zk nodeExists'])
     expect(found).toContain('zk sync lock')
     expect(found).not.toContain('transitionToStandby')
   })
 
-  test('a lock with our own data does not cause a demotion', () => {
+  test('the NameNode is not sent to standby if the lock znode still names it', () => {
     const player = played([...expired, 'zk nodeExists', 'zk ok', 'zk ok owner=0x9 data=own'])
     expect(player.core.elector.state.role).toBe('waiting')
   })
@@ -27,15 +27,15 @@ describe('right after the activation, before the NameNode has reported active on
   })
 })
 
-describe('as many cede requests as the RPC server admits', () => {
+describe('the maximum number of concurrent cedeActive requests', () => {
   const ceding = Array.from({ length: 64 }, (_, at) => `cede 1000 request=${1000 + at}`)
 
-  test('do not crash a controller that still has an unanswered activation to settle', () => {
+  test('the cedeActive requests do not crash a controller whose transitionToActive is still unanswered', () => {
     const player = played([...SENT, ...ceding])
     expect(() => player.play('called noAnswer "time-out"')).not.toThrow()
   })
 
-  test('are all answered, and the controller comes back to the election', () => {
+  test('the controller answers every cedeActive request and then rejoins the election', () => {
     const player = played([...ACTIVE, ...ceding])
     const effects: string[] = []
     for (let at = 0; at < 64; at += 1) {
@@ -49,7 +49,7 @@ describe('as many cede requests as the RPC server admits', () => {
   })
 })
 
-test('a confirmed activation is revoked if the session is lost before the lock is verified', () => {
+test('a NameNode that has just become active is sent to standby if the session is lost before the lock is read again', () => {
   const lost = [...SENT, 'called ok', 'session expired']
   expect(last(lost)).toContain('call=transitionToStandby')
   expect(last([...lost, 'called ok'])).toContain('retryScheduled')

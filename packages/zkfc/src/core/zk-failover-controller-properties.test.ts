@@ -96,7 +96,7 @@ function breaches(effects: readonly string[]): readonly string[] {
   return found
 }
 
-test('no order of inputs crashes the core or violates a guarantee', () => {
+test('random sequences of inputs neither crash the controller nor violate its safety invariants', () => {
   const line = fc.constantFrom(...LINES)
   const lines = fc.array(line, { minLength: 20, maxLength: 120 })
   const run = fc.tuple(fc.boolean(), lines, fc.constantFrom('', ...ENDS))

@@ -78,11 +78,11 @@ const REFUSED = [...RECORDED, '+10 ended reset', 'connectFailed refused']
 const RESUMED = ['start resume', 'session connected session=0x10', 'zk ok', 'begin']
 
 describe('transitionToActive', () => {
-  test('is sent once the lock is held, fencing is done, the breadcrumb is written and ZooKeeper has just answered', () => {
+  test('transitionToActive is sent once the lock is held, fencing is done, the breadcrumb is written and ZooKeeper has just answered', () => {
     expect(last(SENT)).toContain('transitionToActive')
   })
 
-  test('waits until the old active is fenced', () => {
+  test('transitionToActive is not sent until the old active NameNode is fenced', () => {
     const fencing = [...WON, 'zk ok data=nn2 version=3']
     expect(last(fencing)).toContain('gracefulFence nn2@nn2:8020')
     expect(last([...fencing, 'fenced no "refused"'])).not.toContain('setData crumb')
@@ -92,13 +92,13 @@ describe('transitionToActive', () => {
     expect(last(fenced)).toContain('zk setData crumb own version=3')
   })
 
-  test('waits until the breadcrumb is rewritten at the version that was read', () => {
+  test('transitionToActive is not sent until the breadcrumb is rewritten at the version that was read', () => {
     const lines = [...WON, 'zk ok data=own version=7']
     expect(last(lines)).toContain('zk setData crumb own version=7')
     expect(last([...lines, 'zk badVersion'])).toContain('closeSession')
   })
 
-  test('waits for a read of the lock if ZooKeeper was silent for a third of the session timeout', () => {
+  test('the lock is read again before transitionToActive if ZooKeeper was silent for a third of the session timeout', () => {
     const late = [...ACTIVATING, 'deaf', '+3400 called ok']
     expect(last(late)).toContain('zk sync lock')
     expect(last(late)).not.toContain('transitionToActive')
@@ -106,7 +106,7 @@ describe('transitionToActive', () => {
     expect(last(intime)).toContain('transitionToActive')
   })
 
-  test('waits for a read of the lock after every stall of the controller', () => {
+  test('the lock is read again before transitionToActive if the controller process was stalled', () => {
     const paused = [...ACTIVATING, 'pause 900', 'called ok']
     expect(last(paused)).toContain('zk sync lock')
     const verified = [...paused, '+1 zk ok', '+1 zk ok owner=me']
@@ -116,7 +116,7 @@ describe('transitionToActive', () => {
     expect(last([...paused, '+1 zk ok', '+1 zk ok owner=0x99'])).not.toContain('transitionToActive')
   })
 
-  test('is followed by a read of the lock, and by transitionToStandby if the lock is lost', () => {
+  test('the lock is read after transitionToActive, and the NameNode is sent to standby if the lock is lost', () => {
     expect(last([...SENT, '+100 called ok'])).toContain('zk exists lock watch')
     const lost = last([...SENT, '+100 called ok', 'zk ok owner=0x99'])
     expect(lost).toContain('call call=transitionToStandby')
@@ -133,16 +133,16 @@ test('an unanswered transitionToActive counts as unknown, not as failed', () => 
   expect(settled).not.toContain('delete crumb')
 })
 
-describe('a ZooKeeper write lost with its connection is read back before the next step', () => {
+describe('a ZooKeeper write that ends in a connection loss', () => {
   const back = ['session disconnected', '+50 session connected']
-  test('a lost create of the lock is read back', () => {
+  test('after a connection loss during the create of the lock, the controller reads the lock before it continues', () => {
     const lines = [...STANDBY, '+10 watch deleted', 'zk connectionLoss', ...back]
     expect(last(lines)).toContain('zk getData lock')
     expect(last([...lines, 'zk ok owner=me data=own'])).toContain('lockAcquired')
     expect(last([...lines, 'zk noNode'])).toContain('zk create lock')
   })
 
-  test('a lost write of the breadcrumb is read back', () => {
+  test('after a connection loss during the write of the breadcrumb, the controller reads it before it continues', () => {
     const lines = [...WON, 'zk noNode', 'zk connectionLoss', ...back, 'zk ok', 'zk ok owner=me']
     expect(last(lines)).toContain('zk getData crumb')
     expect(last([...lines, 'zk noNode'])).toContain('zk create crumb')
@@ -150,7 +150,7 @@ describe('a ZooKeeper write lost with its connection is read back before the nex
     expect(last([...lines, 'zk ok data=nn2 version=0'])).toContain('closeSession')
   })
 
-  test('a lost delete of the breadcrumb is read back', () => {
+  test('after a connection loss during the delete of the breadcrumb, the controller reads it before it continues', () => {
     const quitting = [...ACTIVE, 'cede 10000', 'called ok', 'zk ok data=own version=0']
     const lines = [...quitting, 'zk connectionLoss', ...back]
     expect(last(lines)).toContain('zk getData crumb')
@@ -158,7 +158,7 @@ describe('a ZooKeeper write lost with its connection is read back before the nex
   })
 })
 
-describe('losing the session aborts the sequence before the next effect', () => {
+describe('losing the ZooKeeper session during an activation', () => {
   const fencing = [...WON, 'zk ok data=nn2 version=3', 'fenced no "refused"']
   test('running fencing is aborted, and its late success is ignored', () => {
     const player = played(fencing)
@@ -187,24 +187,24 @@ test('the fencing methods start only after graceful fencing has failed', () => {
   expect(last([...lines, 'fenced no "refused"'])).toContain('runFencing')
 })
 
-describe('after the health connection ends, the controller', () => {
-  test('leaves the election at once if the reconnect is refused', () => {
+describe('after the health connection to the NameNode ends', () => {
+  test('the controller leaves the election at once if the NameNode refuses the reconnect', () => {
     expect(last([...ACTIVE, 'ended reset', 'connectFailed refused'])).toContain('closeSession')
     expect(last([...ACTIVE, 'ended end', 'connectFailed refused'])).toContain('closeSession')
   })
 
-  test('stays in the election if the reconnect is pending, is accepted or times out', () => {
+  test('the controller stays in the election if the reconnect is pending, is accepted or times out', () => {
     for (const next of ['ended end', 'ended end|connected', 'ended end|connectFailed timeout']) {
       expect(last([...ACTIVE, ...next.split('|')])).not.toContain('closeSession')
     }
   })
 
-  test('leaves the election if the first call on the new connection fails', () => {
+  test('the controller leaves the election if the first call on the new connection fails', () => {
     const failed = [...ACTIVE, 'ended end', 'connected', 'callFailed error']
     expect(last(failed)).toContain('closeSession')
   })
 
-  test('retries a reset connection for 200 ms, then leaves without trying to prove the process gone', () => {
+  test('the controller retries reset connections for 200 ms, then leaves the election without checking whether the process is gone', () => {
     const cut = [...RECORDED, '+10 ended end', 'connected', 'ended reset']
     expect(last([...cut, '+10', 'connectFailed refused'])).toContain('proveGone')
     const forLong = last([...cut, '+10', 'connected', '+190', 'ended reset'])
@@ -215,12 +215,12 @@ describe('after the health connection ends, the controller', () => {
 
 describe('the breadcrumb', () => {
   const gone = [...REFUSED, 'evidence gone']
-  test('is deleted when standby is confirmed', () => {
+  test('the controller deletes the breadcrumb when its NameNode has confirmed standby', () => {
     const lines = [...ACTIVE, 'cede 10000', 'called ok', 'zk ok data=own version=4']
     expect(last(lines)).toContain('zk delete crumb version=4')
   })
 
-  test('is deleted before the session closes when the process is proven gone', () => {
+  test('the controller deletes the breadcrumb before it closes the session if the NameNode process is proven gone', () => {
     const lines = [...gone, 'zk ok data=own version=4']
     expect(last(lines)).toContain('zk delete crumb version=4')
     expect(last([...lines, 'zk ok'])).toContain('closeSession')
@@ -240,7 +240,7 @@ describe('the breadcrumb', () => {
     ['the connection to ZooKeeper is lost', [...REFUSED, 'session disconnected', '+100'], {}],
   ]
   for (const [name, lines, overrides] of kept) {
-    test(`is kept when ${name}`, () => {
+    test(`the controller keeps the breadcrumb when ${name}`, () => {
       const player = new Player(overrides)
       const all = lines.flatMap(line => player.play(line))
       const deleted = all.filter(effect => effect.includes('breadcrumbDeleted'))
@@ -249,7 +249,7 @@ describe('the breadcrumb', () => {
     })
   }
 
-  test('is kept by a controller that started after the NameNode died', () => {
+  test('a controller that started after its NameNode died does not delete the breadcrumb', () => {
     const lines = [...RESUMED, 'zk ok', 'zk ok owner=me data=own', 'zk ok data=own version=1']
     expect(last([...lines, 'connectFailed refused'])).not.toContain('delete crumb')
   })
@@ -259,7 +259,7 @@ describe('a restarted controller', () => {
   const read = [...RESUMED, 'zk ok']
   const proven = [...read, 'zk ok owner=me data=own', 'zk ok data=own version=4', 'connected']
 
-  test('keeps the role without a transition if the lock, the breadcrumb and the health are in order', () => {
+  test('the NameNode stays active without a transition if it is healthy and the lock and the breadcrumb still name it', () => {
     const player = played([...proven, 'status active'])
     const effects = player.play('healthy').join('\n')
     expect(effects).toContain('sessionReattach {"ok":true')
@@ -280,7 +280,7 @@ describe('a restarted controller', () => {
     ['the first health check fails', [...proven, 'status active', 'callFailed unhealthy "x"']],
   ]
   for (const [name, lines] of refused) {
-    test(`gives the role up when ${name}`, () => {
+    test(`the restarted controller gives up the active role when ${name}`, () => {
       const effects = last(lines)
       expect(effects).toContain('closeSession')
       expect(effects).not.toContain('transition')
@@ -288,20 +288,20 @@ describe('a restarted controller', () => {
   }
 })
 
-test('a lock is never deleted, not even our own', () => {
+test('the controller never deletes the lock znode, not even its own', () => {
   for (const file of readdirSync(goldenDirectory)) {
     expect(readFileSync(new URL(file, goldenDirectory), 'utf8')).not.toContain('zk delete lock')
   }
 })
 
-describe('after a session expiry, a healthy active NameNode', () => {
+describe("a healthy active NameNode whose controller's session has expired", () => {
   const expired = [
     ...RECORDED,
     'session expired',
     'session connected session=0x11',
     'zk nodeExists',
   ]
-  test('is demoted if a sync and a read show another owner and other data in the lock', () => {
+  test('the NameNode is sent to standby if a sync and a read show that the lock has another owner and names another NameNode', () => {
     expect(last(expired)).toContain('zk sync lock')
     expect(last([...expired, 'zk ok'])).toContain('zk getData lock')
     expect(last([...expired, 'zk ok', 'zk ok owner=0x20 data=nn2'])).toContain(
@@ -309,7 +309,7 @@ describe('after a session expiry, a healthy active NameNode', () => {
     )
   })
 
-  test('is not demoted if the lock is absent, is unreadable or contains our own data', () => {
+  test('the NameNode is not sent to standby if the lock is absent, is unreadable or still names it', () => {
     expect(last([...expired, 'zk ok', 'zk noNode'])).toContain('zk create lock')
     for (const reply of ['zk ok owner=0x20 data=own', 'zk connectionLoss', 'zk noNode']) {
       expect(last([...expired, 'zk ok', reply])).not.toContain('transitionToStandby')
@@ -317,7 +317,7 @@ describe('after a session expiry, a healthy active NameNode', () => {
   })
 })
 
-describe('an active whose session expired and whose controller won the lock again', () => {
+describe('an active NameNode whose controller has won the lock again after a session expiry', () => {
   const again = ['session expired', 'session connected session=0x11', 'zk ok']
   const asked = [...RECORDED, ...again, 'zk ok data=own version=0', 'zk ok']
   const lost: readonly (readonly [string, readonly string[]])[] = [
@@ -328,7 +328,7 @@ describe('an active whose session expired and whose controller won the lock agai
     ['and another session holds the lock', ['called ok active', 'zk ok owner=0x20']],
   ]
   for (const [name, lines] of lost) {
-    test(`is not demoted when the new lock is lost too, ${name}`, () => {
+    test(`the NameNode is not sent to standby when the new lock is lost too, ${name}`, () => {
       const player = played(asked)
       const effects = [...lines, '+2000'].flatMap(line => player.play(line)).join('\n')
       expect(effects).not.toMatch(/transitionTo/)
@@ -336,7 +336,7 @@ describe('an active whose session expired and whose controller won the lock agai
     })
   }
 
-  test('is activated again if it reports standby, and that is revoked if the lock is lost', () => {
+  test('a NameNode that reports standby is activated again, and is sent back to standby if the lock is then lost', () => {
     const told = [...asked, 'called ok standby', 'called ok']
     expect(last(told)).toContain('transitionToActive')
     expect(last([...told, 'called ok', 'session expired'])).toContain('transitionToStandby')
@@ -346,13 +346,13 @@ describe('an active whose session expired and whose controller won the lock agai
 })
 
 describe('a silent NameNode', () => {
-  test('counts as not responding only after the whole timeout', () => {
+  test('a silent NameNode counts as not responding only after the whole health timeout', () => {
     const asked = [...ACTIVE, '+900']
     expect(last([...asked, '+44900'])).not.toContain('notResponding')
     expect(last([...asked, '+45000'])).toContain('notResponding')
   })
 
-  test('does not count as not responding while it carries out our transition', () => {
+  test('a NameNode may stay silent without counting as failed while it performs a transition for its controller', () => {
     expect(last([...SENT, '+1000', '+58000'])).not.toContain('notResponding')
     const done = [...SENT, '+1000', '+50000', 'called ok', 'zk ok owner=me']
     expect(last([...done, '+40000'])).not.toContain('notResponding')
@@ -360,7 +360,7 @@ describe('a silent NameNode', () => {
   })
 })
 
-test('a graceful failover is reported as done only after the state was read back', () => {
+test('a graceful failover is reported as successful only after the NameNode has reported active', () => {
   const asked = [...STANDBY, 'failover', 'activeRead ok data=nn2', 'ceded ok', 'ceded ok']
   const won = ['watch deleted', 'zk ok', 'zk noNode', 'zk ok', 'called ok', 'called ok']
   const lines = [...asked, ...won, 'zk ok owner=me', 'ceded ok', 'ceded ok']

@@ -36,7 +36,7 @@ async function reportsOf(open: () => Promise<IpcConnection>) {
 }
 
 describe('the health connection', () => {
-  test('is reported as connected and then as ended if it closes immediately', async () => {
+  test('a health connection that closes immediately is reported first as connected and then as ended', async () => {
     expect(await reportsOf(() => Promise.resolve(new EndedConnection()))).toEqual([
       { kind: 'healthConnected', id: 1 },
       { kind: 'healthConnectionEnded', id: 1, how: 'reset' },
@@ -50,10 +50,13 @@ describe('the health connection', () => {
     ['unreachable', 'other'],
     ['unknownHost', 'other'],
   ] as const
-  test.each(failures)('reports the connect error %s as %s', async (code, how) => {
-    const error = new IpcError(code, ADDRESS, 'why')
-    expect(await reportsOf(() => Promise.reject(error))).toEqual([
-      { kind: 'healthConnectFailed', id: 1, how, text: 'why' },
-    ])
-  })
+  test.each(failures)(
+    'the error %s on connecting to the NameNode is reported as %s',
+    async (code, how) => {
+      const error = new IpcError(code, ADDRESS, 'why')
+      expect(await reportsOf(() => Promise.reject(error))).toEqual([
+        { kind: 'healthConnectFailed', id: 1, how, text: 'why' },
+      ])
+    },
+  )
 })

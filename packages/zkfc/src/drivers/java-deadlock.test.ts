@@ -51,7 +51,7 @@ test('a deadlock is reported if an RPC handler waits for it through another thre
   expect(deadlockIn(CYCLE + between + handler('waiting to lock <0xbee>') + FOUND)).toHaveLength(2)
 })
 
-test('nothing is reported without a deadlock, or if no RPC handler waits for it', () => {
+test('no deadlock is reported if the thread dump has none, or if no RPC handler waits for the deadlocked threads', () => {
   const waits = thread('waits', 'waiting on <0xbee>', 'locked <0xbee>', 'waiting to lock <0xbad>')
   const idle = handler('parking to wait for  <0xbee>')
   expect(deadlockIn(CYCLE + waits + idle + FOUND)).toEqual([])

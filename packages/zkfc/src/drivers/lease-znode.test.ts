@@ -69,9 +69,12 @@ test.each([
   ['the breadcrumb names another NameNode before ours', { crumb: [NN2, NN1] }, 'unknown'],
   ['the breadcrumb names only another NameNode', { crumb: [NN2] }, 'replaced'],
   ['the ACL forbids the write', { isLeaseRefused: true }, 'refused'],
-])('a renewal tells whether a successor may be taking over when %s', async (_, tree, outcome) => {
-  expect(await openSession(tree).renew(OFFER)).toMatchObject({ outcome })
-})
+])(
+  'renewing the lease shows whether another controller may be taking over when %s',
+  async (_, tree, outcome) => {
+    expect(await openSession(tree).renew(OFFER)).toMatchObject({ outcome })
+  },
+)
 
 test.each(['renew', 'writeBoth'])(
   'a lease written by %s is valid until the breadcrumb changes',
@@ -84,20 +87,20 @@ test.each(['renew', 'writeBoth'])(
   },
 )
 
-test('a renewal without an offer takes the lease back', async () => {
+test('a controller that can no longer offer a lease empties its lease znode at the next renewal', async () => {
   const { renew, read } = openSession()
   await renew(OFFER)
   expect(await renew(undefined)).toEqual({ outcome: 'renewed' })
   expect(await read()).toContain('has offered no lease')
 })
 
-test('the breadcrumb is written alone if the lease is refused', async () => {
+test('the breadcrumb is still written if ZooKeeper refuses the write of the lease znode', async () => {
   const { writeBoth, nodes } = openSession({ crumb: [NN2], isLeaseRefused: true })
   expect(await writeBoth()).toMatchObject({ ok: true })
   expect(nodes.get(CRUMB).data).toEqual(znodeData(NN1))
 })
 
-test('a renewal that is under way does not bring a withdrawn lease back', async () => {
+test('a pending renewal does not recreate a lease znode that the controller has deleted', async () => {
   const { znode, nodes, renew, answer } = openSession()
   await renew(OFFER)
   znode.renew(OFFER, () => {})

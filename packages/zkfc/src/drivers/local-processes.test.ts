@@ -107,8 +107,8 @@ const IDENTITY = {
   ports: [PORT],
 }
 
-describe('the owner of the listening socket', () => {
-  test('is found with its start time, boot and namespaces', async () => {
+describe('finding the NameNode process in /proc', () => {
+  test('the process that listens on the port is found with its start time, boot id and namespaces', async () => {
     expect(await new ProcessScan(world()).listener([PORT])).toEqual(IDENTITY)
   })
 
@@ -116,7 +116,7 @@ describe('the owner of the listening socket', () => {
     ['a specific address', 'tcp', '0100007F:1F54'],
     ['the IPv6 wildcard', 'tcp6', '00000000000000000000000000000000:1F54'],
     ['an IPv4-mapped address', 'tcp6', '0000000000000000FFFF00000100007F:1F54'],
-  ])('is found on %s', async (_what, table, local) => {
+  ])('a process is found if it listens on %s', async (_what, table, local) => {
     const tables = { ...CLOSED, [`/proc/net/${table}`]: HEAD + row(local, '0A', 4711) }
     expect(await new ProcessScan(world(tables)).listener([PORT])).toEqual(IDENTITY)
   })
@@ -152,13 +152,16 @@ describe('the owner of the listening socket', () => {
     ['process 100, although user and group match', UNREADABLE],
     ['process 100 has ended', { '/proc/100/ns/net': failure('ENOENT') }],
     ['process 100 has ended', { '/proc/100/stat': 'x' }],
-  ])('is not found, and the cause says "%s" (case %#)', async (cause, changes) => {
-    const { identity, problem } = await new ProcessScan(world(changes)).inspect([PORT])
-    expect(identity).toBeUndefined()
-    expect(problem?.cause).toContain(cause)
-  })
+  ])(
+    'if the listening process cannot be identified, the reported cause says "%s" (case %#)',
+    async (cause, changes) => {
+      const { identity, problem } = await new ProcessScan(world(changes)).inspect([PORT])
+      expect(identity).toBeUndefined()
+      expect(problem?.cause).toContain(cause)
+    },
+  )
 
-  test('is found only if it holds all of the requested ports', async () => {
+  test('a process is found only if it listens on all of the requested ports', async () => {
     const both = { '/proc/net/tcp': row('00000000:1F54', '0A', 4711) + row('0:1F55', '0A', 4712) }
     expect(await new ProcessScan(world(both)).listener([PORT, 8021])).toBeUndefined()
     const one = new ProcessScan(
@@ -169,7 +172,7 @@ describe('the owner of the listening socket', () => {
   })
 })
 
-describe('the process is', () => {
+describe('checking whether the NameNode process is gone', () => {
   const cases: readonly (readonly [string, string, Files])[] = [
     ['gone', 'it has ended and nothing listens', { ...GONE, ...CLOSED }],
     ['gone', 'its pid belongs to another', { ...CLOSED, '/proc/100/stat': stat(100, 1000) }],
@@ -202,20 +205,20 @@ describe('the process is', () => {
     ['unknown', 'the controller moved', { ...GONE, ...CLOSED, '/proc/self/ns/net': 'net:[3]' }],
     ['unknown', 'the pid space differs', { ...GONE, ...CLOSED, '/proc/self/ns/pid': 'pid:[3]' }],
   ]
-  test.each(cases)('%s if %s', async (verdict, _what, changes) => {
+  test.each(cases)('the process is reported as %s if %s', async (verdict, _what, changes) => {
     expect(await new ProcessScan(world(changes)).gone(IDENTITY, [PORT])).toBe(verdict)
   })
 
-  test('not gone while one of its recorded ports has a listener', async () => {
+  test('the process is not reported as gone while one of its recorded ports has a listener', async () => {
     expect(await new ProcessScan(world(GONE)).gone(IDENTITY, [])).toBe('alive')
   })
 
-  test('unknown on a host without /proc', async () => {
+  test('the state of the process is reported as unknown on a host without /proc', async () => {
     expect(await new ProcessScan(new FakeProc({})).gone(IDENTITY, [PORT])).toBe('unknown')
   })
 })
 
-describe('a freeze', () => {
+describe('freezing the NameNode process with SIGSTOP', () => {
   const STOP_PENDING = { '/proc/100/status': 'ShdPnd:\t0000000000040000\n' }
 
   test.each<[boolean, string, string, Files]>([
@@ -233,13 +236,13 @@ describe('a freeze', () => {
     [false, 'the process is a zombie', 'Z', {}],
     [false, 'a thread cannot be read', 'TT', { '/proc/100/task/101/stat': failure('EACCES') }],
     [false, 'another process has the pid', 'T', { '/proc/100/stat': stat(100, 1000, 'T') }],
-  ])('is verified (%s) if %s', (isStopped, _what, states, changes) => {
+  ])('isStopped returns %s if %s', (isStopped, _what, states, changes) => {
     const threads = states.split('').map((state, index) => thread(100 + index, state))
     const scan = new ProcessScan(world(Object.assign({}, ...threads, changes)))
     expect(scan.isStopped(IDENTITY)).toBe(isStopped)
   })
 
-  test('is possible for an ordinary process of the same user', () => {
+  test('an ordinary process of the same user can be frozen', () => {
     expect(new ProcessScan(world()).whyCannotFreeze(IDENTITY)).toBeUndefined()
   })
 
@@ -248,7 +251,7 @@ describe('a freeze', () => {
     ['does not let the controller send signals', 100, { kill: failure('EPERM') }],
     ['process ids of another PID namespace', 100, { '/proc/self/status': 'NSpid:\t50\t2\n' }],
     ['process 100 has ended', 100, GONE],
-  ])('is refused with the cause "%s"', (cause, pid, changes) => {
+  ])('a process that cannot be frozen is reported with the cause "%s"', (cause, pid, changes) => {
     const scan = new ProcessScan(world(changes))
     expect(scan.whyCannotFreeze({ ...IDENTITY, pid })).toContain(cause)
     expect(scan.signal({ ...IDENTITY, pid }, 'stop')).not.toBe('done')

@@ -44,7 +44,7 @@ test.each([
   ['the NameNode runs on another host. To fix this, run', { isShared: false }],
   ['another PID namespace than the controller. To fix this, run', { inspection: HIDDEN }],
   ['the statistics in /proc/7 are not readable', { sample: undefined }],
-])('the log says once: %s', async (text, changes) => {
+])('a problem with access to the NameNode process is logged once: %s', async (text, changes) => {
   const { host, warnings, reply } = setUp(changes)
   await reply(3)
   host.nowMs += 60_000
@@ -52,7 +52,7 @@ test.each([
   expect(warnings).toEqual([expect.stringContaining(text)])
 })
 
-test('a NameNode that can be frozen is checked once for each connection', async () => {
+test('if the NameNode can be frozen, the controller checks that only once per health connection', async () => {
   const { host, warnings, process, reply } = setUp()
   await reply(3)
   host.nowMs += 60_000
@@ -64,7 +64,7 @@ test('a NameNode that can be frozen is checked once for each connection', async 
   expect(process.freezeProblem).toBe(HIDDEN.problem)
 })
 
-test('an activation searches for the process only if it is not known on this connection', async () => {
+test('an activation searches for the NameNode process only if it has not been found since the health connection opened', async () => {
   const { recordedPids, process, reply } = setUp()
   await reply(2)
   await process.record(1)
@@ -73,7 +73,7 @@ test('an activation searches for the process only if it is not known on this con
   expect(recordedPids).toEqual([7, 8])
 })
 
-test('a problem that has passed is no longer reported after the next check', async () => {
+test('a problem with freezing the NameNode is no longer reported once a later check succeeds', async () => {
   const { host, process, reply } = setUp({ inspection: HIDDEN })
   await reply(4)
   expect([host.searchCount, process.freezeProblem]).toEqual([1, HIDDEN.problem])
@@ -83,7 +83,7 @@ test('a problem that has passed is no longer reported after the next check', asy
   expect(process.freezeProblem).toBeUndefined()
 })
 
-test('a NameNode that exits during the search causes no warning', async () => {
+test('no warning is logged if the NameNode exits while the controller searches for its process', async () => {
   const { host, warnings, process, reply } = setUp({ inspection: HIDDEN })
   await reply(1)
   host.inspection = FOUND

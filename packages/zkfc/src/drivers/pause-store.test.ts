@@ -27,7 +27,7 @@ test('a pause request is answered even if the disk hangs, with a warning that it
   expect(store.problem).toMatch(/the disk does not answer/)
 })
 
-test('the znode is read again after a delay if the server is busy or the parent is missing', () => {
+test('the pause znode is read again after a delay if ZooKeeper is busy or the parent znode is missing', () => {
   const { store, timers } = started({ makeDirectory: () => new Promise(() => {}) })
   const asked = []
   const client = { submit: (request, reply) => asked.push({ request, reply }) }

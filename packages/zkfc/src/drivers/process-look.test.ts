@@ -62,7 +62,7 @@ function world(changed: Record<string, string> = {}): {
   return { sampler: new ProcessSampler(proc, dump), dumped }
 }
 
-test('a sample has the CPU time, the disk waits and the counters of the storage disks', async () => {
+test('a sample of the NameNode process has its CPU time, its disk waits and the I/O counters of its storage disks', async () => {
   expect(await world().sampler.sample(IDENTITY, false)).toEqual({
     isStopped: false,
     cpuMs: 3400,

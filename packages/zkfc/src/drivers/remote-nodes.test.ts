@@ -78,15 +78,18 @@ const CASES: readonly (readonly [string, boolean, (world: World) => unknown])[] 
   ],
 ]
 
-test.each(CASES)('if %s, "a successor is ready" is %s', async (_title, expected, prepare) => {
-  const world = new World({ nodes: ['nn1', 'nn2', 'nn3'] })
-  await world.startAll('nn1')
-  world.nameNodes.get('nn3')?.process.kill()
-  await prepare(world)
-  const isReady = await onNn1(world, async (ipc, runtime) => {
-    const identity = { nameserviceId: 'mycluster', namenodeId: 'nn1' }
-    const { others } = await resolveTargets(world.conf('nn1'), identity, runtime)
-    return new RemoteNodes(ipc, others, 2000, () => {}).isAnyReady()
-  })
-  expect(isReady).toBe(expected)
-})
+test.each(CASES)(
+  'if %s, the check whether another NameNode can take over returns %s',
+  async (_title, expected, prepare) => {
+    const world = new World({ nodes: ['nn1', 'nn2', 'nn3'] })
+    await world.startAll('nn1')
+    world.nameNodes.get('nn3')?.process.kill()
+    await prepare(world)
+    const isReady = await onNn1(world, async (ipc, runtime) => {
+      const identity = { nameserviceId: 'mycluster', namenodeId: 'nn1' }
+      const { others } = await resolveTargets(world.conf('nn1'), identity, runtime)
+      return new RemoteNodes(ipc, others, 2000, () => {}).isAnyReady()
+    })
+    expect(isReady).toBe(expected)
+  },
+)

@@ -61,7 +61,7 @@ function failing(name: keyof Disk, code: string): Disk {
   })
 }
 
-test('the file of an earlier version is moved, unless that version is still running', async () => {
+test('the session file of an earlier Baton version is moved to the new path, unless that version is still running', async () => {
   const former = join(directory, 'file:', 'state', 'session.json')
   const runtime = { disk: new NodeDisk(), logger: recordingLogger(lines) }
   const beforeTheWayBack = await SessionStore.open(runtime, path, former)
@@ -86,7 +86,7 @@ test('a saved session can be loaded, also by the next process', async () => {
   expect(lines).toEqual([])
 })
 
-test('any session is loaded exactly as it was saved', async () => {
+test('a ZooKeeper session with arbitrary field values is loaded exactly as it was saved', async () => {
   const store = await open()
   const session = fc.record({
     sessionId: fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
@@ -103,7 +103,7 @@ test('any session is loaded exactly as it was saved', async () => {
   )
 })
 
-test('only the owner can read the file, even if a leftover temporary file had wider permissions', async () => {
+test('only its owner can read the session file, even if a leftover temporary file had wider permissions', async () => {
   const store = await open()
   await writeFile(`${path}.tmp`, 'left by somebody', { mode: 0o666 })
   await chmod(`${path}.tmp`, 0o666)
@@ -112,7 +112,7 @@ test('only the owner can read the file, even if a leftover temporary file had wi
   expect(await readdir(join(directory, 'state'))).toEqual(['session.json', 'session.json.lock'])
 })
 
-test('a second controller with the same file is refused until the first has ended', async () => {
+test('a second controller cannot open the same session file until the first has closed it', async () => {
   const first = await open()
   await expect(open()).rejects.toThrow(SecondInstanceError)
   await expect(open()).rejects.toThrow(path)
@@ -120,7 +120,7 @@ test('a second controller with the same file is refused until the first has ende
   expect((await open()).usable).toBe(true)
 })
 
-test('clear forgets the session, and clearing twice is no error', async () => {
+test('clearing the store deletes the saved session, and clearing it twice is not an error', async () => {
   const store = await open()
   await store.save(STORED)
   expect(await store.clear()).toBe(true)
@@ -157,7 +157,7 @@ test.each([
   },
 )
 
-test('a file with any damaged byte is either ignored or yields the same session', async () => {
+test('a session file with a damaged byte is either ignored or yields the original session', async () => {
   const store = await open()
   await store.save(STORED)
   const whole = await readFile(path)
@@ -179,7 +179,7 @@ test.each([
   ['{"format":"baton-session-0"}', /format/],
   ['{"format":"baton-session-1","crc32":"00000000","session":{}}', /fields are missing/],
   ['x'.repeat(20_000), /cannot be read/],
-])('a file with %.30s is not used', async (content, reason) => {
+])('a session file that contains %.30s is ignored', async (content, reason) => {
   const store = await open()
   await writeFile(path, content)
   expect(await store.load(KEY)).toBeUndefined()
@@ -207,7 +207,7 @@ test('a full disk causes a warning and leaves the stored session intact', async 
   expect((await store.load(KEY))?.sessionId).toBe(STORED.sessionId)
 })
 
-test('a failure to release the lock does not keep the controller from stopping', async () => {
+test('a failure to unlock the session file does not keep the controller from stopping', async () => {
   const disk = new Proxy<Disk>(new NodeDisk(), {
     get(target, property) {
       if (property !== 'lock') {

@@ -11,7 +11,10 @@ test.each([
   ['a connection from loopback', '0101007F:1F54 0100007F:D431 01 00000000:0000004E', false],
   ['a client that has gone', '010200C0:1F54 020200C0:D431 08 00000000:0000004E', false],
   ['another port', '010200C0:0016 020200C0:D431 01 00000000:0000004E', false],
-])('only a waiting remote client counts: %s', (_, socket, isWaiting) => {
-  const table = `  sl  local_address rem_address   st tx_queue rx_queue\n   0: ${socket} 00:0\n`
-  expect(hasUnreadBytes(table, [8020])).toBe(isWaiting)
-})
+])(
+  'a socket counts as a waiting client only if it has unread data from another host: %s',
+  (_, socket, isWaiting) => {
+    const table = `  sl  local_address rem_address   st tx_queue rx_queue\n   0: ${socket} 00:0\n`
+    expect(hasUnreadBytes(table, [8020])).toBe(isWaiting)
+  },
+)

@@ -4,7 +4,7 @@ import { createNodeRuntime } from '@baton/runtime/node'
 import { expect, test } from 'vitest'
 import { ZkfcRpcServer } from './zkfc-rpc-server.ts'
 
-test('repeated refusals do not flood the event history', async () => {
+test("repeatedly refused RPC requests do not flood the controller's event history", async () => {
   const runtime = { ...createNodeRuntime(), logger: silentLogger }
   const callers = []
   const server = new ZkfcRpcServer({

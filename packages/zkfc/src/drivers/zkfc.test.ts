@@ -100,7 +100,7 @@ test('a silent NameNode is replaced only after the health timeout', async () => 
   expect(world.fenced).toEqual(['nn1'])
 })
 
-test('a killed controller loses the role, and the old active steps down', async () => {
+test("if the active NameNode's controller is killed, another NameNode takes over and the old one becomes standby", async () => {
   const world = await started()
   world.controllers.get('nn1')?.process.kill()
   await world.sim.runUntil(() => world.isActive('nn2'))
@@ -155,7 +155,7 @@ test('a lock and breadcrumb with another spelling of our host are recognized as 
   expect(world.kinds('nn1')).not.toContain('gracefulFenceStarted')
 })
 
-test('SIGTERM keeps the role for a restart', async () => {
+test('a controller that gets SIGTERM leaves its NameNode active and keeps the lock for its restart', async () => {
   const world = await started()
   void world.zkfc('nn1').stop('keep')
   await world.sim.runUntil(() => world.controllers.get('nn1')?.process.alive === false)
@@ -167,7 +167,7 @@ test('SIGTERM keeps the role for a restart', async () => {
   expect(transitions(world)).toEqual([])
 })
 
-test('a hand-over demotes the NameNode and removes the breadcrumb, so that no fencing is needed', async () => {
+test('a controller that stops in handOver mode sends its NameNode to standby and deletes the breadcrumb, so no fencing is needed', async () => {
   const world = await started()
   const before = world.sim.now
   void world.zkfc('nn1').stop('handOver')
@@ -208,7 +208,7 @@ test('a standby controller that stops closes its session', async () => {
   expect(world.isActive('nn1')).toBe(true)
 })
 
-test('a graceful failover moves the role and is answered once it is done', async () => {
+test('gracefulFailover makes the target NameNode active, and returns only after that', async () => {
   const world = await started({ nodes: ['nn1', 'nn2', 'nn3'] })
   expect(await ask(world, 'nn2', 'gracefulFailover')).toBe('ok')
   expect(await stateOf(world, 'nn2')).toBe('active')
@@ -274,14 +274,14 @@ describe('when the process of the NameNode exits', () => {
     return world
   }
 
-  test('a proof that it is gone deletes the breadcrumb before the lock, and avoids fencing', async () => {
+  test('a controller that proves the process gone deletes the breadcrumb before it releases the lock, so no fencing runs', async () => {
     const world = await withEvidence(['alive', 'alive', 'gone'])
     expect(world.fenced).toEqual([])
     const deleted = world.events.find(event => event.kind === 'breadcrumbDeleted')
     expect(deleted).toMatchObject({ proof: 'processGone', namenodeId: 'nn1' })
   })
 
-  test('fence-dead-process has it fenced despite the proof', async () => {
+  test('with baton.zkfc.fence-dead-process, the NameNode is fenced even though its process is gone', async () => {
     const entries = [['baton.zkfc.fence-dead-process', 'true']] as const
     expect((await withEvidence(['gone'], { entries })).fenced).toEqual(['nn1'])
   })
@@ -291,7 +291,7 @@ describe('when the process of the NameNode exits', () => {
     expect(world.fenced).toEqual(['nn1'])
   })
 
-  test('a process that stays alive for the whole limit keeps the breadcrumb', async () => {
+  test('the breadcrumb is kept if the process still exists when the time limit for the check expires', async () => {
     const world = await withEvidence(new Array<'alive'>(50).fill('alive'))
     expect(world.fenced).toEqual(['nn1'])
   })
@@ -342,7 +342,7 @@ test('without shared edits the controller warns once that a dead NameNode is alw
   expect(warnings).toHaveLength(world.nodes.length)
 })
 
-test('the core receives the wall clock, so that it notices a suspended host', async () => {
+test('a jump of the wall clock, as after a suspend of the host, reaches the controller and causes no transition', async () => {
   const world = await started()
   const steps = vi.spyOn(ZkFailoverController.prototype, 'step')
   /** The offset between the wall clock and the monotonic clock of each controller. */
@@ -366,7 +366,7 @@ test('the core receives the wall clock, so that it notices a suspended host', as
   expect(transitions(world)).toEqual([])
 })
 
-test('an unattended controller waits for ZooKeeper and creates the parent znode', async () => {
+test('with baton.zkfc.unattended, the controller waits for ZooKeeper and creates the parent znode', async () => {
   const world = new World({ entries: [['baton.zkfc.unattended', 'true']] })
   const paths: string[] = []
   world.startController('nn1')

@@ -64,7 +64,7 @@ function answering(...answers: readonly Promise<readonly string[]>[]): Resolve {
   return () => left.shift() ?? never()
 }
 
-test('does not fence if the controller cannot log in to its own NameNode', () => {
+test('a controller does not fence another NameNode if it cannot log in to its own', () => {
   const b = bench(never, 'the tickets ended')
   b.io.methods(1, NN2)
   const text = 'the tickets ended, so no NameNode could take over. nn2 is not fenced'
@@ -72,11 +72,11 @@ test('does not fence if the controller cannot log in to its own NameNode', () =>
   expect(b.exec.runs).toEqual([])
 })
 
-describe('the IP address of the target', () => {
+describe('resolving the IP address of the NameNode to fence', () => {
   const addressOf = ({ exec }: Bench): string | undefined =>
     exec.runs[0]?.options.env?.['target_address']
 
-  test('delays the first method by only 200 ms if DNS does not answer', async () => {
+  test('the first fencing method is delayed by only 200 ms if DNS does not answer', async () => {
     const b = bench(never)
     b.io.methods(1, NN2)
     await turns()
@@ -97,7 +97,7 @@ describe('the IP address of the target', () => {
     return b.exec.runs.at(-1)?.options.env?.['target_address']
   }
 
-  test('is known to the second fence, though the lookup was late for the first', async () => {
+  test('a DNS answer that came too late for one fencing attempt is used by the next', async () => {
     let answer: (ips: readonly string[]) => void = () => {}
     const b = bench(answering(new Promise(resolve => void (answer = resolve))))
     expect(await lateFence(b, 1)).toBe('nn2.example/<unresolved>:8020')
@@ -106,7 +106,7 @@ describe('the IP address of the target', () => {
     expect(await lateFence(b, 2)).toBe('nn2.example/10.0.0.2:8020')
   })
 
-  test('is resolved at startup and then every minute', async () => {
+  test('the address is resolved at startup and then every minute', async () => {
     const b = bench(answering(Promise.resolve(['10.0.0.2']), Promise.resolve(['10.0.0.3'])))
     b.io.start()
     await turns()
@@ -118,7 +118,7 @@ describe('the IP address of the target', () => {
     expect(b.timers.size).toBe(0)
   })
 
-  test('is not awaited once the fence is canceled', async () => {
+  test('canceling the fencing ends its wait for the DNS lookup', async () => {
     const b = bench(never)
     b.io.methods(1, NN2)
     await turns()
@@ -132,12 +132,15 @@ describe('the IP address of the target', () => {
   test.each([
     ['known', () => Promise.resolve(['10.0.0.2'])],
     ['unknown', () => Promise.reject(new Error('ENOTFOUND'))],
-  ])('causes no delay and leaves no timer if the host name is %s', async (_what, resolve) => {
-    const b = bench(resolve)
-    b.io.methods(1, NN2)
-    await turns()
-    expect(addressOf(b)).toContain('nn2.example')
-    expect(b.timers.size).toBe(0)
-    expect(b.inputs).toMatchObject([{ id: 1, ok: true }])
-  })
+  ])(
+    'the DNS lookup causes no delay and leaves no timer if the host name is %s',
+    async (_what, resolve) => {
+      const b = bench(resolve)
+      b.io.methods(1, NN2)
+      await turns()
+      expect(addressOf(b)).toContain('nn2.example')
+      expect(b.timers.size).toBe(0)
+      expect(b.inputs).toMatchObject([{ id: 1, ok: true }])
+    },
+  )
 })

@@ -67,12 +67,12 @@ test.each(refused)('the parser rejects %s with a reason', (_what, value, message
   expect(() => parseFencingMethods(value)).toThrow(message)
 })
 
-test('reports all invalid lines at once', () => {
+test('all invalid lines of dfs.ha.fencing.methods are reported at once', () => {
   expect(() => parseFencingMethods('shell()\nsshfence\nnope')).toThrow(/line 1.*line 3/)
 })
 
-describe('random text', () => {
-  test('is either parsed in order or rejected with BadFencingConfigurationError', () => {
+describe('parsing random values of dfs.ha.fencing.methods', () => {
+  test('arbitrary text is either parsed into methods in line order or rejected with BadFencingConfigurationError', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary-ascii', maxLength: 200 }), value => {
         try {
@@ -85,7 +85,7 @@ describe('random text', () => {
     )
   })
 
-  test('that consists of valid methods is parsed as those methods', () => {
+  test('a random list of valid fencing methods is parsed as those methods', () => {
     const argument = fc.stringMatching(/^[a-z0-9 ,()/$]{0,20}[a-z]$/)
     fc.assert(
       fc.property(fc.array(argument, { maxLength: 5 }), commands => {

@@ -38,19 +38,29 @@ async function fence(methods, fenceByLease) {
 
 test.each([
   [
-    'the lease replaces an sshfence that is waiting for a dead host',
+    "fencing succeeds through the old NameNode's expired lease while sshfence still waits for a dead host",
     'sshfence',
     true,
     ['sshfence', 'lease'],
   ],
   [
-    'a script after sshfence still runs before the lease counts',
+    'a fencing script after sshfence is still run before the expired lease counts as fencing',
     'sshfence\nshell(x)',
     true,
     ['sshfence', 'shell(x)', 'lease'],
   ],
-  ['the lease counts after the only script has failed', 'shell(x)', true, ['shell(x)', 'lease']],
-  ['the lease is enough without any method', '', true, ['lease']],
+  [
+    'fencing succeeds through the expired lease after the only fencing script has failed',
+    'shell(x)',
+    true,
+    ['shell(x)', 'lease'],
+  ],
+  [
+    'fencing succeeds through the expired lease if no fencing method is configured',
+    '',
+    true,
+    ['lease'],
+  ],
 ])('%s', async (_, methods, ok, order) => {
   expect(await fence(methods, lease(true))).toEqual([ok, order])
 })
@@ -59,7 +69,7 @@ test('fencing fails if all methods fail and there is no lease', async () => {
   expect(await fence('shell(x)', lease(false))).toEqual([false, ['shell(x)', 'lease']])
 })
 
-test('the lease is not used if always-fail.sh is configured', async () => {
+test('an expired lease does not count as fencing if always-fail.sh is a configured fencing method', async () => {
   const fenceByLease = lease(true)
   const path = '/usr/lib/baton/always-fail.sh'
   expect(await fence(`shell(${path})`, fenceByLease)).toEqual([false, [`shell(${path})`]])

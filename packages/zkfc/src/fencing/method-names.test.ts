@@ -20,6 +20,6 @@ test.each([
   ['sshfence(hdfs)', 'ssh'],
   ['sshfence 2', 'ssh'],
   ['org.apache.hadoop.ha.SshFenceByTcpPort(hdfs)', 'ssh'],
-])('classifies %s as %s', (method, kind) => {
+])('the fencing method %s is classified as %s', (method, kind) => {
   expect(kindOf(method)).toBe(kind)
 })

@@ -21,13 +21,13 @@ function rehearse(entries, exec, environment) {
   return fencer.rehearse(NN1, never())
 }
 
-describe('sshfence', () => {
+describe('a rehearsal (dry run) of sshfence', () => {
   const answering = answers =>
     new FakeExec(({ command }) => {
       return answers[command.at(-1)] ?? answers[command[0]] ?? { stdout: 'baton-login\n' }
     })
 
-  test('by default only logs in, because a forced command might fence', async () => {
+  test('by default the dry run logs in but runs no command, because a forced command on the host might fence', async () => {
     const exec = answering({})
     const [found] = await rehearse({ [METHODS]: 'sshfence' }, exec)
     expect(found).toMatchObject({ method: 'sshfence', outcome: 'partly' })
@@ -60,7 +60,7 @@ describe('sshfence', () => {
     },
   )
 
-  test('reports key files that are unusable or readable by other users', async () => {
+  test('the dry run reports ssh key files that are unusable or readable by other users', async () => {
     const files = '/k/gone, /k/open,/k/typed,/k/text,/k/good,~/.ssh/id,/k/%u'
     const exec = answering({
       '/k/gone': { exitCode: 255, stderr: '/k/gone: No such file or directory' },
@@ -78,7 +78,7 @@ describe('sshfence', () => {
   })
 })
 
-describe('shell', () => {
+describe('a rehearsal (dry run) of shell fencing', () => {
   let directory
   const script = (name, body, mode = 0o755) => {
     const path = join(directory, name)
@@ -102,7 +102,7 @@ describe('shell', () => {
   })
   afterAll(() => rmSync(directory, { recursive: true }))
 
-  test('runs a script that uses the rehearsal variable, and reports its result', async () => {
+  test('a script that uses BATON_FENCING_REHEARSAL is run, and its result is reported', async () => {
     const aware = script('aware.sh', AWARE)
     expect(await outcomeOf(aware)).toMatchObject({ outcome: 'proven', text: 'looks at host1' })
     expect(await outcomeOf(`${aware} 3`)).toMatchObject({
@@ -111,7 +111,7 @@ describe('shell', () => {
     })
   })
 
-  test('the time limit is the one that a script declares, or else the configured one', async () => {
+  test('the dry run reports the configured time limit, or a shorter one that the script declares', async () => {
     const quick = script('quick.sh', 'BATON_FENCING_LIMIT_SECONDS=25')
     const slow = script('slow.sh', 'BATON_FENCING_LIMIT_SECONDS=900')
     const commands = [quick, slow, script('own.sh', AWARE), `${quick}; sleep 60`]
@@ -119,7 +119,7 @@ describe('shell', () => {
     expect(found.map(({ limitMs }) => limitMs)).toEqual([25_000, 300_000, 300_000, 300_000])
   })
 
-  test('never runs a command that may not support rehearsals', async () => {
+  test('a command that may not support dry runs is never run', async () => {
     const aware = script('aware.sh', AWARE)
     const unaware = script(
       'unaware.sh',
@@ -142,7 +142,7 @@ describe('shell', () => {
     expect(() => rmSync(join(directory, 'fenced'))).toThrow(/ENOENT/)
   })
 
-  test('fails for a program that is missing or not executable', async () => {
+  test('the dry run fails if the program is missing or not executable', async () => {
     const plain = script('plain.txt', '', 0o644)
     expect(await outcomeOf(`${directory}/gone.sh nn1`)).toMatchObject({
       outcome: 'failed',
@@ -174,7 +174,7 @@ describe('shell', () => {
     expect(JSON.stringify([found, fenced])).not.toContain('hidden')
   })
 
-  test('a real fence never inherits the rehearsal variable', async () => {
+  test('real fencing never passes BATON_FENCING_REHEARSAL to a script, even if the controller has it set', async () => {
     const aware = script('aware.sh', AWARE)
     const environment = { ...process.env, BATON_FENCING_REHEARSAL: 'true' }
     const conf = configuration({ [METHODS]: `shell(${aware})`, BATON_FENCING_REHEARSAL: 'true' })

@@ -21,7 +21,7 @@ const make = (methods: string | undefined, exec = new FakeExec(), lines: LogLine
 const goodOrBad = (): FakeExec =>
   new FakeExec(({ command }) => ({ exitCode: command.join(' ').includes('good') ? 0 : 1 }))
 
-test('methods run one at a time in order until one succeeds', async () => {
+test('fencing methods run one at a time in the configured order until one succeeds', async () => {
   let running = 0
   const exec = new FakeExec(async ({ command }) => {
     running += 1
@@ -43,7 +43,7 @@ test('methods run one at a time in order until one succeeds', async () => {
   ])
 })
 
-test('logs the same lines as Hadoop', async () => {
+test("fencing logs the same lines as Hadoop's NodeFencer", async () => {
   const lines: LogLine[] = []
   await make('shell(good)', goodOrBad(), lines).fence(NN1, { signal: never() })
   expect(lines.map(line => line.message)).toEqual([
@@ -77,7 +77,7 @@ test.each(['', '  \n', '# later'])(
   },
 )
 
-test('the warning about an empty list names the NameNode if it is known', () => {
+test('the warning about an empty list of fencing methods names the NameNode if it is known', () => {
   const lines: LogLine[] = []
   const conf = configuration({ 'dfs.ha.fencing.methods': '' })
   for (const namenodeId of ['nn1', 'nn2']) {
@@ -93,15 +93,15 @@ test('a missing dfs.ha.fencing.methods is rejected at startup', () => {
   expect(() => make(undefined)).toThrow(/No fencer configured: dfs\.ha\.fencing\.methods/)
 })
 
-describe('an abort', () => {
-  test('before the start runs nothing', async () => {
+describe('aborting the fencing', () => {
+  test('no fencing method runs if the abort comes before the start', async () => {
     const exec = new FakeExec()
     const result = await make('shell(good)', exec).fence(NN1, { signal: AbortSignal.abort() })
     expect(result).toEqual({ ok: false, attempts: [] })
     expect(exec.runs).toEqual([])
   })
 
-  test('during a method starts no other', async () => {
+  test('no further fencing method starts if the abort comes while one is running', async () => {
     const controller = new AbortController()
     const exec = new FakeExec(() => {
       controller.abort()
@@ -114,7 +114,7 @@ describe('an abort', () => {
     expect(result.attempts[0]?.cause).toContain('called off')
   })
 
-  test('turns a later success into a failure', async () => {
+  test('a fencing method that succeeds after the abort counts as failed', async () => {
     const controller = new AbortController()
     const exec = new FakeExec(() => {
       controller.abort()
@@ -128,7 +128,7 @@ describe('an abort', () => {
 describe('a manual failover', () => {
   const nodes = { becomingActive: NN2, becomingStandby: NN1 }
 
-  test('a method that fails for the first node is not run for the second', async () => {
+  test('a fencing method that fails for the new active NameNode is not run for the old one', async () => {
     const exec = goodOrBad()
     const fencer = make('shell(bad)\nshell(good)', exec)
     expect((await fencer.fenceBoth(nodes, { signal: never() })).ok).toBe(true)

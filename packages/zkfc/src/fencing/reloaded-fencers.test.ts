@@ -31,7 +31,7 @@ function started(files) {
   return { reloaded, timers }
 }
 
-test('a changed method is in use from the next fence on', async () => {
+test('a fencing method that is changed in the configuration files is used for the next fencing, without a restart', async () => {
   let conf = confOf('shell(first)')
   const { reloaded } = started(() => conf)
   await reloaded.refresh()
@@ -42,7 +42,7 @@ test('a changed method is in use from the next fence on', async () => {
   expect(reloaded.problems).toEqual([])
 })
 
-test('an invalid configuration is ignored and reported until it is fixed', async () => {
+test('an invalid change to the fencing configuration is ignored, and is reported until it is fixed', async () => {
   const broken = [
     () => confOf('no such method'),
     () => confOf(''),
@@ -65,7 +65,7 @@ test('an invalid configuration is ignored and reported until it is fixed', async
   expect(reloaded.problems).toEqual([])
 })
 
-test('reports changed controller keys that need a restart', async () => {
+test('the controller reports changed configuration keys that take effect only after a restart', async () => {
   const more = { 'ha.zookeeper.session-timeout.ms': '5000', 'dfs.replication': '2' }
   const { reloaded } = started(() => confOf('shell(first)', more))
   await reloaded.refresh()
@@ -74,7 +74,7 @@ test('reports changed controller keys that need a restart', async () => {
   ])
 })
 
-test('a hung disk delays a fence by at most 200 ms', async () => {
+test('reloading the configuration from a hung disk delays fencing by at most 200 ms', async () => {
   const { reloaded, timers } = started(() => new Promise(() => {}))
   const refreshed = reloaded.refresh()
   expect(timers.map(({ ms }) => ms)).toEqual([200])
@@ -82,7 +82,7 @@ test('a hung disk delays a fence by at most 200 ms', async () => {
   await refreshed
 })
 
-test('a briefly missing file does not reset its fencing keys', async () => {
+test('fencing settings keep their values while their configuration file is briefly missing', async () => {
   const entry = (value, source) => ({ value, source })
   const site = [METHODS, entry('sshfence', 'hdfs-site.xml')]
   const core = ['dfs.ha.fencing.ssh.private-key-files', entry('/key', 'core-site.xml')]

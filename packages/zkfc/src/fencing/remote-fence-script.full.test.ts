@@ -53,15 +53,18 @@ function run(shell: string, port: number, path = process.env['PATH']) {
   return [exitCode, stdout.at(-1)?.trimEnd()]
 }
 
-describe.each(shells)('in %s', shell => {
-  test.each(['127.0.0.1', ''])('a listener on %j is killed and is gone', async host => {
-    const { child, port } = await listenElsewhere(host)
-    const [status, last] = run(shell, port)
-    expect(last).toMatch(new RegExp(`^baton-fence fenced +${child.pid}:[0-9]+$`))
-    expect(status).toBe(0)
-  })
+describe.each(shells)('the remote script of sshfence, run in %s', shell => {
+  test.each(['127.0.0.1', ''])(
+    'the script kills a process that listens on %j and confirms that it is gone',
+    async host => {
+      const { child, port } = await listenElsewhere(host)
+      const [status, last] = run(shell, port)
+      expect(last).toMatch(new RegExp(`^baton-fence fenced +${child.pid}:[0-9]+$`))
+      expect(status).toBe(0)
+    },
+  )
 
-  test('finds the process through /proc if fuser is missing', async () => {
+  test('the script finds the listening process through /proc if fuser is missing', async () => {
     // The script adds /sbin and /usr/sbin to PATH, and some systems have fuser there.
     const { child, port } = await listenElsewhere('127.0.0.1')
     const [status, last] = run(shell, port, toolDirectory)
@@ -69,7 +72,7 @@ describe.each(shells)('in %s', shell => {
     expect(status).toBe(0)
   })
 
-  test('reports idle if no process holds the port', async () => {
+  test('the script reports "idle" if no process holds the port', async () => {
     const { child, port } = await listenElsewhere('127.0.0.1')
     child.kill('SIGKILL')
     await child
@@ -77,7 +80,7 @@ describe.each(shells)('in %s', shell => {
   })
 })
 
-test('the command line for the login shell runs the script under a limit', async () => {
+test('the command that ssh passes to the login shell runs the script with a time limit', async () => {
   const { child, port } = await listenElsewhere('127.0.0.1')
   const command = remoteCommand(port, 20)
   const { stdout } = execaSync('sh', ['-c', command], { input: REMOTE_SCRIPT, reject: false })
@@ -85,7 +88,7 @@ test('the command line for the login shell runs the script under a limit', async
   expect(command).not.toMatch(/[\n!$`]/)
 })
 
-test('a script cut off anywhere before its last line touches nothing', async () => {
+test('the script kills nothing if its text is truncated anywhere before the last line', async () => {
   const server = createServer()
   servers.push(server)
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))

@@ -10,18 +10,18 @@ test.each([
   ['fence {a,b}'],
   [`awk '{print $1, "\\'"'"', $2}'`],
   ['fence a,'],
-])('%s is one command', argument => {
+])('the shell fencing argument %s is read as one command', argument => {
   expect(splitShellArgument(argument)).toEqual({ commands: [argument] })
 })
 
-test('one separating comma makes two commands and causes a warning', () => {
+test('a shell fencing argument with one separating comma is read as two commands, with a warning', () => {
   const { commands, warning } = splitShellArgument('/bin/prepare.sh x, /bin/fence.sh $source_host')
   expect(commands).toEqual(['/bin/prepare.sh x', '/bin/fence.sh $source_host'])
   expect(warning).toContain('put the comma in quotes')
   expect(warning).toContain("'/bin/fence.sh …'. The controller runs only the second")
 })
 
-test('several commas make one command and cause a warning', () => {
+test('a shell fencing argument with several commas is read as one command, with a warning', () => {
   const { commands, warning } = splitShellArgument('fence --hosts a,b,c')
   expect(commands).toEqual(['fence --hosts a,b,c'])
   expect(warning).toContain('one command')

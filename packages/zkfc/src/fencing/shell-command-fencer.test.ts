@@ -30,7 +30,7 @@ const fencer = (
   return { fence, exec: fake as FakeExec }
 }
 
-test('the command runs in bash -e with a time limit of 300 s', async () => {
+test('a shell fencing command runs in bash -e with a time limit of 300 s', async () => {
   const { fence, exec } = fencer('/bin/true', () => ({}))
   expect((await fence()).ok).toBe(true)
   expect(exec.runs[0]?.command).toEqual(['bash', '-e', '-c', '/bin/true'])
@@ -50,7 +50,7 @@ test.each([
   expect(result.attempts[0]?.cause).toMatch(cause)
 })
 
-test('the environment holds the configuration and the target, but no secrets', async () => {
+test('the environment of a fencing script holds the configuration and the target address, but no secrets', async () => {
   const { fence, exec } = fencer('fence', () => ({}), {
     'dfs.namenode.rpc-address': '${not.expanded}:8020',
     'ha.zookeeper.auth': 'digest:hdfs:hidden',
@@ -84,14 +84,14 @@ test('baton.fencing.shell.pass-secrets gives the script all keys, as Java does',
   expect(exec.runs[0]?.options.env['ha_zookeeper_auth']).toBe('digest:u:p')
 })
 
-test('a controller runs the second of two commands, with both sets of variables', async () => {
+test('given two comma-separated fencing commands, a controller runs the second, with both source_* and target_* variables', async () => {
   const { fence, exec } = fencer('first.sh, second.sh', () => ({}))
   await fence()
   expect(exec.runs[0]?.command.at(-1)).toBe('second.sh')
   expect(exec.runs[0]?.options.env).toMatchObject({ target_host: 'host1', source_host: 'host1' })
 })
 
-test('a manual failover runs each command for its node, the active-to-be first', async () => {
+test('given two fencing commands, a manual failover runs the first for the new active NameNode, then the second for the old one', async () => {
   const exec = new FakeExec()
   const conf = configuration({ 'dfs.ha.fencing.methods': 'shell(first.sh, second.sh)' })
   const made = NodeFencer.create(conf, fencingRuntime(exec))
@@ -120,14 +120,14 @@ test.each(['0', '-1', '1s', '99999999999'])('a time limit of %s is refused at st
   expect(create).toThrow(`baton.fencing.shell.timeout.ms is "${text}"`)
 })
 
-test('an invalid boolean setting is rejected at startup', () => {
+test('an invalid boolean in the shell fencing settings is rejected at startup', () => {
   const keys = { 'baton.fencing.shell.pass-secrets': 'yes' }
   expect(() => fencer('x', () => ({}), keys)).toThrow(
     /pass-secrets is "yes": expected true or false/,
   )
 })
 
-test('the prefix of output lines is shortened as in Java', () => {
+test('the command name that prefixes logged output lines is abbreviated as in Hadoop', () => {
   expect(abbreviate('env -0 > $WORK/fence.env; echo out; echo err >&2')).toBe(
     'env -0 >...o err >&2',
   )
@@ -141,7 +141,7 @@ describe('with a real bash', () => {
   })
   afterAll(() => rm(directory, { recursive: true }))
 
-  test('output is logged line by line and recorded', async () => {
+  test('the output of a fencing command is logged line by line and recorded in the result', async () => {
     const lines: LogLine[] = []
     const { fence } = fencer('echo out; echo err >&2; exit 3', new NodeExec(), {}, lines)
     const result = await fence()
@@ -152,18 +152,18 @@ describe('with a real bash', () => {
     expect(lines).toContainEqual({ level: 'warn', message: 'echo …: err' })
   })
 
-  test('-e ends the command at the first failure', async () => {
+  test('a fencing command stops at its first failing statement, because bash runs with -e', async () => {
     expect((await fencer('false; true', new NodeExec()).fence()).ok).toBe(false)
   })
 
-  test('names with "-" reach the child', async () => {
+  test('environment variables with "-" in their names reach the fencing program', async () => {
     const file = join(directory, 'env')
     const { fence } = fencer(`env > ${file}`, new NodeExec(), { 'dfs.namenode.rpc-address': 'h:1' })
     expect((await fence()).ok).toBe(true)
     expect(await readFile(file, 'utf8')).toMatch(/^dfs_namenode_rpc-address=h:1$/m)
   })
 
-  test('kills the whole process group at the time limit, and fails the attempt', async () => {
+  test('at the time limit, the whole process group of a fencing command is killed and the attempt fails', async () => {
     const file = join(directory, 'late')
     const { fence } = fencer(
       `trap '' TERM; (sleep 0.6; touch ${file}) & wait; exit 0`,
@@ -177,7 +177,7 @@ describe('with a real bash', () => {
     expect(survivor.ok).toBe(true)
   })
 
-  test('warns about a command that runs for long', async () => {
+  test('a warning is logged if a fencing command runs for a long time', async () => {
     const lines: LogLine[] = []
     const keys = { 'baton.fencing.shell.warn-after.ms': '20' }
     await fencer('sleep 0.2', new NodeExec(), keys, lines).fence()

@@ -34,7 +34,7 @@ async function fence(
 
 const FENCED = { stdout: '8020/tcp: 7\nbaton-fence fenced  7:99\n' }
 
-test('runs ssh without prompts or an agent, and with the connect timeout', async () => {
+test('sshfence runs ssh with the connect timeout, and without prompts or an agent', async () => {
   const { attempt, exec } = await fence('sshfence', FENCED)
   expect(attempt.ok).toBe(true)
   const { command, options } = exec.runs[0] ?? {}
@@ -59,12 +59,12 @@ test.each([
   ['sshfence(hdfs)', '-l hdfs'],
   ['sshfence(hdfs:2222)', '-p 2222 -l hdfs'],
   ['sshfence(:2222)', '-p 2222'],
-])('%s gives ssh %s', async (method, expected) => {
+])('the fencing method %s passes the arguments %s to ssh', async (method, expected) => {
   const { exec } = await fence(method, FENCED)
   expect(exec.runs[0]?.command.join(' ')).toContain(` ${expected} -- host1 `)
 })
 
-test('each key file is offered, and only those', async () => {
+test('sshfence offers every configured key file to the host, and no other key', async () => {
   const keys = { 'dfs.ha.fencing.ssh.private-key-files': ' /k/one , /k/two,' }
   const { exec } = await fence('sshfence', FENCED, keys)
   expect(exec.runs[0]?.command.join(' ')).toContain('-o IdentitiesOnly=yes -i /k/one -i /k/two --')
@@ -74,7 +74,7 @@ test.each([
   ['strict', 'StrictHostKeyChecking=yes'],
   ['accept-new', 'StrictHostKeyChecking=accept-new'],
   ['off', 'StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null'],
-])('the known-hosts policy %s is %s', async (policy, option) => {
+])('the known-hosts policy %s is passed to ssh as %s', async (policy, option) => {
   const { exec } = await fence('sshfence', FENCED, { 'baton.fencing.ssh.known-hosts': policy })
   expect(exec.runs[0]?.command.join(' ')).toContain(`-o ${option}`)
 })
@@ -144,13 +144,13 @@ const failures: readonly (readonly [string, Partial<ExecResult>, RegExp])[] = [
   ['a success with ssh’s own 255', { ...FENCED, exitCode: 255 }, /failed or was lost/],
 ]
 
-test.each(failures)('%s is a failure with a plain cause', async (_what, ended, cause) => {
+test.each(failures)('%s makes sshfence fail with a readable cause', async (_what, ended, cause) => {
   const { attempt } = await fence('sshfence', ended)
   expect(attempt.ok).toBe(false)
   expect(attempt.cause).toMatch(cause)
 })
 
-test('succeeds if the login works and no process holds the port', async () => {
+test('sshfence succeeds if the login works and no process holds the NameNode port', async () => {
   const { attempt } = await fence('sshfence', { stdout: 'baton-fence idle \n' })
   expect(attempt.ok).toBe(true)
   expect(attempt.cause).toBe('host1 port 8020: logged in, and no process holds the port')

@@ -39,7 +39,7 @@ function startHost() {
   return { sim, host, lines, tell, read }
 }
 
-test('events survive a kill and a restart, and are read in order', async () => {
+test('the event file survives a kill and a restart of the controller, and is read back in order', async () => {
   const { tell, read } = startHost()
   expect(await read()).toEqual([])
   await tell(decision(1), decision(2))
@@ -56,7 +56,7 @@ test('a line that a power loss has torn is skipped, and the next event starts a 
   expect(await read()).toEqual([decision(1), decision(3)])
 })
 
-test('the file is rotated at its size limit, and only one older file is kept', async () => {
+test('the event file is rotated at its size limit, and only one older file is kept', async () => {
   const { host, tell, read } = startHost()
   const long = 'x'.repeat(5 * 1024 * 1024)
   for (const number of [1, 2, 3]) await tell(decision(number, long))

@@ -43,7 +43,7 @@ function startHost() {
 
 const numbers = (from, to) => Array.from({ length: to - from }, (_, index) => from + index)
 
-test('events are read from a given time across both files, and then incrementally', async () => {
+test('a client can read events from a given time across the rotated and the current file, and then fetch only new ones', async () => {
   const { disk, read, readAll } = startHost()
   disk.put(`${PATH}.old`, lines(1, 1000))
   disk.put(PATH, lines(1000, 2000))
@@ -57,7 +57,7 @@ test('events are read from a given time across both files, and then incrementall
   expect((await readAll({ after: next })).seconds).toEqual(numbers(2000, 2005))
 })
 
-test('a request without a position gets the newest page, and a lost position is reported as a gap', async () => {
+test('a request without a position gets the newest events, and a position that was rotated away is reported as a gap', async () => {
   const { disk, read } = startHost()
   expect(await read({})).toEqual({ events: [], next: '', hasMore: false, hasGap: false })
   disk.put(PATH, lines(1, 2000))

@@ -19,7 +19,7 @@ async function run(sim, host, forMs, state) {
   return earlier
 }
 
-test('after a kill, the next run knows when its NameNode was last active', async () => {
+test('a controller that restarts after a kill reads from its heartbeat file when its NameNode was last active', async () => {
   const sim = new Simulation({ seed: 1 })
   const host = sim.host('nn1')
   const startMs = sim.wallTimeAtStartMs
@@ -32,7 +32,7 @@ test('after a kill, the next run knows when its NameNode was last active', async
   expect((await run(sim, host, 1_000)).activeAtMs).toBe(earlier.activeAtMs)
 })
 
-test('a file that is torn or from a newer release is ignored', async () => {
+test('a heartbeat file that is partly written or from a newer release is ignored', async () => {
   const sim = new Simulation({ seed: 1 })
   const host = sim.host('nn1')
   await run(sim, host, 10_000, 'active')

@@ -13,7 +13,7 @@ function serve(answers) {
   }
 }
 
-test('health and metrics follow a failover', async () => {
+test('the health routes and the metrics of a controller show the new state after a failover', async () => {
   const entries = [['baton.zkfc.http-address', '9872']]
   const world = new World({ entries })
   const answers = new Map()

@@ -22,7 +22,7 @@ test('the controller uses a JAAS login only if a file with a client section is c
   await expect(read(named)).rejects.toThrow('has no section "Other"')
 })
 
-test('login properties are read from the JVM options, and those of the controller take priority', () => {
+test('ZooKeeper login properties are read from the JVM options, and the ZKFC options override HADOOP_OPTS', () => {
   const env = {
     HADOOP_OPTS: `-Xmx1g -D${FILE}=/all.conf -Dother=1`,
     HDFS_ZKFC_OPTS: `-D${FILE}="/zkfc.conf" -Dzookeeper.sasl.client.username=zk`,

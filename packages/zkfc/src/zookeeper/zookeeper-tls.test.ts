@@ -15,7 +15,7 @@ const STORES = {
 const open = entries =>
   openZooKeeperTls(Configuration.fromEntries(Object.entries(entries)), createNodeRuntime())
 
-test('hadoop.zk.ssl.enabled overrides the key of the controller if it is set', async () => {
+test("hadoop.zk.ssl.enabled, if set, overrides the controller's own key for TLS to ZooKeeper", async () => {
   const ofController = { ...STORES, 'dfs.ha.zkfc.client.ssl.enabled': 'true' }
   expect(await open(STORES)).toBeUndefined()
   expect(await open({ ...ofController, 'hadoop.zk.ssl.enabled': 'false' })).toBeUndefined()

@@ -109,14 +109,14 @@ const pause = {
 }
 const knows = (id: string, ...pauses: object[]) => told(id, { pauses })
 
-test('does not advise starting JournalNodes that are running but have no data', () => {
+test('the status does not advise starting JournalNodes that are running but have no data', () => {
   const blank = [1, 2, 3].map(id => journalNode(id, tell(null)))
   const { findings } = buildStatus({ ...well, nameNodes: [], journalNodes: blank })
   const found = findings.find(({ about }) => about === 'JournalNodes')
   expect(found?.remedy).toMatch(/hdfs namenode -format.* do not format$/)
 })
 
-test('advises -formatZK if the coordination service has lost its data', () => {
+test('the status advises -formatZK if ZooKeeper has lost its data', () => {
   const waiting = told('nn2', { task: 'awaitParent' })
   const { findings } = buildStatus({
     ...well,
@@ -793,7 +793,7 @@ test.each(Object.entries(SITUATIONS))(
   },
 )
 
-test('gives no advice for the old active NameNode while another one takes over', () => {
+test('the status gives no advice about the old active NameNode while another one takes over', () => {
   const { findings } = buildStatus({
     ...well,
     nameNodes: [down('nn1', NO_ANSWER), nn2],
@@ -828,12 +828,12 @@ const withHung: readonly (readonly [string, Partial<NameserviceFacts>])[] = [
     { journalNodes: [1, 2, 3].map(id => journalNode(id, id === 1 ? hung : silent)) },
   ],
 ]
-test.each(withHung)('advises a restart, not a start, for a hung %s', (unit, differs) => {
+test.each(withHung)('the status advises a restart, not a start, for a hung %s', (unit, differs) => {
   const [first] = buildStatus({ ...well, ...differs }).findings
   expect(first?.remedy).toContain(`systemctl restart ${unit}`)
 })
 
-test('a standby that its controller cannot freeze is reported with cause and remedy', () => {
+test('the status gives the cause and a remedy if a controller could not freeze its standby NameNode', () => {
   const freezeProblem = { cause: 'it runs as user hdfs', remedy: 'run the controller as hdfs' }
   const standby = told('nn2', { lease: { ...LEASE, problem: null, freezeProblem } })
   const status = buildStatus({ ...well, nameNodes: [nn1, nameNode('nn2', 'standby', standby)] })
@@ -855,13 +855,16 @@ test.each([
       { method: 'shell(own.sh)', limitMs: 300_000 },
     ],
   ],
-])('the estimate for a lost host includes the scripts that run: "20 s%s"', (delay, scripts) => {
-  const standby = nameNode('nn2', 'standby', provenBy({}, ...scripts))
-  const { hostLoss } = buildStatus({ ...well, nameNodes: [nn1, standby] })
-  expect(hostLoss).toEqual({ outcome: 'covered', text: `nn2 takes over in about 20 s${delay}` })
-})
+])(
+  'the estimated failover time after a host loss includes the fencing scripts: "20 s%s"',
+  (delay, scripts) => {
+    const standby = nameNode('nn2', 'standby', provenBy({}, ...scripts))
+    const { hostLoss } = buildStatus({ ...well, nameNodes: [nn1, standby] })
+    expect(hostLoss).toEqual({ outcome: 'covered', text: `nn2 takes over in about 20 s${delay}` })
+  },
+)
 
-test('shows a fencing rehearsal from another host together with its age', () => {
+test('the status shows the result and the age of a fencing dry run that another host performed', () => {
   const nameNodes = [
     nameNode('nn1', 'active', { fencing: notTried }),
     nameNode('nn2', 'standby', provenBy({})),
@@ -871,7 +874,7 @@ test('shows a fencing rehearsal from another host together with its age', () => 
   expect(status.nameNodes[0]?.fencing).toEqual({ outcome: 'proven', ageMs: 120_000 })
 })
 
-test('the verdict is unknown if nothing answers and some queries time out', () => {
+test('the cluster status is unknown if no server answers and some queries time out', () => {
   const late = { kind: 'silent', why: NO_ANSWER }
   const more = { status: late, controller: { address: 'nn:8019', answer: late } }
   const { verdict, findings } = buildStatus({
@@ -885,7 +888,7 @@ test('the verdict is unknown if nothing answers and some queries time out', () =
   expect(findings.map(({ rule }) => rule)).toEqual(['nothing-answers'])
 })
 
-test('findings about lost services mention the active NameNode only if there is one', () => {
+test('a finding about lost JournalNodes or ZooKeeper servers mentions the active NameNode only if there is one', () => {
   const noJournal = [1, 2, 3].map(id => journalNode(id, silent))
   const without = { ...well, election: silent, journalNodes: noJournal }
   const [journal, service] = buildStatus(without).findings
@@ -898,7 +901,7 @@ test('findings about lost services mention the active NameNode only if there is 
   for (const { why } of missing.slice(0, 2)) expect(why).toContain('no NameNode becomes active')
 })
 
-test('the verdict is unknown if every NameNode denies access', () => {
+test('the cluster status is unknown if every NameNode denies access', () => {
   const more = { status: withheld, health: withheld }
   const nameNodes = [nameNode('nn1', 'active', more), nameNode('nn2', 'standby', more)]
   const { verdict, findings } = buildStatus({ ...well, nameNodes })
@@ -906,7 +909,7 @@ test('the verdict is unknown if every NameNode denies access', () => {
   expect(findings.map(({ rule }) => rule)).toEqual(['not-let-in'])
 })
 
-test('advises copying the configuration if only this host has Kerberos off', () => {
+test('the status advises copying the configuration if the cluster uses Kerberos but this host does not', () => {
   const why = 'SIMPLE authentication is not enabled.  Available:[TOKEN, KERBEROS]'
   const more = { status: { kind: 'withheld', why } }
   for (const nameNodes of [
@@ -921,7 +924,7 @@ test('advises copying the configuration if only this host has Kerberos off', () 
 test.each([
   ['that has fallen behind', 101, 'nn1'],
   ['without the lock if their txids are equal', 100, 'nn2'],
-])('with two active NameNodes, advises stopping the one %s', (_, lastTxid, stopped) => {
+])('with two active NameNodes, the status advises stopping the one %s', (_, lastTxid, stopped) => {
   const nameNodes = [nn1, nameNode('nn2', 'active', { lastTxid: tell(lastTxid) })]
   const [finding] = buildStatus({ ...well, nameNodes }).findings
   expect(finding?.remedy).toMatch(`stop the NameNode process of ${stopped};`)

@@ -13,7 +13,7 @@ function begun(intervalMs = INTERVAL_MS) {
 const rehearsed = (core, now, ...given) =>
   core.step({ kind: 'rehearsed', found: found(...given) }, now)
 
-test('the methods are tried at the start, then at intervals that vary by a tenth', () => {
+test('the fencing methods get a dry run at startup, and then at intervals with 10 percent jitter', () => {
   const core = begun()
   rehearsed(core, 1_000, 'proven')
   let now = 1_000
@@ -30,14 +30,14 @@ test('the methods are tried at the start, then at intervals that vary by a tenth
   for (const pauseMs of pauses) expect(Math.abs(pauseMs - INTERVAL_MS)).toBeLessThanOrEqual(30_000)
 })
 
-test('with an interval of 0 the methods are rehearsed only at startup, and the result stays valid', () => {
+test('with an interval of 0, the fencing methods get a dry run only at startup, and its result stays valid', () => {
   const core = begun(0)
   rehearsed(core, 1_000, 'proven')
   expect(core.wakeAt).toBe(Infinity)
   expect(core.proofs(1e12)).toMatchObject([{ isOld: false }])
 })
 
-test('real fencing cancels a rehearsal, discards its results and blocks new rehearsals', () => {
+test('real fencing cancels a dry run of the fencing methods, discards its results and blocks new dry runs', () => {
   const core = begun()
   expect(kinds(core.step({ kind: 'fenceBegan' }, 10))).toEqual(['callOff'])
   expect(rehearsed(core, 20, 'failed', 'killed')).toEqual([])
@@ -49,7 +49,7 @@ test('real fencing cancels a rehearsal, discards its results and blocks new rehe
   expect(kinds(core.step({ kind: 'tick' }, core.wakeAt))).toEqual(['rehearse'])
 })
 
-test('a rehearsal that hangs is canceled once, and the earlier results become outdated', () => {
+test('a fencing dry run that hangs is canceled once, and the earlier results become outdated', () => {
   const core = begun()
   rehearsed(core, 0, 'proven')
   const beganMs = core.wakeAt
@@ -60,7 +60,7 @@ test('a rehearsal that hangs is canceled once, and the earlier results become ou
   expect(core.proofs(beganMs + 3 * INTERVAL_MS)).toMatchObject([{ isOld: true }])
 })
 
-test('a change of outcome is reported, and the time since which a method fails is kept', () => {
+test('a changed outcome of a fencing dry run is reported, and the time of the first failure is kept', () => {
   expect(rehearsed(begun(), 1, 'partly')).toEqual([])
   const core = begun()
   expect(kinds(rehearsed(core, 1, 'proven', 'process 7'))).toEqual(['tell'])

@@ -10,7 +10,7 @@ const of = (kind, more = {}) => ({
   ...more,
 })
 
-test('if Kerberos tickets are missing, the advice is to start a KDC', () => {
+test('if a failover fails for lack of Kerberos tickets, the log advises starting a KDC', () => {
   const reason =
     'Unable to fence ns/nn1: the Kerberos tickets of nn/h1@R expired at 2026-01-01T00:00:00.000Z'
   expect(adviceOn(reason)).toMatch(/^start a KDC /)
