@@ -102,7 +102,7 @@ test('a HEAD request for the event stream ends and leaves the connection usable'
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
   const head = await ask('/events', { method: 'HEAD', agent })
   expect([head.status, head.headers['content-type']]).toEqual([200, 'text/event-stream'])
-  // On the same connection.
+  // The next request reuses the connection of the HEAD request.
   expect((await ask('/health/live', { agent })).text).toBe('ok\n')
   agent.destroy()
 })

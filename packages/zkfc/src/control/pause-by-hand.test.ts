@@ -18,7 +18,8 @@ async function paused(forMs = 3_600_000, options = {}, before = async () => {}) 
     await ask(sim, control => control.pause(at(id), { reason: 'disks', untilMs }), 'hdfs')
   }
   /**
-   * Makes the call of `haadmin -transitionToStandby` or `-transitionToActive` with --forcemanual.
+   * Sends the same RPC as `haadmin -transitionToStandby` or `-transitionToActive` with
+   * --forcemanual.
    */
   const tell = (id, call) =>
     ask(

@@ -11,7 +11,9 @@ const IDLE: NameNodeSample = {
 
 type Change = (secondsSilent: number) => Partial<NameNodeSample>
 
-/** Judges a silence that began at time 0, with one sample per second, at the last sample. */
+/**
+ * Returns the verdict on a NameNode that has been silent for `seconds`, with one sample per second.
+ */
 function judged(seconds: number, change: Change, isSeen = (_second: number) => true): HangVerdict {
   const all = Array.from({ length: seconds }, (_, at) => at + 1).filter(isSeen)
   const samples = all.map(at => ({ ...IDLE, atMs: at * 1000, ...change(at) }))

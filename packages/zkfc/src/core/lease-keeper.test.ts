@@ -6,13 +6,13 @@ const LEASE_MS = 4000
 const IDENTITY = { pid: 7, startTicks: '1', bootId: 'b' }
 const EVERYBODY = [0, 1, 2, 'zk']
 
-/** A NameNode, its keeper, three JournalNodes and a coordination service, in virtual time. */
+/** Simulates a NameNode, its `LeaseKeeper`, three JournalNodes and ZooKeeper in virtual time. */
 class World {
   now = 0
-  /** The speed of the keeper's clock. */
+  /** The speed of the controller's clock, relative to real time. */
   rate = 1
   epochs = [5, 5, 5]
-  /** The services that neither receive nor answer. */
+  /** The services that the controller cannot reach: `zk`, or the index of a JournalNode. */
   cut = new Set()
   lock = 'ours'
   breadcrumb = 'nn1'
@@ -57,7 +57,10 @@ class World {
     this.give({ kind: 'held', identity: IDENTITY, stage })
   }
 
-  /** The successor has fenced our NameNode by its lease, and is active. */
+  /**
+   * Simulates that another controller has waited for our lease to expire and activated its
+   * NameNode.
+   */
   replace() {
     Object.assign(this, {
       lock: 'theirs',
@@ -145,13 +148,13 @@ class World {
     this.now = endMs
   }
 
-  /** Cuts exactly these services off, and runs. */
+  /** Runs for `durationMs` while these services are unreachable and all others are reachable. */
   runWithout(services, durationMs) {
     this.cut = new Set(services)
     this.run(durationMs)
   }
 
-  /** The controller does not run for this long. */
+  /** Advances the time without running the controller, as if its process were stalled. */
   stall(durationMs) {
     this.now += durationMs
   }

@@ -6,7 +6,7 @@ import { StepContext } from './step-context.ts'
 const HOUR_MS = 3_600_000
 const NOW_MS = 1_700_000_000_000
 
-/** A controller whose clock shows `wallMs`. */
+/** Creates the pause tracker of a controller whose wall clock shows `wallMs`. */
 function at(wallMs) {
   const context = new StepContext()
   const pauses = new Pauses(SETTINGS, context, () => false)

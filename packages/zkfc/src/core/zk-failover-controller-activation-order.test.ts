@@ -78,7 +78,8 @@ test('the next activation ignores the reply to a status query of an aborted one'
 })
 
 test('a NameNode whose activation is about to be revoked does not count as active', () => {
-  // The connection broke, the controller left and won again, and the call is still pending.
+  // The health connection breaks, and the controller leaves the election and wins the lock again.
+  // Meanwhile its first transitionToActive is still pending.
   const left = [...SENT, '+10 ended reset', 'connectFailed refused', 'session closed']
   const back = ['+1000', 'connected', 'status active', 'healthy', ...REWON]
   const player = played([...left, ...back])

@@ -6,7 +6,9 @@ import { HaServiceClient } from './ha-service-client.ts'
 
 const ADDRESS: Address = { host: '127.0.0.1', port: 8020 }
 
-/** Like a real connection that has already closed, it calls `onClose` as soon as that is set. */
+/**
+ * A fake connection that has already closed. Like a real one, it calls `onClose` once that is set.
+ */
 class EndedConnection implements IpcConnection {
   readonly remote = ADDRESS
   readonly local = ADDRESS

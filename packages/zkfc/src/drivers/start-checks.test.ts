@@ -27,7 +27,7 @@ test('a controller on a loopback address warns that other hosts cannot reach it'
   expect(await warning({})).toMatch(/^here is a loopback address here.*rpc-bind-host to 0\.0\.0\.0/)
   expect(await warning({ 'dfs.namenode.rpc-bind-host': '0.0.0.0' })).toBeUndefined()
   expect(await warning({ 'dfs.namenode.rpc-address.ns.nn1': '192.0.2.1:8020' })).toBeUndefined()
-  // All on one machine, for a trial.
+  // There is no warning if all NameNodes are on loopback, as in a trial on one machine.
   expect(await warning({ 'dfs.namenode.rpc-address.ns.nn2': '127.0.0.1:8021' })).toBeUndefined()
 })
 

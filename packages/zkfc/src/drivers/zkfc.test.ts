@@ -16,7 +16,7 @@ async function started(options: ConstructorParameters<typeof World>[0] = {}): Pr
   return world
 }
 
-/** Calls from a host of its own, as haadmin would. */
+/** Calls a controller from a separate simulated host, as haadmin would. */
 async function ask(
   world: World,
   to: NodeId,

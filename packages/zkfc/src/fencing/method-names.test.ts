@@ -13,7 +13,7 @@ test.each([
   ['shell(/usr/bin/true) 2', 'nothing'],
   ['shell(true)', 'nothing'],
   ['shell(exit …)', 'nothing'],
-  // The rest of this command is hidden, and may really fence.
+  // The display name hides the rest of this command. That part may really fence.
   ['shell(/bin/true …)', undefined],
   ['shell(/etc/baton/true-power-off.sh)', undefined],
   ['shell(/etc/baton/fencing/always-fail.sh)', 'people'],

@@ -384,7 +384,7 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     },
     outcome: 'notReady',
     says: nobody('no controller is running'),
-    // The first controller to start makes its NameNode active.
+    // If no controller runs, the first one to start makes its own NameNode active.
     finding: 'error active-without-controller controller of nn1',
     advice: /^on nn1\.example\.com: systemctl start baton-zkfc/,
   },
