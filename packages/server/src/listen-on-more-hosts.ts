@@ -1,4 +1,4 @@
-/** Opens a port that is already open on one address on further addresses of this machine. */
+/** Makes a port that already listens on one address also listen on other local addresses. */
 import { formatAddress, messageOf, preferredIp } from '@baton/runtime'
 import type { Address, Runtime } from '@baton/runtime'
 import { isWildcard } from './config/default-hosts.ts'
@@ -14,8 +14,9 @@ interface MoreHosts<Listener> {
 const LOOPBACK_IPS = ['127.0.0.1', '::1']
 
 /**
- * Skips hosts that an earlier one covers. A host that cannot be used only causes a warning: another
- * server on this machine may have the same port on loopback, for example.
+ * Listens on each of `hosts` that an earlier address does not already cover. A host that cannot be
+ * used only causes a warning, because another server on this machine may have the same port on
+ * loopback, for example.
  */
 export async function listenOnMoreHosts<Listener>(
   { network, logger }: Pick<Runtime, 'network' | 'logger'>,
@@ -37,7 +38,7 @@ export async function listenOnMoreHosts<Listener>(
       listeners.push(await listen({ host, port: bound.port }))
       for (const ip of missing) open.add(ip)
     } catch (error) {
-      // A machine without IPv6 has no ::1.
+      // Skip ::1 without a warning on a machine that has no IPv6.
       if (host === '::1' && isAddressUnusable(error)) continue
       const fields = { address: formatAddress({ host, port: bound.port }), error: messageOf(error) }
       logger.warn(fields, `cannot listen on this address too; use ${formatAddress(bound)} instead`)

@@ -16,7 +16,7 @@ interface Open<Place> {
 }
 
 export class MovableListener<Place> {
-  /** Opens all listeners of a place, or none of them. */
+  /** Opens the listeners for all addresses of `place`. If one fails, none stays open. */
   readonly #openAt: (place: Place) => Promise<readonly Listener[]>
   #open: Open<Place> | undefined
   readonly #inOrder = oneByOne()

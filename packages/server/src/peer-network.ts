@@ -34,7 +34,7 @@ interface Options {
   readonly lists: {
     /** The quorum configuration that this server currently uses. */
     readonly own: QuorumVerifier
-    /** The union of all quorum configurations that currently count. */
+    /** The union of this server's quorum configuration and the older ones that still apply. */
     readonly all: QuorumVerifier
   }
 }
@@ -110,7 +110,8 @@ export class PeerNetwork implements Network {
 
   /**
    * This server's entry in the current quorum configuration, or undefined if it matches zoo.cfg.
-   * Then zoo.cfg applies, which may have a wildcard address where other servers have a host name.
+   * The caller then uses the entry in zoo.cfg, which may have a wildcard address instead of a host
+   * name.
    */
   get #ownLine(): QuorumServer | undefined {
     const { quorum, lists } = this.#options
@@ -131,7 +132,7 @@ export class PeerNetwork implements Network {
     return isSame ? undefined : own
   }
 
-  /** Listens on every available address. One of the host's networks may be down at startup. */
+  /** Listens on each address that is usable. Some may not be, if a network is down at startup. */
   async #listenAtAll(
     places: readonly Address[],
     onConnection: (connection: Connection) => void,

@@ -60,9 +60,9 @@ interface Parts extends QuorumOptions {
 export class EnsembleMember {
   readonly #parts: Parts
   /**
-   * The recovered state, as long as the last txns of the log are not applied to its tree. This is
-   * the driver's only reference to it, so the tree can be freed when a leader's snapshot replaces
-   * it.
+   * The state that was recovered from disk, kept only until the last txns of the log are applied to
+   * its tree. No other field refers to it, so that the tree can be freed when a leader's snapshot
+   * replaces it.
    */
   #behind: Recovered | undefined
   readonly #driver: ServerDriver
@@ -94,7 +94,8 @@ export class EnsembleMember {
       const { initialize, lastZxid } = recovered
       const rules = { blank: recovered.blank && !initialize, logger: runtime.logger }
       const epochs = await EpochFiles.open(runtime.disk, config.dataDir, lastZxid, rules)
-      // With the file `initialize`, an operator accepts what an interrupted synchronization left.
+      // The operator's file `initialize` marks the history as valid, even if the first
+      // synchronization with a leader was interrupted.
       if (epochs.blank && initialize) await epochs.found()
       const served = await ServedListsFile.open(runtime.disk, config.dataDir)
       const changed = await ChangedListFile.open(
@@ -104,7 +105,8 @@ export class EnsembleMember {
         opened.fullDisk,
       )
       const founding = await FoundingFile.open(runtime.disk, config.dataDir)
-      // The founding record describes data that no longer exists.
+      // Without data, forget when the ensemble was formed, because that time described the lost
+      // data.
       if (recovered.blank) await founding.save(undefined)
       const files = {
         closeStore: opened.close,
@@ -238,7 +240,7 @@ export class EnsembleMember {
     })
   }
 
-  /** Applies the rest of this server's own log to the tree and the sessions. */
+  /** Applies the logged txns that were deferred at startup to the tree and the sessions. */
   #catchUp(): void {
     const recovered = this.#behind
     if (recovered === undefined) return
@@ -310,7 +312,8 @@ export class EnsembleMember {
   }
 
   /**
-   * Flushes once per turn of the event loop, so that many requests share a send and a disk write.
+   * Schedules one flush per event loop iteration, so that many requests share a network write and a
+   * disk write.
    */
   #endTurn(): void {
     if (this.#turnEnds) return

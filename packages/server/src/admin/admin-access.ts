@@ -34,7 +34,8 @@ export function checkAccess(
   if (ids === undefined) return { status: 401, error: 'Not authenticated' }
   if (config.skipAcl || ids.some(({ scheme }) => scheme === 'super')) return undefined
   const named = (tree.get('/')?.acl.list ?? []).filter(({ id }) => id.scheme !== 'world')
-  // Check each permission separately, because `permits` accepts any one of them (ZOOKEEPER-4964).
+  // The client needs all permissions, but `permits` is satisfied by any one bit of a mask. So each
+  // permission is checked separately (ZOOKEEPER-4964).
   const { schemes } = config.auth
   const hasAll = EACH_RIGHT.every(right => permits(named, right, ids, schemes))
   return named.length > 0 && hasAll ? undefined : { status: 403, error: NOT_AUTHORIZED }

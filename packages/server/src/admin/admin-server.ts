@@ -25,7 +25,7 @@ export interface AdminOptions {
   readonly restore: (body: AsyncIterable<Uint8Array>) => Promise<number>
 }
 
-/** A running server. */
+/** The methods of a running server that the AdminServer calls. */
 export interface AdminTarget {
   view(): ServerView
   /** Writes a snapshot. Rejects if the server cannot take one right now. */
@@ -112,7 +112,10 @@ export class AdminServer {
     return { status, headers, body }
   }
 
-  /** Returns a command's result. A long listing is spread over several turns of the event loop. */
+  /**
+   * Returns the fields of a command's response. A long listing is computed in steps, so that the
+   * event loop can serve clients in between.
+   */
   async #gathered(found: AdminAnswer): Promise<Fields> {
     if (!isGathering(found)) return found
     for (;;) {
@@ -154,7 +157,7 @@ export class AdminServer {
     const refusal = this.#refusal('snapshot', request, this.#snapshots)
     if (refusal !== undefined) return refusal
     const { server } = this.#options
-    // ZooKeeper reads this with `Boolean.parseBoolean`.
+    // ZooKeeper parses `streaming` with `Boolean.parseBoolean`, so any text but "true" is false.
     const isStreamed = (query.get('streaming') ?? 'true').toLowerCase() === 'true'
     try {
       const { file, zxid } = await this.#making(() => this.#make(isStreamed))
@@ -177,8 +180,8 @@ export class AdminServer {
   }
 
   /**
-   * Takes a snapshot and opens it. With `isWhole`, the snapshot is usable without the txn log, as a
-   * download must be.
+   * Takes a snapshot and opens its file. With `isWhole`, the snapshot can be restored without the
+   * txn log. A download needs this, because the client receives no log.
    */
   async #make(isWhole: boolean): Promise<WholeSnapshot> {
     const { runtime, config, server } = this.#options
@@ -196,11 +199,13 @@ export class AdminServer {
         405,
       )
     }
-    // The other members have a newer history, and would not accept a restored server.
+    // Only a standalone server can be restored. In an ensemble, the other members have a newer
+    // history, and would not accept the restored data.
     if (config.quorum !== undefined) return this.#json('restore', { error: IN_ENSEMBLE }, 409)
     const refusal = this.#refusal('restore', request, this.#restores)
     if (refusal !== undefined) return refusal
-    // A slow upload can outlast the rate limit, and each upload has its own memory budget.
+    // Allow only one restore at a time, because each upload has its own memory budget. The rate
+    // limit does not ensure this, since a slow upload can take longer than its interval.
     if (this.#isRestoring) return this.#json('restore', { error: RESTORE_RUNNING }, 429)
     this.#isRestoring = true
     const begunMs = runtime.clock.now()

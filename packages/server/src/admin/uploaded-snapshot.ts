@@ -16,13 +16,16 @@ export interface MemoryBudget {
 }
 
 const MIB = 1024 * 1024
-/** No znode or ACL may be larger, unless `jute.maxbuffer` allows it. */
+/** The size limit for one znode or ACL in an upload. A large `jute.maxbuffer` raises the limit. */
 const RECORD_BYTES_MAX = 64 * MIB
-/** Enough for the file header, and for the magic bytes of each compression method. */
+/** The first piece of an upload must hold the file header, or the magic bytes of a compression. */
 const PIECE_BYTES_MIN = 16
 const PIECE_BYTES_MAX = MIB
 
-/** Rejects if the bytes are not exactly one snapshot, or if the snapshot exceeds the budget. */
+/**
+ * Decodes an uploaded snapshot. Rejects if `body` is not exactly one snapshot, or if decoding it
+ * needs more memory than `budget` allows.
+ */
 export async function readUploadedSnapshot(
   body: AsyncIterable<Uint8Array>,
   { peerFrameBytesMax }: Pick<ServerConfig, 'peerFrameBytesMax'>,

@@ -11,7 +11,7 @@ import type { ServerCnxn } from './server-cnxn.ts'
 import { bodyReader } from '../core/requests/request.ts'
 import { authenticate, ipId } from '../core/tree/acl.ts'
 
-/** Limits the identities of a connection, because every request compares each with an ACL. */
+/** The most identities that a connection may have. Each ACL check has to compare all of them. */
 const IDS_MAX = 256
 
 /**

@@ -102,7 +102,7 @@ function ephemeralLines(tree: DataTree): string[] {
   ]
 }
 
-/** Returns the expiry time of each connection, which is that of its session. */
+/** Returns an entry for each connection, with the time at which its session expires. */
 function cnxnEnds(cnxns: readonly ServerCnxn[], times: SessionTimes): End[] {
   return cnxns.map(({ remote, session, sessionId }) => ({
     text: `ip: /${formatAddress(remote)} sessionId: ${toHexString(sessionId)}`,

@@ -59,7 +59,7 @@ export class ContainerManager {
     if (config.extendedTypesEnabled) {
       for (const path of tree.ttls()) if (this.#isExpired(path)) candidates.push(path)
     }
-    // Candidates are taken from the end of the array.
+    // Reverse the array, because `#proposeDeletions` takes the candidates from its end.
     this.#candidates = candidates.reverse()
     this.#proposeDeletions()
   }
@@ -71,7 +71,7 @@ export class ContainerManager {
     for (let i = 0; i < portion; i++) {
       const path = this.#candidates.pop()
       if (path === undefined) return
-      // The scan may be minutes old, and a client may have used the znode since then.
+      // Check the znode again: the scan may be minutes old, and a client may have used it since.
       if (this.#isDeletable(path)) deleteContainer(path)
     }
     if (this.#candidates.length === 0) return

@@ -8,7 +8,10 @@ export const FOUR_LETTER_WORDS = [
 /** A four-letter word of ZooKeeper. */
 export type FourLetterWord = (typeof FOUR_LETTER_WORDS)[number]
 
-/** A long answer is an iterator of pieces, so that other clients are served in between. */
+/**
+ * The answer to a four-letter word. A long answer is an iterator of pieces, so that the server can
+ * serve other clients between two pieces.
+ */
 export type WordAnswer = string | Iterator<string>
 
 /** The bytes that telnet sends on an interrupt. The server just closes the connection. */

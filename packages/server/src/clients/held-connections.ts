@@ -41,7 +41,7 @@ export interface HoldOptions {
     readonly minSessionTimeoutMs: number
   }
   readonly connections: () => Iterable<ServerCnxn>
-  /** The pipeline's role confirms that a session is alive and has not moved. */
+  /** The request pipeline. Its `role` is asked whether a session is alive and has not moved. */
   readonly pipeline: RequestPipeline
 }
 
@@ -54,12 +54,15 @@ interface Entry {
 export class HeldConnections {
   readonly #options: HoldOptions
   readonly #entries = new Map<ServerCnxn, Entry>()
-  /** The connections that wait for the role to confirm their session, by session id. */
+  /** The connections that wait for the leader to confirm their session, by session id. */
   readonly #revalidating = new Map<bigint, ServerCnxn>()
   #requestCount = 0
   #bytes = 0
   #serving = false
-  /** How the previous role logged session claims, or undefined if it did not. */
+  /**
+   * The epochs of the previous leader, if it logged a txn whenever a session moved to another
+   * connection (a "claim"). Undefined if it did not.
+   */
   #claims: KeptClaims | undefined
   #isReplaced = false
 
@@ -67,7 +70,7 @@ export class HeldConnections {
     this.#options = options
   }
 
-  /** Starts the hold timeouts after the leader is lost. The connections are already held. */
+  /** Starts the timeouts that limit how long connections are held after the leader is lost. */
   begin(): void {
     this.#serving = false
     this.#revalidating.clear()
@@ -77,7 +80,7 @@ export class HeldConnections {
     }
   }
 
-  /** Handles new input or output on a held connection. */
+  /** Handles new input or output on a connection that is held (paused) because of an election. */
   onActivity(cnxn: ServerCnxn): void {
     if (this.#serving) return this.#confirm(cnxn)
     const entry = this.#startTimeout(cnxn)
@@ -96,7 +99,8 @@ export class HeldConnections {
   }
 
   /**
-   * Returns the connections with unanswered requests. Call this before their queues are cleared.
+   * Returns the held connections that have unanswered requests, whose outcome is unknown. Call
+   * this before the request queues of the sessions are cleared.
    */
   inDoubt(): readonly ServerCnxn[] {
     return [...this.#options.connections()].filter(
@@ -109,7 +113,10 @@ export class HeldConnections {
     this.#isReplaced = true
   }
 
-  /** Resumes or closes the held connections. `inDoubt` is the earlier result of `inDoubt()`. */
+  /**
+   * Resumes or closes the held connections after an election. `inDoubt` lists the connections that
+   * had unanswered requests, as returned by `inDoubt()`.
+   */
   end(inDoubt: readonly ServerCnxn[], claims: KeptClaims | undefined): void {
     this.#serving = true
     this.#revalidating.clear()
@@ -118,7 +125,7 @@ export class HeldConnections {
     this.#isReplaced = false
     const doubted = new Set(inDoubt)
     for (const cnxn of [...this.#options.connections()]) {
-      // A resumed connection can submit a request that ends the new role.
+      // Stop if a connection that was just resumed sent a request that ended the server's new role.
       if (!this.#serving) return
       if (!cnxn.isHeld) continue
       const isInDoubt = doubted.has(cnxn)
@@ -132,7 +139,7 @@ export class HeldConnections {
     return claims.historyEpoch <= this.#claims.epoch
   }
 
-  /** `doubt` is the reason to close the connection, or undefined if it may resume. */
+  /** Resumes or closes a held connection. `doubt` is a reason to close it, if there is any. */
   #resumeOrClose(cnxn: ServerCnxn, doubt: string | undefined): void {
     this.#forget(cnxn)
     const { session } = cnxn
@@ -154,7 +161,7 @@ export class HeldConnections {
     this.#options.pipeline.role?.revalidate(session.id, session.timeoutMs, true)
   }
 
-  /** Handles the role's answer to whether the session may continue on this server. */
+  /** Handles the leader's answer to whether a held connection may continue its session. */
   onRevalidated(sessionId: bigint, valid: boolean): void {
     const cnxn = this.#revalidating.get(sessionId)
     if (cnxn === undefined) return
@@ -187,7 +194,7 @@ export class HeldConnections {
     this.#entries.delete(cnxn)
   }
 
-  /** Starts the hold timeout of a connection, unless it is already running. */
+  /** Starts the timer that closes a connection that is held too long, unless it already runs. */
   #startTimeout(cnxn: ServerCnxn): Entry {
     const known = this.#entries.get(cnxn)
     if (known !== undefined) return known

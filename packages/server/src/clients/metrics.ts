@@ -8,7 +8,10 @@ import { operationOf } from '../core/requests/operations.ts'
 import { counterOf, epochOf } from '../core/tree/zxid.ts'
 import { Distribution, DistributionSet, Sizes, Summary } from './statistics.ts'
 
-/** Limits the namespaces that are measured, because clients choose their names. */
+/**
+ * The most namespaces (first components of paths) that get their own metrics. Without a limit,
+ * clients could create any number of metrics.
+ */
 const NAMESPACES_MAX = 100
 
 export class ServerMetrics {
@@ -34,7 +37,7 @@ export class ServerMetrics {
   // Requests
   throttledCount = 0
   throttleWaitsCount = 0
-  /** The number of writes that a quota refused, by namespace. */
+  /** The number of writes that a quota refused, by the first component of their path. */
   readonly quotaExceeded = new Map<string, number>()
   readonly latencies = new Summary()
   readonly readLatency = new Distribution()
@@ -161,7 +164,7 @@ export class ServerMetrics {
     this.#eventWatchers++
   }
 
-  /** Records how many watchers the current event has notified. */
+  /** Records in the metrics how many watchers received the most recent watch event. */
   endEvent(): void {
     if (this.#event === undefined) return
     this.#watchersOf(this.#event.type)?.add(this.#eventWatchers)

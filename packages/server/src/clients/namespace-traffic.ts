@@ -45,7 +45,7 @@ export class NamespaceTraffic {
     const around = AROUND_BYTES[type]
     if (around === undefined) return
     const pathBytes = readPathLength(payload)
-    // The root belongs to no namespace.
+    // Do not count a read of "/". A namespace is a path's first component, and the root has none.
     if (pathBytes < 2) return
     this.#readsOf(payload, pathBytes)?.add(pathBytes + Math.max(0, bodyBytes - around))
   }

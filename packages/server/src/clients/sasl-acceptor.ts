@@ -23,12 +23,15 @@ interface Options {
   readonly gssapi?: Gssapi
 }
 
-/** Returns undefined if SASL is not configured. Rejects with `GssError` or `RangeError`. */
+/**
+ * Sets up SASL authentication for clients, or returns undefined if SASL is not configured. Rejects
+ * with `GssError` or `RangeError`.
+ */
 export async function openSaslAcceptor(options: Options): Promise<SaslAcceptor | undefined> {
   const { auth, random, logger } = options
   const { sasl } = auth
   if (sasl === undefined) {
-    // ACLs may contain `sasl` entries, but no client could ever match them.
+    // Warn if ACLs may use the scheme `sasl`, because no client could ever match such an entry.
     if (auth.schemes.has('sasl')) logger.warn({}, `no client can log in by SASL: ${whyNone(auth)}`)
     return undefined
   }

@@ -103,7 +103,7 @@ export class SaslLogins {
       return answer(cnxn, xid, undefined)
     }
     const { authFailed, sessionClosedRequireSaslAuth } = ErrorCode
-    // The Java client reads a token even from an error reply. Without one it would retry forever.
+    // Send a token with the error too. The Java client expects one, and would retry forever.
     answer(cnxn, xid, undefined, isRequired ? sessionClosedRequireSaslAuth : authFailed)
     cnxn.close('its login by SASL was refused')
   }

@@ -182,7 +182,10 @@ export class ServerCnxnFactory {
     for (const cnxn of dirty) cnxn.flush()
   }
 
-  /** Yields the sessions whose pings may be waiting unread behind requests in progress. */
+  /**
+   * Yields the sessions whose connections the server has stopped reading because requests are in
+   * progress. Their pings may be unread, so these sessions must not expire.
+   */
   *stalledSessions(): Generator<Session> {
     for (const { isStalled, session } of this.#waiting) {
       if (isStalled && session !== undefined) yield session
@@ -202,13 +205,13 @@ export class ServerCnxnFactory {
     return this.#cnxns.keys()
   }
 
-  /** Holds all current and future connections until each one is released. */
+  /** Holds (pauses) all current and future connections, until `release` is called on each. */
   holdAll(): void {
     this.#holding = true
     for (const cnxn of this.#cnxns.keys()) cnxn.hold()
   }
 
-  /** Stops holding new connections. */
+  /** Ends the effect of `holdAll` on new connections, so that they are served at once again. */
   stopHolding(): void {
     this.#holding = false
   }

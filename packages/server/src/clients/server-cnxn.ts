@@ -53,9 +53,9 @@ export interface CnxnHost {
   mustWait(cnxn: ServerCnxn): boolean
   /** Is called when the connection pauses. The server must call `resume` after it sends replies. */
   onWaiting(cnxn: ServerCnxn): void
-  /** Is called when the connection has output to flush at the end of the turn. */
+  /** Is called when the connection has output to flush at the end of this event loop iteration. */
   onOutput(cnxn: ServerCnxn): void
-  /** Is called when a held connection has new input or output. */
+  /** Is called when a connection that is paused for an election has new input or output. */
   onHeld(cnxn: ServerCnxn): void
   /** Is called after the connection has processed a batch of input. */
   onTurnEnd(): void
@@ -72,7 +72,7 @@ const EMPTY = Buffer.alloc(0)
 const WORD_BYTES = 4
 const TRACE_MASK_BYTES = 8
 const OUTPUT_BYTES_MIN = 128
-/** Buffered output above this size is sent at once, without waiting for the end of the turn. */
+/** Output above this size is sent at once, instead of at the end of the event loop iteration. */
 const OUTPUT_GATHER_BYTES_MAX = 256 * 1024
 /** After this many frames a connection yields, so that one busy client cannot starve the others. */
 const FRAMES_IN_A_ROW_MAX = 64
@@ -96,7 +96,8 @@ export class ServerCnxn implements ClientCnxn {
   /** Whether the client has sent closeSession. Later requests are dropped. */
   isEnding = false
   /**
-   * Whether the connect request had the `readOnly` byte (ZooKeeper 3.4). The response must match.
+   * Whether the connect request had the `readOnly` byte, which ZooKeeper 3.4 added. The connect
+   * response contains that byte only if the request did.
    */
   readOnlyByte = false
   statistics = new CnxnStatistics()
@@ -107,7 +108,7 @@ export class ServerCnxn implements ClientCnxn {
   readonly #decoder: FrameDecoder
   #phase: Phase = 'new'
   #firstBytes: Buffer = EMPTY
-  /** The rest of a long answer to a four-letter word, while the socket's buffer is full. */
+  /** The unsent part of a long answer to a four-letter word. It waits for room in the socket. */
   #pieces: Iterator<string> | undefined
   #output: Writer | undefined
   #outputSizeHint = OUTPUT_BYTES_MIN
@@ -118,7 +119,7 @@ export class ServerCnxn implements ClientCnxn {
   #waiting = false
   #decoding = false
   #framesInARow = 0
-  /** Whether the connection has yielded to other connections until the next turn. */
+  /** Whether the connection pauses for one event loop iteration, so that others are served. */
   #isYielding = false
   #held = false
 
@@ -163,7 +164,8 @@ export class ServerCnxn implements ClientCnxn {
   }
 
   /**
-   * The first four bytes are a word or a frame length. As a length, a word would be far too large.
+   * Decides whether the first four bytes are a four-letter word or the length of a frame. The two
+   * cannot be confused, because four letters would be a length far above the limit.
    */
   #onFirstBytes(bytes: Uint8Array): void {
     const all = this.#firstBytes.length === 0 ? bytes : Buffer.concat([this.#firstBytes, bytes])
@@ -195,7 +197,10 @@ export class ServerCnxn implements ClientCnxn {
     this.close('a four-letter word was answered')
   }
 
-  /** Sends one piece per turn, and waits while the socket's buffer is full. */
+  /**
+   * Sends a long answer to a four-letter word, one piece per event loop iteration. Pauses while
+   * the socket's buffer is full.
+   */
   #answerInPieces(pieces: Iterator<string>): void {
     if (this.#phase === 'closed') return
     const { value, done } = pieces.next()
@@ -296,7 +301,7 @@ export class ServerCnxn implements ClientCnxn {
     this.#host.onWaiting(this)
   }
 
-  /** Continues with the waiting frames, unless they still have to wait. */
+  /** Processes the buffered frames, unless the reason for pausing this connection still holds. */
   resume(): void {
     if (this.#phase !== 'established' || this.#held || this.#decoding || !this.#mayContinue())
       return
@@ -342,7 +347,7 @@ export class ServerCnxn implements ClientCnxn {
 
   onAnswered(xid: number, type: number, latencyMs: number): void {
     const { statistics } = this
-    // Pings, authentication and watch requests have negative xids.
+    // Record only normal xids. Pings, authentication and watch requests have negative ones.
     if (xid >= 0) statistics.lastCxid = xid
     statistics.lastType = type
     statistics.lastZxid = this.#host.lastZxid()

@@ -7,12 +7,12 @@ import type { ProcessFacts, Rows } from './process-facts.ts'
 import { quotaFigures, type QuotaFigures } from './quota-figures.ts'
 import type { DataTree } from '../core/tree/data-tree.ts'
 
-/** Tools parse ZooKeeper's version line, and some report the server as unhealthy without a date. */
+/** The date has a default, because some tools report a version line without one as unhealthy. */
 const { version, commitDate = '1970-01-01 00:00 UTC' } = BUILD
-/** The protocol and file formats are those of release 3.9.5. */
+/** The version that the server reports. Baton has the protocol and file formats of 3.9.5. */
 export const SERVER_VERSION = `3.9.5-baton-${version}, built on ${commitDate}`
 
-/** The figures that `ZooKeeperServer` itself provides. */
+/** The status values that the class `ZooKeeperServer` provides directly. */
 interface ServerFigures {
   /** `standalone`, `leader`, `follower`, `observer` or `read-only`, or `looking` without a role. */
   readonly serverState: string
@@ -50,11 +50,11 @@ export interface QuorumStatus {
   readonly votersCount: number
   /** The quorum configuration as text: one line per server, and the version. */
   readonly membership: string
-  /** The leader's figures, or undefined if this server is not the leader. */
+  /** The statistics that only a leader has, or undefined if this server is not the leader. */
   readonly leader: (LeaderStatus & { readonly uptimeMs: number }) | undefined
 }
 
-/** The leader's figures about its learners. */
+/** The leader's counts of its followers and observers, and of their pending syncs. */
 export interface LeaderStatus {
   /** The number of connected followers and observers. */
   readonly learnersCount: number
@@ -72,7 +72,7 @@ interface StatusSource {
   readonly config: ServerConfig
   readonly ports: { readonly plain: number; readonly secure: number }
   readonly facts: ProcessFacts
-  /** The figures about the learners, or undefined if this server is not the leader. */
+  /** The counts of followers and observers, or undefined if this server is not the leader. */
   readonly learners: LeaderStatus | undefined
 }
 
@@ -81,7 +81,7 @@ export function serverStatus(figures: ServerFigures, source: StatusSource): Serv
   return {
     ...figures,
     version: SERVER_VERSION,
-    // These are getters because they are expensive, and most commands do not need them.
+    // The following values are getters, because they are expensive and most commands skip them.
     get openFiles() {
       return source.facts.openFiles()
     },
@@ -141,7 +141,7 @@ function quorumRows({ initLimit, syncLimit, myId, observer, verifier }: QuorumCo
   return [
     ['initLimit', initLimit],
     ['syncLimit', syncLimit],
-    // Fast leader election is the only algorithm, in ZooKeeper too.
+    // 3 means fast leader election, which is the only algorithm in both Baton and ZooKeeper.
     ['electionAlg', 3],
     ['electionPort', own?.electionAddress.port ?? -1],
     ['quorumPort', own?.quorumAddress.port ?? -1],

@@ -31,7 +31,7 @@ export interface GateOptions {
   readonly logger: Logger
   readonly config: ServerConfig
   readonly sessions: SessionTracker
-  /** The pipeline's role checks whether a session is alive. */
+  /** The request pipeline. Its `role` is asked whether a session is still alive. */
   readonly pipeline: RequestPipeline
   readonly time: () => TurnTime
   /** Is called after a session has expired. For a global session, closeSession was submitted. */
@@ -59,7 +59,8 @@ export class SessionGate {
   #pausedMs = 0
   #cancel: Cancel | undefined
   /**
-   * The connections that want to resume a session and wait for the role's answer, by session id.
+   * The connections that want to resume a session, by session id. Each waits for the leader (or the
+   * standalone server) to confirm that the session is alive.
    */
   readonly #revalidating = new Map<
     bigint,
@@ -96,7 +97,7 @@ export class SessionGate {
     this.#options.sessions.stopExpiring()
   }
 
-  /** Schedules the next expiry check for the next tick, where a bucket of the tracker ends. */
+  /** Schedules the next expiry check at the next multiple of `tickTime`, when sessions expire. */
   #arm(): void {
     const { clock, config } = this.#options
     const nowMs = this.now()
@@ -108,7 +109,7 @@ export class SessionGate {
       if (lateMs >= PAUSE_MS_MIN) this.#onPause(lateMs)
       let cancelled = false
       this.#cancel = () => (cancelled = true)
-      // Read the pings that wait in the sockets before any session is expired.
+      // Let the event loop read the sockets first, so that no session with an unread ping expires.
       clock.afterTurn(() => {
         if (cancelled) return
         this.#expire()
@@ -226,21 +227,21 @@ export class SessionGate {
     this.#options.pipeline.role?.revalidate(sessionId, timeoutMs)
   }
 
-  /** Asks a new role about the sessions for which the previous role gave no answer. */
+  /** Repeats the session revalidations that were still unanswered when the leader changed. */
   revalidateAgain(): void {
     for (const [sessionId, { timeoutMs }] of [...this.#revalidating]) {
       this.#options.pipeline.role?.revalidate(sessionId, timeoutMs)
     }
   }
 
-  /** Handles the role's answer to whether a resumed session is alive. */
+  /** Handles the answer to whether the session that a client wants to resume is still alive. */
   onRevalidated(sessionId: bigint, valid: boolean): void {
     const asked = this.#revalidating.get(sessionId)
     if (asked === undefined) return
     this.#revalidating.delete(sessionId)
     const { cnxn, timeoutMs } = asked
     if (!valid) return this.#refuse(cnxn)
-    // This server may not have received the session's createSession txn yet.
+    // Use `track`, which adds an unknown session: its createSession txn may not have arrived yet.
     this.#confirm(cnxn, this.#options.sessions.track(sessionId, timeoutMs, this.now()))
   }
 
@@ -316,7 +317,7 @@ export class SessionGate {
     this.#options.pipeline.commit.forget(id)
   }
 
-  /** Returns a global session. The prepare stage uses this. */
+  /** Returns the global session with this id, for `PrepRequestProcessor`. */
   get(id: bigint): Session | undefined {
     return this.#options.sessions.get(id)
   }

@@ -51,7 +51,7 @@ export class Sizes {
   }
 }
 
-/** Buckets have a resolution of 1/1024 for small values, and of about 6 % for values above 1/64. */
+/** The histogram's buckets are 1/1024 wide for small values, and about 6 % wide above 1/64. */
 const UNIT = 1024
 const STEP_BITS = 4
 const STEPS = 1 << STEP_BITS
@@ -92,9 +92,9 @@ export class Distribution extends Summary {
   }
 
   /**
-   * Returns a function that computes quantiles over about the last ten minutes, for Prometheus. The
-   * calls themselves save the copies of the buckets that later calls subtract, so the window is
-   * shorter during the first ten minutes of scraping.
+   * Returns a function that computes quantiles over about the last ten minutes, for Prometheus.
+   * Calls of this method save copies of the buckets, and an old copy is subtracted from the current
+   * buckets. The window is therefore shorter during the first ten minutes of scraping.
    */
   recently(nowMs: number): (share: number) => number {
     const last = this.#marks.at(-1)

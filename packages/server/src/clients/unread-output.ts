@@ -11,7 +11,10 @@ const CNXNS_FACTOR = 8
 export class UnreadOutput {
   readonly #bytesMax: number
   readonly #cnxns: () => Iterable<ServerCnxn>
-  /** The sum of `unreadBytes`. It may be too high, so it is measured again before any close. */
+  /**
+   * The sum of `unreadBytes` over all connections. Clients may have read some of it since, so it is
+   * measured again before a connection is closed.
+   */
   #bytes = 0
 
   constructor(cnxnBytesMax: number, cnxns: () => Iterable<ServerCnxn>) {

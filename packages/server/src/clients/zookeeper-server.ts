@@ -74,10 +74,11 @@ export interface ZooKeeperServerOptions extends OpenedOptions {
   readonly sessions: ReadonlyMap<bigint, number>
   /** Returns the bytes that wait to be synced. Above a limit, the server stops reading requests. */
   readonly unsyncedBytes: () => number
-  /** Returns the leader's figures about its learners. */
+  /** Returns the counts of followers and observers, if this server is the leader. */
   readonly learners?: (() => LeaderStatus | undefined) | undefined
   /**
-   * Is called after a turn's replies are flushed. Requests may have been submitted in that turn.
+   * Is called after a batch of replies is flushed, so that the caller can process the requests that
+   * were submitted meanwhile.
    */
   readonly onTurnEnd: () => void
 }
@@ -89,7 +90,7 @@ export class ZooKeeperServer implements Deliveries {
   readonly metrics: ServerMetrics
   /** The global sessions of the whole ensemble. */
   readonly sessions: SessionTracker
-  /** The initial tree is left out, so that it can be freed when another tree replaces it. */
+  /** The options without the initial tree, so that the tree can be freed once it is replaced. */
   readonly #options: Omit<ZooKeeperServerOptions, 'tree' | 'sessions'>
   readonly #config: ServerConfig
   readonly #aclRules: AclRules
@@ -104,7 +105,7 @@ export class ZooKeeperServer implements Deliveries {
   readonly #containers: ContainerManager
   readonly #logins: SaslLogins
   readonly #traffic: NamespaceTraffic
-  /** Holds connections during elections. If undefined, connections close when the role ends. */
+  /** Keeps client connections open during elections. If undefined, an election closes them. */
   readonly #held: HeldConnections | undefined
   /** The trace mask, with ZooKeeper's default value. */
   readonly #trace = { mask: 306n }
@@ -231,7 +232,8 @@ export class ZooKeeperServer implements Deliveries {
   }
 
   deliver(header: TxnHeader, txn: Txn, request?: Request): void {
-    // Txns that arrive during synchronization are old, and would distort the latency metrics.
+    // Measure only while serving. Txns that arrive during synchronization with the leader are old,
+    // and would distort the latency metrics.
     if (this.role !== undefined) {
       const latencyMs = Math.max(0, this.#time().wallTimeMs - header.time)
       this.metrics.onDelivered(latencyMs, this.role.name)
@@ -273,7 +275,7 @@ export class ZooKeeperServer implements Deliveries {
 
   /** Returns the sessions that were active since the last call, for a learner's PING reply. */
   takeTouched(): { readonly sessionId: bigint; readonly timeoutMs: number }[] {
-    // These clients may have sent pings that this server has not read yet.
+    // Count a session as active if its connection is not being read, because a ping may be waiting.
     for (const session of this.#factory.stalledSessions()) this.#gate.touch(session)
     return this.sessions.takeTouched()
   }
@@ -462,7 +464,10 @@ export class ZooKeeperServer implements Deliveries {
     })
   }
 
-  /** Closes unknown sessions that still own ephemeral znodes, as data of old servers may have. */
+  /**
+   * Closes each session that owns ephemeral znodes but is missing from the session table. Data from
+   * old servers can contain such znodes.
+   */
   #closeUnknownSessions(): void {
     let keptCount = 0
     for (const id of [...this.tree.ephemeralSessions()]) {
@@ -475,7 +480,7 @@ export class ZooKeeperServer implements Deliveries {
     this.#options.runtime.logger.warn({ keptCount }, message)
   }
 
-  /** Returns the time of the current turn. The clocks are read only once per turn. */
+  /** Returns the current time. The clocks are read only once per iteration of the event loop. */
   #time(): TurnTime {
     if (this.#turn !== undefined) return this.#turn
     const { clock } = this.#options.runtime
@@ -530,7 +535,7 @@ export class ZooKeeperServer implements Deliveries {
     return this.#pipeline.isFull(queue, this.#options.unsyncedBytes())
   }
 
-  /** Sends the output of this turn, and tells the driver to process the submitted requests. */
+  /** Sends the buffered output, and tells `ServerDriver` to process the submitted requests. */
   #flush(): void {
     this.#turn = undefined
     this.#factory.flush()

@@ -54,7 +54,7 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
   readonly dataDir: string
   readonly dataLogDir: string
   readonly clientAddress: Address
-  /** Whether the client port is also open on loopback. This is so if no address is configured. */
+  /** Whether the client port also listens on loopback, which it does if no address is set. */
   readonly clientsOnLoopback: boolean
   /** The addresses of the TLS port and the metrics port, unless these have their own setting. */
   readonly defaultHosts: Hosts
@@ -80,7 +80,10 @@ export interface ServerConfig extends Readonly<Omit<ValuesOf<typeof SERVER_KEYS>
 export interface OtherSettings {
   /** The name and value of each `-D` flag of ZooKeeper's JVM. */
   readonly jvmFlags?: Iterable<readonly [string, string]>
-  /** Some JVM flags may be unknown. Problems with TLS and authentication are then only warnings. */
+  /**
+   * True if `jvmFlags` may be incomplete. Problems with the TLS and authentication settings are
+   * then only warnings, because a missing flag may solve them.
+   */
   readonly mayLackFlags?: boolean
   /** The keys and values given with `baton -D`. */
   readonly overrides?: Iterable<readonly [string, string]>
@@ -186,7 +189,8 @@ function takeFlag(draft: Draft, name: string, value: string): void {
     return void draft.warnings.push(`JVM flag -D${name}: ${text}`)
   }
   if (key === name && rows.has(key) && !FLAGS_WITHOUT_PREFIX.test(key)) {
-    // A flag that has no effect in ZooKeeper must not turn off the ACLs here.
+    // ZooKeeper ignores a flag without the prefix `zookeeper.`. Baton applies such a flag, except
+    // for `skipACL`, which would turn off ACLs that ZooKeeper enforces.
     const isIgnored = key === SERVER_KEYS.skipAcl.key
     const effect = isIgnored ? 'and so does Baton' : 'but Baton applies it'
     draft.warnings.push(
@@ -235,8 +239,8 @@ function read<Rows extends Settings>(
 }
 
 /**
- * Returns the configured text, or its fallback if ZooKeeper tolerates a text that is not valid here.
- * undefined selects the default.
+ * Returns the text to use for a setting. This is normally the configured text. If that text is
+ * invalid but ZooKeeper tolerates it, returns a fallback text, or undefined for the default.
  */
 function usableText(
   { key, type, default: usual }: Setting,
@@ -459,7 +463,7 @@ function serverLines(
     }
   }
   const servers = properties.filter(({ key }) => isServerKey(key))
-  // With a client port in zoo.cfg, ZooKeeper starts as a standalone server.
+  // If the dynamic file is empty and zoo.cfg has a client port, ZooKeeper runs standalone.
   const isEmpty = list !== undefined && servers.length === 0
   if (isEmpty && (draft.given.has('clientPort') || draft.given.has('secureClientPort'))) {
     draft.warnings.push(`${name}: this file contains no server.N line, so the server is standalone`)

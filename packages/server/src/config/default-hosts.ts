@@ -8,10 +8,16 @@
  */
 import { ipv4Bytes, ipv6Groups } from '../core/ip-literal.ts'
 
-/** The server must be able to listen on the first host. It only warns about the other hosts. */
+/**
+ * The hosts on which a port listens. A failure to bind the first host is an error. A failure to
+ * bind any other host causes only a warning.
+ */
 export type Hosts = readonly [string, ...string[]]
 
-/** `peerHost` is the address on which a member of an ensemble listens for its peers. */
+/**
+ * Returns the default hosts of the TLS port and the metrics port for a member of an ensemble.
+ * `peerHost` is the address on which that member listens for the other servers.
+ */
 export function memberHosts(clientHost: string, peerHost: string): Hosts {
   const wildcard = [clientHost, peerHost].find(isWildcard)
   if (wildcard !== undefined) return [wildcard]
@@ -21,8 +27,9 @@ export function memberHosts(clientHost: string, peerHost: string): Hosts {
 }
 
 /**
- * A standalone server knows no address of its own. If its operator restricts the plain port to
- * loopback, then the other ports are meant for other hosts, and they bind as in ZooKeeper.
+ * Returns the default hosts of the TLS port and the metrics port for a standalone server, which has
+ * no `server.N` address. If the plain client port is restricted to loopback, remote hosts need
+ * those two ports, so they listen on every interface, as in ZooKeeper.
  */
 export function standaloneHosts(configuredClientHost: string | undefined): Hosts {
   if (configuredClientHost === undefined) return ['localhost']

@@ -23,7 +23,10 @@ export class DynamicConfig {
     this.#files = files
   }
 
-  /** Writes the files. Calls run one at a time, because they share a temporary file. */
+  /**
+   * Writes a new dynamic file for the quorum configuration `list`, and points zoo.cfg to it. Calls
+   * run one at a time, because they share a temporary file.
+   */
   rewrite(list: QuorumVerifier): Promise<void> {
     return (this.#written = this.#written.then(() => this.#write(list)))
   }
@@ -57,8 +60,9 @@ export class DynamicConfig {
 }
 
 /**
- * Returns the dynamic file's path without its suffix. The path must not come from a relative path
- * of zoo.cfg, because the next start may use another working directory.
+ * Returns the path of a new dynamic file without its suffix. If the path of zoo.cfg is relative,
+ * the directory of the current dynamic file is used, because the next start may have another
+ * working directory.
  */
 function dynamicFileStem(file: string, dynamicConfigFile: string): string {
   if (file.startsWith('/')) return file

@@ -34,13 +34,16 @@ export async function resolveJaas(disk: Disk, config: ServerConfig): Promise<Ser
   }
 }
 
-/** Returns the server's credentials. Its section is optional unless `sasl.serverconfig` is set. */
+/**
+ * Returns the server's SASL credentials from the JAAS file. The file may lack the section `Server`,
+ * but a section that `sasl.serverconfig` names must exist.
+ */
 function serverIdentity(file: JaasFile, auth: ServerConfig['auth']): ServerIdentity | undefined {
   const { saslSection = SECTION, saslSuperPassword } = auth
   if (auth.saslSection === undefined && !file.has(SECTION)) return undefined
   const identity = file.server(saslSection)
   if (identity.kind !== 'digest' || saslSuperPassword === undefined) return identity
-  // The setting replaces the password of the user `super`, but does not create that user.
+  // The `superPassword` setting replaces the password of the user `super`, if that user exists.
   const passwords = new Map(identity.passwords)
   if (passwords.has('super')) passwords.set('super', saslSuperPassword)
   return { ...identity, passwords }

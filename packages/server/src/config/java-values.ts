@@ -13,7 +13,10 @@ export interface TolerantType<T> extends ValueType<T> {
   fallback(text: string): Fallback
 }
 
-/** `default` selects the default of the key. `refuse` means that ZooKeeper fails too. */
+/**
+ * What to do with an invalid value: use another text, use the key's default, or refuse the value
+ * because ZooKeeper refuses it too.
+ */
 export type Fallback = { readonly text: string } | 'default' | 'refuse'
 
 export function isTolerant<T>(type: ValueType<T>): type is TolerantType<T> {
@@ -97,8 +100,8 @@ export const booleanProperty: TolerantType<boolean> = {
 }
 
 /**
- * A switch that ZooKeeper compares with one exact word, which changes the default. Baton has always
- * accepted that word in upper case too. It still does, but warns that ZooKeeper does not.
+ * A boolean setting whose default ZooKeeper changes only if the value is exactly `word`, in lower
+ * case. For compatibility with its earlier releases, Baton accepts upper case too, with a warning.
  */
 export function exactFlag(word: 'true' | 'false'): TolerantType<boolean> {
   return {
@@ -112,8 +115,8 @@ export function exactFlag(word: 'true' | 'false'): TolerantType<boolean> {
 }
 
 /**
- * A switch that only the exact word `yes` or `no` changes. For example, `skipACL=true` leaves ACLs
- * in force in ZooKeeper, so it must not turn them off here.
+ * A boolean setting whose default changes only if the value is exactly `yes` or `no`. For example,
+ * ZooKeeper still checks ACLs with `skipACL=true`, so Baton must check them too.
  */
 export function yesOrNo(usual: 'yes' | 'no'): TolerantType<boolean> {
   const sameAsDefault = usual === 'yes' ? ['yes', 'true'] : ['no', 'false']

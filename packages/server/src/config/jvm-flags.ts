@@ -12,7 +12,7 @@ import { applyAssignments, type Variables } from './shell-assignments.ts'
 
 export const DEBIAN_FILE = 'environment'
 
-/** The scripts, in the order in which they run. */
+/** The shell scripts beside zoo.cfg that may set JVM flags, in the order in which they run. */
 export const FLAG_FILES: readonly string[] = [DEBIAN_FILE, 'zookeeper-env.sh', 'java.env']
 
 /** The JVM reads these variables itself, so they count only if they are exported. */
@@ -26,7 +26,7 @@ export interface FlagSources {
   /** The text of each of the `FLAG_FILES` that exists, by name and in their order. */
   readonly scripts: ReadonlyMap<string, string>
   readonly environment: Variables
-  /** Runs bash. Without it, only the assignments in the scripts are applied. */
+  /** Runs bash. If this is undefined, only the plain assignments in the scripts are applied. */
   readonly exec?: Exec | undefined
 }
 
@@ -38,7 +38,10 @@ export interface JvmFlags {
   readonly warnings: readonly string[]
 }
 
-/** Throws `ConfigError` with the file and the line if a script cannot be run to its end. */
+/**
+ * Returns the JVM flags from the environment and the scripts beside zoo.cfg. Throws `ConfigError`
+ * with the file and the line if a script cannot be run to its end.
+ */
 export async function readJvmFlags(sources: FlagSources): Promise<JvmFlags> {
   const { directory, configName, scripts, exec } = sources
   const environment = startEnvironment(sources)
@@ -47,7 +50,8 @@ export async function readJvmFlags(sources: FlagSources): Promise<JvmFlags> {
   for (const [name, text] of scripts) {
     variables['ZOOCFGDIR'] = directory
     if (name === 'java.env') variables['ZOOCFG'] = `${directory}/${configName}`
-    // A script can redirect the search for java.env, but Debian's file always sets ZOOCFGDIR.
+    // Setting ZOOCFGDIR can change which java.env is read, so such a script needs bash. Debian's
+    // file is exempt, because it always sets that variable.
     const special = name === DEBIAN_FILE ? JVM_VARIABLES : [...JVM_VARIABLES, 'ZOOCFGDIR']
     const line = applyAssignments(text, variables, special)
     if (line !== undefined) needsShell ??= { file: `${directory}/${name}`, line }

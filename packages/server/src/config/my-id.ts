@@ -11,7 +11,7 @@ import { bindHost, type QuorumConfig } from './quorum-config.ts'
 import type { QuorumServer, QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 
 const MYID_BYTES_MAX = 1024
-/** In an ephemeral owner, the top byte is a server id, and this value marks a TTL znode instead. */
+/** The top byte of `ephemeralOwner` is normally a server id, but 255 there marks a TTL znode. */
 const TTL_BYTE = 255
 
 /**

@@ -29,7 +29,10 @@ export interface ReadZooCfgOptions extends Pick<OtherSettings, 'overrides'> {
 }
 
 const FILE_BYTES_MAX = 1_048_576
-/** Other programs have files named `environment` too, such as systemd and /etc/environment. */
+/**
+ * Recognizes the file `environment` of Debian's ZooKeeper package by its content. Other programs,
+ * such as systemd, have files of the same name, which must be ignored.
+ */
 const DEBIAN_VARIABLE = /\b(JAVA_OPTS|JVMFLAGS|SERVER_JVMFLAGS|ZOO\w*)\b|^\s*(\.|source)\s/m
 /** Debian's init script reads this file after `environment`. */
 const DEBIAN_DEFAULTS = '/etc/default/zookeeper'

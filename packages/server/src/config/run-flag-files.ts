@@ -32,13 +32,14 @@ const TIMEOUT_MS = 20_000
 const PROGRAM_NAME = 'zkServer.sh'
 const PROGRAM_MISSING = 127
 
-/** After these errors, bash goes on without a part of the flags. */
+/** Errors after which bash continues, although some JVM flags are lost. They count as fatal. */
 const FATAL_ERROR = /syntax error|unexpected EOF|No such file or directory$|Permission denied$/
 
 /**
- * The program reports on descriptor 87, which the scripts do not use: `at LINE FILE` before each
- * command, then `value NAME TEXT.` for each piece of a variable, and finally `done`. The pieces are
- * short enough for the line limit of `Exec`, and the period protects a carriage return.
+ * Returns the bash program that runs the scripts. It reports on file descriptor 87, which the
+ * scripts do not use: `at LINE FILE` before each command, then `value NAME TEXT.` for each piece of
+ * a variable, and finally `done`. The pieces are short enough for the line limit of `Exec`. The
+ * final period keeps a trailing carriage return from being taken as part of the line break.
  */
 function program({ debianFile, shellVariables, exportedVariables }: FlagFileRun): string {
   return `exec 87>&1 >/dev/null
@@ -73,7 +74,10 @@ function source(path: string): string {
   return `baton_file=${path}; if ${isForeign}; then ${refuse}; fi; . "$baton_file"`
 }
 
-/** Throws `ConfigError` with the file and the line if the scripts do not run completely. */
+/**
+ * Runs the scripts in bash and returns the variables that they set. Throws `ConfigError` with the
+ * file and the line if a script does not run to its end.
+ */
 export async function runFlagFiles(
   exec: Exec,
   run: FlagFileRun,
@@ -83,7 +87,7 @@ export async function runFlagFiles(
   for (const [name, value] of Object.entries(run.environment)) {
     if (value !== undefined) env[name] = value
   }
-  // The error messages of bash are matched in English.
+  // Make bash print its errors in English, because this file matches their text.
   env['LANGUAGE'] = 'en'
   const command = ['bash', '--norc', '-c', program(run), PROGRAM_NAME, run.configName]
   const { exitCode, timedOut, stderr } = await exec.run(command, {
@@ -129,14 +133,14 @@ function refusal({ file, line }: Position, reason: string): ConfigError {
   return new ConfigError(file, [`line ${line}: ${reason}. ${remedy}`])
 }
 
-/** Collects the lines that the program writes. */
+/** Parses the lines in which the bash program reports its progress and the variables. */
 class Report {
   readonly variables: Record<string, string> = {}
   /** The scripts in which a command has run. */
   readonly files = new Set<string>()
   /** The last command that has started in a script. */
   position: Position | undefined
-  /** The script that was not run because of its owner. */
+  /** The script that was skipped because it is in a shared directory and another user owns it. */
   foreignFile: string | undefined
   isDone = false
 

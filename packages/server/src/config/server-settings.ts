@@ -40,7 +40,7 @@ const digestAlgorithm: ValueType<string> = {
   },
 }
 
-/** ZooKeeper does not compress if it does not know the method, for example with `gzip`. */
+/** The compression of snapshots. As in ZooKeeper, an unknown method such as `gzip` means none. */
 const compression = orDefault<'none' | 'gz' | 'snappy'>({
   unit: 'none, gz, snappy',
   read: text => (text === '' ? 'none' : word('none', 'gz', 'snappy').read(text)),
@@ -83,7 +83,7 @@ export const SERVER_KEYS = {
   dataDirAutocreate: row('datadir.autocreate', booleanProperty, true, { since: '0.2' }),
   /** The limit of connections from all clients together. 0 means no limit. */
   maxCnxns: row('maxCnxns', intProperty(), 0),
-  /** With this many requests in progress, the server pauses the connections that have any. */
+  /** At this many requests in progress, the server stops reading connections that await a reply. */
   globalOutstandingMax: row('globalOutstandingLimit', intProperty(1), 1000),
   /** The largest size of a request. The upper bound keeps a single buffer reasonably small. */
   frameBytesMax: row('jute.maxbuffer', bytesProperty(1024, 256 * MIB), 0xfffff),
@@ -227,7 +227,8 @@ export const AUTH_KEYS = {
       digestEnabled: row('DigestAuthenticationProvider.enabled', booleanProperty, true),
       digestAlgorithm: row('DigestAuthenticationProvider.digestAlg', digestAlgorithm, 'SHA1'),
       allowSaslFailedClients: row('allowSaslFailedClients', booleanProperty, false),
-      // ZooKeeper reads `yes` as false for the next two keys and lets everybody in. Baton refuses it.
+      // Baton refuses the value `yes` for the next two keys. ZooKeeper reads it as false, and so
+      // admits clients without authentication.
       requireClientSasl: row('sessionRequireClientSASLAuth', flag, false),
       enforceAuth: row('enforce.auth.enabled', flag, false),
       enforceAuthSchemes: row('enforce.auth.schemes', text, ''),

@@ -109,7 +109,7 @@ const UNSUPPORTED: readonly UnsupportedGroup[] = [
   ),
 ]
 
-/** The entry of one key in the table. */
+/** What the table of unsupported ZooKeeper keys says about one key. */
 export interface Found {
   readonly group: UnsupportedGroup
   /** The values, in lower case, that cause no message. */
@@ -124,7 +124,7 @@ const found = new Map<string, Found>(
   ),
 )
 
-/** The keys of the table, without the prefixes. */
+/** The ZooKeeper keys that Baton does not support. Entries that are key prefixes are left out. */
 export const UNSUPPORTED_KEYS: readonly string[] = [...found.keys()].filter(
   key => !/[._]$/.test(key),
 )

@@ -30,7 +30,7 @@ export const ELECTION_FRAME_BYTES_MAX = 512 * 1024
 const ADDRESS_BYTES_MAX = 2048
 const HEADER_FIXED_BYTES = 20
 const PROTOCOL_VERSION = -65_536
-/** Sent by a server with several addresses. ZooKeeper before 3.6 does not understand it. */
+/** The protocol version in a header with several addresses. It needs ZooKeeper 3.6 or later. */
 const PROTOCOL_VERSION_MULTI = -65_535
 
 export interface ElectionHeader {
@@ -145,7 +145,10 @@ export function encodeRival(address: Address): Uint8Array {
   return frame(writer.finish())
 }
 
-/** Returns the rival's address, '' if the frame has none, or undefined for any other payload. */
+/**
+ * Decodes a frame that reports another server with our id. Returns that server's address, '' if the
+ * frame has no address, or undefined if the payload is another kind of frame.
+ */
 export function decodeRival(payload: Uint8Array): string | undefined {
   const { byteLength } = payload
   if (byteLength < 4 || byteLength > RIVAL_FRAME_BYTES_MAX) return undefined

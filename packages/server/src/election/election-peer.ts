@@ -56,16 +56,20 @@ export interface PeerOptions {
 
 const RETRY_MS_MIN = 10
 const RETRY_MS_MAX = 1_000
-/** How long to wait for the call back before knocking again. The time doubles with each knock. */
+/**
+ * The server with the smaller id connects only to ask its peer to connect back (a "knock"). It
+ * waits this long before it knocks again, and doubles the time with each knock.
+ */
 const KNOCK_MS_MIN = 10
 const KNOCK_MS_MAX = 5_000
-/** If the peer keeps knocking for this long, our connection to it is considered dead. */
+/** If the peer keeps asking us to connect for this long, our existing connection is dead. */
 const DOUBT_MS = 500
-/** More replaced connections than this within the window mean that two servers have the same id. */
+/** If more connections are replaced within `RATE_WINDOW_MS`, two servers have the same id. */
 const REPLACED_MAX = 3
 /**
- * More knocks than this on a live connection also mean a duplicate id. Baton knocks often at first.
- * Java knocks 8 times in 30 s, after 0.2, 0.4, 0.8 s and so on.
+ * If a connected peer asks us to connect more often than this within `RATE_WINDOW_MS`, two servers
+ * have the same id. A Baton server asks often at first. A Java server asks 8 times in 30 s, after
+ * 0.2, 0.4, 0.8 s and so on.
  */
 const KNOCKS_MAX = 4
 const KNOCKS_APART_MS = 500
@@ -149,8 +153,8 @@ export class ElectionPeer {
   }
 
   /**
-   * Dials another address once. An attempt at the configured address is aborted first, because such
-   * attempts hang almost all the time if no host has that address any more.
+   * Dials the peer once at an address other than the configured one. A running attempt at the
+   * configured address is aborted first, because it would usually hang if no host has that address.
    */
   #dialElsewhere(address: Address): void {
     if (this.#dialedAddress === this.address) this.#abortDial()
@@ -173,13 +177,17 @@ export class ElectionPeer {
     if (this.#knockMs === KNOCK_MS_MIN)
       discard(connection, 'the server with the larger id opens the election connection')
     else this.#awaitRival(connection)
-    // An exiting process still accepts connections for a moment, so one knock proves nothing.
+    // Try again unless the peer connects back. It may be exiting, although it accepted this
+    // connection.
     this.#retryIn(this.#knockMs)
     this.#knockMs = Math.min(this.#knockMs * 2, KNOCK_MS_MAX)
     this.#host.onDown(this.sid, false)
   }
 
-  /** Keeps a repeated knock open briefly, since the peer may report a server with our id on it. */
+  /**
+   * Keeps a repeated request to connect back (a "knock") open briefly. The peer may answer on it
+   * that another server has our id.
+   */
   #awaitRival(knock: Connection): void {
     this.#endKnock()
     const decoder = new FrameDecoder(RIVAL_FRAME_BYTES_MAX)
@@ -264,7 +272,8 @@ export class ElectionPeer {
   }
 
   /**
-   * Handles a knock from a peer with a smaller id. `elsewhere` is its address if that has changed.
+   * Handles a "knock": a peer with a smaller id has connected, to ask us to connect back.
+   * `elsewhere` is the peer's address if that has changed.
    */
   onKnock(knock: Connection, elsewhere?: Address): void {
     const link = this.#link
@@ -273,8 +282,8 @@ export class ElectionPeer {
     discard(knock, 'the server with the larger id opens the election connection')
     if (link === undefined) return elsewhere ? this.#dialElsewhere(elsewhere) : this.dial()
     if (this.#knockedAt === undefined || now - this.#knockedAt < DOUBT_MS) {
-      // Either the knock crossed our dial, or the peer's machine has forgotten the connection. In
-      // the second case, sending causes a reset.
+      // The peer asks for a connection although we have one. Either its request crossed our dial,
+      // or its machine has forgotten the connection. In the second case, sending causes a reset.
       this.#knockedAt ??= now
       return this.#resend()
     }
@@ -320,7 +329,8 @@ export class ElectionPeer {
   }
 
   /**
-   * Returns false if the connection has ended meanwhile, so that its remaining bytes are dropped.
+   * Handles one frame from the peer. Returns false if the connection has ended meanwhile, so that
+   * the caller drops its remaining bytes.
    */
   #onFrame(connection: Connection, payload: Uint8Array): boolean {
     if (this.#onRival(payload, connection.remote)) return true

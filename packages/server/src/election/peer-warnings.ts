@@ -46,7 +46,7 @@ export class PeerWarnings {
 
   #say(isLoud: boolean, remote: Address, fault: string): void {
     const peer = formatAddress(remote)
-    // The text may quote data from the peer, which can be long.
+    // Shorten the text, because it may quote long data from the peer.
     const message = `${this.#port}: ${peer} ${fault.slice(0, FAULT_CHARS_MAX)}`
     this.#runtime.logger[isLoud ? 'warn' : 'debug']({ remote: peer }, message)
   }

@@ -184,8 +184,8 @@ export class QuorumCnxnManager {
   }
 
   /**
-   * Sends a notification. Without a connection, it replaces the queued notification and dials. It
-   * does nothing for a server outside the configuration that has disconnected.
+   * Sends a notification to server `sid`. Without a connection, it replaces the queued notification
+   * and dials. It does nothing if that server is not in our configuration and has disconnected.
    */
   send(sid: number, message: Notification): void {
     this.#peers.get(sid)?.send(encodeNotification(message))
@@ -294,8 +294,8 @@ export class QuorumCnxnManager {
   }
 
   /**
-   * Returns the address to try if a peer reaches us from an address other than the configured one,
-   * which we cannot reach. One of the two configurations is then wrong or outdated.
+   * Returns another address to dial if we cannot reach a peer at its configured address, but it has
+   * connected to us from elsewhere. Our configuration or the peer's is then wrong or outdated.
    */
   #findOtherAddress(
     peer: ElectionPeer,
@@ -338,7 +338,7 @@ export class QuorumCnxnManager {
     const difference = configDifference(ours, config)
     if (difference === undefined) return
     const text = `${difference} (check the server.N lines of both)`
-    // During a change many peers differ in the same way, so warn once for each difference.
+    // During a membership change many peers differ in the same way, so warn once per difference.
     const isOfMembers = difference.startsWith('lists ')
     this.#warnings.warnOnce(remote, from, text, isOfMembers ? difference : undefined)
   }

@@ -48,8 +48,8 @@ export class ChangedListFile {
   }
 
   /**
-   * `configured` is the configuration of zoo.cfg. Rejects with `DamageError` if the file is
-   * invalid.
+   * Reads the file `changedServers`. `configured` is the quorum configuration in zoo.cfg. Rejects
+   * with `DamageError` if the file is invalid.
    */
   static async open(
     disk: Disk,
@@ -87,7 +87,8 @@ export class ChangedListFile {
   get isInForce(): boolean {
     const [before, list, configured] = [this.#before, this.#list, this.#configured]
     if (before === undefined || list === undefined) return false
-    // This server wrote `dynamicConfigFile` for an earlier `reconfig`, but failed to for the last.
+    // A version in between is not an operator's edit. This server updated `dynamicConfigFile` for
+    // an earlier `reconfig`, but failed to update it for the latest one.
     if (before.version < configured.version && configured.version < list.version) return true
     return configDifference(before.text, configured.text) === undefined
   }
@@ -104,7 +105,7 @@ export class ChangedListFile {
     const lists = [before, list, this.#previous].filter(one => one !== undefined)
     const text = `${formatLists(lists)}\n`
     const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
-    // If the disk is full, the logged txn preserves the change meanwhile, as it does after a crash.
+    // Retry while the disk is full. Until then the `reconfig` txn in the log preserves the change.
     this.#written = this.#written.then(
       () => this.#fullDisk?.retryWhileFull('data', write) ?? write(),
     )

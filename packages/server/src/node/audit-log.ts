@@ -6,7 +6,8 @@ import type { ProcessFacts } from '../clients/process-facts.ts'
 import { Auditor, type AuditLog } from '../core/requests/audit.ts'
 
 /**
- * The most that is buffered while the disk is full. More is dropped, so the service keeps running.
+ * The most audit output that is buffered while the disk is full. Further lines are dropped, so that
+ * the server keeps running.
  */
 const BACKLOG_BYTES_MAX = 16 * 1024 * 1024
 

@@ -5,12 +5,15 @@ import { getHeapStatistics } from 'node:v8'
 import type { MemoryBudget } from '../admin/uploaded-snapshot.ts'
 
 /**
- * A restore needs the data twice, because the restarted server loads it again. The last third is
- * for garbage and for the clients.
+ * An uploaded snapshot may use a third of the free memory. The restarted server needs another third
+ * to load it again, and the last third is for garbage and for the clients.
  */
 const SHARE = 1 / 3
 
-/** Respects the memory of the machine, the cgroup, `ulimit -d`, `ulimit -v` and V8's heap limit. */
+/**
+ * Returns the memory budget for an upload. It respects the free memory of the machine, the cgroup's
+ * limit, `ulimit -d`, `ulimit -v` and V8's heap limit.
+ */
 export function startMemoryBudget(): MemoryBudget {
   const before = getHeapStatistics()
   const bytesMax = SHARE * Math.min(freemem(), bytesBelowCgroupLimit(), bytesBelowUlimits())
@@ -26,7 +29,10 @@ export function startMemoryBudget(): MemoryBudget {
   }
 }
 
-/** `process.availableMemory()` would count the page cache, which the kernel frees on demand. */
+/**
+ * Returns the memory that is left below the cgroup's limit. `process.availableMemory()` is not
+ * used, because it counts the page cache as occupied, although the kernel frees it on demand.
+ */
 function bytesBelowCgroupLimit(): number {
   return (process.constrainedMemory() || Infinity) - process.memoryUsage.rss()
 }

@@ -14,7 +14,7 @@ export const nodeProcessFacts: ProcessFacts = {
       if (max === undefined) return undefined
       return { openCount: openCount(), maxCount: Number(max) }
     } catch {
-      // Only Linux has these files.
+      // The counts come from /proc, which only Linux has.
       return undefined
     }
   },
@@ -25,7 +25,7 @@ export const nodeProcessFacts: ProcessFacts = {
 
 const DESCRIPTORS = '/proc/self/fd'
 
-/** Counts the open files. Since Linux 6.2 this is the directory's size, which saves listing it. */
+/** Counts the open files. Since Linux 6.2, the size of /proc/self/fd is that count. */
 function openCount(): number {
   return statSync(DESCRIPTORS).size || readdirSync(DESCRIPTORS).length
 }

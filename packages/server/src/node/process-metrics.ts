@@ -118,7 +118,7 @@ function threadLetters(): string[] {
       id => readStatFields(`/proc/self/task/${id}/stat`)[0] ?? '',
     )
   } catch {
-    // A thread may exit while it is being read, and only Linux has these files.
+    // Reading /proc fails if a thread exits meanwhile, and on systems other than Linux.
     return []
   }
 }

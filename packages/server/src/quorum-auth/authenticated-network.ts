@@ -137,8 +137,9 @@ export class AuthenticatedNetwork implements Network {
   }
 
   /**
-   * Reads the greeting, which is empty on a port without one. Returns undefined if it is malformed
-   * or cut off. The port's own handler reports that.
+   * Reads the header that precedes the login on the election port. On the quorum port the result is
+   * empty. Returns undefined if the header is malformed or cut off, which the port's handler
+   * reports.
    */
   async #greetingOf(link: ReadAhead): Promise<Uint8Array | undefined> {
     const { greeting } = this.#options

@@ -39,14 +39,14 @@ import { PersistenceError } from './persistence-error.ts'
 import { ServedListsFile } from '../membership/served-lists-file.ts'
 import type { SnapshotCompression } from './snapshot-compression.ts'
 
-/** No ensemble holds this many elections between a backup and its restore. */
+/** A restore raises the epoch by this much, more than the elections since any backup could. */
 const RESTORED_EPOCH_STEP = 1000
 
 /**
- * A server that was always standalone stays in epoch 0, and only its counter jumps. If it later
- * joins an ensemble, epoch 0 shows that no other server can have more of its history
- * (`blank-vote.ts`). The step exceeds the number of txns in any one log file, of which only the
- * first zxid is known.
+ * A restore raises the zxid counter by this much if the server was always standalone. The step
+ * exceeds the number of txns in any one log file, of which only the first zxid is known. The epoch
+ * stays 0, which tells a later ensemble that no other server has more of this history
+ * (`blank-vote.ts`).
  */
 const RESTORED_COUNTER_STEP = 2 ** 24
 
@@ -98,7 +98,7 @@ export interface RestoreOptions extends Omit<Locking, 'config'> {
   readonly replaces: boolean
 }
 
-/** Writes a state into the directories of a stopped server. This modifies the given tree. */
+/** Writes a backup's state into the directories of a stopped server. This modifies `tree`. */
 export async function restore(
   disk: Disk,
   { tree, sessions, lastZxid }: HistoryState,
@@ -128,7 +128,7 @@ export async function restore(
         `the restore needs epoch ${epoch}, which is above the largest possible epoch`,
       )
     const endedSessionsCount = endSessions(tree, sessions, zxid)
-    // The stored configuration may be outdated or from another ensemble. Each start rewrites it.
+    // Clear /zookeeper/config, which may be outdated or from another ensemble. Each start sets it.
     tree.initConfig('', 0, 0)
     tree.lastProcessedZxid = zxid
     const { nodeCount } = await writeSnapshotAside(disk, directories.snapshots, tree, new Map(), {

@@ -54,7 +54,7 @@ export function dataDirectories(options: {
 }
 
 /**
- * Returns the path of the missing file if that caused `error`. Other programs, such as
+ * If a missing file caused `error`, returns the path of that file. Other programs, such as
  * `zkCleanup.sh`, may delete a log or a snapshot at any moment after it was listed.
  */
 export function missingPath(error: unknown): string | undefined {
@@ -63,7 +63,8 @@ export function missingPath(error: unknown): string | undefined {
 }
 
 /**
- * True unless txns are surely missing between the two zxids. A gap across epochs is undetectable.
+ * True if the txn `next` can directly follow the txn `zxid`. This is always true across epochs,
+ * where a gap cannot be detected.
  */
 export function mayFollow(zxid: number, next: number): boolean {
   return next <= zxid + 1 || epochOf(next) !== epochOf(zxid)
@@ -121,7 +122,7 @@ export async function makeDurableDirectory(disk: Disk, path: string): Promise<vo
   }
 }
 
-/** Syncs a directory if it is readable. We cannot have created one that we may not read. */
+/** Syncs a directory. An unreadable one is skipped, because this server cannot have created it. */
 async function syncOwnDirectory(disk: Disk, path: string): Promise<void> {
   try {
     await disk.syncDirectory(path)

@@ -20,7 +20,7 @@ export interface ServerProcess {
   readonly host: string
 }
 
-/** The holder that a lock file names. The text may be left over from an earlier server. */
+/** The server that a lock file names as its holder. That server may have exited since. */
 export interface LockHolder extends ServerProcess {
   /** The configured client address, as host:port. */
   readonly clientAddress: string
@@ -56,7 +56,7 @@ export async function lockDirectories(disk: Disk, locking: Locking): Promise<Dis
   }
 }
 
-/** Returns the error that names the server using these directories, if any. Creates no files. */
+/** Returns an error that names the server that uses these directories, if any. Creates no files. */
 export async function directoryUser(
   disk: Disk,
   { dataDir, dataLogDir }: Locking['config'],

@@ -50,7 +50,7 @@ export interface EpochFilesRules {
   readonly logger?: Logger
 }
 
-/** The likely next content of an epoch file. */
+/** An epoch that was written to a temporary file in advance, because it will likely be saved. */
 interface Prepared {
   readonly epoch: number
   /** Resolves to true if the temporary file was written and synced. It never rejects. */
@@ -101,7 +101,8 @@ export class EpochFiles {
   }
 
   /**
-   * Marks the empty history as valid, because this server founds an ensemble with blank servers.
+   * Marks this server's empty history as valid. This is called when it starts a new ensemble
+   * together with other servers that have no data.
    */
   async found(): Promise<void> {
     assert(this.#current === 0, 'only a server without a current epoch can found an ensemble')
@@ -115,10 +116,11 @@ export class EpochFiles {
     await this.#save(async () => {
       const isNext = epoch > this.#current
       this.#nextIsThere ||= isNext
-      // The order does not matter: a start that finds only `acceptedEpoch` rewrites the other file.
+      // The two files can be written in any order. A start that finds only `acceptedEpoch` writes
+      // `currentEpoch.next` again.
       const putting = (isNext ? [ACCEPTED, NEXT] : [ACCEPTED]).map(name => this.#put(name, epoch))
       if (isNext) this.#prepare(CURRENT, epoch)
-      // Wait for both before reporting a failure, because the caller may retry the save.
+      // Wait for both files before reporting a failure, because the caller may retry the save.
       await Promise.allSettled(putting)
       await Promise.all(putting)
       await this.#disk.syncDirectory(this.#directory)
@@ -138,7 +140,7 @@ export class EpochFiles {
       this.#prepare(ACCEPTED, epoch + 1)
       this.#prepare(NEXT, epoch + 1)
       if (!this.#nextIsThere) return
-      // The deletion need not be durable, because the file now only repeats `currentEpoch`.
+      // Deleting `currentEpoch.next` need not be durable, because it now equals `currentEpoch`.
       this.#nextIsThere = false
       await this.#disk.remove(this.#path(NEXT))
     })

@@ -37,7 +37,7 @@ export interface SnapshotInfo {
 export interface SnapshotRules extends SnapshotWriterRules {
   /** Awaited before the finished snapshot gets its final name. */
   readonly beforeInPlace?: () => Promise<void>
-  /** Default `none`. */
+  /** The compression method of the snapshot file. The default is `none`. */
   readonly compression?: SnapshotCompression | undefined
 }
 

@@ -36,15 +36,21 @@ export const RECORD_HEAD_BYTES = 12
 export const END_OF_RECORD = 0x42
 /** The approximate maximum size of one write and its fdatasync. */
 const GROUP_BYTES_MAX = 1024 * 1024
-/** All records of a group start within this distance of the group's start, including a header. */
+/**
+ * A group is the records that one fdatasync covers. Each starts within this many bytes of the
+ * group's start, which allows for a file header.
+ */
 export const GROUP_SPAN_BYTES_MAX = GROUP_BYTES_MAX + LOG_HEADER_BYTES
 
 /** The file is extended when less than this remains, as in ZooKeeper. */
 const PREALLOCATE_AHEAD_BYTES = 4096
-/** An arena is used until less than `ARENA_REST_BYTES` remain. It grows only for a larger txn. */
+/**
+ * The size of an arena, the buffer into which txns are encoded. A new one is started when less than
+ * `ARENA_REST_BYTES` remain. An arena grows only for a txn that does not fit.
+ */
 const ARENA_BYTES = 1024 * 1024
 const ARENA_REST_BYTES = 64 * 1024
-/** The first arena is smaller, because many logs never need more. */
+/** The first buffer for encoded txns is smaller, because many logs never need more. */
 const FIRST_ARENA_BYTES = 128 * 1024
 
 export interface FileTxnLogOptions {
@@ -56,7 +62,7 @@ export interface FileTxnLogOptions {
   readonly fullDisk?: FullDisk | undefined
   /** Called when a new file is durable. */
   readonly onFile: (path: string, firstZxid: number) => void
-  /** Called when a group is durable. It lies between `from` and `to` in the newest file. */
+  /** Called when a batch of txns is durable. It lies between `from` and `to` in the newest file. */
   readonly onWritten: (written: WrittenGroup) => void
 }
 
@@ -92,7 +98,7 @@ export class FileTxnLog {
   #rollNext = true
   #appendedZxid: number
   #syncedZxid: number
-  /** The position of the last appended txn in its arena. */
+  /** The position of the last appended txn in the buffer `#arena`. */
   #lastStart = 0
   #lastEnd = 0
   #file: DiskFile | undefined
@@ -305,7 +311,7 @@ export class FileTxnLog {
     await this.#preallocate(file, bytes.length)
     const from = this.#position
     await file.writeDurably(from, bytes)
-    // The new file's name must be durable too. The file holds a complete group by now.
+    // For a new file, also sync the directory, so that the file's name is durable too.
     if (fresh) {
       await this.#disk.syncDirectory(this.#directory)
       this.#options.onFile(file.path, firstZxid)

@@ -70,10 +70,10 @@ export class FileTxnSnapLog {
   #snapshotCount = 0
   #purging: Promise<readonly string[]> | undefined
   #rewriting = false
-  /** The files on disk are not enough to recover the tree. The next snapshot ends this. */
+  /** True if deleted files would make a recovery lose txns. The next snapshot resets this. */
   #lacksFiles = false
 
-  /** Use `open`. */
+  /** The constructor is private, because `open` must recover the files first. */
   private constructor(
     runtime: PersistenceRuntime,
     options: FileTxnSnapLogOptions,
@@ -92,7 +92,7 @@ export class FileTxnSnapLog {
       onFile: (path, firstZxid) => this.#index.begin(path, firstZxid),
       onWritten: written => this.#index.grow(written),
     })
-    // Replayed txns count too. Otherwise a server that restarts often would never take a snapshot.
+    // Count replayed txns, or else a server that restarts often would never take a snapshot.
     this.#txnCount = state.replayedCount
     this.#sampleThresholds()
   }
@@ -209,9 +209,9 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Looks for files that another program has deleted. Resolves to false, and makes a snapshot due,
-   * if a restart would lose txns. This happens on a quiet server, where a cleanup by age also
-   * deletes the newest snapshot and the open log.
+   * Looks for files that another program has deleted. If a restart would lose txns, it makes a
+   * snapshot due and resolves to false. That can happen on a quiet server, where a cleanup by age
+   * also deletes the newest snapshot and the open log.
    */
   async checkFiles(): Promise<boolean> {
     if (this.#blank || this.#rewriting || this.isSnapshotting) return true
@@ -246,7 +246,7 @@ export class FileTxnSnapLog {
     }
   }
 
-  /** True while a snapshot is being written. The snapshot then controls the tree's digest. */
+  /** True while a snapshot is being written. No other code may call `followDigest` meanwhile. */
   get isSnapshotting(): boolean {
     return this.#snapshotting !== undefined
   }
@@ -296,7 +296,8 @@ export class FileTxnSnapLog {
     const info = await writeSnapshot(disk, this.#directories.snapshots, tree, new Map(sessions), {
       compression: this.#options.snapshotCompression,
       goesOn: () => !this.#rewriting,
-      // The snapshot may contain later txns, which a follower applies before its log is synced.
+      // Sync the log first if the snapshot may contain unsynced txns. A follower can apply a txn
+      // before its own log is synced.
       beforeInPlace: () => (tree.lastProcessedZxid > this.syncedZxid ? this.sync() : RESOLVED),
     })
     this.#newestSnapshotBytes = info.bytes
@@ -392,7 +393,8 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Rewrites the files. After a failure the store is unusable, and the next start finishes the job.
+   * Truncates or replaces the logs and snapshots. After a failure the store is unusable, and the
+   * next start finishes the operation.
    */
   async #replaceHistory(intent: Intent): Promise<LogCut | undefined> {
     try {
@@ -411,9 +413,9 @@ export class FileTxnSnapLog {
   }
 
   /**
-   * Deletes all but the newest `retainCount` complete snapshots and the logs that they need
-   * (ZooKeeper 3.9 `PurgeTxnLog`). Resolves to the deleted paths. It does nothing while another
-   * purge runs or the history is being replaced.
+   * Keeps the newest `retainCount` complete snapshots and the logs that they need, and deletes the
+   * rest (ZooKeeper 3.9 `PurgeTxnLog`). Resolves to the deleted paths. It does nothing while
+   * another purge runs or the history is being replaced.
    */
   async purge(retainCount: number): Promise<readonly string[]> {
     assert(retainCount >= 1, 'at least one snapshot is kept')

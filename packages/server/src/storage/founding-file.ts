@@ -38,7 +38,7 @@ export class FoundingFile {
     return new FoundingFile(disk, path, Number(text))
   }
 
-  /** The founding time, or undefined if it is unknown. */
+  /** The time at which the ensemble was first formed, or undefined if it is unknown. */
   get atMs(): number | undefined {
     return this.#atMs
   }

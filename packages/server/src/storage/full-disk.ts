@@ -26,7 +26,7 @@ export function isDiskFull(error: unknown): error is DiskError {
 export class FullDisk {
   readonly #clock: Pick<Clock, 'now' | 'after'>
   readonly #logger: Logger
-  /** Tracked separately, because the log and the other files may be on different disks. */
+  /** Since when each disk is full. The log and the other files may be on different disks. */
   readonly #shortages = new Map<Written, { readonly sinceMs: number; loggedMs: number }>()
   readonly #stopping = new AbortController()
 

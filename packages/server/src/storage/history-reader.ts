@@ -41,8 +41,9 @@ export interface HistoryState {
 }
 
 /**
- * Always enables TTL znodes, which would otherwise be read as ephemerals. The first 24 bits of the
- * owner identify a TTL, and no session of a server with an id up to 254 has them.
+ * The options for a tree that is read from files. TTL znodes are always enabled, or else they would
+ * be read as ephemerals. This is safe: the first 24 bits of `ephemeralOwner` mark a TTL, and no
+ * session of a server with an id up to 254 starts with those bits.
  */
 export const TREE = { extendedTypes: true }
 

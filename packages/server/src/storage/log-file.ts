@@ -11,7 +11,7 @@ const TXN_BYTES_MIN = 32
 const ZEROS = Buffer.alloc(WINDOW_BYTES)
 
 export function isZeros(bytes: Buffer, at: number, length: number): boolean {
-  // Checking the first byte is almost always enough.
+  // Check the first byte before the whole range, because it is almost always nonzero.
   if (bytes[at] !== 0 || at + length > bytes.length) return false
   return bytes.compare(ZEROS, 0, length, at, at + length) === 0
 }
@@ -116,14 +116,14 @@ export class LogFile {
     for (;;) {
       const written = await this.nonZeroFrom(at)
       if (written === undefined) return undefined
-      // A record header starts with zeros, so step back.
+      // A record header starts with zeros, so it may begin before the first nonzero byte.
       at = Math.max(at, written - RECORD_HEAD_BYTES)
       const length = Math.min(WINDOW_BYTES, this.size - at)
       if (length < RECORD_HEAD_BYTES || !(await this.load(at, length))) return undefined
       const window = this.bytesAt(at, length)
       const last = length - RECORD_HEAD_BYTES
       for (let i = 0; i <= last; i++) {
-        // In a run of zeros, a record header can start only near the end.
+        // Skip most of a sector of zeros, because a record header can start only near its end.
         if (isZeros(window, i, SECTOR_BYTES)) i += SECTOR_BYTES - RECORD_HEAD_BYTES
         if (!this.#couldBeHead(window, i, at + i)) continue
         if ((await this.recordAt(at + i)) !== undefined) return at + i

@@ -39,7 +39,7 @@ export interface LogStretch {
   readonly end: number
 }
 
-/** The minimum distance between two marks. The actual distance is rarely much larger. */
+/** The minimum distance between two indexed records of a log. It is rarely much larger. */
 export const MARK_BYTES = 256 * 1024
 
 export class LogIndex {
@@ -132,7 +132,7 @@ export class LogIndex {
   }
 }
 
-/** Returns the offset of the last mark at or before `zxid`, or else of the first record. */
+/** Returns the offset of the last indexed record up to `zxid`, or else of the first record. */
 function markFor({ marks, bytes }: LogExtent, zxid: number): number {
   const mark = marks.findLast(candidate => candidate.zxid <= zxid) ?? marks[0]
   return mark?.offset ?? bytes

@@ -8,7 +8,8 @@ import { readHeader } from './txn-log-reader.ts'
 export type LogRecord =
   | { readonly kind: 'txn'; readonly offset: number; readonly bytes: Buffer }
   /**
-   * The bytes from `offset` to `end` hold no valid record. At the end, this may be a torn write.
+   * The bytes from `offset` to `end` hold no valid record. If they are at the end of the file, they
+   * may be a write that a crash interrupted.
    */
   | {
       readonly kind: 'bad'

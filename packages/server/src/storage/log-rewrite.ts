@@ -37,8 +37,9 @@ const INTENT = /^(truncate|install) ([0-9a-f]{1,14})\n$/
 const INTENT_BYTES_MAX = 64
 
 /**
- * Writes the intent and carries it out. Resolves to the position at which a log file was cut, if
- * one was. If it rejects, the files may be partly changed.
+ * Truncates or replaces the history, after recording that intent in a file for crash recovery.
+ * Resolves to the position at which a log file was cut, if one was. If it rejects, the files may be
+ * partly changed.
  */
 export async function rewrite(
   disk: Disk,
@@ -52,7 +53,7 @@ export async function rewrite(
   return carryOut(disk, directories, intent)
 }
 
-/** Finishes a rewrite that a crash interrupted, and resolves to its intent if there was one. */
+/** Finishes a TRUNC or SNAP that a crash interrupted. Resolves to that operation, if any. */
 export async function finishRewrite(
   disk: Disk,
   directories: DataDirectories,

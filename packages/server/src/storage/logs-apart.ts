@@ -12,7 +12,10 @@ import { DamageError } from './persistence-error.ts'
 
 const NAME = 'logsApart'
 
-/** Writes the markers if needed. Rejects with `DamageError` if the logs have disappeared. */
+/**
+ * Puts a marker file into the snapshot directory and the log directory. Rejects with `DamageError`
+ * if the markers show that the log directory was lost.
+ */
 export async function checkLogsApart(
   disk: Disk,
   { snapshots, logs }: DataDirectories,

@@ -22,7 +22,7 @@ import { Replay } from './replay.ts'
 
 /** The state after loading a snapshot and replaying the log. */
 export interface Loaded extends SnapshotState {
-  /** With `mayStayBehind`, call `catchUp` before using the tree or the sessions. */
+  /** If `mayStayBehind` deferred txns, call `replay.catchUp` before using the tree or sessions. */
   readonly replay: Pick<Replay, 'isBehind' | 'catchUp'>
   readonly lastZxid: number
   readonly replayedCount: number
@@ -41,7 +41,7 @@ export interface RecoveredState extends Loaded {
 
 /** An operator puts this file beside `version-2` to confirm that the server may start empty. */
 const INITIALIZE_NAME = 'initialize'
-/** The same limit as in ZooKeeper. */
+/** Recovery tries at most this many snapshots, as ZooKeeper does. */
 const SNAPSHOTS_TRIED_MAX = 100
 
 export async function recover(
@@ -63,9 +63,9 @@ export async function recover(
         })
       : undefined
   const snapshotPath = loaded.snapshotPath ?? written?.path
-  // The file applies to this start only. It must not vouch for a disk that is wiped later.
+  // Delete the file `initialize`, so that it cannot mark a disk as valid that is wiped later.
   for (const path of trusted) await removeDurably(disk, path)
-  // A killed process may have created files without syncing their directory.
+  // Sync the directories, because a killed process may have created files without doing so.
   for (const directory of new Set([directories.snapshots, directories.logs])) {
     await disk.syncDirectory(directory)
   }
@@ -130,7 +130,10 @@ async function prepareDirectories(
   return { snapshots: inSnapshots.snapshots, logs: inLogs.logs }
 }
 
-/** Checks both directories: ZooKeeper looks in dataLogDir, but its script writes to dataDir. */
+/**
+ * Finds the file `initialize` in dataDir and in dataLogDir. ZooKeeper looks for it in dataLogDir,
+ * but its script writes it to dataDir.
+ */
 async function findInitialize(
   disk: Disk,
   { dataDir, dataLogDir }: FileTxnSnapLogOptions,
@@ -143,7 +146,7 @@ async function findInitialize(
   return found
 }
 
-/** Refuses files in the wrong directory, as are left when dataLogDir is set or changed later. */
+/** Throws if logs or snapshots are in the wrong directory, as after a change of dataLogDir. */
 function mustBeApart(inSnapshots: DataFiles, inLogs: DataFiles): void {
   const strayLog = inSnapshots.logs[0]
   if (strayLog !== undefined) {

@@ -14,8 +14,9 @@ export function withRemedy(error: unknown, config: Directories): unknown {
 }
 
 /**
- * A member of an ensemble must never get older files or another server's files. It would then vote
- * without the txns that it has acknowledged since.
+ * Returns what the operator should do about damaged files. For a member of an ensemble, the advice
+ * is never to restore older files or another server's files, because the member would then vote
+ * without txns that it has acknowledged.
  */
 function describeRemedy({ dataDir, dataLogDir, quorum }: Directories): string {
   const logs = dataLogDir === dataDir ? '' : `, and ${dataLogDir}`

@@ -45,9 +45,12 @@ export interface ReplayRules {
   readonly takes?: ((zxid: number, timeMs: number) => boolean) | undefined
 }
 
-/** Deferred txns are applied once they take more memory than this. */
+/** The replay may postpone txns. It applies them once they take more memory than this. */
 const WAITING_BYTES_MAX = 32 * 1024 * 1024
-/** Types that are known from the header alone. A multi may contain unknown operations. */
+/**
+ * The txn types that can be postponed without being decoded. A multi must be decoded first, because
+ * it may contain unknown operations.
+ */
 const PLAIN_TYPES: ReadonlySet<number> = new Set([
   OpCode.create,
   OpCode.create2,
@@ -74,7 +77,7 @@ export class Replay {
   readonly #onReplayed: FileTxnSnapLogOptions['onReplayed']
   #waiting: WaitingTxn[] = []
   #waitingBytes = 0
-  /** The first txn since which no digest has matched. */
+  /** The first txn of the current run of digest mismatches. A matching digest clears it. */
   #differs: { readonly zxid: number; readonly expected: bigint; readonly found: bigint } | undefined
 
   constructor(
@@ -242,8 +245,9 @@ export class Replay {
 }
 
 /**
- * Writes the last group again. The previous process may have exited because a sync failed. The
- * kernel then still has those pages but considers them written, so no later sync would save them.
+ * Writes the last batch of records in a log again, in case the previous process exited because a
+ * sync failed. The kernel then still caches those pages but considers them written, so no later
+ * sync would save them.
  */
 async function writeAgain(file: DiskFile, { lastRecordAt, validEnd }: LogEnd): Promise<void> {
   const from = Math.max(0, lastRecordAt - GROUP_SPAN_BYTES_MAX)

@@ -38,7 +38,7 @@ export class ReplicatedLog {
   readonly recent: CommittedLog
   readonly #options: ReplicatedLogOptions
   readonly #tail = new Fifo<LogEntry>()
-  /** Cleared as soon as the sync loop finds no more work, so that `kick` never misses a txn. */
+  /** True while the sync loop runs. It is cleared without delay, so `kick` never misses a txn. */
   #isRunning = false
   #lastRun: Promise<void> = Promise.resolve()
   #failed = false
@@ -74,14 +74,14 @@ export class ReplicatedLog {
     this.#tail.push({ header, txn, request: undefined })
   }
 
-  /** Removes and returns the oldest txn of the tail, which is now committed. */
+  /** Removes and returns the oldest undelivered txn, which is now committed. */
   deliver(zxid: number): LogEntry {
     const entry = this.#tail.shift()
     assert(entry?.header.zxid === zxid, 'txns are delivered in the order of the log')
     return entry
   }
 
-  /** Delivers the txns of the tail up to `zxid`, in order. */
+  /** Removes and yields the undelivered txns up to `zxid`, in order. */
   *deliverUpTo(zxid: number): Generator<LogEntry> {
     for (;;) {
       const next = this.#tail.peek()?.header.zxid

@@ -10,7 +10,7 @@ import type { ServerOptions } from '../server.ts'
 
 export interface ServerStore {
   readonly recovered: Recovered
-  /** Call its `giveUp` before waiting for the log to finish, or the wait may never end. */
+  /** Retries writes on a full disk. Call `giveUp` on it before waiting for the log to finish. */
   readonly fullDisk: FullDisk
   /** Closes the log and releases the locks. It logs errors and never rejects. */
   close(): Promise<void>
@@ -31,7 +31,7 @@ export async function openServerStore(
     await disk.makeDirectory(directory)
   }
   const lock = await lockDirectories(disk, options)
-  // If this fails, the operating system releases the lock when the process exits.
+  // A failure to release the lock is only logged, because the lock also ends with the process.
   const release = (): Promise<void> =>
     lock.release().catch((error: Error) => {
       logger.error({ error: error.message }, 'the lock could not be released')

@@ -36,7 +36,7 @@ export function* writeBody(
   onNode?: (node: Znode) => void,
 ): Generator<void, number> {
   const zxid = tree.lastProcessedZxid
-  // Copy both, because their counts are written first and they may change between chunks.
+  // Copy the sessions and ACLs, because their counts are written first and they may change later.
   const heldSessions = [...sessions]
   const acls = tree.aclCache.rows()
   writer.int(heldSessions.length)

@@ -21,7 +21,9 @@ const SNAPPY_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0])
 const SNAPPY_HEADER = Buffer.concat([SNAPPY_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])])
 /** The default block size of snappy-java. */
 const SNAPPY_BLOCK_BYTES = 32 * 1024
-/** The limit for reading, since snappy-java can be configured to write larger blocks. */
+/**
+ * The largest block that is accepted when reading. snappy-java can write larger blocks than ours.
+ */
 const SNAPPY_BLOCK_BYTES_MAX = 64 * 1024 * 1024
 const INT_BYTES = 4
 /** Compressed bytes are written in chunks of this size. */
@@ -32,7 +34,7 @@ export function suffixOf(compression: SnapshotCompression): string {
   return compression === 'none' ? '' : `.${compression}`
 }
 
-/** Lets `fill` write to `file` through the compression. */
+/** Calls `fill` with a sink that compresses its input and appends it to `file`. */
 export async function writeCompressed<T>(
   file: SnapshotSink,
   compression: SnapshotCompression,

@@ -58,7 +58,9 @@ export class SnapshotKeeper {
     await this.#purging
   }
 
-  /** Starts a snapshot if one is due. On a learner, it waits until all applied txns are synced. */
+  /**
+   * Starts a snapshot if one is due, unless the tree has txns that are not yet synced to the log.
+   */
   onTurnEnd(): void {
     const { store, serving } = this.#options
     if (!store.snapshotDue || this.#snapshot !== undefined || this.#stopped) return
@@ -99,7 +101,7 @@ export class SnapshotKeeper {
       return runtime.logger.error({ error: error.message }, 'the data files could not be listed')
     }
     runtime.logger.warn({ dataDir: config.dataDir }, FILES_DELETED)
-    // A snapshot that is due starts at the end of a turn, and an idle server has no turns.
+    // Due snapshots are started after `endTurn`. An idle server never calls it, so call it here.
     serving.endTurn()
   }
 

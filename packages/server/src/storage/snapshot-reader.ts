@@ -1,8 +1,9 @@
 /**
- * Reading a snapshot (ZooKeeper 3.9 `FileSnap.deserialize`, `SerializeUtils`), of ours or Java's.
+ * Reads a snapshot file that Baton or ZooKeeper wrote (ZooKeeper 3.9 `FileSnap.deserialize`,
+ * `SerializeUtils`).
  *
- * The file is read in pieces, and may be of any size. Bytes that are no snapshot, or whose seals do not fit, end in a
- * `PersistenceError`, and the next older snapshot is tried.
+ * The file is read in chunks, and may be of any size. If it is not a snapshot or a checksum is
+ * wrong, reading fails with a `PersistenceError`, and recovery tries the next older snapshot.
  */
 import { FileHeader, JuteError, Reader, SNAPSHOT_MAGIC, TxnDigest } from '@baton/jute'
 import { messageOf, withFile } from '@baton/runtime'
@@ -16,22 +17,22 @@ import { decompressed } from './snapshot-compression.ts'
 import { SEAL_MARK, SNAPSHOT_VERSION } from './snapshot-writer.ts'
 
 export interface LoadedSnapshot extends SnapshotState {
-  /** The digest of the tree once the log was replayed up to that zxid. */
+  /** The digest that the tree must have once the log is replayed up to `digest.zxid`. */
   readonly digest: { readonly zxid: number; readonly treeDigest: bigint } | undefined
-  /** Parts of it may know txns up to this one; undefined: it does not say. */
+  /** Parts of the snapshot may contain txns up to this zxid. Undefined if the file does not say. */
   readonly endZxid: number | undefined
 }
 
 const HEADER_BYTES = 16
 const READ_BYTES = 4 * 1024 * 1024
-/** More than any `jute.maxbuffer` lets in. */
+/** The size limit for one record. It is larger than any value of `jute.maxbuffer` allows. */
 const RECORD_BYTES_MAX = 512 * 1024 * 1024
 const SEAL_BYTES = 13
 const DIGEST_BYTES = 20
 const ZXID_BYTES = 8
-/** The longest valid text after the body: a checksum, the digest and the last zxid. */
+/** The most bytes that may follow the znodes: three checksums, the digest and the last zxid. */
 const TRAILER_BYTES_MAX = 3 * SEAL_BYTES + DIGEST_BYTES + ZXID_BYTES
-/** The end of any whole snapshot: the length and text of "/". */
+/** The last bytes of every complete snapshot: the string "/" with its length prefix. */
 const LAST_BYTES = Buffer.from([0, 0, 0, 1, 0x2f])
 
 export async function readSnapshot(
@@ -54,7 +55,7 @@ export async function readSnapshot(
   }
 }
 
-/** Whether the file ends as a snapshot does; a compressed one is believed. */
+/** Whether the file ends like a complete snapshot. A compressed file is assumed to be complete. */
 export async function looksComplete(disk: Disk, snapshot: DataFile): Promise<boolean> {
   if (/\.(gz|snappy)$/.test(snapshot.name)) return true
   return withFile(disk, snapshot.path, 'read', async file => {
@@ -73,12 +74,12 @@ async function* readPieces(file: DiskFile): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** Takes the bytes of a file in pieces; throws on anything that is not a snapshot. */
+/** Decodes a snapshot file chunk by chunk. Throws if the bytes are not a valid snapshot. */
 export class SnapshotDecoder {
   readonly #body: SnapshotBodyReader
   readonly #seals = new Seals()
   #state: SnapshotState | undefined
-  /** What is not read yet of the header, or of what follows the body. */
+  /** The bytes of the file header, or of the trailer after the znodes, that are not parsed yet. */
   #rest: Buffer = Buffer.alloc(0)
   #hasHeader = false
 
@@ -125,7 +126,8 @@ export class SnapshotDecoder {
     const reader = new Reader(this.#rest)
     this.#seals.check(reader)
     let digest: LoadedSnapshot['digest']
-    // Both trailers came later than the format, each with a seal of its own.
+    // Older snapshots lack the digest and the last zxid. If present, each is followed by a
+    // checksum.
     if (reader.remaining >= DIGEST_BYTES + SEAL_BYTES) {
       const zxid = reader.long()
       digest = { zxid, treeDigest: TxnDigest.read(reader).treeDigest }
@@ -143,10 +145,10 @@ export class SnapshotDecoder {
   }
 }
 
-/** The checksum of all that came before, again and again. */
+/** Verifies the checksums ("seals") in a snapshot. Each one covers all bytes before it. */
 class Seals {
   #sum = ADLER32_START
-  /** Of what follows the body. */
+  /** How many bytes of the trailer after the znodes are already included in `#sum`. */
   #summed = 0
 
   add(bytes: Uint8Array): void {

@@ -21,7 +21,7 @@ export const SEAL_MARK = '/'
 
 const NO_DIGEST = new DigestSum()
 
-/** Syncing this much delays other writes by about ten milliseconds. */
+/** The file is synced after this many bytes. Each sync delays other writes by about 10 ms. */
 const SYNC_EACH_BYTES = 4 * 1024 * 1024
 /** The most data that may wait in memory for the disk. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024
@@ -30,8 +30,8 @@ export interface SnapshotWriterRules {
   /** Called for each chunk. If it returns false, the write is aborted with an error. */
   readonly goesOn?: () => boolean
   /**
-   * Whether to write a digest. ZooKeeper reads one only with `digest.enabled`. The default follows
-   * the tree.
+   * Whether to write a digest. ZooKeeper reads one only with `digest.enabled`. The default is the
+   * tree's `digestEnabled`.
    */
   readonly withDigest?: boolean
 }

@@ -25,10 +25,10 @@ export interface FileTxnSnapLogOptions extends DataTreeOptions {
   /** The compression of new snapshots; the default is `none`. Readers detect the format. */
   readonly snapshotCompression?: SnapshotCompression
   /**
-   * By default, an empty directory gets its first snapshot at once. A member of an ensemble sets
-   * this to keep the directory empty until `initialize`, so that a later start still knows that it
-   * has no history. A file `initialize` beside `version-2` overrides this once, and is deleted
-   * (ZooKeeper 3.9 `zookeeper.db.autocreate`).
+   * If true, an empty directory stays empty until the store's method `initialize` is called, so
+   * that a later start still knows that the server has no history. Members of an ensemble set this.
+   * Otherwise the first snapshot is written at once. An operator's file `initialize` beside
+   * `version-2` overrides this once, and is deleted (ZooKeeper 3.9 `zookeeper.db.autocreate`).
    */
   readonly mayStayBlank?: boolean
   /**

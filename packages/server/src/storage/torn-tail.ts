@@ -31,14 +31,14 @@ import type { LogFile } from './log-file.ts'
 import { DamageError } from './persistence-error.ts'
 import { zxidOfTxn } from './txn-bytes.ts'
 
-/** The default of `zookeeper.maxBatchSize`. */
+/** The most txns that ZooKeeper writes per sync, by default (`zookeeper.maxBatchSize`). */
 const JAVA_GROUP_COUNT_MAX = 1000
 /** The size of a Java log is a multiple of 1 KiB. Baton's logs are longer by the header. */
 const JAVA_FILE_STEP_BYTES = 1024
 /** A record header starts with this many zeros, followed by the checksum. */
 const HEAD_ZERO_BYTES = 4
 const CHECKSUM_AT = 4
-/** A nonzero long next to a hole adds at most this many zeros to it. */
+/** A nonzero 64-bit number next to an unwritten sector adds at most this many zero bytes to it. */
 const CHANCE_ZEROS_MAX = 7
 
 /**
@@ -79,7 +79,10 @@ async function damageAt(
   return `but whole records follow at offset ${next}`
 }
 
-/** Finds the first record, starting at `from`, that is too late for the group after `lastZxid`. */
+/**
+ * Returns the offset of the first record from `from` on that ZooKeeper must have written in a later
+ * sync than the txn after `lastZxid`, because too many txns lie in between.
+ */
 async function recordOfLaterGroupOfJava(
   log: LogFile,
   from: number,
@@ -100,7 +103,7 @@ async function recordOfLaterGroupOfJava(
   return undefined
 }
 
-/** True if the checksum matches the bytes from the record header to the last nonzero byte. */
+/** True if only the record's header is damaged: its checksum matches the rest of the log. */
 async function hasOnlyDamagedHeader(log: LogFile, at: number): Promise<boolean> {
   const end = await log.endOfNonZero(at)
   const length = end - at
@@ -117,7 +120,7 @@ async function isUnwritten(log: LogFile, at: number, limit: number): Promise<boo
   if (await headIsUnwritten(log, at, limit)) return true
   if (!(await log.load(at, RECORD_HEAD_BYTES))) return true
   const length = log.lengthAt(at)
-  // An invalid header with no good record after it is leftover data of a torn group.
+  // If no valid record follows, an invalid header is part of an interrupted write.
   if (length === undefined) return isLast
   const end = at + RECORD_HEAD_BYTES + length + 1
   // If a complete record starts inside this one, the length in its header was damaged.
@@ -133,7 +136,7 @@ async function isUnwritten(log: LogFile, at: number, limit: number): Promise<boo
   return hasHole(bytes, at)
 }
 
-/** True if a sector of the record header is zeros, which a written header never is. */
+/** True if the part of the record header in one sector is all zeros, so it was never written. */
 async function headIsUnwritten(log: LogFile, at: number, limit: number): Promise<boolean> {
   const border = sectorOf(at) + SECTOR_BYTES
   const before = border - at

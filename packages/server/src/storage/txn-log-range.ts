@@ -34,7 +34,7 @@ export async function locateInLog(
     else floorZxid = Math.max(floorZxid, at)
     return at <= zxid
   })
-  // The zxids of an epoch have no gaps.
+  // The zxids of an epoch have no gaps, so the history also has `zxid` if it has `zxid + 1`.
   const known = floorZxid === zxid || (nextZxid === zxid + 1 && !isEpochStart(zxid))
   return { known, floorZxid: known ? zxid : floorZxid, nextZxid }
 }

@@ -39,7 +39,7 @@ import { SnapshotReceiver } from './snapshot-receiver.ts'
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024
 const WARN_OF_CLOSED_PORT_MS = 1_500
 const CONNECT_TIMEOUT_MS_MAX = 5_000
-/** The packets with which a leader builds on this server's existing history. */
+/** The packets with which a leader continues this server's history, instead of replacing it. */
 const KEEPS_OWN_HISTORY: ReadonlySet<number> = new Set([PacketType.diff, PacketType.trunc])
 
 export interface ElectedLeader {
@@ -95,7 +95,8 @@ export class Following implements PeerRole {
       sid: quorum.myId,
       observer: isObserver,
       ...limitsOf(context),
-      // Without this flag, a leader would mistake a founding member for a server with a wiped disk.
+      // This tells the leader that the history is empty because the ensemble is new, and not
+      // because the disk was wiped.
       isFounded: !epochs.blank && epochs.current === 0,
       baseZxid: log.store.baseZxid,
       historyLists: begin.historyLists,
@@ -148,7 +149,7 @@ export class Following implements PeerRole {
   }
 
   #onWake(): void {
-    // The leader's packets are not read while our disk is busy, so the leader is not silent.
+    // Reset the leader's timeout while our disk is busy, because we do not read its packets then.
     if (this.#replacing || this.#receiver?.isWaiting === true) this.#run.step({ kind: 'progress' })
     this.#run.step({ kind: 'tick' })
     this.#context.endTurn()
@@ -198,7 +199,8 @@ export class Following implements PeerRole {
   }
 
   /**
-   * Warns of a likely typo in a `server.N` line, since an elected leader opens its port at once.
+   * Warns if the leader's quorum port stays closed. An elected leader opens it at once, so the
+   * likely cause is a typo in a `server.N` line.
    */
   #warnOfClosedPort(code: string): void {
     const { runtime, logger } = this.#context
@@ -310,7 +312,10 @@ export class Following implements PeerRole {
     this.#reconnectIfTypeChanged()
   }
 
-  /** A learner says in its first packet whether it is an observer, so a change needs a new link. */
+  /**
+   * Reconnects to the leader if this server has changed between follower and observer. A learner
+   * can announce its type only in the first packet of a connection.
+   */
   #reconnectIfTypeChanged(): void {
     const { isObserver } = this.#context.lists
     if (isObserver === (this.name === 'observing')) return
@@ -325,7 +330,7 @@ export class Following implements PeerRole {
   async #saveLists(effect: SaveLists): Promise<void> {
     this.#cnxn?.pause()
     await this.#disk.saveLists(effect)
-    // In any other phase the history is being replaced, and that resumes the connection at its end.
+    // Resume reading only for a DIFF. After TRUNC or SNAP, it resumes once the history is replaced.
     if (this.#core.state.phase === 'synchronizing') this.#cnxn?.resume()
   }
 
@@ -346,8 +351,8 @@ export class Following implements PeerRole {
       if (!(error instanceof TruncationError)) throw error
       return this.#requestSnapshot(error.message)
     }
-    // Txns that were already applied can only be undone by reloading the tree from disk.
     this.#context.lists.onTruncated(zxid)
+    // Txns that were already applied can only be undone by reloading the tree from disk.
     if (serving.tree.lastProcessedZxid > zxid) {
       log.clear()
       const { tree, sessions } = await log.store.reload()
@@ -357,7 +362,7 @@ export class Following implements PeerRole {
     this.#cnxn?.resume()
   }
 
-  /** Ends the role, so that the next attempt forces the leader to send a snapshot. */
+  /** Disconnects from the leader, so that the next connection can force it to send a snapshot. */
   #requestSnapshot(why: string): void {
     this.#needsSnapshot = !this.#core.state.hasRequestedSnapshot
     this.#onEnd(
@@ -380,7 +385,7 @@ export class Following implements PeerRole {
     void this.#disk.attempt(this.#install(zxid, this.#receiver))
   }
 
-  /** Installs the snapshot. Nothing changes if the role ends before the transfer is complete. */
+  /** Installs the leader's snapshot. If the transfer is interrupted, nothing changes. */
   async #install(zxid: number, receiver: SnapshotReceiver): Promise<void> {
     const { log } = this.#context
     await log.settle()
@@ -400,7 +405,7 @@ export class Following implements PeerRole {
     this.#cnxn?.resume()
   }
 
-  /** True if the leader's tree may be unrelated to ours, so our files are kept (`founding.ts`). */
+  /** True if our files must be backed up, as the leader's tree may be unrelated (`founding.ts`). */
   async #keepsOldFiles(next: DataTree): Promise<boolean> {
     const { serving, ownHistory, founding } = this.#context
     if (this.#leaderSentFoundingTime || haveCommonZnode(serving.tree, next)) return false
@@ -451,7 +456,8 @@ export class Following implements PeerRole {
   }
 
   #onRevalidated(data: Buffer): void {
-    // An effect handler must not throw.
+    // Use `decodeIfValid`, because an exception here would escape into the Zab state machine's
+    // loop.
     const said = decodeIfValid(Revalidated, data)
     if (said === undefined)
       return this.#onEnd('the leader sent a REVALIDATE packet that cannot be read')

@@ -37,9 +37,9 @@ import { synchronizeLearner } from './synchronize-learner.ts'
 interface Learner {
   readonly id: number
   readonly cnxn: LearnerCnxn
-  /** The latest ACK that has not been passed to the core yet. It covers all earlier proposals. */
+  /** The latest ACK that the `Leader` state machine has not seen. It covers earlier proposals. */
   ack: QuorumPacket | undefined
-  /** The number of packets that will be sent together at the end of this turn. */
+  /** The number of packets that will be sent together at the end of this event loop iteration. */
   unsentCount: number
 }
 
@@ -59,7 +59,7 @@ export class Leading implements PeerRole {
   readonly #run: CoreRunner<LeaderInput, LeaderEffect>
   /** The quorum configuration that elected this leader. */
   readonly #list: QuorumVerifier
-  /** True if the history was written under another configuration than this leader's. */
+  /** True if the leader's txns were written under another quorum configuration than its own. */
   readonly #changesList: boolean
   readonly #onEnd: (reason: string) => void
   readonly #learners = new Map<number, Learner>()
@@ -102,7 +102,7 @@ export class Leading implements PeerRole {
     return this.#core.state.phase === 'broadcast'
   }
 
-  /** The core's state, for status reports and tests. */
+  /** The state of the `Leader` state machine, for status reports and tests. */
   get state(): Leader['state'] {
     return this.#core.state
   }
@@ -140,13 +140,14 @@ export class Leading implements PeerRole {
     })
   }
 
-  /** Starts the core, so that a leader that is a quorum by itself serves at once. */
+  /** Starts the `Leader` state machine, so that a leader that is a quorum alone serves at once. */
   begin(): void {
     this.#run.step({ kind: 'tick' })
   }
 
   /**
-   * True if this server's disk is full while the followers keep logging. One of them should lead.
+   * True if this leader's disk is full while its followers keep logging. It should then step down,
+   * so that a follower can lead.
    */
   get #isBehindWithFullDisk(): boolean {
     const { fullDisk, log, serving } = this.#context
@@ -237,7 +238,7 @@ export class Leading implements PeerRole {
     await this.#disk.settle()
   }
 
-  /** Collects the ACKs of one read, so that the core looks for a quorum only once. */
+  /** Handles a learner's packet. ACKs that arrive together are merged, to check the quorum once. */
   #onPacket(learner: Learner, packet: QuorumPacket): void {
     const { ack } = learner
     if (packet.type === PacketType.ack && counterOf(packet.zxid) > 0) {
@@ -342,7 +343,8 @@ export class Leading implements PeerRole {
   get #ensemble(): Ensemble {
     const { lists, quorum } = this.#context
     return {
-      // Ask the core first: a request that waited for a `reconfig` runs before `lists` is updated.
+      // Prefer the state machine's configuration, because `lists` may not show the last `reconfig`
+      // yet when a request that waited for it runs.
       list: () => this.#core.state.list ?? lists.own,
       isChanging: () => this.#core.state.change !== null,
       isInSync: list => list.containsQuorum(new Set([quorum.myId, ...this.#syncedFollowers])),
@@ -371,7 +373,7 @@ export class Leading implements PeerRole {
 
   // Client requests that learners forward
 
-  /** Closes the learner if its packet is malformed, because an effect handler must not throw. */
+  /** Handles a REQUEST, REVALIDATE or PING. A malformed one closes the learner and never throws. */
   #onLearnerPacket(id: number, packet: QuorumPacket): void {
     const learner = this.#learners.get(id)
     if (learner === undefined || this.#proposer === undefined) return
@@ -422,7 +424,7 @@ export class Leading implements PeerRole {
   }
 }
 
-/** Returns the founding time of the ensemble. A leader with an empty history founds it now. */
+/** Returns when the ensemble was first formed. For a leader without a history, that is now. */
 function foundedAtMs(
   { founding, runtime }: PeerContext,
   { lastLoggedZxid }: History,

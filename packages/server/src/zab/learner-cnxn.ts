@@ -146,7 +146,7 @@ export class LearnerCnxn {
     }
   }
 
-  /** Writes the packets of this turn to the connection. */
+  /** Writes the buffered packets to the connection. */
   flush(): void {
     const output = this.#output
     if (output === undefined || this.#streaming || this.#closed) return

@@ -46,14 +46,15 @@ export interface PeerContext {
   /** Stops the server after a disk error. */
   readonly fail: (error: Error) => void
   /**
-   * Flushes all connections and starts a log sync. Call it after each turn in which a role acted.
+   * Flushes all connections and starts a log sync. The leader or learner must call it after it has
+   * handled a batch of input.
    */
   readonly endTurn: () => void
 }
 
 /**
  * The last txns of this server's log, which may not have been applied at startup. Call `catchUp`
- * before using the tree or the sessions. This work is saved if the leader sends a snapshot.
+ * before using the tree or the sessions. If the leader sends a snapshot, they need not be applied.
  */
 export interface OwnHistory {
   catchUp(): void
@@ -61,12 +62,12 @@ export interface OwnHistory {
   giveUp(): void
 }
 
-/** The input that a role starts with. */
+/** What a server needs to know when it begins to lead, follow or observe. */
 export interface RoleBegin {
   readonly history: History
-  /** The configurations that the history was written under. */
+  /** The quorum configurations under which this server's txns were written. */
   readonly historyLists: readonly QuorumVerifier[]
-  /** True if this server and the quorum of the election have no data. */
+  /** True if neither this server nor the quorum that elected the leader has any data. */
   readonly founding: boolean
   /** The learner asks for a snapshot if the leader still has this epoch (see `founding.ts`). */
   readonly snapshotRequestEpoch?: number | undefined
@@ -93,7 +94,8 @@ export function initConfig(
 ): void {
   const data = tree.get(CONFIG_PATH)?.data
   const stored = Buffer.from(data ?? []).toString()
-  // A snapshot may hold a `reconfig` that is not committed yet. The initial version is not one.
+  // Treat the configuration in the snapshot as logged, because its `reconfig` may be uncommitted.
+  // The initial configuration comes from no `reconfig`, so it is skipped.
   if (readQuorumText(stored)?.version !== INITIAL_VERSION) lists.onLogged(data)
   lists.recount({ lastLoggedZxid: lastZxid, currentEpoch: epochs.current })
   const { text, version } = reportedList(lists.current, config)

@@ -55,13 +55,13 @@ import type { ServerLists } from '../core/membership/server-lists.ts'
 
 export interface QuorumPeerOptions {
   readonly context: PeerContext
-  /** Called when this server has been looking for so long that read-only mode may begin. */
+  /** Called when this server has had no leader for so long that read-only mode may begin. */
   readonly onMinority: () => void
   /** Called when the election ends. */
   readonly onMinorityEnds: () => void
 }
 
-/** Learners that finish their election before we do wait for our result, up to this many. */
+/** At most this many learners may connect and wait while this server is still in the election. */
 const EARLY_LEARNERS_MAX = 64
 const MINORITY_MS_MIN = 2_000
 /** The backoff before reconnecting to a leader that keeps refusing this server. */
@@ -158,7 +158,7 @@ export class QuorumPeer {
     return { verifier, historyLists, observer, lendsVote, configText: own.text }
   }
 
-  /** Recomputes the configurations that count, and passes them to the election. */
+  /** Recomputes the configurations in which a quorum is needed, and passes them to the election. */
   #countLists(): void {
     const { epochs, log } = this.#context
     this.#lists.recount({ lastLoggedZxid: log.lastLoggedZxid, currentEpoch: epochs.current })
@@ -192,7 +192,7 @@ export class QuorumPeer {
 
   /** Returns the ids of the connected servers that abstain, including this one. */
   abstaining(): readonly number[] {
-    // During a configuration change, servers also abstain just because they are not candidates.
+    // Report none during a configuration change, when servers with data can abstain too.
     if (this.#lists.isChanging) return []
     const own = this.#election.state.abstaining ? [this.#context.quorum.myId] : []
     return [...own, ...this.#abstaining].sort((a, b) => a - b)
@@ -246,7 +246,8 @@ export class QuorumPeer {
 
   #look(): void {
     const { logger, runtime, config } = this.#context
-    // Servers that still abstain will say so again. The others may have received data since.
+    // Forget which servers abstained, because they may have received data since. Those that still
+    // abstain will say so again.
     this.#abstaining.clear()
     this.#countLists()
     const own = this.#ownVote()
@@ -303,10 +304,10 @@ export class QuorumPeer {
     this.#abstaining.delete(sid)
     this.#lists.onDisconnected(sid)
     const role = this.#role instanceof Following && this.#leader === sid ? this.#role : undefined
-    // The server is not gone as long as our connection to its quorum port is open.
+    // A peer counts as down only if it refuses connections and we are not on its quorum port.
     if (!refused || role?.isLinked === true) return
     this.#stepElection({ kind: 'gone', sid })
-    // The leader died after the election, before this server could connect to it.
+    // If that server is our leader, it died before we could connect to it, so stop following it.
     if (role !== undefined) this.#endRole(`server ${sid} is gone`, role)
   }
 
@@ -394,7 +395,7 @@ export class QuorumPeer {
     await this.#context.log.settle()
   }
 
-  /** Called when the role starts to serve. LOOKING peers are sent its vote from now on. */
+  /** Called when this server starts to serve. From now on, it tells LOOKING peers the leader. */
   onRoleServing(): void {
     const role = this.#role
     if (role === undefined || this.#leader === undefined) return

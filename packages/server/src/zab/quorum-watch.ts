@@ -37,13 +37,13 @@ const WORDS: Readonly<Record<string, string>> = {
 const NEW =
   'cannot vote. A server has no vote if it is new in the list, or if it has no data while others do (start ' +
   'all servers; a server without a vote follows as soon as there is a leader)'
-/** For when all servers are connected, but those with data are not a majority. */
+/** The warning if all servers are connected, but those with data are not a majority. */
 const LOST =
   'started without data, and the servers with data are too few to elect a leader. Their ' +
   'logs say whether they need servers of an earlier list. If the missing data is lost for ' +
   'good, create an empty file `initialize` in dataDir on enough empty servers to form a ' +
   'majority with the others, and restart those empty servers while the others run'
-/** For when no server has data and `db.autocreate=false` is set. */
+/** The warning if no server has data and `db.autocreate=false` is set. */
 const EMPTY =
   'started without data and cannot vote, because a disk may have been lost (start all ' +
   'servers; if the ensemble is new, create an empty file `initialize` in dataDir on each ' +

@@ -15,7 +15,7 @@ export class RoleDisk {
   readonly #onFull: () => void
   readonly #underWay = new Set<Promise<void>>()
 
-  /** `founding` is true if a majority of servers without data is founding an ensemble. */
+  /** `founding` is true if a majority of servers without data is starting a new ensemble. */
   constructor(
     context: PeerContext,
     founding: boolean,
@@ -35,7 +35,10 @@ export class RoleDisk {
     return known
   }
 
-  /** Like `run`, for work that changes nothing if the disk is full. The next role retries it. */
+  /**
+   * Like `run`, for disk work that changes nothing if the disk is full. The work is then repeated
+   * after the next election.
+   */
   attempt(work: Promise<void>): Promise<void> {
     return this.run(
       work.catch((error: unknown) => {
@@ -51,7 +54,7 @@ export class RoleDisk {
     await Promise.all(this.#underWay)
   }
 
-  /** Saves the configurations that the leader counts, and the founding time of its ensemble. */
+  /** Saves the leader's quorum configurations, and the time at which its ensemble was formed. */
   saveLists({ epoch, lists, foundedAtMs }: SaveLists): Promise<void> {
     const { served, founding } = this.#context
     return this.#save({ kind: 'listsSaved' }, async () => {
@@ -69,7 +72,8 @@ export class RoleDisk {
         await epochs.found()
       }
       if (which === 'accepted') return epochs.saveAccepted(epoch)
-      // A server that completes an epoch is no longer blank, even if the history is still empty.
+      // Write the first snapshot, so that a completed epoch without txns does not look like a lost
+      // disk.
       await log.store.initialize()
       await epochs.saveCurrent(epoch)
     })

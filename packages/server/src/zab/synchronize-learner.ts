@@ -121,7 +121,8 @@ function stream(
 }
 
 /**
- * Runs a transfer, or throws if too many are running; the learner retries (`LearnerSyncThrottler`).
+ * Runs a snapshot or log transfer to a learner. Throws if too many transfers are running, and the
+ * learner then retries (ZooKeeper's `LearnerSyncThrottler`).
  */
 async function throttled(
   { syncs, serving }: PeerContext,
@@ -143,9 +144,9 @@ async function throttled(
 }
 
 /**
- * Sends a snapshot. The tree is behind `upToZxid` if a new leader has not applied all of its log;
- * the missing txns then follow. It is ahead if commits have continued meanwhile. The learner then
- * applies some txns twice, which is harmless.
+ * Sends a snapshot of the tree. If a new leader has not applied all of its log, the tree is behind
+ * `upToZxid`, and the missing txns follow the snapshot. If commits have continued meanwhile, the
+ * tree is ahead. The learner then applies some txns twice, which is harmless.
  */
 async function sendTree(
   context: PeerContext,

@@ -34,10 +34,12 @@ export interface TreeComparisonOptions {
   readonly recent: CommittedLog
 }
 
-/** A digest that is being maintained. */
+/** The tree whose digest is currently kept up to date for comparisons. */
 interface Kept {
   readonly tree: DataTree
-  /** A snapshot stops digest maintenance when it ends, so a new count means starting again. */
+  /**
+   * The number of snapshots so far. Each one stops the digest's updates, which must then restart.
+   */
   readonly snapshotCount: number
   isWhole: boolean
 }
@@ -68,7 +70,7 @@ export class TreeComparison {
   compare(data: Uint8Array | null): void {
     const nowMs = this.#options.clock.now()
     if (data !== null) this.#lastDigestMs = nowMs
-    // A leader that never sends a digest is a Java server.
+    // A Java leader sends no digest in its PINGs. Assume one if no digest has arrived for a while.
     const isSilent = nowMs - this.#lastDigestMs > 2 * EACH_MS
     const tree =
       data !== null || (isSilent && this.#isTime) ? this.#maintain() : this.#stopMaintaining()
@@ -101,7 +103,7 @@ export class TreeComparison {
   #stopMaintaining(): undefined {
     const kept = this.#kept
     this.#kept = undefined
-    // A running snapshot needs the digest, and stops maintaining it when it ends.
+    // Keep updating the digest while a snapshot runs. The snapshot stops the updates when it ends.
     if (kept !== undefined && !this.#options.store.isSnapshotting) kept.tree.followDigest(false)
   }
 

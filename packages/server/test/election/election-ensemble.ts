@@ -1,4 +1,4 @@
-/** Simulated servers that only hold elections, with the real election port and core. */
+/** Simulated servers that only hold elections, with the real election port and state machine. */
 import type { Address, Runtime } from '@baton/runtime'
 import { Simulation, type SimProcess } from '@baton/simulation'
 import { QuorumCnxnManager } from '../../src/election/quorum-cnxn-manager.ts'
@@ -22,7 +22,7 @@ export function peersOf(verifier: QuorumVerifier): Map<number, Address> {
   return new Map([...verifier.servers.keys()].map(sid => [sid, addressOf(sid)]))
 }
 
-/** One server process, with its core, its election port and a timer. */
+/** One simulated server process, with its election state machine, election port and timer. */
 export class Elector {
   readonly sid: number
   readonly core: FastLeaderElection
@@ -104,7 +104,7 @@ export class ElectionEnsemble {
     this.electors.delete(sid)
   }
 
-  /** Imitates Zab after a wrong result: a server without a quorum or a leader looks again. */
+  /** Imitates Zab's timeouts: a server without a quorum or a leader starts a new election. */
   supervise(everyMs: number, untilMs: number): void {
     for (let at = everyMs; at < untilMs; at += everyMs) {
       this.sim.schedule(at, () => {

@@ -49,7 +49,7 @@ export async function log(store: FileTxnSnapLog, txns: readonly MadeTxn[]): Prom
 /** A clock that only supports `afterTurn`. */
 export const turns = { afterTurn: (run: () => void) => void setImmediate(run) }
 
-/** Installs `tree` as a leader sends it, in one stream. */
+/** Installs `tree` in the store as if a leader had sent it as a snapshot. */
 export async function install(
   store: FileTxnSnapLog,
   { tree, sessions = new Map() }: { tree: DataTree; sessions?: Map<bigint, number> },
@@ -68,7 +68,7 @@ export async function install(
       if (result.done) received = result
       await room
     }
-    // Do not use real event loop turns, because this may run in a simulated process.
+    // Run callbacks at once, because a simulated process must not use the real event loop.
     const clock = { afterTurn: (run: () => void) => run() }
     await writeSnapshotStream(tree, sessions, { clock, send })
     return received

@@ -1,4 +1,4 @@
-/** Helpers for tests of held connections in `ServingWorld`. */
+/** Helpers for tests of client connections that stay open during an election. */
 import { Reader, ReplyHeader, WatcherEvent, Xid } from '@baton/jute'
 import type { RawClient } from './raw-client.ts'
 import type { FakeRole, ServingWorld } from './serving-world.ts'

@@ -48,7 +48,7 @@ export interface FollowOptions {
   readonly onSubmit?: (request: Request) => void
   /** Whether the server has missed an epoch, and whether that epoch's leader served clients. */
   readonly missed?: 'served' | 'not served'
-  /** Whether the leader is a Java server, which does not log session claims. */
+  /** Whether the leader is a Java server, which logs no txn when a session moves. */
   readonly java?: boolean
 }
 

@@ -1,4 +1,4 @@
-/** Election cores that are connected by in-memory queues. The test chooses the delivery order. */
+/** Election state machines, connected by in-memory queues. The test picks the delivery order. */
 import { FastLeaderElection } from '../../src/core/election/fast-leader-election.ts'
 import type { ElectionEffect, ElectionInput } from '../../src/core/election/fast-leader-election.ts'
 import {

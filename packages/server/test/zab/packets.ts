@@ -1,4 +1,4 @@
-/** Packets as peers would send them, for tests of the cores. */
+/** Packets as peers would send them, for tests of the leader's and follower's state machines. */
 import { AckEpoch, encode, LearnerInfo, PacketType, type QuorumPacket } from '@baton/jute'
 import type { LeaderEffect, FollowerEffect } from '../../src/core/zab/inputs-and-effects.ts'
 import { majority } from '../../src/core/membership/quorum-verifier.ts'

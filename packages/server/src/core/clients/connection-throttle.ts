@@ -24,7 +24,7 @@ export class ConnectionThrottle {
   constructor(limits: ConnectionThrottleValues, nowMs: number, random: Pick<Random, 'int'>) {
     this.#limits = limits
     this.#random = random
-    // The configured numbers count global sessions, so scale them by that weight.
+    // The settings are in units of global sessions, so multiply them by a global session's weight.
     const weight = limits.throttleWeighs ? this.#weightOf('global') : 1
     this.#tokensMax = limits.throttleTokens * weight
     this.#refill = limits.throttleFillCount * weight

@@ -18,7 +18,7 @@ import type { ElectionState } from './election-state.ts'
 import { ABSTAINING_ZXID, isLaterVote } from './vote.ts'
 import type { Vote } from './vote.ts'
 
-/** Returns the vote of a blank server, or undefined if it must abstain. */
+/** Returns the vote of a server that started without data, or undefined if it must abstain. */
 export function chooseVoteWhenBlank(
   { own, round, heard }: ElectionState,
   voterCount: number,
@@ -26,10 +26,10 @@ export function chooseVoteWhenBlank(
   if (heard.size + 1 < voterCount) return undefined
   let best = own
   for (const ballot of heard.values()) {
-    // The ensemble of that leader may have written since this vote.
+    // Abstain if the sender already has a leader, because that ensemble may have newer writes.
     if (ballot.state !== 'looking' && ballot.peerEpoch > 0) return undefined
     if (ballot.zxid === ABSTAINING_ZXID) continue
-    // Another server votes for this one because of a history that this one has lost.
+    // A vote for this server with a newer history than its own shows that it has lost data.
     const isLost = ballot.leader === own.leader && isLaterVote(ballot, own)
     if (isLost || ballot.electionEpoch !== round || epochOf(ballot.zxid) > 0) return undefined
     if (isLaterVote(ballot, best)) best = ballot

@@ -6,11 +6,14 @@ import type { Ballot, Notification, PeerState, Vote } from './vote.ts'
 export interface ElectionOptions {
   readonly sid: number
   readonly observer: boolean
-  /** Makes a server with `observer` set repeat the best vote that it has received. */
+  /** If true, an observer sends the best vote that it has received, although it has none itself. */
   readonly lendsVote?: boolean
-  /** The joint verifier of all configurations that count on this server (`jointly`). */
+  /** Requires a quorum in each quorum configuration that applies to this server (`jointly`). */
   readonly verifier: QuorumVerifier
-  /** The configurations that the history was written under. Every leader must count them too. */
+  /**
+   * The quorum configurations under which this server's txns were written. A new leader needs a
+   * quorum in each of them too.
+   */
   readonly historyLists?: readonly QuorumVerifier[]
   /** How long to wait for a better vote after a quorum agrees (`fastleader.finalizeWait`). */
   readonly finalizeWaitMs: number
@@ -23,12 +26,13 @@ export interface ElectionOptions {
 
 export type ElectionInput =
   /**
-   * Starts a round.
+   * Starts a round of the election.
    * - `zxid` is the last logged zxid, or -1 if the server must not vote at all (an empty data
    *   directory with `db.autocreate=false`).
    * - `blank` means that the data directory was empty and had no `initialize` file.
    * - `promised` means that the server has accepted an epoch, so other servers have a history.
-   * - `mayLead` is false if it only votes for others. That may change at `lookAgainAt`.
+   * - `mayLead` is false if the server votes only for other servers. That may change at the time
+   *   `lookAgainAt`.
    */
   | {
       readonly kind: 'look'
@@ -40,11 +44,11 @@ export type ElectionInput =
       readonly lookAgainAt?: number | undefined
     }
   | { readonly kind: 'notification'; readonly from: number; readonly message: Notification }
-  /** The server's election and quorum connections closed, and it refused a new connection. */
+  /** Server `sid` is down: its connections have closed, and it has refused a new connection. */
   | { readonly kind: 'gone'; readonly sid: number }
-  /** The server is connected again. */
+  /** Server `sid` is connected to this server again. */
   | { readonly kind: 'present'; readonly sid: number }
-  /** This server took a role, or its epoch changed. It gives this answer to others from now on. */
+  /** This server took a role or a new epoch. It answers notifications with this state and vote. */
   | { readonly kind: 'settled'; readonly state: PeerState; readonly vote: Vote }
   | { readonly kind: 'tick' }
 
@@ -54,10 +58,10 @@ export type ElectionEffect =
       readonly kind: 'elected'
       readonly state: 'leading' | 'following' | 'observing'
       readonly vote: Vote
-      /** True if this server and its quorum have no data, so they found a new ensemble. */
+      /** True if neither this server nor its quorum has data, so that they start a new ensemble. */
       readonly founding: boolean
     }
-  /** No leader was found by `lookAgainAt`. The driver must pass in a new `look`. */
+  /** No leader was elected by the time `lookAgainAt`. The caller must start a new round. */
   | { readonly kind: 'lookAgain' }
 
 export interface ElectionState {
@@ -71,9 +75,9 @@ export interface ElectionState {
   proposal: Vote
   blank: boolean
   mayLead: boolean
-  /** True if this server is blank and another server has data. */
+  /** True if this server started without data, and has learned that another server has data. */
   knowsHistory: boolean
-  /** On a blank server, the last ballot of each voter that is not gone (`blank-vote.ts`). */
+  /** The last ballot of each voter that is not down. Only a server without data records them. */
   heard: Map<number, Ballot>
   abstaining: boolean
   /** The ballots of this round by sender, including ours (Java's `recvset`). */
@@ -84,12 +88,12 @@ export interface ElectionState {
    */
   established: Map<number, Ballot>
   /**
-   * True once we have heard of an ensemble with data whose leader is in none of our configurations.
-   * It stays true without further reports, since the only server that is in both configurations may
-   * just be restarting.
+   * True once this server has heard of an ensemble that has data and whose leader is in none of our
+   * quorum configurations. It is not reset when the reports stop, because the only server that
+   * belongs to both ensembles may just be restarting.
    */
   isBesideEnsemble: boolean
-  /** The configuration of each server, as text. */
+  /** The quorum configuration that each server sent in its last notification, as text. */
   lists: Map<number, string>
   /** LOOKING ballots that voters sent while we were not looking, with their arrival times. */
   early: Map<number, { readonly ballot: Ballot; readonly at: number }>

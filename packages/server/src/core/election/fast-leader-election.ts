@@ -62,7 +62,10 @@ export type { ElectionEffect, ElectionInput, ElectionOptions, ElectionState }
 /** No election has this many rounds. A higher number is garbage and would soon lose precision. */
 const ROUND_MAX = 2 ** 48
 
-/** An early ballot is ignored after this time. A sender that is still looking repeats it. */
+/**
+ * A ballot that arrived before this server began its election is ignored after this time. That is
+ * harmless, because a sender that is still looking repeats its ballot.
+ */
 const EARLY_MS_MAX = 1_000
 const NEVER = Number.POSITIVE_INFINITY
 const LOOK_AGAIN: readonly ElectionEffect[] = [{ kind: 'lookAgain' }]
@@ -84,7 +87,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     this.state = state
   }
 
-  /** Sets the quorum configurations that count from the next round on. */
+  /** Sets the quorum configurations in which a quorum is needed, from the next round on. */
   count(
     lists: Pick<
       ElectionOptions,
@@ -212,13 +215,15 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     if (!looks) return this.#onEstablished(from, message)
     const isChoice = verifier.voters.has(from) && verifier.voters.has(message.leader)
     if (isChoice) return this.#onLookingBallot(from, copyBallot(message))
-    // The sender has data, so an ensemble already exists, even though it has no leader now.
+    // If the sender has data, an ensemble already exists, even though it has no leader now. Record
+    // that, so that this server does not start a new, empty ensemble.
     if (hasHistory(message)) {
       state.established.set(from, copyBallot(message))
       state.isBesideEnsemble ||= !verifier.voters.has(message.leader)
     }
     if (!verifier.voters.has(from)) {
-      // A server in a higher round ignores our vote, and a Java server would reply to it forever.
+      // Do not reply to a sender in a higher round. It would ignore our vote, and a Java server
+      // would answer each reply, so the exchange would never end.
       const takes = message.electionEpoch <= state.round
       if (takes && !this.#options.observer) this.#recipients.add(from)
     }
@@ -253,7 +258,8 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * Lets a server that is not a candidate stop abstaining once it has another server to vote for.
+   * Ends the abstention of a server that may not lead itself, if `ballot` names a server that it
+   * can vote for. Returns whether the abstention ended.
    */
   #beginsToVote(ballot: Ballot): boolean {
     const { state } = this
@@ -284,13 +290,16 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
       this.#propose(ballot)
       this.#announce()
     } else if (isNews && !observer) {
-      // Reply only once per vote. If weights differ between configurations, both could reply
-      // forever.
+      // Reply only once to each vote. If two servers have different weights in their
+      // configurations, they could otherwise reply to each other forever.
       this.#recipients.add(from)
     }
   }
 
-  /** Makes a blank server abstain once another server has data (exception: `blank-vote.ts`). */
+  /**
+   * Makes a server that started without data abstain once it learns that another server has data.
+   * `blank-vote.ts` describes the one exception.
+   */
   #abstainIfBlank(from?: number, ballot?: Ballot): void {
     const { state } = this
     if (!state.blank || state.own.zxid === ABSTAINING_ZXID) return
@@ -312,12 +321,13 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const { voters } = this.#options.verifier
     const ballot = copyBallot(message)
     if (ballot.state === 'observing') return
-    // Only a leader names itself. A Java server briefly breaks this rule between setting its state
-    // and its vote, so ignore the message; it will be asked again.
+    // A server names itself as the leader exactly when it is LEADING. A Java server briefly breaks
+    // this rule while it changes its state. Ignore such a message, because we will ask again.
     if ((ballot.state === 'leading') !== (ballot.leader === from)) return
     this.#abstainIfBlank(voters.has(from) ? from : undefined, ballot)
     if (!voters.has(ballot.leader)) {
-      // We cannot follow an unknown leader, but we must not found a second ensemble beside it.
+      // We cannot follow a leader that is not in our configuration. Record its ensemble anyway, so
+      // that we do not start a second one.
       state.established.set(from, ballot)
       state.isBesideEnsemble ||= hasHistory(ballot)
       return
@@ -336,10 +346,9 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   }
 
   /**
-   * True if a quorum of `ballots` names the same leader as `ballot`. The quorum may be one of the
-   * leader's configuration or, if this server has data, one of ours. A blank server may have voted
-   * before it lost its disk, so only a quorum of the leader's configuration proves that there is no
-   * other leader.
+   * True if a quorum of `ballots` names the same leader as `ballot`. A quorum of the leader's
+   * configuration is always enough. A quorum of our own configuration is enough only if this server
+   * started with data. Otherwise it may have voted for another leader before it lost its disk.
    */
   #names(ballots: ReadonlyMap<number, Ballot>, ballot: Ballot): boolean {
     const { verifier, sid } = this.#options
@@ -347,7 +356,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const sids = sidsOf(ballots, one => supports(one, ballot))
     const list = readQuorumText(lists.get(ballot.leader) ?? '')
     if (list === undefined) return verifier.containsQuorum(sids)
-    // A server without data and without a vote in that configuration can trust the leader alone.
+    // This server needs no quorum if it has no data and is no voter in the leader's configuration.
     if (!hasHistory(own) && !list.voters.has(sid)) return true
     return list.containsQuorum(sids) || (!blank && verifier.containsQuorum(sids))
   }
@@ -452,13 +461,14 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     state.decideAt ??= this.#now + finalizeWaitMs
     const settled = [...verifier.voters].every(sid => sids.has(sid) || state.gone.has(sid))
     if (!settled && this.#now < state.decideAt) return
-    // Blank servers that elect a blank leader found an ensemble. Joining a leader is not founding.
+    // Servers without data that elect a leader without data start a new ensemble. This is the only
+    // place where that happens: a server that joins an existing leader starts none.
     this.#decide(state.proposal, state.blank && founds)
   }
 
   /**
-   * Returns the configurations that `leader` will count, as far as we know. Electing it with a
-   * smaller quorum would leave its followers waiting in vain.
+   * Returns a verifier for the quorum that `leader` will need before it can serve, as far as we
+   * know. If a smaller quorum elected that leader, its followers would wait in vain.
    */
   #countedBy(leader: number): QuorumVerifier {
     const { sid, verifier, historyLists = [] } = this.#options

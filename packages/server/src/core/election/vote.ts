@@ -10,7 +10,7 @@
 /** The state that a server reports in its notifications. */
 export type PeerState = 'looking' | 'following' | 'leading' | 'observing'
 
-/** `zxid` is the candidate's last logged zxid, and `peerEpoch` is its `currentEpoch`. */
+/** A vote for the server `leader`, with its last logged zxid and its `currentEpoch`. */
 export interface Vote {
   readonly leader: number
   readonly zxid: number

@@ -12,7 +12,10 @@ export interface ClientPlace {
   readonly clientsOnLoopback: boolean
 }
 
-/** `configured` is the address from zoo.cfg. It applies if the server's line has no client port. */
+/**
+ * Returns the address of this server's client port. It comes from the server's `server.N` line, or
+ * from `configured` (zoo.cfg) if that line has no client port.
+ */
 export function clientPlace(
   configured: ClientPlace,
   { servers }: Pick<QuorumVerifier, 'servers'>,

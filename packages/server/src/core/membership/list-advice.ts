@@ -8,11 +8,11 @@ import { jointLists } from './served-lists.ts'
 
 export interface ListView {
   readonly sid: number
-  /** This server's configuration. */
+  /** This server's quorum configuration. */
   readonly own: QuorumVerifier
-  /** The configurations that this server's history was written under. */
+  /** The quorum configurations under which this server's txns were written. */
   readonly historyLists: readonly QuorumVerifier[]
-  /** The configuration of each connected server. */
+  /** The quorum configuration of each connected server. */
   readonly others: ReadonlyMap<number, QuorumVerifier>
   /** Servers that have no data and no leader. */
   readonly blank: ReadonlySet<number>
@@ -26,7 +26,7 @@ export interface Advice {
   readonly isDue: boolean
 }
 
-/** Returns advice for a server that starts to lead. */
+/** Returns what a new leader logs for the operator while the quorum configuration changes. */
 export function adviceToLeader(view: ListView): Advice | undefined {
   const { own, historyLists } = view
   if (jointLists(own, historyLists).length === 1) return undefined
@@ -35,7 +35,7 @@ export function adviceToLeader(view: ListView): Advice | undefined {
   return next === '' ? { text, isDue: false } : { text: `${text}: ${next}`, isDue: true }
 }
 
-/** Returns advice for a server that starts to follow `leader`. */
+/** Returns what a new learner of `leader` logs for the operator during a membership change. */
 export function adviceToLearner(view: ListView, leader: number): Advice | undefined {
   const { sid, own, historyLists, others } = view
   const list = others.get(leader)
@@ -61,8 +61,8 @@ export function adviceToLearner(view: ListView, leader: number): Advice | undefi
 }
 
 /**
- * Explains why no server with our configuration can succeed a leader that uses `list`. The text
- * ends where the remedy is appended. Returns undefined if there is no obstacle.
+ * Explains why no server with our quorum configuration can take over from a leader that has the
+ * configuration `list`. The caller appends the remedy. Returns undefined if there is no obstacle.
  */
 function describeObstacle(
   { sid, own, others, blank }: ListView,
@@ -86,10 +86,13 @@ function describeObstacle(
   )
 }
 
-/** The old servers must keep running until then, because their majority is needed. */
+/** Tells the operator when the removed servers may stop. Until then their majority is needed. */
 const ONCE_SERVED = ' once a server logs that the new list applies from now on'
 
-/** Lists the steps that remain until all servers have our configuration. The leader comes last. */
+/**
+ * Describes the restarts and stops that remain until all servers have our quorum configuration. The
+ * leader is listed last.
+ */
 function describeRemainingSteps({ own, others }: ListView, leader = -1): string {
   const old = [...others]
     .filter(([, list]) => !sameQuorums(list, own))

@@ -14,7 +14,10 @@ export interface ListText extends QuorumGroups {
   readonly version: number
 }
 
-/** Parses the lines without checking them against each other. Undefined if a server is invalid. */
+/**
+ * Parses the lines of a quorum configuration without checking that they are consistent. Returns
+ * undefined if a `server.N` line is invalid.
+ */
 export function parseListText(text: string): ListText | undefined {
   const servers: QuorumServer[] = []
   const groups = new Map<number, readonly number[]>()
@@ -35,7 +38,7 @@ export function parseListText(text: string): ListText | undefined {
   return { servers, groups, weights, version }
 }
 
-/** Returns undefined if the text is invalid or has no voter. */
+/** Parses a quorum configuration. Returns undefined if the text is invalid or has no voter. */
 export function readQuorumText(text: string): QuorumVerifier | undefined {
   const read = parseListText(text)
   if (read === undefined) return undefined

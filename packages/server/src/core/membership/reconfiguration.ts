@@ -11,9 +11,9 @@ import { isServerKey, listOf, readServerLines } from './server-lines.ts'
 
 /**
  * The version that clients see until the first `reconfig`: the zxid at which epoch 1 begins.
- * ZooKeeper's first leader gives the configuration this version (3.9 `Leader.lead`), and it is lower
- * than the zxid of any `reconfig`. Between servers the version stays 0. A higher version would win
- * against an edited zoo.cfg, and so undo a change that is made with restarts.
+ * ZooKeeper's first leader gives the configuration this version (3.9 `Leader.lead`), and it is
+ * lower than the zxid of any `reconfig`. Between servers the version stays 0. A higher version
+ * would win against an edited zoo.cfg, and so undo a change that is made with restarts.
  */
 export const INITIAL_VERSION = zxidOf(1, 0)
 
@@ -26,8 +26,9 @@ export function reportedList(
 }
 
 /**
- * Checks the version of a conditional `reconfig`. The initial configuration also matches 0, which
- * older releases of Baton report, and so do ZooKeeper's servers when they follow a Baton leader.
+ * Whether the quorum configuration has the version that a conditional `reconfig` expects. The
+ * initial configuration matches both `INITIAL_VERSION` and 0. Clients see 0 on older releases of
+ * Baton, and on ZooKeeper servers that follow a Baton leader.
  */
 export function hasVersion(list: QuorumVerifier, version: number): boolean {
   return version === list.version || (list.version === 0 && version === INITIAL_VERSION)
@@ -35,11 +36,11 @@ export function hasVersion(list: QuorumVerifier, version: number): boolean {
 
 /** The leader's view of the ensemble, which it needs to check a `reconfig`. */
 export interface Ensemble {
-  /** The committed configuration. */
+  /** Returns the committed quorum configuration. */
   list(): QuorumVerifier
   /** True if another `reconfig` is proposed and not yet committed. */
   isChanging(): boolean
-  /** True if a quorum of `list` is connected and has all committed txns. */
+  /** True if a quorum of the configuration `list` is connected and has all committed txns. */
   isInSync(list: QuorumVerifier): boolean
   readonly rules: ListRules
 }
@@ -47,7 +48,7 @@ export interface Ensemble {
 /** The settings of zoo.cfg that limit a new configuration. */
 export interface ListRules {
   readonly standaloneEnabled: boolean
-  /** Undefined skips the check, for a caller that does not know the leader's setting. */
+  /** Whether a server may have several addresses. If undefined, this is not checked. */
   readonly multiAddressEnabled?: boolean | undefined
 }
 
@@ -69,7 +70,8 @@ export function changedList(
   { joining, leaving, members }: ListChangeAsked,
   { version, ...rules }: { readonly version: number } & ListRules,
 ): QuorumVerifier | string {
-  // Servers would ignore a configuration with an older version, while the leader counted it.
+  // The version must grow. Otherwise the leader would use the new configuration, but the other
+  // servers would ignore it.
   if (version > 0 && version <= present.version) {
     return (
       `the list has version ${present.version.toString(16)}, which is newer than the last zxid ` +

@@ -11,12 +11,14 @@
  *
  * A learner stores the leader's configurations before it receives any of the leader's history. So a
  * server never has a history without the configurations that it was written under, or later ones.
- * Let L be the last established configuration. Until a quorum of L helps to establish another one:
+ * Consider the last configuration that was established. Until a quorum of it helps to establish
+ * another one, there are two kinds of candidate:
  *
- * - A candidate that never heard of L still counts the configuration before L. A quorum of that
- *   configuration has moved to L's epoch, so the candidate meets a server with a newer history and
- *   gives up (`#onAckEpoch` in `leader.ts`).
- * - Every other candidate counts L, and every quorum of L knows all txns committed under L.
+ * - A candidate that never heard of that configuration still needs a quorum of the previous one. A
+ *   quorum of the previous one has moved to the newer epoch, so the candidate meets a server with a
+ *   newer history and gives up (`#onAckEpoch` in `leader.ts`).
+ * - Every other candidate needs a quorum of the last established configuration, and every such
+ *   quorum knows all txns that were committed under it.
  *
  * This is joint consensus, with the epoch in place of the log entry. It needs no order among the
  * configurations, no clock, and no agreement on the new configuration. Two changes in a row, or a
@@ -61,15 +63,16 @@ import { sameQuorums, withVersion } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
 
 export interface ServedLists {
-  /** The epoch of the leader that counted these configurations. */
+  /** The epoch of the leader that needed a quorum in each configuration of `lists`. */
   readonly epoch: number
   /**
-   * The leader's own configuration is the last. Empty for data from a release without this file.
+   * The quorum configurations, with the leader's own as the last. The array is empty if the data
+   * comes from a release that did not store configurations.
    */
   readonly lists: readonly QuorumVerifier[]
 }
 
-/** The end of a server's history. */
+/** How far a server's history reaches: its last logged zxid and its current epoch. */
 export interface HistoryEnd {
   readonly lastLoggedZxid: number
   readonly currentEpoch: number
@@ -78,9 +81,9 @@ export interface HistoryEnd {
 export const NO_LISTS: ServedLists = { epoch: 0, lists: [] }
 
 /**
- * Returns the stored configurations that still count for this history. They are written before each
- * new epoch. If the server has a later epoch, its leader stored no configurations (a Java server,
- * or Baton 0.1), so nothing is known and the result is empty.
+ * Returns the stored quorum configurations in which a new leader still needs a quorum. They are
+ * stored before each new epoch. If the server's epoch is later than the stored one, its leader was
+ * a Java server or Baton 0.1, which store none. The result is then empty.
  */
 export function listsThatCount(
   { epoch, lists }: ServedLists,
@@ -96,7 +99,10 @@ export function withoutVersion(list: QuorumVerifier): QuorumVerifier {
   return withVersion(list, 0)
 }
 
-/** Returns the configurations that a leader counts until it serves. Its own is the last. */
+/**
+ * Returns the quorum configurations in which a new leader needs a quorum until it serves: the
+ * earlier ones, followed by its own.
+ */
 export function jointLists(
   own: QuorumVerifier,
   before: readonly QuorumVerifier[],

@@ -19,7 +19,7 @@ export interface ServerLine {
   /** A server has more than one entry only with `multiAddress.enabled`. */
   readonly addresses: readonly [PeerAddresses, ...(readonly PeerAddresses[])]
   readonly observer: boolean
-  /** A port without a host means all interfaces (0.0.0.0). */
+  /** The address of the client port. If the line names only a port, the host is 0.0.0.0. */
   readonly clientAddress: Address | undefined
   readonly isClientHostNamed: boolean
   /** True if a TLS port follows a second `;`, which ZooKeeper 3.10 allows. */

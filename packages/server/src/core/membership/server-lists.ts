@@ -18,13 +18,13 @@
  * With `reconfigEnabled`, an observer can become a voter in two ways:
  *
  * - A server connects as an observer only while the leader's configuration lists it as one.
- *   Otherwise it connects as a follower, as in ZooKeeper (3.9 `QuorumPeer.updateLearnerType`). It then
- *   acknowledges proposals, including the `reconfig` that adds it. This is safe because the leader
- *   counts an ACK only for the configurations in which its sender is a voter.
+ *   Otherwise it connects as a follower, as in ZooKeeper (3.9 `QuorumPeer.updateLearnerType`). It
+ * then acknowledges proposals, including the `reconfig` that adds it. This is safe because the
+ * leader counts an ACK only for the configurations in which its sender is a voter.
  * - An observer hears of its promotion only with the commit. If the leader dies before that, the
  *   servers that logged the `reconfig` need a quorum of the new configuration, which may need the
- *   observer. So an observer repeats the best vote that it hears, and the new leader counts it until
- *   it serves (`leader-quorum.ts`). Servers that know it only as an observer ignore its vote.
+ *   observer. So an observer repeats the best vote that it hears, and the new leader counts it
+ * until it serves (`leader-quorum.ts`). Servers that know it only as an observer ignore its vote.
  */
 import type { Random } from '@baton/runtime'
 import { epochOf } from '../tree/zxid.ts'
@@ -52,9 +52,9 @@ export interface ServerListsOptions {
     readonly verifier: QuorumVerifier
   }
   readonly reconfigEnabled: boolean
-  /** The content of `ServedListsFile`. */
+  /** The quorum configurations that the last leader used, as stored by `ServedListsFile`. */
   readonly served: { readonly lists: ServedLists; readonly path: string }
-  /** The content of `ChangedListFile`. */
+  /** The quorum configuration from the last `reconfig`, as stored by `ChangedListFile`. */
   readonly changed: {
     readonly list: QuorumVerifier | undefined
     readonly previous: QuorumVerifier | undefined
@@ -68,7 +68,7 @@ export interface ServerListsOptions {
   readonly random: Random
 }
 
-/** The parts of an election notification that matter here. */
+/** The fields of an election notification that `ServerLists` uses. */
 interface Heard {
   readonly isLooking: boolean
   readonly hasHistory: boolean
@@ -96,11 +96,12 @@ export class ServerLists {
   /** The newest logged configuration that no later leader has discarded. */
   #pendingList: QuorumVerifier | undefined
   /**
-   * True if zoo.cfg has a configuration that no leader has used yet, so it beats any `reconfig`.
+   * True if zoo.cfg has a quorum configuration that no leader has used yet. That configuration then
+   * takes precedence over the result of any `reconfig`.
    */
   #isNewlyConfigured: boolean
   #historyLists: readonly QuorumVerifier[] = []
-  /** The configurations that the history was written under, except the current one. */
+  /** The earlier quorum configurations under which this server's txns were written. */
   #olderLists: readonly QuorumVerifier[] = []
   #all: QuorumVerifier
   #serves = false
@@ -148,12 +149,12 @@ export class ServerLists {
     return servers.get(this.#options.quorum.myId)?.observer === true
   }
 
-  /** The configurations that this server's history was written under. */
+  /** The quorum configurations under which this server's txns were written. */
   get historyLists(): readonly QuorumVerifier[] {
     return this.#historyLists
   }
 
-  /** A joint verifier that requires a quorum of every configuration that counts. */
+  /** A verifier that requires a quorum in the current configuration and in each older one. */
   get all(): QuorumVerifier {
     return this.#all
   }
@@ -161,7 +162,8 @@ export class ServerLists {
   onNotification(sid: number, message: Heard): void {
     this.#connected.add(sid)
     this.#listTexts.set(sid, message.config ?? '')
-    // That server has a later epoch now, so it may have been wiped and joined our ensemble.
+    // Stop treating the sender as a member of a foreign ensemble once it reports a later epoch. It
+    // may have been wiped and have joined our ensemble.
     const isLater = !message.isLooking && message.peerEpoch > (this.#otherEnsembles.get(sid) ?? 0)
     if (isLater) this.#otherEnsembles.delete(sid)
     if (message.isLooking && !message.hasHistory) this.#blank.add(sid)
@@ -222,11 +224,11 @@ export class ServerLists {
   }
 
   /**
-   * Called when this server starts to serve, as the leader or as a learner. The history is
-   * committed up to `zxid`, and `list` is the leader's configuration. Logged changes of earlier
-   * epochs that the leader did not adopt are discarded. A learner passes `leader`, whose
-   * notifications may have carried an older configuration. Returns true if this server's
-   * configuration changed.
+   * Is called when this server starts to serve, as the leader or as a learner. The history is
+   * committed up to `zxid`, and `list` is the leader's quorum configuration. Logged changes of
+   * earlier epochs that the leader did not adopt are discarded. A learner passes the id of its
+   * `leader`, because that leader's notifications may have carried an older configuration. Returns
+   * true if this server's configuration changed.
    */
   onLeaderServes(
     list: QuorumVerifier,
@@ -236,7 +238,7 @@ export class ServerLists {
     this.#leaderList = list
     const isOver = ({ version }: QuorumVerifier): boolean => epochOf(version) < epoch
     this.#loggedLists = this.#loggedLists.filter(one => !isOver(one))
-    // A Java leader also sends a configuration that is only proposed.
+    // Adopt the configuration only if it is committed. A Java leader may send a proposed one.
     const isAdopted = list.version <= zxid && this.#adopt(list)
     return this.onCommitted(zxid) || isAdopted || this.#returnToConfigured(list)
   }
@@ -298,7 +300,7 @@ export class ServerLists {
     return Math.max(changed.list?.version ?? 0, quorum.verifier.version)
   }
 
-  /** Recomputes which configurations count, given the end of this server's history. */
+  /** Recomputes the configurations in which a quorum is needed, from the last zxid and epoch. */
   recount(history: HistoryEnd): void {
     const { quorum, served, changed } = this.#options
     const { epoch, lists } = served.lists
@@ -313,8 +315,8 @@ export class ServerLists {
     const former = votedInPrevious ? [previous] : lists
     const isOut = established.length > 0 && !established.some(votesIn) && former.some(votesIn)
     const before = isOut ? [...former, ...(isNewest ? [list] : [])] : established
-    // A later leader has either adopted or discarded a change from an earlier epoch. If the
-    // operator removed the file `lastServers`, no logged change counts.
+    // Keep a logged change of an earlier epoch only if the last leader adopted it. Keep no change
+    // at all if the operator has removed the file `lastServers`.
     const logged = this.#loggedLists.filter(
       one => last !== undefined && (isLater(one) || sameQuorums(one, last)),
     )
@@ -339,7 +341,8 @@ export class ServerLists {
   /** True if this server is a candidate now. Otherwise it only votes for other servers. */
   mayLead(nowMs: number): boolean {
     const { quorum, random } = this.#options
-    // A server that has logged its own promotion may have the newest history.
+    // An observer may lead only if it has logged its promotion to a voter, because it may then have
+    // the newest history.
     if (this.#observesIn(this.#own) && this.#observesIn(this.current)) return false
     if (!this.isChanging) return true
     const period = this.#periodAt(nowMs)
@@ -361,8 +364,8 @@ export class ServerLists {
   }
 
   /**
-   * True if several configurations count, or another one is replacing ours. Candidates then take
-   * turns.
+   * True while the quorum configuration is changing: an older one still needs a quorum, or a newer
+   * one is replacing ours. Different groups of servers are then candidates at different times.
    */
   get isChanging(): boolean {
     return this.#olderLists.length > 0 || this.successor !== undefined
@@ -415,7 +418,7 @@ export class ServerLists {
     const stranger = [...this.#otherEnsembles.keys()].at(-1)
     if (stranger !== undefined) return adviceBesideOtherEnsemble(view, { stranger, leader })
     if (leader === undefined) return adviceWithoutLeader(view, served.path)
-    // This leader will soon step down, and the next leader logs the remaining steps.
+    // Give no advice if this leader will soon step down. The next leader logs the remaining steps.
     if (leader === sid && this.successor !== undefined) return undefined
     return leader === sid ? adviceToLeader(view) : adviceToLearner(view, leader)
   }

@@ -59,7 +59,7 @@ export class CommitProcessor {
     this.#count(request, 1)
   }
 
-  /** Queues a write or sync in its session, and submits it to the role for global ordering. */
+  /** Adds a write or sync to its session's queue, and submits it to `role` to be ordered. */
   submit(role: ServingRole, queue: SessionQueue, request: Request): void {
     queue.push(request)
     request.queue = queue

@@ -96,7 +96,7 @@ export class FinalRequestProcessor {
 
   /** Applies the next txn in zxid order. `request` is set if it was submitted on this server. */
   apply(header: TxnHeader, txn: Txn, request: Request | undefined): void {
-    // The log and Zab check that no txn is missing, because only they know the epochs.
+    // Only the order is checked here. The txn log and Zab detect gaps, since they know the epochs.
     assert(header.zxid > this.tree.lastProcessedZxid, 'txns are applied in zxid order, once')
     if (txn.type === OpCode.closeSession) {
       this.#audit?.onSessionClosing(header.clientId, txn.body?.paths2Delete ?? [], this.tree)
@@ -127,7 +127,7 @@ export class FinalRequestProcessor {
   #reply(cnxn: ClientCnxn, request: Request, result: TxnResult): void {
     const error = outerError(request, result)
     if (error === ErrorCode.sessionMoved) {
-      // A reply would let the client keep using the old connection (ZOOKEEPER-710).
+      // Close without a reply, which would let the client keep this connection (ZOOKEEPER-710).
       return cnxn.close('the session moved to another connection')
     }
     const writer = cnxn.beginReply(request.xid, this.tree.lastProcessedZxid)

@@ -28,7 +28,7 @@ export interface LearnerProposerOptions {
   readonly lastLoggedZxid: () => number
   readonly sendRequest: (request: ForwardedRequest) => void
   readonly sendRevalidate: (sessionId: bigint, timeoutMs: number, keeps: boolean) => void
-  /** How the leader logs session claims. See `ServingRole.claims`. */
+  /** Set if the leader logs a txn whenever a session moves to a new connection (`KeptClaims`). */
   readonly claims?: KeptClaims | undefined
 }
 
@@ -70,7 +70,8 @@ export class LearnerProposer implements ServingRole {
 }
 
 /**
- * Returns the body to forward: the client's own bytes, or the encoded record of a server request.
+ * Returns the request body to forward to the leader. For a client's request, these are the client's
+ * own bytes. For a request that the server made itself, the record is encoded.
  */
 function forwarded({ type, payload, record }: Request): Uint8Array {
   if (payload !== NO_PAYLOAD) return bodyOf(payload)

@@ -40,7 +40,7 @@ export interface AnsweredOperation extends Facts {
 
 /** An operation that is prepared into a txn, which is then proposed, logged and applied. */
 interface WriteOperation extends Facts {
-  /** A `part` is allowed only in a multi. A `session` operation is sent only by a server. */
+  /** The kind `part` is allowed only inside a multi. Only servers send the kind `session`. */
   readonly kind: 'write' | 'part' | 'session'
   /** The type of the request body, which is decoded before ordering. Undefined if it has none. */
   readonly body: AnyType | undefined

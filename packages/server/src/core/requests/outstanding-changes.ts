@@ -37,9 +37,9 @@ interface Entry {
 }
 
 /**
- * The map is copied into a new one after this many records. In V8, each hash table that a Map has
- * outgrown points to its successor. Once one of them is in the old generation, all later tables and
- * their records stay alive until a full garbage collection.
+ * The map of change records is copied into a new Map after this many records, to save memory. In
+ * V8, each hash table that a Map has outgrown points to its successor. Once one of them is in the
+ * old generation, all later tables and their records stay alive until a full garbage collection.
  */
 const RENEW_AFTER_COUNT = 1024
 
@@ -47,7 +47,8 @@ export class OutstandingChanges {
   readonly #tree: DataTree
   #byPath = new Map<string, ChangeRecord>()
   /**
-   * The ephemeral paths in the queue by session, so that closeSession need not scan all records.
+   * The paths of the ephemeral znodes that have a queued change, by session id. With this index,
+   * closeSession need not scan all change records.
    */
   readonly #newEphemerals = new Map<bigint, Set<string>>()
   readonly #queue = new Fifo<Entry>()
@@ -57,7 +58,7 @@ export class OutstandingChanges {
     this.#tree = tree
   }
 
-  /** Returns the future state of a znode, or undefined if the znode will not exist. */
+  /** Returns a znode's state after all proposed txns, or undefined if it will not exist then. */
   get(path: string): ChangeRecord | undefined {
     const pending = this.#byPath.get(path)
     if (pending !== undefined) return pending.exists ? pending : undefined
@@ -119,7 +120,10 @@ export class OutstandingChanges {
     return [...new Set([...this.#tree.ephemerals(session), ...paths])].filter(willOwn)
   }
 
-  /** Removes a dequeued record's path from its session's index, unless a later record needs it. */
+  /**
+   * Removes the path of a dequeued change record from `#newEphemerals`, unless a later record still
+   * needs that entry.
+   */
   #forgetEphemeral(record: ChangeRecord): void {
     if (!isEphemeral(record)) return
     const { path, owner } = record

@@ -8,8 +8,8 @@ import { isTtlFlag, type Outcome, type PrepContext, type PrepState } from './pre
 
 /**
  * Prepares all operations of a multi or none. Each operation sees the changes of the earlier ones.
- * The first failure rolls everything back and turns every part into an error result: 0 before the
- * failed operation, its error code for itself, and -2 after it.
+ * The first failure rolls everything back and turns every operation into an error result. The
+ * failed operation gets its error code, the earlier ones get 0, and the later ones get -2.
  */
 export function prepareMulti(
   prep: PrepState,
@@ -32,10 +32,10 @@ export function prepareMulti(
 }
 
 /**
- * Normalizes one operation as `MultiOperationRecord.deserialize` does. Returns undefined, which
- * fails the whole multi, for a read, a missing ACL, an unknown create flag, or a TTL flag without a
- * TTL. A createTTL without a TTL flag becomes a plain create. The container flag turns any create
- * into createContainer.
+ * Normalizes one operation of a multi, as `MultiOperationRecord.deserialize` does. A createTTL
+ * without a TTL flag becomes a plain create, and the container flag turns any create into
+ * createContainer. Returns undefined for a read, a missing ACL, an unknown create flag, or a TTL
+ * flag without a TTL. The whole multi then fails.
  */
 function readPart(part: MultiRequestOp): MultiRequestOp | undefined {
   switch (part.type) {

@@ -50,7 +50,7 @@ export interface PrepRules {
   readonly frameBytesMax: number
 }
 
-/** The state against which a write is checked: the future tree and this server's rules. */
+/** What a write is checked against: the tree after all proposed txns, and the server's settings. */
 export interface PrepState {
   readonly changes: OutstandingChanges
   readonly quotas: QuotaCheck
@@ -319,7 +319,10 @@ export function closeSession(prep: PrepState, _record: undefined, context: PrepC
   return { type: OpCode.closeSession, body: { paths2Delete: named } }
 }
 
-/** Returns as many paths as fit into a txn. Each server deletes the remaining ephemerals too. */
+/**
+ * Returns as many paths as fit into a closeSession txn. When a server applies the txn, it also
+ * deletes the session's ephemeral znodes that are not listed.
+ */
 function whatFits(paths: readonly string[], bytesMax: number): readonly string[] {
   let bytes = 0
   const end = paths.findIndex(

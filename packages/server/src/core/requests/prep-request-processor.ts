@@ -83,7 +83,8 @@ export class PrepRequestProcessor implements PrepState {
       const refused = this.#sessions.check(request.sessionId, owner)
       if (refused !== ErrorCode.ok) return refused
     }
-    // A learner should not forward this, but ZooKeeper before 3.9.3 forwards a lone check.
+    // A learner should forward only writes, but ZooKeeper before 3.9.3 also forwards a `check` that
+    // is not part of a multi.
     if (operation?.kind !== 'write' && operation?.kind !== 'session') return ErrorCode.unimplemented
     // A learner forwarded a body that cannot be decoded. Its client still needs a reply.
     if (record === undefined && operation.body !== undefined) return ErrorCode.marshallingError

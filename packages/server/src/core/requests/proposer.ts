@@ -44,7 +44,8 @@ export interface ProposerOptions {
   /** A new prepare stage for this term. For a leader, it starts at counter 0 of the new epoch. */
   readonly prep: PrepRequestProcessor
   /**
-   * Set for a leader. A standalone server logs no claims, because it has all connections itself.
+   * Set for a leader, which logs a txn (a "claim") whenever a session moves to a new connection. A
+   * standalone server needs no such txn, because it has all connections itself.
    */
   readonly claims: KeptClaims | undefined
   readonly sessions: SessionTracker
@@ -53,7 +54,7 @@ export interface ProposerOptions {
   readonly onPrepared: (request: Request) => void
   /** Is called once when the epoch has no zxid left, so that a new election is needed. */
   readonly onZxidsUsedUp: () => void
-  /** Returns the time on the session clock. */
+  /** Returns the time by which sessions expire: the monotonic clock, minus process pauses. */
   readonly now: () => number
   readonly wallTime: () => number
   /** Is called when a session has moved to a learner. Must close its connection to this server. */
@@ -102,7 +103,7 @@ export class Proposer implements ServingRole {
     const record: unknown = body === undefined ? undefined : decodeIfValid(body, remote.body)
     if (type === OpCode.createSession && record !== undefined) {
       const { sessions, now } = this.#options
-      // The learner owns the session from its createSession request on.
+      // Record the learner that forwarded the createSession request as the session's owner.
       sessions.track(sessionId, (record as CreateSessionTxn).timeOut, now()).owner = learner
     }
     this.#prepareNew(sessionId, type, record, remote)
@@ -156,7 +157,7 @@ export class Proposer implements ServingRole {
     else this.#waiting.push({ afterZxid: lastZxid, run })
   }
 
-  /** The number of syncs and claims that wait for a txn. */
+  /** The number of syncs and session revalidations that wait for a txn to be applied. */
   get waitingCount(): number {
     return this.#waiting.length
   }
@@ -196,9 +197,9 @@ export class Proposer implements ServingRole {
   }
 
   /**
-   * Transfers a session to `claimant`, and refuses requests of the previous owner from now on. A
-   * repeated claim by the current owner is not logged again. It still waits for the outstanding
-   * txns, because the first claim may be one of them.
+   * Transfers a session to `claimant`, refuses requests of the previous owner from now on, and logs
+   * the transfer as a txn. If `claimant` already owns the session, no txn is logged. `confirm`
+   * still waits for the outstanding txns, because the original transfer may be one of them.
    */
   #claim(session: Session, timeoutMs: number, claimant: object, confirm: () => void): void {
     this.touch(session.id, timeoutMs)

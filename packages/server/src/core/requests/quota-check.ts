@@ -96,7 +96,7 @@ export class QuotaCheck {
       const planned = this.#planned.get(quota)
       if (planned !== undefined) grow(planned, -growth.count, -growth.bytes)
     }
-    // This also releases the entries of deleted quotas.
+    // Clear the map when no txn is outstanding. This also frees the entries of deleted quotas.
     if (this.#growths.length === 0) this.#planned.clear()
   }
 }

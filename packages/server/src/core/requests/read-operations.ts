@@ -53,7 +53,7 @@ export const sync: Answer = (_context, _cnxn, reader, writer) => {
   return ErrorCode.ok
 }
 
-/** Sets the watch even if the znode is missing, so that it fires when the znode is created. */
+/** Answers `exists`. A watch is set even on a missing znode, and fires when it is created. */
 export const exists: Answer = (context, cnxn, reader, writer, rights) => {
   const path = ustring.read(reader)
   const watch = reader.boolean()
@@ -95,7 +95,7 @@ export const getChildren2 = childrenAnswer(true)
 
 const ACL_LIST = vector(ACL)
 
-/** Masks the hashes of digest ids unless the client has the ADMIN permission (CVE-2019-0201). */
+/** Answers getACL. Digest hashes are masked unless the client has ADMIN rights (CVE-2019-0201). */
 export const getAcl: Answer = (context, cnxn, reader, writer, rights) => {
   const node = readable(context, ustring.read(reader), cnxn, rights)
   if (typeof node === 'number') return node
@@ -123,7 +123,7 @@ export const getEphemerals: Answer = (context, cnxn, reader, writer) => {
   return ErrorCode.ok
 }
 
-/** The reply's body is an `ErrorResponse` with code 0, because clients expect that record. */
+/** Answers addWatch. The reply's body is an `ErrorResponse` with code 0, as clients expect. */
 export const addWatch: Answer = (context, cnxn, reader, writer) => {
   const path = ustring.read(reader)
   if (!context.tree.addWatch(path, reader.int(), cnxn)) return ErrorCode.marshallingError

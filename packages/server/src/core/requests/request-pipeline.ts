@@ -28,7 +28,7 @@ import type { ClientCnxn, SessionQueue } from './request.ts'
 import type { ServingRole } from './serving-role.ts'
 
 export interface PipelineOptions extends FinalOptions {
-  /** With this many requests in progress overall, a session that has any must wait. */
+  /** At this many requests in progress, sessions that await a reply may send no more. */
   readonly outstandingMax: number
   readonly requestThrottle: RequestThrottleValues
   /**
@@ -38,7 +38,7 @@ export interface PipelineOptions extends FinalOptions {
   readonly upgradeSession: (cnxn: SessionCnxn) => boolean
 }
 
-/** The time at which the input of the current event loop turn was read. */
+/** The time at which the current iteration of the event loop read its input. */
 export interface TurnTime {
   /** The time on the monotonic clock. */
   readonly nowMs: number
@@ -64,11 +64,11 @@ export interface SessionCnxn extends ClientCnxn {
 
 /** The server stops reading a connection when this many of its reads wait behind a write. */
 const QUEUED_READS_MAX = 128
-/** The server pauses busy connections when this much waits for the disk, to bound its memory. */
+/** To bound its memory, the server pauses busy connections when this many bytes await a sync. */
 const UNSYNCED_BYTES_MAX = 64 * 1024 * 1024
 
 export class RequestPipeline {
-  /** The role that orders the writes, or undefined while the server has no role. */
+  /** The server's role, such as leader or follower, which orders writes. Undefined in elections. */
   role: ServingRole | undefined
   readonly #final: FinalRequestProcessor
   /** The stage that holds the queue of each session. */
@@ -151,7 +151,7 @@ export class RequestPipeline {
     this.#throttler?.resume(nowMs)
   }
 
-  /** Closes the connections with throttled requests when the role ends. Their clients reconnect. */
+  /** Closes the connections with throttled requests when the server stops leading or following. */
   closeThrottled(): void {
     for (const cnxn of this.#throttler?.clear() ?? [])
       cnxn.close('the server lost its role while the request was throttled')

@@ -11,31 +11,34 @@ import { assert } from '@baton/runtime'
 import type { Txn } from '../tree/txn.ts'
 import type { Request } from './request.ts'
 
-/** Describes a leader that logs each session claim before it confirms it (see `Proposer`). */
+/**
+ * Describes a leader that logs a txn (a "claim") before it lets a session move to a new connection
+ * (see `Proposer`).
+ */
 export interface KeptClaims {
   /** The leader's epoch. */
   readonly epoch: number
   /**
-   * The epoch of the leader's history at the time of its election. No leader of an epoch in between
-   * can have served clients: a quorum would have adopted that epoch, and one of its members would
-   * have won the election.
+   * The epoch of the leader's history at the time of its election. No leader served clients in an
+   * epoch between this one and `epoch`. Otherwise a quorum would have adopted that epoch, and one
+   * of its members would have won the election.
    */
   readonly historyEpoch: number
 }
 
 export interface ServingRole {
   readonly name: 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only'
-  /** Absent if the leader does not log session claims. A Java leader never logs them. */
+  /** Absent if the leader logs no txn when a session moves. A Java leader never logs one. */
   readonly claims?: KeptClaims | undefined
   /** Submits a write, or a sync. A sync is ordered like a write but produces no txn. */
   submit(request: Request): void
   /**
-   * Asks the leader whether a session is alive, and claims it for this server. The answer arrives
+   * Asks the leader whether a session is alive, and makes this server its owner. The answer arrives
    * through `onRevalidated`, after the results of the session's earlier requests.
    *
-   * `keeps` is for a held connection that wants to keep its session from before this role. That is
-   * refused if another connection has claimed the session under this role, because the client has
-   * then abandoned the held connection.
+   * Set `keeps` for a connection that stayed open during an election and wants to keep its session.
+   * The leader refuses that if the session has since moved to another connection, because the
+   * client has then abandoned the old one.
    */
   revalidate(sessionId: bigint, timeoutMs: number, keeps?: boolean): void
 }

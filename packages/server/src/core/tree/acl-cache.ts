@@ -109,7 +109,7 @@ export class AclCache {
   }
 
   #intern(list: readonly ACL[]): AclEntry {
-    // Most writes use the same ACL as the previous write, which saves building the key.
+    // Most writes use the same ACL as the previous write, so try that before building a map key.
     const last = this.#lastEntry
     if (last !== undefined && (list === this.#lastList || isSame(list, last.list))) return last
     const key = keyOf(list)

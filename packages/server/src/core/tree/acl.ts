@@ -46,7 +46,10 @@ function schemeOf(name: string): Scheme | undefined {
 /** The schemes that are enabled by default. The configuration can add others. */
 export const OWN_SCHEMES: ReadonlySet<string> = new Set(['world', 'ip', 'digest'])
 
-/** The bytes that expanding the scheme `auth` may still add to a txn, over all its ACLs. */
+/**
+ * The space that is left in a txn for ACL entries. An entry with the scheme `auth` expands to one
+ * entry per identity of the client, which could make the txn too large.
+ */
 export interface AclRoom {
   bytes: number
 }

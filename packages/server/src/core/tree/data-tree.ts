@@ -108,7 +108,8 @@ export class DataTree {
   }
 
   /**
-   * Updates a `zookeeper_stats` znode with the current usage. Its stat stays the same, as in Java.
+   * Writes a quota's current usage into its `zookeeper_stats` znode. As in ZooKeeper, the `Stat` of
+   * that znode does not change.
    */
   #showUsage(path: string): void {
     const node = this.#find(path)
@@ -219,7 +220,7 @@ export class DataTree {
     assert(header.type === txn.type, 'the header names the type of its txn')
     // The quotas must exist before the first change, so that they can track every change.
     this.#quotas ??= this.quotas
-    // Compact before the txn and not after it, because the reply needs the znode to stay in place.
+    // Compact the memory before the txn. Afterwards it could move a znode that the reply needs.
     this.#nodes.tidyUp()
     const result = this.#apply(header, txn)
     if (header.zxid > this.lastProcessedZxid) this.lastProcessedZxid = header.zxid
@@ -310,7 +311,10 @@ export class DataTree {
     return ErrorCode.ok
   }
 
-  /** Removes descendants that a fuzzy snapshot caught too early. Later txns create them again. */
+  /**
+   * Removes the descendants of a deleted znode. They exist only if a fuzzy snapshot included znodes
+   * that were created later, and the replay will create those again.
+   */
   #forgetBelow(node: Znode): void {
     for (const child of node.children()) {
       this.#forgetBelow(child)
@@ -419,7 +423,7 @@ export class DataTree {
   restore(reader: Reader): boolean {
     const node = this.#nodes.restore(reader)
     if (node === undefined) return false
-    // Decode the path only when it is needed, because that takes as long as everything else here.
+    // Decode the path only for non-persistent znodes, because that doubles the time per znode.
     if (node.kind !== 'persistent') this.#owned.add(node.path, node)
     this.#dataSizeBytes += sizeOf(node)
     this.#changed(node)

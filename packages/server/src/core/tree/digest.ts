@@ -18,8 +18,9 @@ export const DIGEST_VERSION = 2
 const UNCOUNTED = Buffer.from('/zookeeper/')
 
 /**
- * The CRC library needs a typed array, and creating one costs as much as the CRC of a small znode.
- * So the fields of a small znode are copied into one buffer, and a view of each length is cached.
+ * The fields of a znode up to this size are copied into one shared buffer to compute their CRC. A
+ * view of each length is cached, because the CRC library needs a typed array, and creating one
+ * costs as much as the CRC of a small znode.
  */
 const GATHERED_BYTES_MAX = 512
 const gathered = new Slab(GATHERED_BYTES_MAX)

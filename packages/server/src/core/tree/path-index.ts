@@ -46,7 +46,7 @@ export class PathIndex {
     this.#size--
   }
 
-  /** Returns the bucket of a hash. If that bucket does not exist yet, one bit less is used. */
+  /** Returns the bucket of a hash. If that bucket does not exist yet, the top bit is dropped. */
   #bucketOf(hash: number): number {
     const all = this.#buckets.length - 1
     const bucket = hash & all
@@ -59,7 +59,9 @@ export class PathIndex {
     this.#buckets[bucket] = id
   }
 
-  /** Adds one bucket, and moves its znodes out of the bucket that held them so far. */
+  /**
+   * Adds one bucket by splitting an existing bucket, and moves the znodes that now belong to it.
+   */
   #split(): void {
     if (this.#bucketCount === this.#buckets.length) {
       const larger = new Int32Array(2 * this.#buckets.length)

@@ -64,8 +64,8 @@ export function baseName(path: string): string {
 
 /**
  * Appends the sequence number to `prefix`, formatted like Java's `%010d` (ZooKeeper 3.9
- * `PrepRequestProcessor`). After the counter overflows, it has a minus sign and up to eleven
- * characters.
+ * `PrepRequestProcessor`). After the counter overflows, the number has a minus sign and up to
+ * eleven characters.
  */
 export function sequentialPath(prefix: string, counter: number): string {
   const digits = String(Math.abs(counter))

@@ -20,15 +20,15 @@ import { ErrorCode } from '@baton/jute'
 import { assert } from '@baton/runtime'
 
 /**
- * The placeholder owner of a session that this server has claimed but that has no connection at the
- * moment. No connection may write for the session until it has claimed the session again.
+ * A placeholder for the owner of a session that belongs to this server but has no connection at the
+ * moment. A client must revalidate the session before it can write again.
  */
 export const HERE: object = Object.freeze({ name: 'this server' })
 
 export interface Session {
   readonly id: bigint
   timeoutMs: number
-  /** The last claimant, which alone may write: a local connection, a learner, or `HERE`. */
+  /** The only source of writes for the session: a client connection, a learner, or `HERE`. */
   owner: object | undefined
   /** The session's connection to this server, if any. */
   cnxn: object | undefined
@@ -48,7 +48,7 @@ export interface Session {
 export function initialSessionId(serverId: number, wallTimeMs: number): bigint {
   const time = BigInt.asUintN(64, BigInt.asIntN(64, BigInt(Math.floor(wallTimeMs)) << 24n)) >> 8n
   const id = BigInt.asIntN(64, time | (BigInt(serverId) << 56n))
-  // This value marks container znodes as their owner, so no session may have it.
+  // Skip Long.MIN_VALUE, because that `ephemeralOwner` marks a container znode.
   return id === -(1n << 63n) ? id + 1n : id
 }
 
@@ -83,7 +83,7 @@ export class SessionTracker {
   readonly #isLocal: boolean
   readonly #sessions = new Map<bigint, Session>()
   readonly #buckets = new Map<number, Session[]>()
-  /** The time of the earliest bucket that may still exist. */
+  /** The expiry time of the earliest bucket of sessions that may still exist. */
   #nextBucket: number | undefined = undefined
   #expiring = true
   #touched: Session[] | undefined
@@ -201,8 +201,8 @@ export class SessionTracker {
   }
 
   /**
-   * Returns ok, sessionExpired for an unknown or closing session, or sessionMoved for a wrong
-   * owner.
+   * Checks whether `owner` may write for a session. Returns the code ok, sessionExpired for an
+   * unknown or closing session, or sessionMoved if the session has another owner.
    */
   check(id: bigint, owner: object): number {
     const session = this.#sessions.get(id)
@@ -216,7 +216,7 @@ export class SessionTracker {
   remove(id: bigint): void {
     const session = this.#sessions.get(id)
     if (session === undefined) return
-    // A connection may still refer to this object, and its touches must fail.
+    // Mark the session as closing, so that `touch` fails for a connection that still refers to it.
     session.closing = true
     this.#sessions.delete(id)
   }

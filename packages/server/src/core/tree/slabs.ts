@@ -7,7 +7,7 @@
  * use at most twice the live bytes, and compaction never copies more than was freed before.
  */
 const SLAB_BYTES = 64 * 1024
-/** A larger record gets a slab of its own. */
+/** A znode record above this size gets its own slab (block of memory) instead of sharing one. */
 const SHARED_RECORD_BYTES_MAX = 8 * 1024
 
 export class Slab {
@@ -36,7 +36,7 @@ export class Slabs {
     return this.#slabs[number] as Slab
   }
 
-  /** Reserves `length` bytes and returns the slab's number. They are the last used bytes there. */
+  /** Reserves `length` bytes at the end of a slab's used space, and returns that slab's number. */
   reserve(length: number): number {
     const isLarge = length > SHARED_RECORD_BYTES_MAX
     if (!isLarge && this.get(this.#open).usedBytes + length > SLAB_BYTES) {
@@ -57,7 +57,8 @@ export class Slabs {
   }
 
   /**
-   * Returns the number of a sparse slab. The caller must move its records and then call `remove`.
+   * Returns the number of a slab that is more than half gaps, if any. The caller must move its
+   * records to other slabs and then call `remove`.
    */
   takeSparse(): number | undefined {
     return this.#sparse.pop()

@@ -12,16 +12,16 @@ import type { ZnodeTable } from './znode-table.ts'
 import type { Znode } from './znode.ts'
 
 const LISTED_COUNT_MAX = 1024
-/** Limits the data of the listed znodes, because computing their CRCs blocks the server. */
+/** The most changed znode data that may await its CRC, since computing CRCs blocks the server. */
 const LISTED_BYTES_MAX = 2 * 1024 * 1024
 
 export class TreeDigest {
   readonly #sum = new DigestSum()
   readonly #nodes: ZnodeTable
-  /** The number of znodes that are missing from the sum, whether they are listed or not. */
+  /** The number of znodes whose CRC is missing from the sum, including those in `#listed`. */
   #missingCount = 0
   #isFollowed = false
-  /** The ids of the znodes that have changed while the sum was being followed. */
+  /** The ids of the znodes that have changed since `follow(true)`, and still need a new CRC. */
   readonly #listed: number[] = []
   #listedBytes = 0
 
@@ -33,7 +33,7 @@ export class TreeDigest {
   get sum(): DigestSum {
     this.#settleListed()
     if (this.#missingCount > 0) for (const node of this.#nodes) this.settle(node)
-    // A caller that reads the sum once will probably read it again.
+    // Keep the sum up to date from now on, because the caller will probably read it again.
     this.#isFollowed = true
     return this.#sum
   }
@@ -44,7 +44,7 @@ export class TreeDigest {
     if (!isFollowed) this.#forgetListed()
   }
 
-  /** Takes a new or changed znode out of the sum until it is settled. */
+  /** Takes a changed znode's old CRC out of the sum. `settle` adds the new CRC later. */
   onChanged(node: Znode): void {
     if (node.digest === undefined) return
     this.#sum.subtract(node.digest)
@@ -63,7 +63,7 @@ export class TreeDigest {
     node.digest = 0
   }
 
-  /** Adds the znode to the sum if it is missing from it. */
+  /** Computes the znode's CRC and adds it to the sum, unless the sum already includes it. */
   settle(node: Znode): void {
     if (node.digest !== undefined) return
     node.digest = node.computeDigest()
@@ -73,7 +73,8 @@ export class TreeDigest {
 
   #settleListed(): void {
     for (const id of this.#listed) {
-      // A new znode may have taken the id of a deleted one. Settling it is harmless.
+      // The id may now belong to a new znode. That is harmless, since `settle` adds a CRC only
+      // once.
       const node = this.#nodes.at(id)
       if (node !== undefined) this.settle(node)
     }

@@ -120,8 +120,9 @@ export class TreeWatches {
 
   /**
    * Takes over the watches of an older tree, whose last zxid was `since`. Watches that have missed
-   * a change fire, as in `rearm`. Returns the watchers with a persistent watch: they expect every
-   * single change, which is unknown, so the caller must close their connections.
+   * a change fire, as in `rearm`. Returns the watchers with a persistent watch. The caller must
+   * close their connections, because they expect an event for each change, and the changes are
+   * unknown.
    */
   adopt(old: TreeWatches, since: number): ReadonlySet<Watcher> {
     const lost = new Set<Watcher>()
@@ -160,7 +161,8 @@ function childMissed(node: Znode | undefined, since: number): EventType | undefi
 }
 
 /**
- * Returns the event that a data watch has missed. Without `before`, the watch came from `exists`.
+ * Returns the event that a data watch has missed, if any. `before` is undefined if `exists` set the
+ * watch on a znode that did not exist.
  */
 function dataMissed(
   before: Znode | undefined,

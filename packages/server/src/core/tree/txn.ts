@@ -77,7 +77,7 @@ function writeBody(writer: Writer, txn: Txn): void {
     })
     return MultiTxn.write(writer, { txns: parts })
   }
-  // The record of a closeSession is absent in logs of ZooKeeper before 3.6.
+  // A closeSession txn has no body if ZooKeeper before 3.6 logged it.
   if (txn.body === undefined) return
   bodyType(txn.type).write(writer, txn.body)
 }

@@ -135,8 +135,8 @@ export function isSame(
 
 /**
  * Hashes a path. Paths that differ only in their last byte get adjacent hashes, so sequential
- * znodes access memory in order. A client could slow the server down with colliding paths, but it
- * could also simply fill the memory.
+ * znodes access memory in order. The hash does not resist deliberate collisions. That is accepted,
+ * because a client that can create znodes could also simply fill the memory.
  */
 export function hashOf({ view }: Bytes, start: number, end: number): number {
   if (start === end) return 0
@@ -148,7 +148,9 @@ export function hashOf({ view }: Bytes, start: number, end: number): number {
   return (hash + view.getUint8(last)) | 0
 }
 
-/** Mixes a word into the hash. The product spreads it to the high bits, and the shift back down. */
+/**
+ * Mixes a 32-bit word into the hash. Multiplying spreads its bits upward, and shifting downward.
+ */
 function mix(hash: number, word: number): number {
   const product = Math.imul(hash ^ word, HASH_FACTOR)
   return product ^ (product >>> 15)

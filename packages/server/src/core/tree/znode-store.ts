@@ -15,7 +15,8 @@ export class ZnodeStore {
   readonly extendedTypes: boolean
   readonly #slabs = new Slabs()
   /**
-   * The last bulk copy by `addCopy`: `slab` has the bytes of `from`, at their offset plus `shift`.
+   * Describes the last bulk copy by `addCopy`. A byte at offset `n` of the snapshot data `from` is
+   * already in `slab`, at offset `n + shift`.
    */
   #copiedAhead: { readonly from: Reader; readonly slab: Slab; readonly shift: number } | undefined
 

@@ -54,9 +54,10 @@ export class ZnodeTable {
    */
   *[Symbol.iterator](): Generator<Znode, void> {
     const { rows } = this.#store
-    // Rows are reused, so a parent can have a higher id than its child. It is then yielded early.
+    // Rows are reused, so a parent can have a higher id than its child. Such a parent is yielded
+    // early, and this set keeps it from being yielded twice.
     const yielded = new Set<number>()
-    // Rows added later contain only new znodes, and under load there can be very many of them.
+    // Stop at the current last row. Later rows hold only new znodes, and there can be very many.
     const { end } = rows
     for (let id = NONE + 1; id < end; id++) {
       if (yielded.delete(id)) continue

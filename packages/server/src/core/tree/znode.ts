@@ -33,7 +33,8 @@ export function looksLikeTtl(owner: bigint): boolean {
 
 export const STAT_WIRE_BYTES = 68
 /**
- * The offsets at which the wire's `Stat` differs from `StatPersisted`: two counts precede pzxid.
+ * The offsets of the last three fields in the `Stat` of a reply. Unlike `StatPersisted`, it has
+ * `dataLength` and `numChildren` before `pzxid`.
  */
 const WIRE_DATA_LENGTH = 52
 const WIRE_CHILD_COUNT = 56
@@ -186,7 +187,7 @@ export class Znode {
     setLong(this.#slab.view, this.#acl, id)
   }
 
-  /** Sets the data, the version, the mzxid and the mtime. Data of the same size is overwritten. */
+  /** Sets the data, version, mzxid and mtime. If the size is the same, the data is set in place. */
   setData(
     data: Uint8Array | null,
     version: number,

@@ -14,21 +14,23 @@ export interface Founding {
 export interface FollowerOptions {
   readonly sid: number
   readonly observer: boolean
-  /** How long the leader may stay silent before this server serves. `syncLimitMs` applies after. */
+  /** How long the leader may be silent until this server serves. Later, `syncLimitMs` applies. */
   readonly initLimitMs: number
   readonly syncLimitMs: number
   /** True if this server has a valid history but has not completed any epoch (see `EpochFiles`). */
   readonly isFounded: boolean
   /** The lowest zxid that the log can be truncated to (see `AckEpoch`). */
   readonly baseZxid: number
-  /** The configurations that this server's history was written under (see `served-lists.ts`). */
+  /** The quorum configurations under which this server's txns were written (`served-lists.ts`). */
   readonly historyLists: readonly QuorumVerifier[]
-  /** If this is absent, the leader's founding time is not checked. */
+  /**
+   * When this server's ensemble was first formed. If absent, it is not compared with the leader's.
+   */
   readonly founding?: Founding
   /** Ask for a snapshot if the leader has this epoch (see `RoleBegin`). */
   readonly snapshotRequestEpoch?: number | undefined
   readonly leader: number
-  /** The configuration to use for a Java leader, which sends none with its history. */
+  /** The leader's quorum configuration, for a Java leader, which sends none with its history. */
   readonly leaderList?: QuorumVerifier | undefined
 }
 
@@ -51,7 +53,7 @@ export const FOLLOWER_PHASES = {
   installing: { takes: 'nothing', next: ['synchronizing'] },
   /** The learner receives the txns that it missed, followed by NEWLEADER. */
   synchronizing: { takes: 'all', next: ['logging'] },
-  /** The learner syncs those txns to disk. */
+  /** The learner syncs the txns that it received before NEWLEADER to disk. */
   logging: { takes: 'all', next: ['savingCurrent'] },
   savingCurrent: { takes: 'all', next: ['ready'] },
   /** NEWLEADER was acknowledged. The learner waits for UPTODATE. */
@@ -62,7 +64,7 @@ export const FOLLOWER_PHASES = {
 
 export type FollowerPhase = keyof typeof FOLLOWER_PHASES
 
-/** The value of `leaderHistoryEpoch` for a Java leader, which does not send that epoch. */
+/** The value of `leaderHistoryEpoch` for a Java leader, which does not send its previous epoch. */
 export const JAVA_LEADER = -1
 
 export interface FollowerState {
@@ -72,7 +74,7 @@ export interface FollowerState {
   newEpoch: number
   /** The leader's `currentEpoch` before the new one. No leader served between the two epochs. */
   leaderHistoryEpoch: number
-  /** The leader's founding time, or undefined if it sent none (see `founding.ts`). */
+  /** When the leader's ensemble was first formed, if the leader sent that (see `founding.ts`). */
   leaderFoundedAtMs: number | undefined
   lastLoggedZxid: number
   syncedZxid: number
@@ -128,9 +130,9 @@ export const OWN_WRITES_STAY =
 
 /**
  * True if TRUNC or SNAP would drop txns of epoch 0. Only a standalone server writes such txns, and
- * it has acknowledged each of them. If this server has completed an epoch before, a later snapshot
- * may contain them. A blank server loses nothing, since it has only a part of its last leader's
- * history.
+ * it has acknowledged each of them. There are two exceptions. If this server has completed an
+ * epoch, a later snapshot may contain those txns, so it is accepted. And a server that started
+ * without data loses nothing, because it only copied the txns from a leader.
  */
 export function losesOwnWrites(
   { lastLoggedZxid, currentEpoch }: FollowerState,
@@ -143,10 +145,12 @@ export function losesOwnWrites(
 }
 
 /**
- * True if the leader's ensemble was formed apart from ours, as happens when new servers reach no
- * old one. Two facts reveal this. An epoch has txns only after its leader has served, so every
- * later leader has completed that epoch. And an epoch has one leader, whose configuration changes
- * only by a `reconfig`.
+ * True if the leader's ensemble was formed separately from ours, as happens when new servers reach
+ * no old one. Either of two signs proves this:
+ * - Our log ends in an earlier epoch that the leader has not completed. In one ensemble, every
+ *   later leader has completed each epoch that has txns.
+ * - Our log ends in the leader's own epoch, but under another quorum configuration. Within an
+ *   epoch, only a `reconfig` can change the configuration.
  */
 export function hasForeignHistory(
   { lastLoggedZxid, newEpoch, leaderHistoryEpoch }: FollowerState,
@@ -158,7 +162,8 @@ export function hasForeignHistory(
   if (epoch !== newEpoch) return epoch > leaderHistoryEpoch
   const [before, now] = [historyLists.at(-1), lists.at(-1)]
   if (before === undefined || now === undefined) return false
-  // A `reconfig` of this epoch may be uncommitted, or may not have reached this server yet.
+  // The configurations may rightly differ if this epoch has a `reconfig`. It may be uncommitted, or
+  // may not have reached this server yet.
   const isChange = [before, now].some(({ version }) => epochOf(version) === newEpoch)
   return !isChange && !sameQuorums(before, now)
 }

@@ -43,7 +43,10 @@ import { counterOf, epochOf, formatZxid, zxidOf } from '../tree/zxid.ts'
 
 export type { FollowerOptions, FollowerState } from './follower-state.ts'
 
-/** The last zxid of epoch 0. No leader has it in its log, so the leader must send a snapshot. */
+/**
+ * A learner reports this zxid, the last of epoch 0, to force a snapshot. No leader has it in its
+ * log, so none can send a DIFF.
+ */
 const UNKNOWN_ZXID = zxidOf(1, 0) - 1
 
 export class Follower implements Core<FollowerInput, FollowerEffect> {
@@ -60,7 +63,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     return new Follower(options, initialFollowerState(history, now))
   }
 
-  /** The time at which the leader has been silent for too long. */
+  /** The time at which this learner gives up on the leader, unless a packet arrives before. */
   get wakeAt(): number {
     const { phase, heardAt } = this.state
     return phase === 'ended' ? Number.POSITIVE_INFINITY : heardAt + this.#limitMs
@@ -130,7 +133,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
       serverId: BigInt(sid),
       protocolVersion: ZAB_PROTOCOL_VERSION,
       configVersion: 0,
-      // A Baton leader may then count this server even though it has no data.
+      // This flag lets a Baton leader count this server towards its quorum although it has no data.
       isFounded: isFounded || undefined,
     })
     const type = observer ? PacketType.observerInfo : PacketType.followerInfo
@@ -196,7 +199,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     this.#enter('agreed')
     const { baseZxid, snapshotRequestEpoch } = this.#options
     const data = encode(AckEpoch, { currentEpoch, baseZxid })
-    // Report a false zxid only if this ACKEPOCH does not count towards the leader's quorum.
+    // To force a snapshot, report a zxid that the leader does not know. That is safe only if this
+    // ACKEPOCH does not count towards the leader's quorum.
     const { state } = this
     state.hasRequestedSnapshot =
       currentEpoch === PROMISED_BEFORE && snapshotRequestEpoch === this.epoch
@@ -232,8 +236,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     if (type !== PacketType.diff && losesOwnWrites(state, this.#options, { zxid, isTrunc })) {
       return this.#end(OWN_WRITES_STAY)
     }
-    // A Java leader sends no configurations and counts only its own. The earlier configurations
-    // still count here until the new epoch has a txn.
+    // A Java leader sends no quorum configurations, so use the one from its notifications. Keep
+    // the earlier configurations too, because they apply until the new epoch has a txn.
     const lists =
       data === null
         ? leaderList && jointLists(leaderList, historyLists)
@@ -323,7 +327,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #onProposal({ zxid, data }: QuorumPacket): void {
     const { state } = this
     if (this.#isRepeated(zxid)) {
-      // A Java leader counts only the ACKs of the repeated proposal.
+      // Acknowledge the proposal again, because a Java leader counts only ACKs of its repetition.
       if (zxid > state.newLeaderZxid) state.unacked.push(zxid)
       return this.#ackProposals()
     }
@@ -355,9 +359,9 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   }
 
   /**
-   * True if a Java leader sent this zxid before. It proposes and commits again the txns that a
-   * snapshot in transit already contains. It also gives the error txn of a malformed write the zxid
-   * of the previous txn; the first txn with that zxid is kept.
+   * True if a Java leader has already sent this zxid, which happens in two cases. It proposes and
+   * commits txns again that are in the snapshot that it is sending. And it gives the error txn of a
+   * malformed write the zxid of the previous txn. The learner keeps the first txn with each zxid.
    */
   #isRepeated(zxid: number): boolean {
     const { state } = this
@@ -415,7 +419,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
   #onService(packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.ping:
-        // A Java leader accepts no other packet before the ACK of NEWLEADER.
+        // Ignore PING until serving, because a Java leader expects the ACK of NEWLEADER first.
         if (this.state.phase !== 'serving') return
         this.#effects.emit({ kind: 'pong', zxid: packet.zxid })
         return

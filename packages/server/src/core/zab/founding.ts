@@ -25,7 +25,10 @@ import type { Znode } from '../tree/znode.ts'
 import { epochOf } from '../tree/zxid.ts'
 import type { FollowerOptions, FollowerState } from './follower-state.ts'
 
-/** True if our data was founded apart from the leader's. For epoch 0, see `losesOwnWrites`. */
+/**
+ * True if our data belongs to an ensemble that was formed at another time than the leader's.
+ * `losesOwnWrites` handles data of epoch 0.
+ */
 export function hasForeignFounding(
   { lastLoggedZxid, leaderFoundedAtMs }: FollowerState,
   { founding }: FollowerOptions,
@@ -35,7 +38,10 @@ export function hasForeignFounding(
   return founding.atMs !== leaderFoundedAtMs
 }
 
-/** Returns the founding time to store: the leader's, or else our own if we have data. */
+/**
+ * Returns the time of the ensemble's formation that this server should store. It is the time that
+ * the leader sent, or else our own if we have data.
+ */
 export function foundingToKeep(
   { lastLoggedZxid, leaderFoundedAtMs }: FollowerState,
   { founding }: FollowerOptions,

@@ -17,7 +17,7 @@ export interface SaveEpoch {
   readonly epoch: number
 }
 
-/** Tells a core that disk work has finished. */
+/** Tells the leader's or the follower's state machine that a disk write has finished. */
 export type DiskCompletion =
   | { readonly kind: 'epochSaved'; readonly which: Epoch; readonly epoch: number }
   | { readonly kind: 'listsSaved' }
@@ -29,7 +29,7 @@ export interface SaveLists {
   readonly kind: 'saveLists'
   readonly epoch: number
   readonly lists: readonly QuorumVerifier[]
-  /** The founding time of the ensemble, if known (see `founding.ts`). */
+  /** The time at which the ensemble was first formed, if known (see `founding.ts`). */
   readonly foundedAtMs: number | undefined
 }
 
@@ -66,10 +66,12 @@ export type LeaderEffect =
       readonly peerZxid: number
       /** The learner cannot truncate below this zxid. */
       readonly peerBaseZxid: number
-      /** Present if the learner must get SNAP, because it would not store a DIFF in time. */
+      /**
+       * Present if the learner must get SNAP, because it would acknowledge a DIFF before saving it.
+       */
       readonly needsSnapshot?: true
       readonly upToZxid: number
-      /** The configurations to send in the first packet. Java learners ignore them. */
+      /** The quorum configurations to send in the first packet. Java learners ignore them. */
       readonly lists: readonly QuorumVerifier[]
     }
   /** A quorum has the history. Apply the remaining txns, then serve clients in `epoch`. */
@@ -104,12 +106,12 @@ export type FollowerInput =
   | { readonly kind: 'tick' }
 
 export type FollowerEffect =
-  /** The driver must pass in no packet until `listsSaved`. */
+  /** Save the quorum configurations. The caller must pass in no packet until `listsSaved`. */
   | SaveLists
   | SaveEpoch
   | { readonly kind: 'send'; readonly packet: OutgoingPacket }
   | { readonly kind: 'append'; readonly zxid: number; readonly data: Uint8Array }
-  /** The driver must pass in no packet until `logTruncated`. */
+  /** Truncate the log to `zxid`. The caller must pass in no packet until `logTruncated`. */
   | { readonly kind: 'truncate'; readonly zxid: number }
   /** A snapshot follows on the connection. Pass in no packet until `snapshotInstalled`. */
   | { readonly kind: 'receiveSnapshot'; readonly zxid: number }

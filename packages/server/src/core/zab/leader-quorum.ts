@@ -10,12 +10,12 @@
  * observer counts in an older configuration in which it is a voter. It does not count in the
  * leader's own configuration, because it would acknowledge no proposals.
  *
- * With `reconfigEnabled` there is one exception. Until the leader serves, it counts an observer that
- * its own configuration lists as a voter, since that server may have missed its promotion. This is
- * safe: an observer saves the accepted epoch before ACKEPOCH, and the history before the ACK of
- * NEWLEADER, exactly as a follower does (for Java's observers, see `needsSnapshot`). ZooKeeper counts
- * that ACK too (3.9 `Leader.waitForNewLeaderAck`). The observer then reconnects as a follower.
- * Proposals are committed only by the ACKs of followers.
+ * With `reconfigEnabled` there is one exception. Until the leader serves, it counts an observer
+ * that its own configuration lists as a voter, since that server may have missed its promotion.
+ * This is safe: an observer saves the accepted epoch before ACKEPOCH, and the history before the
+ * ACK of NEWLEADER, exactly as a follower does (for Java's observers, see `needsSnapshot`).
+ * ZooKeeper counts that ACK too (3.9 `Leader.waitForNewLeaderAck`). The observer then reconnects as
+ * a follower. Proposals are committed only by the ACKs of followers.
  */
 import { epochOf } from '../tree/zxid.ts'
 import { currentList } from './leader-state.ts'
@@ -46,17 +46,21 @@ export function countedLists(
   return state.phase === 'broadcast' ? [own] : jointLists(own, options.historyLists)
 }
 
-/** True if this server's ACKs may have counted. Otherwise a newer history on it is irrelevant. */
+/**
+ * True if server `sid` was a voter, so that its ACKs may have committed txns. If it was not, the
+ * leader can ignore a newer history on that server.
+ */
 export function mayHaveCommitted({ verifier, historyLists }: LeaderOptions, sid: number): boolean {
   const lists = historyLists.length === 0 ? [verifier] : historyLists
   return lists.some(list => list.weightOf(sid) > 0)
 }
 
 /**
- * True for a Java observer that missed its promotion. It saves the new epoch and acknowledges
- * NEWLEADER with the txns of a DIFF only in memory, and drops them when it changes its role (3.9
- * `Learner.syncWithLeader`). With that epoch it could win an election and lose committed txns. It
- * does save a snapshot before the epoch. A learner that is ahead of the leader gets TRUNC as usual.
+ * True if the learner must get SNAP instead of DIFF, because it is a Java observer that missed its
+ * promotion to a voter. Such an observer saves the new epoch while the txns of a DIFF are only in
+ * memory, and drops them when it becomes a follower (3.9 `Learner.syncWithLeader`). With that epoch
+ * it could win an election and lose committed txns. A snapshot is safe, because it is saved before
+ * the epoch. A learner that is ahead of the leader gets TRUNC as usual.
  */
 export function needsSnapshot(
   options: LeaderOptions,

@@ -6,14 +6,14 @@ export interface LeaderOptions {
   readonly sid: number
   /** This server's quorum configuration when it began to lead. */
   readonly verifier: QuorumVerifier
-  /** The configurations that its history was written under, if known (see `served-lists.ts`). */
+  /** The quorum configurations under which the leader's txns were written (`served-lists.ts`). */
   readonly historyLists: readonly QuorumVerifier[]
-  /** The founding time of its ensemble, if known (see `founding.ts`). */
+  /** The time at which the leader's ensemble was first formed, if known (see `founding.ts`). */
   readonly foundedAtMs?: number | undefined
   /** True if observers that the leader lists as voters reconnect as followers. */
   readonly reconfigEnabled?: boolean
   readonly tickMs: number
-  /** The time limit for each phase before broadcast, and for each step of a learner in it. */
+  /** The time limit for each phase before broadcast, and for each step of a joining learner. */
   readonly initLimitMs: number
   /** How long a synchronized learner may stay silent, or take to log a proposal. */
   readonly syncLimitMs: number
@@ -38,8 +38,10 @@ export const LEADER_PHASES = {
 export type LeaderPhase = keyof typeof LEADER_PHASES
 
 /**
- * The phases of a learner, as its leader sees them. `history` says whose history the learner has.
- * It is sent proposals and commits from `incoming` on, and acknowledges them from `ours` on.
+ * The phases of a learner, as its leader sees them. `history` says whether the learner still has
+ * its `own` history, is receiving the leader's (`incoming`), or has received it (`ours`). It is
+ * sent proposals and commits once the transfer begins, and acknowledges them once the transfer
+ * ends.
  */
 export const LEARNER_PHASES = {
   unidentified: { history: 'own', next: ['waitingForEpoch'] },
@@ -67,7 +69,10 @@ export interface LearnerState {
   sid: number
   observer: boolean
   phase: LearnerPhase
-  /** False if the learner may have lost its disk (`leader-quorum.ts`), or if `promised` is true. */
+  /**
+   * Whether the learner counts towards the quorum in discovery. It does not if it may have lost its
+   * disk (`leader-quorum.ts`), or if it had already accepted this epoch.
+   */
   counts: boolean
   /** True if the learner had already accepted this epoch, perhaps from another leader. */
   promised: boolean
@@ -76,7 +81,7 @@ export interface LearnerState {
   lastZxid: number
   /** The lowest zxid that the learner can truncate to (see `AckEpoch`). */
   baseZxid: number
-  /** True if its ACKEPOCH lacked the fields that Baton adds. */
+  /** True if the learner is a Java server: its ACKEPOCH lacked the fields that Baton adds. */
   isJava: boolean
   ackedZxid: number
   syncBeganAt: number
@@ -118,7 +123,10 @@ export interface ListChange {
   readonly list: QuorumVerifier
 }
 
-/** Returns the configuration that commits proposals. A pending `change` needs its quorum too. */
+/**
+ * Returns the committed quorum configuration. While a `reconfig` is pending, proposals also need a
+ * quorum of the new one.
+ */
 export function currentList(
   { verifier }: LeaderOptions,
   { list }: Pick<LeaderState, 'list'>,

@@ -71,7 +71,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   readonly #proposals: OutstandingProposals
   readonly #effects = new Effects<LeaderEffect>()
   #now = 0
-  /** Each learner has its own deadlines, so all of them are checked at short intervals. */
+  /** When the learners' timeouts were last checked. They differ, so they are checked often. */
   #deadlinesCheckedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: LeaderOptions, state: LeaderState) {
@@ -125,7 +125,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       default:
         unreachable(input)
     }
-    // Try after every input, because a single voter is its own quorum and receives no packets.
+    // Try to enter the next phase after every input, and not only after a packet. A single voter
+    // is its own quorum and receives no packets.
     this.#advance()
     return effects
   }
@@ -138,7 +139,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
 
   #onPacket(id: number, packet: QuorumPacket): void {
     const learner = this.state.learners.get(id)
-    // An earlier packet of the same read made the leader close this learner.
+    // Ignore the packet if the leader has already closed this learner because of an earlier one.
     if (learner === undefined) return
     learner.heardAt = this.#now
     if (learner.phase === 'unidentified') return this.#onLearnerInfo(id, learner, packet)
@@ -183,7 +184,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const sid = Number(info.serverId)
     const refusal = findRefusalReason({ sid, zxid }, this.#options, this.state, this.#now)
     if (refusal !== undefined) {
-      // Our epoch tells the learner whether it should look for another leader.
+      // Send our epoch before closing, so that a learner with a higher one looks for another
+      // leader.
       if (this.#isEstablished() && epochOf(zxid) > this.state.newEpoch) this.#sendEpoch(id)
       return this.#close(id, refusal)
     }
@@ -193,7 +195,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     learner.sid = sid
     learner.observer = type === PacketType.observerInfo
     enterPhase(LEARNER_PHASES, learner, 'waitingForEpoch')
-    // This holds the learner's accepted epoch until ACKEPOCH reports its last zxid.
+    // `lastZxid` holds the learner's accepted epoch until ACKEPOCH reports its real last zxid.
     learner.lastZxid = zxid
     learner.isFounded = info.isFounded === true
     learner.counts = mayCount(this.state, learner, epochOf(zxid))
@@ -231,10 +233,11 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     const epoch = said.currentEpoch
     const { historyEpoch, committedZxid } = this.state
     const newer = epoch > historyEpoch || (epoch === historyEpoch && zxid > committedZxid)
-    // Once a quorum has accepted the epoch, a newer history elsewhere cannot have been committed.
+    // A learner's newer history matters only until a quorum has accepted our epoch. After that, its
+    // extra txns cannot have been committed.
     if (newer && !this.#isEstablished()) {
       const fault = `server ${learner.sid} has a newer history: epoch ${epoch}, ${formatZxid(zxid)}`
-      // ACKs of a server without a vote never counted, so its extra txns are truncated later.
+      // Give up only if that server was a voter. Otherwise its extra txns are truncated later.
       if (mayHaveCommitted(this.#options, learner.sid)) return this.#end(fault)
     }
     enterPhase(LEARNER_PHASES, learner, 'agreed')
@@ -334,7 +337,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     }
   }
 
-  /** Saves the counted configurations. They must be durable before any learner receives them. */
+  /** Saves the quorum configurations that this leader needs, before any learner receives them. */
   #saveLists(): void {
     const lists = countedLists(this.#options, this.state).map(withoutVersion)
     this.#enter('savingLists')
@@ -359,7 +362,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     return this.state.syncedZxid >= this.state.lastLoggedZxid
   }
 
-  /** A learner that started without data counts here, because it now has the leader's history. */
+  /** True if a quorum has the leader's history. Learners that started without data count too. */
   #hasReadyQuorum(): boolean {
     return isQuorum(this.#options, this.state, hasOurHistory)
   }
@@ -420,8 +423,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
     if (this.#now - learner.heardAt > limitMs) {
       return this.#close(id, describeSilence(learner, limitMs))
     }
-    // Only proposals that the leader has synced count. If all disks are full, no learner is to
-    // blame.
+    // Blame a learner only for proposals that the leader itself has synced. Otherwise all learners
+    // would be disconnected when every disk is full.
     const { syncedZxid, proposals } = this.state
     const oldest = proposals.find(({ zxid }) => zxid > learner.ackedZxid && zxid <= syncedZxid)
     if (!inSync || learner.observer || oldest === undefined) return
@@ -472,7 +475,8 @@ function findRefusalReason(
   const epoch = epochOf(zxid)
   if (epoch >= EPOCH_MAX) return `it accepted epoch ${epoch}, and no higher epoch is possible`
   for (const { sid: present, heardAt } of learners.values()) {
-    // A server that really reconnects has lost its first connection, or has been silent on it.
+    // Refuse a second connection with the same id while the first is active. If the server had
+    // really reconnected, its first connection would be closed or silent.
     if (present === sid && now - heardAt < tickMs) return `server ${sid} is already connected`
   }
   const late = phase !== 'discovery' && epoch > newEpoch

@@ -1,7 +1,7 @@
 /**
- * Plans how a learner gets its leader's history (ZooKeeper 3.9 `LearnerHandler.syncFollower`). P is
- * the learner's last zxid, and U is the leader's last committed zxid. The leader has the txns from
- * `min` on in memory.
+ * Plans how a learner gets its leader's history (ZooKeeper 3.9 `LearnerHandler.syncFollower`).
+ * Below, P is the learner's last zxid (`peerZxid`), U is the leader's last committed zxid
+ * (`upToZxid`), and `min` is the oldest zxid that the leader has in memory.
  *
  *   a snapshot is forced                 SNAP
  *   P = U                                an empty DIFF
@@ -21,12 +21,12 @@
  * learner reports this limit in eight extra bytes of ACKEPOCH, which Java ignores, and gets SNAP
  * instead. A Java learner does not report it, and fails.
  *
- * If P > U, the learner truncates even across epochs, as in ZooKeeper. It is sure to have U: the
- * leader's history continues the history that P's epoch began with, and since it ends before P, it
- * ends either at that beginning or at a txn of that epoch that the learner logged too. SNAP would
- * be wrong for a Java learner, which keeps its old log and would replay P on top of the older
+ * If P > U, the learner truncates even across epochs, as in ZooKeeper. It is sure to have U. The
+ * leader's history includes the history that P's epoch began with, and it ends before P. So U is
+ * either the last txn before that epoch, or a txn of that epoch that the learner logged too. SNAP
+ * would be wrong for a Java learner, which keeps its old log and would replay P on top of the older
  * snapshot at its next start. If P < U and the next txn is in a later epoch, SNAP is safe because
- * it is newer than P.
+ * the snapshot is newer than P.
  *
  * A learner refuses a TRUNC or SNAP that drops txns of epoch 0, because a standalone server wrote
  * and acknowledged them. If TRUNC names a zxid that the learner never logged, it asks for a
@@ -54,27 +54,29 @@ export interface LogPosition {
 }
 
 export interface SyncView {
-  /** U, the leader's last committed zxid. It may be the zxid of a received snapshot. */
+  /** The leader's last committed zxid. It may be the zxid of a received snapshot. */
   readonly upToZxid: number
   /** The lowest zxid that the learner can truncate to (see `AckEpoch`). */
   readonly peerBaseZxid: number
-  /** This may include uncommitted txns. Txns after U are ignored. */
+  /** The txns that the leader has in memory. Uncommitted ones, after `upToZxid`, are ignored. */
   readonly recent: RecentTxns
-  /** Set only if `needsLog` is true and the log reaches back to the learner's zxid. */
+  /**
+   * Where the learner's zxid is in the log. Unset unless `needsLog` is true and the log covers it.
+   */
   readonly log: LogPosition | undefined
   /** The size of the log after the learner's zxid. */
   readonly logBytes: number | undefined
   /** The size of the newest snapshot. */
   readonly snapshotBytes: number
-  /** The log is used up to this fraction of the snapshot's size. A negative value means never. */
+  /** A DIFF from the log files may be this fraction of the snapshot's size. Negative forbids it. */
   readonly snapshotSizeFactor: number
   readonly forceSnapshotSync: boolean
 }
 
 /**
- * `packetZxid` is the zxid in the DIFF or TRUNC packet. The txns after `fromZxid` up to U follow
- * it, each as PROPOSAL and COMMIT. SNAP carries the zxid of the tree when the transfer begins, and
- * any later txns follow the snapshot.
+ * How a learner is synchronized. `packetZxid` is the zxid in the DIFF or TRUNC packet. The
+ * committed txns after `fromZxid` follow that packet, each as PROPOSAL and COMMIT. SNAP carries the
+ * zxid of the tree when the transfer begins, and any later txns follow the snapshot.
  */
 export type SyncPlan =
   | { readonly kind: 'diff'; readonly packetZxid: number; readonly fromZxid: number }
@@ -105,7 +107,8 @@ export function planSync(peerZxid: number, view: SyncView): SyncPlan {
   if (!reachesBackTo(peerZxid, view)) return planFromLog(peerZxid, view, isEpochZero)
   const floorZxid = recent.floorOf(peerZxid)
   const nextZxid = recent.nextOf(peerZxid)
-  // The zxids of an epoch have no gaps, so the zxid just before the oldest one is known too.
+  // The zxids of an epoch have no gaps. So the leader also has `peerZxid` in its history if the
+  // very next zxid is in memory.
   const known = floorZxid === peerZxid || isEpochZero || nextZxid === peerZxid + 1
   if (known) return { kind: 'diff', packetZxid: upToZxid, fromZxid: peerZxid }
   return isOfEpoch(nextZxid, peerZxid) && floorZxid !== undefined

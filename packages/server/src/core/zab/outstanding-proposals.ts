@@ -81,7 +81,9 @@ export class OutstandingProposals {
     return Math.max(change.zxid - 1, Math.min(byOld, loggedByQuorum(logged, change.list, from)))
   }
 
-  /** Followers already have the txn. Observers receive it together with the commit. */
+  /**
+   * Sends COMMIT to the followers, which have the txn, and INFORM with the txn to the observers.
+   */
   #sendCommit({ zxid, data }: Proposal): void {
     const { followers, observers, change } = this.#state
     if (change?.zxid !== zxid) {
