@@ -28,11 +28,14 @@ test.each([
   [{ a: 'open', b: 'open' }, 'a'],
   [{ a: 'ECONNREFUSED', b: 'open' }, 'b'],
   [{ b: 'ENOTFOUND', c: 'open' }, 'c'],
-])('with the outcomes %j, the connection to %s is used', async (answers, host) => {
-  expect((await connect(answers)).remote.host).toBe(host)
-})
+])(
+  'if the addresses of a server respond with %j, the connection to %s is used',
+  async (answers, host) => {
+    expect((await connect(answers)).remote.host).toBe(host)
+  },
+)
 
-test('the error is ECONNREFUSED only if every address refuses', async () => {
+test('connecting to a server with several addresses fails with ECONNREFUSED only if every address refuses', async () => {
   const gone = { a: 'ECONNREFUSED', b: 'ECONNREFUSED', c: 'ECONNREFUSED' }
   await expect(connect(gone)).rejects.toMatchObject({ code: 'ECONNREFUSED' })
   const cut = { ...gone, b: 'ETIMEDOUT' }

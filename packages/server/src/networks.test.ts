@@ -45,7 +45,7 @@ async function as(tls, run) {
 
 const byName = options => ({ ...options, trusted })
 
-test('a unified port accepts plain and TLS clients, and ACLs identify them by certificate', async () => {
+test('with port unification, the client port accepts plain and TLS clients, and ACLs identify TLS clients by certificate', async () => {
   const acl = [{ perms: Perms.all, id: { scheme: 'auth', id: '' } }]
   const made = await as(byName(other), async client => {
     await client.create('/a', null, { acl, mode: CreateMode.persistent })

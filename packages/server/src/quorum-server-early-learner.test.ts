@@ -39,7 +39,7 @@ test('a learner that connects during the election is served when the server beco
   })
 })
 
-test('an early learner is disconnected if no leader is elected within a tick', async () => {
+test('a learner that connects during the election is disconnected if no leader is elected within a tick', async () => {
   await withEnsemble(async world => {
     world.kill(THIRD)
     world.kill(1)
@@ -49,7 +49,7 @@ test('an early learner is disconnected if no leader is elected within a tick', a
   })
 })
 
-test('an early learner is disconnected if the server becomes a follower', async () => {
+test('a learner that connects during the election is disconnected if the server becomes a follower', async () => {
   await withEnsemble(async world => {
     const early = await dialSoon(world, 1)
     early.say(hello(THIRD, 0))
@@ -59,7 +59,7 @@ test('an early learner is disconnected if the server becomes a follower', async 
 })
 
 test.each([1, 2, 3, 4])(
-  'if a leader dies right after its election, the others need just one more (seed %i)',
+  'if a leader dies right after its election, the other servers have a new leader within 2 s (seed %i)',
   async seed => {
     await withEnsemble(
       async world => {

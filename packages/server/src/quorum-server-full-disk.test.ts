@@ -84,7 +84,7 @@ function toldOf(world: EnsembleWorld): string[] {
 }
 
 test.each(['acceptedEpoch', 'currentEpoch', 'lastServers'])(
-  'if the elected server cannot write %s, the others serve and it follows later',
+  'if the elected leader cannot write %s, the other servers serve without it, and it later joins as a follower',
   async pathPart => {
     await withEnsemble(
       async world => {
@@ -106,7 +106,7 @@ test.each(['acceptedEpoch', 'currentEpoch', 'lastServers'])(
   },
 )
 
-test('a server that cannot write acceptedEpoch helps elect no leader, but can be stopped', async () => {
+test('a server that cannot write acceptedEpoch does not help to elect a leader, and can still be stopped', async () => {
   await withEnsemble(async world => {
     const { leader, follower } = await aFollower(world)
     const told = toldOf(world)

@@ -18,19 +18,22 @@ async function closed(world: EnsembleWorld, peer: RawPeer): Promise<void> {
 test.each([
   ['a PING with a truncated list of sessions', PacketType.ping, 5],
   ['a REVALIDATE without a timeout', PacketType.revalidate, 8],
-])('%s disconnects the learner, and the leader keeps serving', async (_, type, bytes) => {
-  await withEnsemble(async world => {
-    world.kill(SICK)
-    const leader = await world.leader()
-    const sick = await joinAs(world.client, leader, SICK)
-    sick.send(type, 0, Buffer.alloc(bytes))
-    await closed(world, sick)
-    await world.sleep(LONG_MS)
-    expect(await world.mode(leader)).toBe('leader')
-    const client = await world.session(leader)
-    expect(client.sessionId).not.toBe(0n)
-  })
-})
+])(
+  'a learner that sends %s is disconnected, and the leader keeps serving',
+  async (_, type, bytes) => {
+    await withEnsemble(async world => {
+      world.kill(SICK)
+      const leader = await world.leader()
+      const sick = await joinAs(world.client, leader, SICK)
+      sick.send(type, 0, Buffer.alloc(bytes))
+      await closed(world, sick)
+      await world.sleep(LONG_MS)
+      expect(await world.mode(leader)).toBe('leader')
+      const client = await world.session(leader)
+      expect(client.sessionId).not.toBe(0n)
+    })
+  },
+)
 
 test('a REVALIDATE reply without a result makes the follower start a new election', async () => {
   await withEnsemble(async world => {
@@ -93,7 +96,7 @@ test('an observer that reports a newer history does not make the leader step dow
   expect(leader.state.phase).toBe('waitingForEpochAcks')
 })
 
-test('many silent connections on the quorum port do not keep a learner out', async () => {
+test('many silent connections on the quorum port do not keep a learner from joining', async () => {
   await withEnsemble(async world => {
     world.kill(SICK)
     const leader = await world.leader()

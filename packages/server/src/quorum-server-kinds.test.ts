@@ -17,7 +17,7 @@ async function modeBecomes(world: EnsembleWorld, sid: number, mode: string): Pro
   await world.until(`${sid} is ${mode}`, 60_000, async () => (await world.mode(sid)) === mode)
 }
 
-test('one voter with one observer serves, also after both were killed and restarted', async () => {
+test('an ensemble of one voter and one observer serves clients, also after both were killed and restarted', async () => {
   await withEnsemble(
     async world => {
       await modeBecomes(world, 2, 'observer')

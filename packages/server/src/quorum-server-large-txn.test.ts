@@ -28,7 +28,7 @@ async function expectCalm(world: EnsembleWorld): Promise<void> {
   expect(ends).toEqual([])
 }
 
-test('closing a session with very many ephemeral znodes disturbs no server', async () => {
+test('all servers keep serving when a session with very many ephemeral znodes is closed', async () => {
   await withEnsemble(async world => {
     const leader = await world.leader()
     await world.sleep(1_000)
@@ -46,7 +46,7 @@ test('closing a session with very many ephemeral znodes disturbs no server', asy
   }, SMALL)
 })
 
-test('an ACL that expands to very long identities is refused and disturbs no server', async () => {
+test('an ACL whose auth entries expand to very long identities is refused, and all servers keep serving', async () => {
   await withEnsemble(async world => {
     const leader = await world.leader()
     await world.sleep(1_000)

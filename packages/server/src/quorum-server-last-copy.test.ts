@@ -71,23 +71,26 @@ function open(
   })
 }
 
-describe('a Java leader, which does not report when its ensemble was founded', () => {
+describe('a Java leader, which does not report when its ensemble was first formed', () => {
   test.each([
-    ['sends its tree', false],
-    ['would cut the log back, and is asked for its tree', true],
-  ])('%s: the follower keeps a copy of its unrelated data', async (_, isCut) => {
-    await withEnsemble(async world => {
-      await untilOneIsLeft(world)
-      const other = new TxnMaker()
-      other.create('/new')
-      await followJava(world, other.tree, isCut)
-      expect((await open(world, 3, keptOf(world))).get('/old')).toBeDefined()
-      const tree = await open(world, 3, ['/data'])
-      expect([tree.get('/old'), tree.get('/new')]).toEqual([undefined, expect.anything()])
-    })
-  })
+    ['sends a snapshot', false],
+    ['sends TRUNC and is asked for a snapshot instead', true],
+  ])(
+    'if the leader %s, a follower with unrelated data keeps a copy of that data',
+    async (_, isCut) => {
+      await withEnsemble(async world => {
+        await untilOneIsLeft(world)
+        const other = new TxnMaker()
+        other.create('/new')
+        await followJava(world, other.tree, isCut)
+        expect((await open(world, 3, keptOf(world))).get('/old')).toBeDefined()
+        const tree = await open(world, 3, ['/data'])
+        expect([tree.get('/old'), tree.get('/new')]).toEqual([undefined, expect.anything()])
+      })
+    },
+  )
 
-  test('sends a tree that shares a znode with the follower, so no copy is kept', async () => {
+  test("a follower keeps no copy of its data if the leader's snapshot shares a znode with it", async () => {
     await withEnsemble(async world => {
       await untilOneIsLeft(world)
       await followJava(world, await open(world, 3, ['/data']))
@@ -112,7 +115,7 @@ async function write(world: EnsembleWorld, path: string): Promise<boolean> {
 }
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
-  'neither the old copy nor the new ensemble loses data under random faults (seed %i)',
+  'if one server has old data and the others start a new ensemble, neither side loses data under random faults (seed %i)',
   async seed => {
     await withEnsemble(
       async world => {

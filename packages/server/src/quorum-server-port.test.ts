@@ -72,23 +72,26 @@ describe('bad input on the quorum port closes only that connection, with one war
     ],
     ['nothing at all', Buffer.alloc(0), 'it did not send its server id within 10000 ms'],
   ]
-  test.each(rows)('the input is %s', async (_, bytes, warning) => {
-    await withEnsemble(async world => {
-      const leader = await allServe(world)
-      const seen = watch(world)
-      for (let times = 0; times < 3; times++) {
-        const caller = await dialQuorumPort(world.client, leader)
-        if (bytes.length > 0) caller.connection.send(bytes)
-        await world.until('it is closed', LONG_MS, () => Promise.resolve(caller.closed))
-      }
-      expect(seen.warnings).toEqual([expect.stringContaining(warning)])
-      expect(seen.warnings[0]).toMatch(/^quorum port: /)
-      for (const sid of world.sids) {
-        const client = await world.session(sid)
-        const written = await client.call(OpCode.create, createBody(`/${sid}`))
-        expect(written).toMatchObject({ err: 0 })
-      }
-      expect(seen.ended).toEqual([])
-    })
-  })
+  test.each(rows)(
+    'the server logs one warning and closes a connection that sends %s',
+    async (_, bytes, warning) => {
+      await withEnsemble(async world => {
+        const leader = await allServe(world)
+        const seen = watch(world)
+        for (let times = 0; times < 3; times++) {
+          const caller = await dialQuorumPort(world.client, leader)
+          if (bytes.length > 0) caller.connection.send(bytes)
+          await world.until('it is closed', LONG_MS, () => Promise.resolve(caller.closed))
+        }
+        expect(seen.warnings).toEqual([expect.stringContaining(warning)])
+        expect(seen.warnings[0]).toMatch(/^quorum port: /)
+        for (const sid of world.sids) {
+          const client = await world.session(sid)
+          const written = await client.call(OpCode.create, createBody(`/${sid}`))
+          expect(written).toMatchObject({ err: 0 })
+        }
+        expect(seen.ended).toEqual([])
+      })
+    },
+  )
 })

@@ -40,7 +40,7 @@ async function treeOf(world: EnsembleWorld, sid: number, dataDir: string): Promi
   return ['/before', '/after', '/new'].filter(path => tree.get(path) !== undefined)
 }
 
-test('the other servers adopt the restored tree and keep a copy of their own data', async () => {
+test('after a backup is restored on one server, the other servers adopt its tree and keep a copy of their own data', async () => {
   await withEnsemble(async world => {
     await create(world, await world.leader(), '/before')
     // The backup is taken from a running server.
@@ -70,7 +70,7 @@ test('the other servers adopt the restored tree and keep a copy of their own dat
   })
 })
 
-test('a majority that kept serving neither loses its data nor adopts the restored tree', async () => {
+test('a majority that kept serving while one server was restored from a backup keeps its own data', async () => {
   await withEnsemble(async world => {
     await create(world, await world.leader(), '/before')
     const old = await on(world, 1, disk => readHistory(disk, dataDirectories(PLACE)))

@@ -115,7 +115,7 @@ async function allServe(world: EnsembleWorld): Promise<void> {
   })
 }
 
-test('a server that restarts before its leader notices retries with pauses', async () => {
+test('a follower that restarts before the leader notices its absence reconnects with pauses between attempts', async () => {
   await withEnsemble(
     async world => {
       await allServe(world)
@@ -136,7 +136,7 @@ test('a server that restarts before its leader notices retries with pauses', asy
   )
 })
 
-test('a follower retries a leader that closes every connection, with pauses', async () => {
+test('a follower pauses between its attempts to connect to a leader that closes every connection', async () => {
   await withEnsemble(async world => {
     world.kill(THIRD)
     let count = 0

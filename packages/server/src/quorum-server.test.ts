@@ -28,7 +28,7 @@ test('three new servers elect one leader, and a write on one server is visible o
   })
 })
 
-test('when the leader is killed the other servers are electing another leader and no write is lost', async () => {
+test('when the leader is killed, the other servers elect a new leader and no write is lost', async () => {
   await withEnsemble(async world => {
     const first = await world.leader()
     const writer = await world.session(first)

@@ -52,7 +52,7 @@ test('a command is answered under each of its names, and an unknown command gets
     expect(watches).toContain(`"${client.sessionId}" : [ "/" ]`)
   }))
 
-test('a snapshot needs all permissions on the root by name, and is rate limited', () =>
+test('the snapshot command is rate limited, and needs an ACL on the root that gives the named user all permissions', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const client = await world.session()
@@ -79,7 +79,7 @@ test('a snapshot needs all permissions on the root by name, and is rate limited'
     expect(await ask(path, 'digest super:test')).toMatchObject({ status: 200 })
   }))
 
-test('a snapshot is streamed only if the parameter streaming is absent or true in any case', () =>
+test('the snapshot command streams the file only if the parameter streaming is absent or true, ignoring case', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const ask = adminOf(world, { settings: 'admin.rateLimiterIntervalInMS=0' })
@@ -100,7 +100,7 @@ test('a second restore is refused while an upload is in progress', () =>
     expect([...(await Promise.all([post(), post()])), await post()]).toEqual([200, 429, 200])
   }))
 
-test('the initial configuration shows no password, however its line is written', async () => {
+test('the command initial_configuration masks passwords, whatever the syntax of their lines in zoo.cfg', async () => {
   const lines = [
     ['ssl.keyStore.password=one', 'ssl.keyStore.password=***'],
     ['ssl.trustStore.password two', 'ssl.trustStore.password ***'],

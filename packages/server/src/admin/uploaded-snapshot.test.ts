@@ -28,7 +28,7 @@ test('an upload that is not a snapshot is refused at its first bytes', async () 
   await expect(read(endless(Buffer.alloc(0), Buffer.from('text')))).rejects.toThrow('magic')
 })
 
-test('bytes after the end of a snapshot are refused without reading them all', async () => {
+test('an upload with extra bytes after the snapshot is refused before all of them are read', async () => {
   await expect(read(endless(SNAPSHOT, Buffer.alloc(100)))).rejects.toThrow('more bytes follow')
 })
 

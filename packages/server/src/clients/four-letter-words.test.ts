@@ -26,7 +26,7 @@ function withoutVersion(text: string): string {
   return text.slice(text.indexOf('\n') + 1)
 }
 
-test('a server without a role reports that it is not serving', () =>
+test('a server that is neither leader nor follower reports that it is not serving', () =>
   withServing(async world => {
     const text = 'This ZooKeeper instance is not currently serving requests\n'
     for (const word of ['srvr', 'stat', 'mntr', 'conf']) expect(await world.word(word)).toBe(text)
@@ -157,7 +157,7 @@ test('cons, wchs and dump list connections, watches and sessions, and crst reset
     expect(await world.word('cons')).toContain(`(queued=0,recved=0,sent=0,sid=${id},lop=NA,`)
   }))
 
-test('wchp, wchc, hash, dirs and the trace mask use the format of ZooKeeper', () =>
+test('the four-letter words wchp, wchc, hash, dirs and those for the trace mask answer in the format of ZooKeeper', () =>
   withServing(async world => {
     world.follow({ auto: true })
     const client = await world.session()

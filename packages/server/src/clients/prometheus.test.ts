@@ -6,7 +6,7 @@ import { nodeProcessFacts } from '../node/node-process-facts.ts'
 import { monitorValues } from './monitor-values.ts'
 import { answerWeb } from './prometheus.ts'
 
-test('/metrics has the names and values of mntr, and /health/ready shows whether it serves', () =>
+test('/metrics has the names and values of mntr, and /health/ready shows whether the server is serving', () =>
   withServing(async world => {
     const ask = path => answerWeb(path, () => world.server.status())
     expect(ask('/health/ready').status).toBe(503)
@@ -21,7 +21,7 @@ test('/metrics has the names and values of mntr, and /health/ready shows whether
 
 const METRIC = /^(\w+)(\{\w+="[^"]+"(,\w+="[^"]+")*\})? (-?[\d.]+(e[+-]?\d+)?|NaN)$/
 
-test("all metrics exist that ZooKeeper's alerts, Grafana's dashboard and Zabbix use", () =>
+test("the server exports every metric that ZooKeeper's alert rules, Grafana's dashboard and Zabbix use", () =>
   withServing(async world => {
     world.lead(2 ** 32, request => world.commit(request))
     const client = await world.session()

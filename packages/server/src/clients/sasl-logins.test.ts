@@ -42,7 +42,7 @@ test('an ACL with the scheme auth admits the SASL user and refuses other clients
     { config: PROVIDER, sasl: USERS },
   ))
 
-test('a wrong password closes the connection', () =>
+test('a SASL login with a wrong password closes the connection', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -52,7 +52,7 @@ test('a wrong password closes the connection', () =>
     { sasl: USERS },
   ))
 
-test('with allowSaslFailedClients, a client with a wrong password stays, unauthenticated', () =>
+test('with allowSaslFailedClients, a client with a wrong password stays connected but unauthenticated', () =>
   withServer(
     async world => {
       const client = await world.session()
@@ -90,7 +90,7 @@ test('if SASL is required, a request before the login closes the connection', ()
     { config: `${PROVIDER}sessionRequireClientSASLAuth=true\n`, sasl: USERS },
   ))
 
-test('a super user passes every ACL', () =>
+test('a SASL super user may access a znode whatever its ACL is', () =>
   withServer(
     async world => {
       const bob = await world.session()

@@ -131,7 +131,7 @@ describe('the first bytes of a connection', () => {
     expect([words, link.ended === undefined]).toEqual([[], false])
   })
 
-  test('bytes that are neither a word nor a valid frame length close the connection', () => {
+  test('a connection is closed if its first bytes are neither a four-letter word nor a valid frame length', () => {
     const made = world()
     made.link.onData(Buffer.from('SSH-2.0-OpenSSH\r\n'))
     expect(made.link.ended).toContain('jute.maxbuffer=10000')
@@ -161,7 +161,7 @@ test('all replies of one event loop turn are sent in one write', () => {
 })
 
 test.each(['stays', 'goes'])(
-  'a client that sends many requests and then %s yields to others and loses no request',
+  'a connection with many pipelined requests lets other connections run and loses no request (the client %s)',
   what => {
     const later = []
     const made = established(world(run => void later.push(run)))
@@ -198,7 +198,7 @@ test('reading pauses while the client does not read its replies, and resumes aft
   expect(made.frames.at(-1)?.toString()).toBe('next')
 })
 
-test('the next frame waits for resume while too many requests are in progress', () => {
+test('a connection processes no further request while too many are in progress, until it is resumed', () => {
   const made = established()
   made.wait = true
   made.link.onData(Buffer.concat([frame(Buffer.from('a')), frame(Buffer.from('b'))]))
@@ -211,7 +211,7 @@ test('the next frame waits for resume while too many requests are in progress', 
 describe('a watch event', () => {
   const event = { type: EventType.nodeCreated, path: '/p', zxid: 5, encoded: undefined }
 
-  test('is sent as a frame with xid -1 and the state "connected"', () => {
+  test('a watch event is sent as a frame with xid -1 and the state "connected"', () => {
     const made = established()
     made.cnxn.process({ ...event, acl: undefined })
     made.cnxn.flush()
@@ -220,7 +220,7 @@ describe('a watch event', () => {
     expect(WatcherEvent.read(reader)).toEqual({ type: 1, state: 3, path: '/p' })
   })
 
-  test('is dropped if the client may not read the znode', () => {
+  test('a watch event is dropped if the client may not read the znode', () => {
     const made = established()
     const acl = [{ perms: 31, id: { scheme: 'ip', id: '10.0.0.8' } }]
     made.cnxn.process({ ...event, acl })
@@ -231,7 +231,7 @@ describe('a watch event', () => {
     expect(made.link.writes).toHaveLength(1)
   })
 
-  test('that exceeds the output limit resets the connection of a client that never reads', () => {
+  test('a client that never reads is disconnected when its watch events exceed the output limit', () => {
     const made = established()
     for (let i = 0; i < 500; i++) {
       made.cnxn.process({ ...event, acl: undefined })

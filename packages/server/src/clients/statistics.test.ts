@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Distribution } from './statistics.ts'
 
-test('quantiles are accurate within 6 %, and exact for small whole numbers', () => {
+test('estimated quantiles are accurate within 6 %, and exact for small whole numbers', () => {
   const all = new Distribution()
   expect(all.quantile(0.5)).toBeNaN()
   const values = Array.from({ length: 1000 }, (_, at) => (at + 1) / 7)

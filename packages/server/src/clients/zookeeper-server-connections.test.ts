@@ -30,7 +30,7 @@ test('a queued read sets no watch if its connection has closed meanwhile', () =>
     expect(await counter(world, 'watch_count')).toBe(0)
   }))
 
-test('the bytes of writes that wait for a slow disk are limited, and all writes are answered', () =>
+test('the server limits the bytes of writes that wait for a slow disk, and still answers every write', () =>
   withServer(async world => {
     const client = await world.session({ timeoutMs: 20_000 })
     slowSync(world, 10_000)
@@ -81,7 +81,7 @@ test('a session does not expire while a slow disk keeps the server from reading 
     { config: 'globalOutstandingLimit=2' },
   ))
 
-test('a connection is closed when it exceeds 256 identities', () =>
+test('a connection is closed when its client authenticates with more than 256 identities', () =>
   withServer(async world => {
     const client = await world.session()
     for (let i = 0; i < 300; i++) {
@@ -150,7 +150,7 @@ test('a refused connection is logged with its reason, once per host', () =>
     expect(said[3]).toContain('frame of 5000000 bytes; at most 1048575 are allowed')
   }))
 
-test('the unread output of all clients is limited, and the largest queues are dropped first', () =>
+test('if all clients together have too much unread output, those with the most are disconnected first', () =>
   withServer(
     async world => {
       const writer = await world.session()

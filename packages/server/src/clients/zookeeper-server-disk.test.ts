@@ -64,7 +64,7 @@ async function killedThenPowerLost(killAt: number): Promise<boolean> {
   return killed
 }
 
-test('a kill at any moment of the first start, then a power loss, loses nothing', async () => {
+test('no data is lost if the server is killed at any moment of its first start and the power fails later', async () => {
   let count = 0
   while (await killedThenPowerLost(count + 1)) count++
   expect(count).toBeGreaterThan(10)
@@ -164,7 +164,7 @@ async function shownThenPowerLost(killAt: number): Promise<{ killed: boolean; sh
   return { killed, shown }
 }
 
-test('data that a restarted server has shown survives a power loss, even if it was unsynced', async () => {
+test('data that clients have read from a restarted server survives a power loss, even if it was unsynced before the restart', async () => {
   const shown = new Set<number>()
   for (let killAt = 1; ; killAt++) {
     const outcome = await shownThenPowerLost(killAt)

@@ -12,7 +12,7 @@ import {
 import type { FollowOptions, ServingWorld } from '../../test/support/serving-world.ts'
 
 describe('without a leader', () => {
-  test('no request or ping is answered, and all are answered in order under the next leader', () =>
+  test('a server without a leader answers no request or ping, and answers all of them in order once it has a leader', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -27,7 +27,7 @@ describe('without a leader', () => {
       expect(role.submitted.map(({ type }) => type)).toEqual([OpCode.createSession])
     }))
 
-  test('a held request does not run before the new leader confirmed its session', () =>
+  test('a request that arrives during an election runs only after the new leader has confirmed its session', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -41,7 +41,7 @@ describe('without a leader', () => {
       expect(await taken(world, client)).toEqual(['8:0'])
     }))
 
-  test('a session that the new leader does not know runs no request and is disconnected', () =>
+  test('if the new leader does not know a session, its client is disconnected and its requests do not run', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -52,7 +52,7 @@ describe('without a leader', () => {
       expect(next.submitted).toEqual([])
     }))
 
-  test('a session that a txn has closed is disconnected without asking the new leader', () =>
+  test('a client whose session was closed during the election is disconnected without asking the new leader', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -63,7 +63,7 @@ describe('without a leader', () => {
       expect(world.follow().revalidated).toEqual([])
     }))
 
-  test('an idle connection is revalidated only when it sends a request', () =>
+  test('after an election, the session of an idle connection is revalidated only when the client sends a request', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -90,7 +90,7 @@ describe('without a leader', () => {
       expect(await taken(world, client)).toEqual(['closed'])
     }))
 
-  test('a server that never served holds clients for its first leader', () =>
+  test('clients that connect to a newly started server wait until it has its first leader', () =>
     withServing(async world => {
       const asking = world.session()
       await world.sleep(300)
@@ -117,7 +117,7 @@ describe('a client that may have moved to another server', () => {
   const claim = (world: ServingWorld, client: RawClient): void =>
     world.elsewhere(OpCode.createSession, { timeOut: 10_000 }, client.sessionId, 0)
 
-  test('is disconnected when a claim of its session is applied, with or without a leader', () =>
+  test('a client is disconnected when a txn shows that its session moved to another connection, with or without a leader', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.follow({ auto: true })
@@ -133,7 +133,7 @@ describe('a client that may have moved to another server', () => {
       expect([next.submitted, next.revalidated]).toEqual([[], []])
     }))
 
-  test('gets the session timeout of its latest claim', () =>
+  test('a session that moved to another connection gets the timeout from the txn of its latest move', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.elsewhere(OpCode.createSession, { timeOut: 12_345 }, client.sessionId, 0)
@@ -141,25 +141,27 @@ describe('a client that may have moved to another server', () => {
     }))
 
   const doubts: readonly (readonly [string, FollowOptions])[] = [
-    ['if a Java server may have led a missed epoch', { missed: 'served' }],
-    ['if the new leader does not log claims', { java: true }],
+    ['if a Java server may have led an epoch that this server missed', { missed: 'served' }],
+    ['if the new leader does not log session moves', { java: true }],
   ]
-  test.each(doubts)('is disconnected %s, whether it is idle or not', (_name, options) =>
-    withServing(async world => {
-      const { client } = await settled(world)
-      world.follow({ auto: true })
-      const idle = await world.session()
-      world.server.suspend('the leader is gone')
-      client.send(OpCode.create, createBody('/a'), 8)
-      await world.sleep(100)
-      const next = world.follow({ ...options, auto: true })
-      expect(await taken(world, client)).toEqual(['closed'])
-      expect(await taken(world, idle, 0)).toEqual(['closed'])
-      expect([next.submitted, next.revalidated]).toEqual([[], []])
-    }),
+  test.each(doubts)(
+    'after an election, both idle and active clients are disconnected %s',
+    (_name, options) =>
+      withServing(async world => {
+        const { client } = await settled(world)
+        world.follow({ auto: true })
+        const idle = await world.session()
+        world.server.suspend('the leader is gone')
+        client.send(OpCode.create, createBody('/a'), 8)
+        await world.sleep(100)
+        const next = world.follow({ ...options, auto: true })
+        expect(await taken(world, client)).toEqual(['closed'])
+        expect(await taken(world, idle, 0)).toEqual(['closed'])
+        expect([next.submitted, next.revalidated]).toEqual([[], []])
+      }),
   )
 
-  test('stays connected if the server missed an epoch in which no leader served', () =>
+  test('a client stays connected if its server missed only an epoch in which no leader served', () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')
@@ -169,7 +171,7 @@ describe('a client that may have moved to another server', () => {
       expect(await taken(world, client)).toEqual(['8:-101'])
     }))
 
-  test('is disconnected if the previous leader did not log claims', () =>
+  test('a client is disconnected after an election if the previous leader did not log session moves', () =>
     withServing(async world => {
       await settled(world)
       world.follow({ auto: true, java: true })
@@ -179,7 +181,7 @@ describe('a client that may have moved to another server', () => {
       expect(await taken(world, client)).toEqual(['closed'])
     }))
 
-  test('stays connected if the server follows the same leader again', () =>
+  test('a client stays connected if its server follows the same leader again after an election', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       world.server.suspend('the link broke')
@@ -190,7 +192,7 @@ describe('a client that may have moved to another server', () => {
 })
 
 describe('a request that is in progress when the leader is lost', () => {
-  test('a write is answered on the same connection if the new history contains it', () =>
+  test('a pending write is answered on the same connection if the new leader has its txn', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       client.send(OpCode.create, createBody('/a'), 8)
@@ -205,7 +207,7 @@ describe('a request that is in progress when the leader is lost', () => {
       expect(await taken(world, client)).toEqual(['8:0', '9:0', '10:-101'])
     }))
 
-  test('a write that the new history lacks closes its connection and is never resent', () =>
+  test('if the new leader lacks a pending write, the client is disconnected and the write is never resent', () =>
     withServing(async world => {
       const { client, role } = await settled(world)
       client.send(OpCode.create, createBody('/a'), 8)
@@ -221,7 +223,7 @@ describe('a request that is in progress when the leader is lost', () => {
       expect([next.submitted, world.server.status().outstandingCount]).toEqual([[], 0])
     }))
 
-  test('a pending sync closes its connection', () =>
+  test('a client with a pending sync is disconnected when the leader changes', () =>
     withServing(async world => {
       const { client } = await settled(world)
       client.send(OpCode.sync, encode(jute.PathRequest, { path: '/' }), 8)
@@ -231,7 +233,7 @@ describe('a request that is in progress when the leader is lost', () => {
       expect(await taken(world, client)).toEqual(['closed'])
     }))
 
-  test('an uncommitted createSession closes its connection and leaves no session', () =>
+  test('if the new leader lacks a pending createSession, the client is disconnected and no session remains', () =>
     withServing(async world => {
       const role = world.follow()
       const asking = world.session()
@@ -243,7 +245,7 @@ describe('a request that is in progress when the leader is lost', () => {
       expect(world.server.sessions.size).toBe(0)
     }))
 
-  test('a createSession that the new history contains establishes the session', () =>
+  test('a client gets its session if the new leader has the pending createSession txn', () =>
     withServing(async world => {
       const role = world.follow()
       const asking = world.session()
@@ -255,7 +257,7 @@ describe('a request that is in progress when the leader is lost', () => {
       expect((await asking).sessionId).not.toBe(0n)
     }))
 
-  test('a write that the old leader itself accepted is answered from the new history', () =>
+  test('a former leader answers a pending write of its own client once the new leader has committed it', () =>
     withServing(async world => {
       world.lead(2 ** 32, request => {
         if (request.type === OpCode.createSession) world.commit(request)
@@ -271,8 +273,8 @@ describe('a request that is in progress when the leader is lost', () => {
     }))
 })
 
-describe('limits for held connections', () => {
-  test('a connection waits one second, or a third of its session timeout if that is less', () =>
+describe('limits for connections that stay open during an election', () => {
+  test('a client waits for a new leader for one second, or a third of its session timeout if that is less', () =>
     withServing(async world => {
       const { client } = await settled(world, 10_000)
       world.follow({ auto: true })
@@ -290,14 +292,14 @@ describe('limits for held connections', () => {
       expect(client.closed).toBe(true)
     }))
 
-  test('a newly connecting client is closed after the same timeout', () =>
+  test('a client that connects during an election is disconnected if no leader is elected in time', () =>
     withServing(async world => {
       const asking = world.session()
       await world.sleep(900)
       expect((await asking).closed).toBe(true)
     }))
 
-  test('the timeout of a pending write starts when the leader is lost', () =>
+  test('for a client with a pending write, the time limit for the election starts when the leader is lost', () =>
     withServing(async world => {
       const { client } = await settled(world)
       client.send(OpCode.create, createBody('/a'), 8)
@@ -307,7 +309,7 @@ describe('limits for held connections', () => {
       expect(await taken(world, client, 50)).toEqual(['closed'])
     }))
 
-  test('holdRequestsMax limits the waiting requests of all connections together', () =>
+  test('holdRequestsMax limits how many requests of all connections together may wait for a new leader', () =>
     withServing(
       async world => {
         const { client } = await settled(world)
@@ -328,7 +330,7 @@ describe('limits for held connections', () => {
       { config: 'baton.server.holdRequestsMax=10' },
     ))
 
-  test('holdBytesMax limits the waiting bytes', () =>
+  test('holdBytesMax limits how many bytes of requests may wait for a new leader', () =>
     withServing(
       async world => {
         const { client } = await settled(world)
@@ -340,7 +342,7 @@ describe('limits for held connections', () => {
       { config: 'baton.server.holdBytesMax=2048' },
     ))
 
-  test('with holdThroughElection=false, a server without a role closes and refuses connections', () =>
+  test('with holdThroughElection=false, a server closes and refuses client connections during an election', () =>
     withServing(
       async world => {
         const { client } = await settled(world)

@@ -27,7 +27,7 @@ function countReloads(): () => number {
   return () => reload.mock.calls.length
 }
 
-test('after the leader is killed during writes, no survivor reloads its tree from disk', () =>
+test('after the leader is killed during writes, no surviving server reloads its tree from disk', () =>
   withEnsemble(async world => {
     const reloadCount = countReloads()
     const { leader, follower } = await aFollower(world)
@@ -41,7 +41,7 @@ test('after the leader is killed during writes, no survivor reloads its tree fro
     expect(reloadCount()).toBe(0)
   }))
 
-test('a killed leader with an uncommitted txn reloads its tree exactly once', () =>
+test('a leader that is killed with an uncommitted txn reloads its tree exactly once after it restarts', () =>
   withEnsemble(async world => {
     const reloadCount = countReloads()
     const { leader } = await aFollower(world)
@@ -91,7 +91,7 @@ test('the leader expires a silent session on a follower, but not an active one',
     expect(await client.call(OpCode.exists, readBody('/silent'))).toMatchObject({ err: -101 })
   }))
 
-test('a server without a quorum serves read-only clients, and all clients once it has one', () =>
+test('a server serves only read-only clients while it has no quorum, and all clients once it has a quorum', () =>
   withEnsemble(
     async world => {
       const { leader, follower } = await aFollower(world)

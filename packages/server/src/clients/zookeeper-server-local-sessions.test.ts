@@ -15,7 +15,7 @@ const UPGRADING = `${LOCAL}\nlocalSessionsUpgradingEnabled=true`
 const EPHEMERAL = 1
 
 describe('a local session', () => {
-  test('is created without a txn, and can write', () =>
+  test('a local session is created without a txn, and its client can write', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -29,7 +29,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('cannot create an ephemeral znode, not even in a multi, and gets the error in order', () =>
+  test('a local session cannot create an ephemeral znode, even in a multi, and the error keeps its place among the replies', () =>
     withServing(
       async world => {
         const role = world.follow()
@@ -51,7 +51,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('is upgraded to a global session before its first ephemeral znode, if that is allowed', () =>
+  test('if upgrades are enabled, a local session becomes global before it creates its first ephemeral znode', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -73,7 +73,7 @@ describe('a local session', () => {
       { config: UPGRADING },
     ))
 
-  test('is closed or expired by its own server, without a txn', () =>
+  test('a local session is closed or expired by its own server, without a txn', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -91,7 +91,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('can be resumed on its own server, and survives an election', () =>
+  test('a local session can be resumed on its own server, and survives an election', () =>
     withServing(
       async world => {
         const role = world.follow({ auto: true })
@@ -110,7 +110,7 @@ describe('a local session', () => {
       { config: LOCAL },
     ))
 
-  test('of another server can write through the leader, but cannot create ephemeral znodes', () =>
+  test('the leader accepts writes from a local session of another server, but no ephemeral znodes', () =>
     withServing(
       async world => {
         const leader = world.lead(2 ** 32, request => world.commit(request))
@@ -132,7 +132,7 @@ describe('a local session', () => {
 })
 
 describe('a read-only server', () => {
-  test('serves reads to clients that allow read-only mode, and refuses writes and syncs', () =>
+  test('a read-only server serves reads to clients that allow read-only mode, and refuses writes and syncs', () =>
     withServing(async world => {
       world.follow()
       world.elsewhere(OpCode.create, createRecord('/a'))
@@ -151,7 +151,7 @@ describe('a read-only server', () => {
       await client.whenClosed()
     }))
 
-  test('never reports a session as expired', () =>
+  test('a read-only server never tells a reconnecting client that its session has expired', () =>
     withServing(async world => {
       world.follow()
       world.elsewhere(OpCode.createSession, { timeOut: 8000 }, 5n)
@@ -166,7 +166,7 @@ describe('a read-only server', () => {
       expect(world.server.sessions.size).toBe(1)
     }))
 
-  test('closes all connections when read-only mode starts and when it ends', () =>
+  test('a server closes all client connections when it enters read-only mode and when it leaves it', () =>
     withServing(async world => {
       world.follow({ auto: true })
       const client = await world.session({ readOnly: true })

@@ -8,7 +8,7 @@ import { withServer } from '../../test/support/server-world.ts'
  * The offset within the tick decides whether a timer or a ping is handled first after the pause.
  */
 test.each([0, 130, 510, 720, 990])(
-  'a server paused for 30 s, %d ms into a tick, expires no client that kept pinging',
+  'a server that is paused for 30 s expires no session whose client kept pinging (the pause starts %d ms into a tick)',
   offsetMs =>
     withServer(async world => {
       const client = await world.session()

@@ -17,7 +17,7 @@ function isExpired({ sessionId, timeoutMs }: RawClient): boolean {
   return sessionId === 0n && timeoutMs === 0
 }
 
-test('a new session is forwarded, and granted when its txn is delivered', () =>
+test('a follower forwards createSession to the leader, and grants the session when the txn is committed', () =>
   withServing(async world => {
     const role = world.follow()
     const asking = world.session({ timeoutMs: 5000 })
@@ -31,7 +31,7 @@ test('a new session is forwarded, and granted when its txn is delivered', () =>
     expect(world.server.sessions.timeouts()).toEqual(new Map([[client.sessionId, 5000]]))
   }))
 
-test('sessions of other servers are created and closed by their txns', () =>
+test('a follower adds and removes the sessions of other servers when it applies their txns', () =>
   withServing(async world => {
     world.follow()
     world.elsewhere(OpCode.createSession, TIMEOUT, 5n)
@@ -170,7 +170,7 @@ test('uncommitted session changes are discarded when the leader loses its role',
     { sessions: new Map([[7n, 4000]]) },
   ))
 
-test('a session that lost its connection to the leader needs a claim before it can write', () =>
+test('after a client disconnects from the leader, a learner may write for its session only after revalidating it', () =>
   withServing(async world => {
     const prepared: Request[] = []
     const leader = world.lead(2 ** 32, request => {

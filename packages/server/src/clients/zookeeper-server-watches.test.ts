@@ -30,7 +30,7 @@ test('a restored watch reports a missed change even if the znode is no longer re
   }))
 
 describe('watches during an election', () => {
-  test('events from the new history are sent before the replies to held requests', () =>
+  test('watch events for changes during an election are sent before the replies to requests that waited', () =>
     withServing(async world => {
       const { client } = await settled(world)
       client.send(OpCode.exists, readBody('/a', true), 1)
@@ -48,7 +48,7 @@ describe('watches during an election', () => {
       expect(await taken(world, client)).toEqual([...events, '3:0'])
     }))
 
-  test('after a snapshot transfer, watches fire as they would for setWatches', () =>
+  test('after a snapshot transfer, the watches on changed znodes fire, as they do after a reconnect', () =>
     withServing(async world => {
       const { client } = await settled(world)
       for (const path of ['/gone', '/same', '/set']) {
@@ -90,7 +90,7 @@ describe('watches during an election', () => {
       expect(world.server.tree.watchCount).toBe(0)
     }))
 
-  test('a client is disconnected if the new state lacks its session or is older than it saw', () =>
+  test("a client is disconnected if the leader's snapshot lacks its session or is older than the last zxid that the client saw", () =>
     withServing(async world => {
       const { client } = await settled(world)
       world.server.suspend('the leader is gone')

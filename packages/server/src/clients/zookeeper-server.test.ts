@@ -10,7 +10,7 @@ async function exists(client: RawClient, name: string): Promise<number> {
 }
 
 describe('a client', () => {
-  test('connects, creates a znode and reads it, and its session takes zxid 1', () =>
+  test('the first client of a new server can create and read a znode, and its session gets zxid 1', () =>
     withServer(async world => {
       const client = await world.session()
       expect(client.sessionId >> 56n).toBe(1n)
@@ -24,14 +24,14 @@ describe('a client', () => {
       expect(await client.call(OpCode.ping, undefined, -2)).toMatchObject({ xid: -2, zxid: 2 })
     }))
 
-  test('older than ZooKeeper 3.4 gets a connect response without the readOnly byte', () =>
+  test('a client older than ZooKeeper 3.4 gets a connect response without the readOnly byte', () =>
     withServer(async world => {
       const client = await world.open()
       expect(await client.connect({ readOnlyByte: false })).toBe(36)
       expect(await (await world.open()).connect()).toBe(37)
     }))
 
-  test('may pipeline requests after its connect request', () =>
+  test('a client may send requests before its connect request is answered', () =>
     withServer(async world => {
       const client = await world.open()
       const connected = client.connect()
@@ -42,7 +42,7 @@ describe('a client', () => {
       expect(await client.reply()).toMatchObject({ xid: 2, err: 0 })
     }))
 
-  test('may send its bytes one at a time', () =>
+  test('a client is served even if it sends its bytes one at a time', () =>
     withServer(async world => {
       const client = await world.open()
       const bytes = client.connection.send.bind(client.connection)
@@ -54,7 +54,7 @@ describe('a client', () => {
       expect((await client.call(OpCode.create, create('/a'))).err).toBe(0)
     }))
 
-  test('gets its replies in the order of its requests', () =>
+  test('a client gets its replies in the order of its requests', () =>
     withServer(async world => {
       const client = await world.session()
       for (let xid = 1; xid <= 300; xid++) {
@@ -64,7 +64,7 @@ describe('a client', () => {
       for (let xid = 1; xid <= 300; xid++) expect((await client.reply()).xid).toBe(xid)
     }))
 
-  test('that closes its session gets a reply and is disconnected; later requests are dropped', () =>
+  test('a client that closes its session gets a reply and is disconnected, and its later requests are dropped', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -77,7 +77,7 @@ describe('a client', () => {
       expect(await exists(other, '/late')).toBe(ErrorCode.noNode)
     }))
 
-  test('that has seen a zxid ahead of the server is closed without an answer', () =>
+  test('a client that has seen a later zxid than the server has is disconnected without an answer', () =>
     withServer(async world => {
       const client = await world.open()
       expect(await client.connect({ lastZxidSeen: 1000 })).toBe(0)
@@ -85,14 +85,14 @@ describe('a client', () => {
 })
 
 describe('a session', () => {
-  test('gets a timeout between 2 and 20 ticks', () =>
+  test('the server keeps a requested session timeout between 2 and 20 ticks', () =>
     withServer(async world => {
       expect((await world.session({ timeoutMs: 1 })).timeoutMs).toBe(2000)
       expect((await world.session({ timeoutMs: 9_000_000 })).timeoutMs).toBe(20_000)
       expect((await world.session({ timeoutMs: -5 })).timeoutMs).toBe(2000)
     }))
 
-  test('can be resumed with its password, which closes its old connection', () =>
+  test('a client can resume a session with its password, and the old connection is then closed', () =>
     withServer(async world => {
       const first = await world.session()
       await first.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -102,7 +102,7 @@ describe('a session', () => {
       expect(await exists(second, '/e')).toBe(ErrorCode.ok)
     }))
 
-  test('is reported as expired for a wrong password, and its owner stays connected', () =>
+  test('a client with a wrong session password is told that the session expired, and the real owner stays connected', () =>
     withServer(async world => {
       const owner = await world.session()
       const thief = await world.open()
@@ -113,14 +113,14 @@ describe('a session', () => {
       expect(await exists(owner, '/')).toBe(ErrorCode.ok)
     }))
 
-  test('that the server does not know is reported as expired', () =>
+  test('a client that resumes an unknown session is told that the session expired', () =>
     withServer(async world => {
       const client = await world.session({ sessionId: 0x1234n, password: Buffer.alloc(16, 1) })
       expect(client.timeoutMs).toBe(0)
       await client.whenClosed()
     }))
 
-  test('expires at most one tick after its timeout, and its ephemeral znodes are deleted', () =>
+  test('a silent session expires at most one tick after its timeout, and its ephemeral znodes are deleted', () =>
     withServer(async world => {
       const watcher = await world.session({ timeoutMs: 20_000 })
       const silent = await world.session({ timeoutMs: 4000 })
@@ -137,7 +137,7 @@ describe('a session', () => {
       expect(again.timeoutMs).toBe(0)
     }))
 
-  test('stays alive while its client pings', () =>
+  test('a session stays alive while its client sends pings', () =>
     withServer(async world => {
       const client = await world.session({ timeoutMs: 4000 })
       for (let i = 0; i < 10; i++) {
@@ -147,7 +147,7 @@ describe('a session', () => {
       expect(await exists(client, '/')).toBe(ErrorCode.ok)
     }))
 
-  test('does not expire because the server itself was paused', () =>
+  test('a pause of the server process does not make a session expire', () =>
     withServer(async world => {
       const client = await world.session({ timeoutMs: 4000 })
       world.server?.pause()
@@ -158,7 +158,7 @@ describe('a session', () => {
       expect(await exists(client, '/')).toBe(ErrorCode.ok)
     }))
 
-  test('survives a kill of the server with its ephemeral znodes, and can be resumed', () =>
+  test('a session and its ephemeral znodes survive a kill of the server, and the client can resume it', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -174,7 +174,7 @@ describe('a session', () => {
 })
 
 describe('a connection', () => {
-  test('without a connect request is closed after sessionlessCnxnTimeout', () =>
+  test('a connection that sends no connect request is closed after sessionlessCnxnTimeout', () =>
     withServer(async world => {
       const begun = world.client.clock.now()
       const client = await world.open()
@@ -182,7 +182,7 @@ describe('a connection', () => {
       expect(world.client.clock.now() - begun).toBeGreaterThanOrEqual(9_900)
     }))
 
-  test('that exceeds maxClientCnxns for its address is closed', () =>
+  test('a new connection is closed if its address already has maxClientCnxns connections', () =>
     withServer(
       async world => {
         const first = await world.session()
@@ -194,7 +194,7 @@ describe('a connection', () => {
       { config: 'maxClientCnxns=2' },
     ))
 
-  test('that announces a negative or oversized frame is closed', () =>
+  test('a connection is closed if it sends a negative or oversized frame length', () =>
     withServer(async world => {
       for (const length of [0x100000, 0x7fffffff, -1, -2147483648]) {
         const client = await world.session()
@@ -206,7 +206,7 @@ describe('a connection', () => {
       expect(await exists(await world.session(), '/')).toBe(ErrorCode.ok)
     }))
 
-  test('is paused while too many requests are outstanding, and loses none', () =>
+  test('the server pauses a connection while too many requests are outstanding, and loses no request', () =>
     withServer(
       async world => {
         const client = await world.session()
@@ -218,7 +218,7 @@ describe('a connection', () => {
       { config: 'globalOutstandingLimit=10' },
     ))
 
-  test('that does not read its replies is paused, and gets them all later', () =>
+  test('the server pauses a client that does not read its replies, and delivers all of them later', () =>
     withServer(async world => {
       const client = await world.session()
       const data = 'x'.repeat(500_000)
@@ -230,7 +230,7 @@ describe('a connection', () => {
       for (let xid = 100; xid < 200; xid++) expect((await client.reply()).xid).toBe(xid)
     }))
 
-  test('that fails to authenticate gets authFailed and is closed', () =>
+  test('a client that fails to authenticate gets authFailed and is disconnected', () =>
     withServer(async world => {
       const client = await world.session()
       const packet = { type: 0, scheme: 'none-such', auth: Buffer.from('u:p') }
@@ -239,7 +239,7 @@ describe('a connection', () => {
       await client.whenClosed()
     }))
 
-  test('that has authenticated can access znodes that the ACL denies to others', () =>
+  test('an authenticated client can access znodes whose ACL denies other clients', () =>
     withServer(async world => {
       const [owner, other] = [await world.session(), await world.session()]
       const packet = { type: 0, scheme: 'digest', auth: Buffer.from('u:p') }
@@ -254,7 +254,7 @@ describe('a connection', () => {
 })
 
 describe('the data directory', () => {
-  test('keeps every acknowledged write after a power loss', () =>
+  test('every acknowledged write is still there after a power loss', () =>
     withServer(async world => {
       const client = await world.session()
       for (let i = 0; i < 20; i++) {
@@ -269,7 +269,7 @@ describe('the data directory', () => {
       for (let i = 0; i < 20; i++) expect(await exists(after, `/n${i}`)).toBe(ErrorCode.ok)
     }))
 
-  test('that cannot be written stops the server without a reply to the write', () =>
+  test('if the data directory cannot be written, the server stops without answering the write', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/kept'))
@@ -280,7 +280,7 @@ describe('the data directory', () => {
       expect(world.end?.error?.message).toContain('EIO')
     }))
 
-  test('cannot be opened by a second server', () =>
+  test('a second server cannot open a data directory that is in use', () =>
     withServer(async world => {
       const first = world.server
       await world.start()
@@ -288,7 +288,7 @@ describe('the data directory', () => {
       expect(first?.alive).toBe(true)
     }))
 
-  test('is released by stop, and the sessions survive the restart', () =>
+  test('a stopped server releases its data directory, and its sessions survive the restart', () =>
     withServer(async world => {
       const client = await world.session()
       await client.call(OpCode.create, create('/e', CreateMode.ephemeral))
@@ -300,7 +300,7 @@ describe('the data directory', () => {
 })
 
 describe('containers', () => {
-  test('are deleted after their last child is deleted', () =>
+  test('a container znode is deleted after its last child is deleted', () =>
     withServer(
       async world => {
         const client = await world.session({ timeoutMs: 20_000 })
@@ -382,7 +382,7 @@ test('a TTL znode is deleted only after it was unmodified for its TTL', () =>
   ))
 
 describe('four-letter words', () => {
-  test('are answered on the client port, then the connection is closed', () =>
+  test('the server answers a four-letter word on the client port and then closes the connection', () =>
     withServer(async world => {
       expect(await world.word('ruok')).toBe('imok')
       expect(await world.word('isro\r\n')).toBe('rw')
@@ -397,7 +397,7 @@ describe('four-letter words', () => {
       expect(await world.word('conf')).toContain('tickTime=1000\n')
     }))
 
-  test('that are not in the whitelist are refused with the text of ZooKeeper', () =>
+  test('a four-letter word that is not in the whitelist is refused with the same text as in ZooKeeper', () =>
     withServer(
       async world => {
         expect(await world.word('stat')).toBe(
@@ -408,7 +408,7 @@ describe('four-letter words', () => {
       { config: '4lw.commands.whitelist=ruok' },
     ))
 
-  test('srvr, and isro in read-only mode, are allowed even if the whitelist lacks them', () =>
+  test('srvr is allowed even if the whitelist lacks it, and so is isro if read-only mode is enabled', () =>
     withServer(
       async world => {
         expect(await world.word('srvr')).toContain('Mode: standalone')

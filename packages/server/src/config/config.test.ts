@@ -35,7 +35,7 @@ test('a minimal zoo.cfg gets the defaults of ZooKeeper', () => {
   })
 })
 
-test('keys are read with and without the prefix zookeeper.', () => {
+test('keys in zoo.cfg are read with and without the prefix "zookeeper."', () => {
   const text = `zookeeper.extendedTypesEnabled=true
 skipACL = yes
 snapCount: 0x100
@@ -50,7 +50,7 @@ snapCount: 0x100
 })
 
 describe('a standalone server', () => {
-  test('binds only loopback without clientPortAddress, and warns how to change that', () => {
+  test('without clientPortAddress, a standalone server binds only loopback, and a warning says how to change that', () => {
     const config = parseZooCfg('dataDir=/data\nclientPort=2181\n', 'zoo.cfg')
     expect(config.clientAddress).toEqual({ host: 'localhost', port: 2181 })
     expect(config.warnings).toEqual([
@@ -59,19 +59,19 @@ describe('a standalone server', () => {
     ])
   })
 
-  test('binds the address that is configured', () => {
+  test('a standalone server binds the configured client address', () => {
     const { clientAddress, warnings } = parse('clientPortAddress=0.0.0.0')
     expect([clientAddress, warnings]).toEqual([{ host: '0.0.0.0', port: 2181 }, []])
   })
 
-  test('may have a single server.N line, and uses the client address in it', () => {
+  test('a standalone server with a single server.N line uses the client address in that line', () => {
     const one = parseZooCfg('dataDir=/data\nserver.1=a:2888:3888;127.0.0.5:2182', 'zoo.cfg')
     expect(one.clientAddress).toEqual({ host: '127.0.0.5', port: 2182 })
     expect(one.quorum).toBeUndefined()
   })
 })
 
-test('all problems are reported at once, each with its line', () => {
+test('all problems in zoo.cfg are reported at once, each with its line number', () => {
   const text = `# a comment
 tickTime=fast
 clientPort=70000
@@ -94,7 +94,7 @@ ssl.clientAuth=none`
   ])
 })
 
-test('quotes around a value and a comment after it are reported, because they are not stripped', () => {
+test('quotes around a value or a trailing comment in zoo.cfg are reported, because they become part of the value', () => {
   expect(parse('dataLogDir="/logs"\nServer.3=c:1:2').warnings).toEqual([
     'dataLogDir: the quotes are part of the value, so remove them',
     'Server.3: unknown key, which is ignored; did you mean server.N?',
@@ -115,7 +115,7 @@ test('only the exact value yes turns skipACL on, as in ZooKeeper', () => {
   }
 })
 
-test('a yes/no value that equals the default is accepted in any spelling', () => {
+test('a yes/no setting accepts other spellings, such as true or false, if they mean its default', () => {
   const ensemble = 'initLimit=5\nsyncLimit=2\nserver.1=a:1:2\nserver.2=b:1:2'
   const { skipAcl, quorum } = parse(`skipACL=No\nleaderServes=TRUE\n${ensemble}`)
   expect([skipAcl, quorum?.leaderServes]).toEqual([false, true])
@@ -136,7 +136,7 @@ test('forceSync accepts any value, and only no and false count as off', () => {
 describe('an unsupported setting', () => {
   const PREFIX = 'org.apache.zookeeper'
 
-  test('causes one warning per topic, which lists every key', () => {
+  test('unsupported settings cause one warning per topic, which lists all their keys', () => {
     const lines = [
       'admin.portUnification=true',
       `metricsProvider.className=${PREFIX}.metrics.prometheus.PrometheusMetricsProvider`,
@@ -156,14 +156,14 @@ describe('an unsupported setting', () => {
     ])
   })
 
-  test('is refused if ignoring it would weaken security', () => {
+  test('an unsupported setting is refused if ignoring it would weaken security', () => {
     const text = `${MINIMAL}authProvider.1=org.example.OwnProvider`
     expect(problems(text)).toEqual([expect.stringContaining('plug-ins are not supported; remove')])
     const door = problems(`${MINIMAL}letAnySaslUserDoX=anyone`)
     expect(door).toEqual([expect.stringMatching(/ACLs.*remove the line/)])
   })
 
-  test('causes no warning if its value disables the feature or names the built-in behavior', () => {
+  test('an unsupported setting causes no warning if its value disables the feature or matches what Baton does', () => {
     const lines = [
       'admin.enableServer=false',
       'audit.enable=false',
@@ -199,7 +199,7 @@ describe('authentication', () => {
     ['enforce.auth.enabled=true', /enforce\.auth\.schemes must name/],
     ['enforce.auth.enabled=true\nenforce.auth.schemes=x509', /scheme x509 is not available/],
     ['security.auth_to_local=RULE:[x]', /^security\.auth_to_local=RULE:\[x\]: Invalid rule/],
-  ])('%s is refused', (lines, message) => {
+  ])('the authentication setting %s is refused', (lines, message) => {
     expect(problems(`${MINIMAL}${lines}`)).toEqual([expect.stringMatching(message)])
   })
 })
@@ -207,7 +207,7 @@ describe('authentication', () => {
 describe('TLS for clients', () => {
   const STORE = 'ssl.keyStore.location=/k.jks\nssl.trustStore.location=/t.jks\n'
 
-  test('can have its own port, with or without a plain port', () => {
+  test('TLS clients can have their own port, with or without a plain client port', () => {
     const both = parse(`secureClientPort=2281\n${STORE}`)
     expect(secureClientAddress(both)).toEqual({ host: '0.0.0.0', port: 2281 })
     expect([both.clientAddress.port, both.tls.isSecureOnly]).toEqual([2181, false])
@@ -215,12 +215,12 @@ describe('TLS for clients', () => {
     expect([alone.clientAddress.port, alone.tls.isSecureOnly]).toEqual([2281, true])
   })
 
-  test('accepts a list of versions in ssl.protocol', () => {
+  test('ssl.protocol accepts a list of TLS versions', () => {
     const { tls } = parse(`secureClientPort=2281\n${STORE}ssl.protocol=TLSv1.2,TLSv1.3`)
     expect(tls.clients?.versions).toEqual(['TLSv1.2', 'TLSv1.3'])
   })
 
-  test('reports an unsupported or misspelled option with its line', () => {
+  test('an unsupported or misspelled TLS option is reported with its line number', () => {
     const text = `${MINIMAL}client.portUnification=true\n${STORE}ssl.ocsp=true\nssl.keystore.type=JKS`
     expect(problems(text)).toEqual([
       'line 7: ssl.ocsp=true: OCSP is not supported; remove the line',
@@ -256,7 +256,7 @@ describe('settings from outside zoo.cfg', () => {
     ])
   })
 
-  test('a flag without the prefix zookeeper. causes a warning and never turns off ACLs', () => {
+  test('a JVM flag without the prefix "zookeeper." causes a warning and never turns off ACLs', () => {
     const jvmFlags = [
       ['skipACL', 'yes'],
       ['maxCnxns', '7'],
@@ -272,7 +272,7 @@ describe('settings from outside zoo.cfg', () => {
     })
   })
 
-  test('an invalid value is reported with its origin', () => {
+  test('the error for an invalid value says where outside zoo.cfg the value was set', () => {
     const others = {
       jvmFlags: [['baton.server.holdMs', '4s']],
       overrides: [['tickTime', 'x']],
@@ -296,7 +296,7 @@ test.each([
   ['4lw.commands.whitelist=ruok mntr', '"ruok mntr" is not a four-letter word'],
   ['baton.server.auditLogFile=/audit.log', 'set audit.enable=true'],
   ['DigestAuthenticationProvider.superDigest=hunter2', 'nobody can log in'],
-])('%s has no effect and causes a warning', (line, text) => {
+])('the setting %s has no effect and causes a warning', (line, text) => {
   const { warnings } = parse(line)
   expect(warnings).toEqual([expect.stringContaining(text)])
   expect(warnings[0]).not.toContain('hunter2')

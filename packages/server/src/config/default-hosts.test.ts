@@ -14,10 +14,13 @@ test.each([
   ['clientPort=2181', ['localhost']],
   ['clientPort=2181\nclientPortAddress=front', ['front', 'localhost']],
   ['clientPort=2181\nclientPortAddress=127.0.0.1', ['0.0.0.0']],
-])('the plain port never restricts the TLS port and the metrics port: %j', (lines, hosts) => {
-  const { defaultHosts } = withMyId(parseZooCfg(`dataDir=/data\n${lines}`, 'zoo.cfg'), 1)
-  expect([...new Set(defaultHosts)]).toEqual(hosts)
-})
+])(
+  'the address of the plain client port never removes an address from the TLS port or the metrics port: %j',
+  (lines, hosts) => {
+    const { defaultHosts } = withMyId(parseZooCfg(`dataDir=/data\n${lines}`, 'zoo.cfg'), 1)
+    expect([...new Set(defaultHosts)]).toEqual(hosts)
+  },
+)
 
 test('a server warns if its metrics are open to other hosts while its client port is not', () => {
   const lines = 'dataDir=/d\nclientPort=2181\nclientPortAddress=127.0.0.1\n'

@@ -11,7 +11,7 @@ const STATIC =
   'dataDir=/data\nclientPort=2181\ntickTime=2000\ninitLimit=5\nsyncLimit=2\n# ours\ndynamicConfigFile = /c/old\n'
 const FILES = { file: '/c/zoo.cfg', dynamicConfigFile: '/c/old' }
 
-test('a reconfiguration writes a new dynamic file and changes only that line of zoo.cfg', async () => {
+test('a reconfiguration writes a new dynamic file and changes only the dynamicConfigFile line of zoo.cfg', async () => {
   const disk = new MemoryDisk()
   disk.files.set('/c/zoo.cfg', Buffer.from(STATIC))
   const list = { ...ensemble(4), version: 0x500000007 }
@@ -56,13 +56,16 @@ test('after two quick reconfigurations, zoo.cfg points to the second dynamic fil
 test.each([
   { file: '/größe/zoo.cfg', dynamicConfigFile: '/größe/old' },
   { file: 'zoo.cfg', dynamicConfigFile: '/c/old' },
-])('the next start finds the new dynamic file and the same dataDir: %j', async files => {
-  const disk = new MemoryDisk()
-  const text = STATIC.replace('/data', '/daten/ä').replace('/c/old', files.dynamicConfigFile)
-  disk.files.set(files.file, Buffer.from(text))
-  await new DynamicConfig({ disk }, files).rewrite({ ...ensemble(3), version: 7 })
-  expect(await readZooCfg(disk, files.file, { isCopy: true })).toMatchObject({
-    dataDir: '/daten/ä',
-    dynamicConfigFile: files.dynamicConfigFile.replace('old', 'zoo.cfg.dynamic.7'),
-  })
-})
+])(
+  'after a reconfiguration, the next start finds the new dynamic file and the same dataDir: %j',
+  async files => {
+    const disk = new MemoryDisk()
+    const text = STATIC.replace('/data', '/daten/ä').replace('/c/old', files.dynamicConfigFile)
+    disk.files.set(files.file, Buffer.from(text))
+    await new DynamicConfig({ disk }, files).rewrite({ ...ensemble(3), version: 7 })
+    expect(await readZooCfg(disk, files.file, { isCopy: true })).toMatchObject({
+      dataDir: '/daten/ä',
+      dynamicConfigFile: files.dynamicConfigFile.replace('old', 'zoo.cfg.dynamic.7'),
+    })
+  },
+)

@@ -9,7 +9,7 @@ const parse = (lines: string) => parseZooCfg(ENSEMBLE + lines, 'zoo.cfg')
 /** A wrong value of these keys would let everybody in, or stops ZooKeeper too. */
 const STRICT = /^(baton\.|enforce\.auth\.en|sessionRequire|security\.auth_to_local|.*digestAlg$)/
 
-test('no value of a system property keeps the server from starting', () => {
+test('the server starts whatever value a ZooKeeper system property has', () => {
   const properties = SERVER_SETTINGS.filter(({ key, fileOnly }) => !fileOnly && !STRICT.test(key))
   expect(properties.length).toBeGreaterThan(60)
   for (const value of ['', 'no', 'gzip', '0', '-7', '99999999999']) {
@@ -35,14 +35,14 @@ test.each([
   ['autopurge.purgeInterval=-1', { purgeIntervalHours: 0 }],
   ['snapshotSizeFactor=2', { quorum: { snapshotSizeFactor: 0.33 } }],
   ['leaderServes=false', { quorum: { leaderServes: true } }],
-])('%s starts with a warning and the value %j', (line, expected) => {
+])('with the invalid setting %s, the server logs a warning and uses %j', (line, expected) => {
   expect(parse(line)).toMatchObject({
     ...expected,
     warnings: [expect.stringContaining(`${line}: `)],
   })
 })
 
-test('numbers may be written in every form that Java reads', () => {
+test('numeric settings may be written in every notation that Java accepts', () => {
   expect(parse('snapCount=010\nmaxCnxns=#10\nsnapshotSizeFactor=5e-1d')).toMatchObject({
     snapCount: 8,
     maxCnxns: 16,

@@ -52,10 +52,13 @@ test.each([
   'export JVMFLAGS=-Dbare="quoted"end#\\;',
   'JVMFLAGS="-Djaas=$ZOOCFGDIR/jaas.conf -Dpassword=a\\b\\$c"',
   'JVMFLAGS="-Dwindows=yes"\r\n',
-])('the assignments %j give the flags of bash without running it', async script => {
-  const { flags, isExact } = await read({ 'java.env': script }, {})
-  expect([flags, isExact]).toEqual([flagsOfBash(), true])
-})
+])(
+  'the plain assignments %j are evaluated without bash, and give the same JVM flags as bash does',
+  async script => {
+    const { flags, isExact } = await read({ 'java.env': script }, {})
+    expect([flags, isExact]).toEqual([flagsOfBash(), true])
+  },
+)
 
 test.each([
   'if [ "$REPAIR" = yes ]; then\n  JVMFLAGS="-Dzookeeper.skipACL=yes"\nfi',
@@ -66,13 +69,13 @@ test.each([
   'set -eu\nJVMFLAGS="-Dhost=$(echo a)\n -Dname=$HOSTNAME"',
   'JVMFLAGS="-Dempty=${NONE-x} -Dlong=$(printf %09000d 1)"',
   'unset JVMFLAGS; return\nJVMFLAGS=-Dlate=1',
-])('the script %j gives the flags of bash', async script => {
+])('the script %j gives the same JVM flags as it does in bash', async script => {
   const { flags, warnings } = await read({ 'java.env': script })
   expect([flags, warnings]).toEqual([flagsOfBash(), []])
 })
 
 test.each(['', 'true\n'])(
-  "Debian's JAVA_OPTS counts, and later files override it (%j)",
+  "JVM flags are read from Debian's JAVA_OPTS, and later scripts override them (%j)",
   async start => {
     const { flags } = await read({
       environment: `${start}ZOOCFGDIR=/elsewhere\nJAVA_OPTS=-Ddebian=1\nA=1`,
@@ -83,7 +86,7 @@ test.each(['', 'true\n'])(
   },
 )
 
-test('the variables that the JVM itself reads count only if they are exported', async () => {
+test('variables that the JVM reads itself, such as JAVA_TOOL_OPTIONS, apply only if they are exported', async () => {
   const script = `export JAVA_TOOL_OPTIONS='-Dtool="a b"'\n_JAVA_OPTIONS=-Dprivate=1`
   const { flags } = await read({ 'java.env': script })
   expect(flags).toEqual(['-Dtool=a b', '-Dserver=1', '-Dboth=2'])
@@ -100,14 +103,14 @@ test.each([
   expect(message).not.toContain('secret')
 })
 
-test('a script that needs bash is refused with its line if bash is missing', async () => {
+test('if bash is missing, a flag script that needs it is refused, and the error names the line', async () => {
   const options = { exec, environment: { PATH: directory } }
   await expect(read({ 'java.env': 'A=1\ntrue' }, options)).rejects.toThrow(
     /line 2: .* not installed/,
   )
 })
 
-test('a failing command or an unread options file causes a warning without secrets', async () => {
+test('a failing command in a flag script, or a JVM options file that is not read, causes a warning that shows no secret', async () => {
   const { warnings } = await read({ 'java.env': 'JVMFLAGS=@more\nA=1 -Dpassword=secret' })
   expect(warnings).toEqual([
     expect.stringContaining('java.env line 2: the script wrote to standard error'),
@@ -116,7 +119,7 @@ test('a failing command or an unread options file causes a warning without secre
   expect(warnings.join()).not.toContain('secret')
 })
 
-test('a command that only inspects the configuration does not run the script', async () => {
+test('a command that only inspects the configuration does not run the script with the JVM flags', async () => {
   const { isExact, warnings } = await read({ 'java.env': 'A=1\nB=$(touch $ZOOCFGDIR/ran)' }, {})
   expect([isExact, existsSync(join(directory, 'ran'))]).toEqual([false, false])
   expect(warnings).toEqual([expect.stringContaining('java.env line 2 is not a plain assignment')])

@@ -26,7 +26,7 @@ function problems(run: () => unknown): readonly string[] {
 }
 
 describe('the ensemble settings in zoo.cfg', () => {
-  test('the defaults are those of ZooKeeper, except for shorter retry delays', () => {
+  test('the ensemble settings have the defaults of ZooKeeper, except for shorter retry delays', () => {
     const { quorum } = parse(THREE)
     expect(quorum).toMatchObject({
       myId: -1,
@@ -55,7 +55,7 @@ describe('the ensemble settings in zoo.cfg', () => {
     expect([...(quorum?.verifier.voters ?? [])]).toEqual([1, 2, 3])
   })
 
-  test('keys are read with and without the prefix zookeeper.', () => {
+  test('the keys of ensemble settings are read with and without the prefix "zookeeper."', () => {
     const keys = [
       'zookeeper.leaderServes=no',
       'readonlymode.enabled=true',
@@ -74,7 +74,7 @@ describe('the ensemble settings in zoo.cfg', () => {
     })
   })
 
-  test('ensemble settings do not appear at the top level of the configuration', () => {
+  test('the parsed configuration has no ensemble settings, such as initLimit, at its top level', () => {
     expect(parse(THREE)).not.toHaveProperty('initLimit')
   })
 
@@ -168,7 +168,7 @@ const REFUSED = [
   [[...THREE, 'electionAlg=1'], TICKS, [/only election algorithm 3/]],
 ] as const
 
-test.each(REFUSED)('%s is refused', (lines, ticks, expected) => {
+test.each(REFUSED)('a zoo.cfg with %s is refused', (lines, ticks, expected) => {
   const found = problems(() => parse(lines, `clientPort=2181\n${ticks}`))
   expect(found).toHaveLength(expected.length)
   for (const text of expected) {
@@ -195,10 +195,13 @@ describe('the server id', () => {
     return resolveQuorum(disk, parseZooCfg(text, '/etc/zoo.cfg'))
   }
 
-  test.each(['2', '2\n', ' 2 \r\nanything', '02'])('myid %j is read', async text => {
-    const config = await resolve(text)
-    expect([config.quorum?.myId, config.serverId]).toEqual([2, 2])
-  })
+  test.each(['2', '2\n', ' 2 \r\nanything', '02'])(
+    'the server id is read from a myid file that contains %j',
+    async text => {
+      const config = await resolve(text)
+      expect([config.quorum?.myId, config.serverId]).toEqual([2, 2])
+    },
+  )
 
   test.each([
     ['', /^"" is not a number/],
@@ -287,7 +290,7 @@ describe('the addresses of this server', () => {
     ])
   })
 
-  test('clientPort and the server line must agree', () => {
+  test('zoo.cfg is refused if clientPort differs from the client port in the server.N line', () => {
     const two = parse(line(';10.0.0.1:2182'))
     expect(problems(() => withMyId(two, 1))).toEqual([
       'clientPort says *:2181 and server.1 says 10.0.0.1:2182: keep one of them',
@@ -319,7 +322,7 @@ describe('the addresses of this server', () => {
     expect(quorumBindAddresses(wide).election).toEqual({ host: '0.0.0.0', port: 3888 })
   })
 
-  test('the server line decides who is an observer, and a conflicting peerType causes a warning', () => {
+  test('the server.N line decides whether a server is an observer, and a conflicting peerType causes a warning', () => {
     const lines = [...THREE, 'server.4=127.0.0.1:1:2:observer']
     const own = withMyId(parse(lines), 4)
     expect(own.quorum?.observer).toBe(true)

@@ -38,7 +38,7 @@ test('the quorum configuration is read from a dynamic file that ZooKeeper wrote'
   await expect(readZooCfg(disk, join(directory, 'zoo.cfg'))).rejects.toThrow('not in both')
 })
 
-test('an empty dynamic configuration file is named as the cause', async () => {
+test('if the dynamic configuration file is empty, the error or warning says that it has no server.N line', async () => {
   const list = join(directory, 'zoo.cfg.dynamic')
   const read = () => readZooCfg(disk, join(directory, 'zoo.cfg'))
   await write('zoo.cfg.dynamic', '')
@@ -90,7 +90,7 @@ test.each([
   expect([dataDir, clientAddress.port]).toEqual(['/d\u00e4ta', 2181])
 })
 
-test('a command that does not run java.env still reads a zoo.cfg that depends on it', async () => {
+test('a command that cannot run java.env still reads a zoo.cfg that needs JVM flags from that script', async () => {
   await write('zoo.cfg', 'dataDir=/data\nclientPort=2181\nsecureClientPort=2281\n')
   await write('java.env', '. "$ZOOCFGDIR/key-stores.sh"\n')
   const { dataDir, warnings } = await readZooCfg(disk, join(directory, 'zoo.cfg'))

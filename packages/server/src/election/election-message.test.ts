@@ -31,7 +31,7 @@ const notification = fc.record<Notification>({
 })
 
 describe('a notification', () => {
-  test('is unchanged after encoding and decoding', () => {
+  test('an election notification is unchanged after encoding and decoding', () => {
     fc.assert(
       fc.property(notification, message => {
         const bytes = Buffer.from(encodeNotification(message))
@@ -41,7 +41,7 @@ describe('a notification', () => {
     )
   })
 
-  test('from an observer carries exactly Long.MIN_VALUE', () => {
+  test('the notification of an observer encodes "no vote" as exactly Long.MIN_VALUE', () => {
     const message: Notification = { ...MESSAGE, ...NO_VOTE, state: 'looking' }
     const bytes = Buffer.from(encodeNotification(message))
     expect(bytes.readBigInt64BE(8)).toBe(-(2n ** 63n))
@@ -60,19 +60,19 @@ describe('a notification', () => {
     ['44 bytes and more: a configuration', whole.length, {}],
   ]
   for (const [name, length, changed] of rows) {
-    test(`is decoded in the older format of ${name}`, () => {
+    test(`a notification in the older format of ${name} is decoded`, () => {
       expect(decodeNotification(whole.subarray(0, length))).toEqual({ ...MESSAGE, ...changed })
     })
   }
 
-  test('is refused if it has any other length', () => {
+  test('a notification is refused if its length matches no known format', () => {
     for (let length = 0; length < whole.length; length++) {
       if ([28, 36, 40].includes(length)) continue
       expect(() => decodeNotification(whole.subarray(0, length)), `${length}`).toThrow(JuteError)
     }
   })
 
-  test('with arbitrary bytes is either decoded or refused with a JuteError', () => {
+  test('arbitrary bytes are either decoded as a notification or refused with a JuteError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), bytes => {
         try {
@@ -84,7 +84,7 @@ describe('a notification', () => {
     )
   })
 
-  test('is refused if an id is too large for a double', () => {
+  test('a notification is refused if a server id in it is too large for a double', () => {
     const bytes = Buffer.from(whole)
     for (const value of [2n ** 53n, -(2n ** 63n) + 1n, 2n ** 63n - 1n]) {
       bytes.writeBigInt64BE(value, 4)
@@ -93,11 +93,11 @@ describe('a notification', () => {
   })
 })
 
-describe('a header', () => {
+describe('the header of an election connection', () => {
   const address = { host: 'zk1.example.org', port: 3888 }
   const bytes = encodeElectionHeader(7, address)
 
-  test('has the bytes a Java server sends', () => {
+  test('the encoded header has the same bytes as the one that a Java server sends', () => {
     const text = Buffer.from('zk1.example.org:3888')
     const expected = Buffer.alloc(20)
     expected.writeBigInt64BE(-65_536n, 0)
@@ -106,19 +106,19 @@ describe('a header', () => {
     expect(Buffer.from(bytes)).toEqual(Buffer.concat([expected, text]))
   })
 
-  test('is decoded without consuming the bytes after it', () => {
+  test('decoding a header does not consume the bytes after it', () => {
     const more = Buffer.concat([bytes, Buffer.from([1, 2, 3])])
     const header = { sid: 7, addresses: [address], bytes: bytes.length }
     expect(decodeElectionHeader(more)).toEqual(header)
   })
 
-  test('is not decoded until it is complete', () => {
+  test('an incomplete header is not decoded until its remaining bytes arrive', () => {
     for (let length = 0; length < bytes.length; length++) {
       expect(decodeElectionHeader(bytes.subarray(0, length)), `${length}`).toBeUndefined()
     }
   })
 
-  test('with several addresses is decoded', () => {
+  test('a header with several addresses is decoded', () => {
     const text = Buffer.from('a:1|[::1]:2')
     const buffer = Buffer.alloc(20)
     buffer.writeBigInt64BE(-65_535n, 0)
@@ -130,7 +130,7 @@ describe('a header', () => {
     ])
   })
 
-  test('from a server before 3.4.6 is only the server id', () => {
+  test('a header from ZooKeeper before 3.4.6, which has only the server id, is decoded', () => {
     const buffer = Buffer.alloc(8)
     buffer.writeBigInt64BE(2n, 0)
     expect(decodeElectionHeader(buffer)).toEqual({ sid: 2, addresses: [], bytes: 8 })
@@ -146,7 +146,7 @@ describe('a header', () => {
     ['an address without a port', b => b.fill(0x61, 20), 'election address'],
   ]
   for (const [name, damage, message] of bad) {
-    test(`with ${name} is refused with a clear message`, () => {
+    test(`a header with ${name} is refused with a clear message`, () => {
       const buffer = Buffer.from(bytes)
       damage(buffer)
       expect(() => decodeElectionHeader(buffer)).toThrow(message)

@@ -107,7 +107,7 @@ describe('two servers share one connection', () => {
 })
 
 describe('only the newest message is sent', () => {
-  test('one message is queued for a peer that has not started yet', async () => {
+  test('only the newest notification is queued for a peer that has not started yet', async () => {
     const world = new Ports()
     const one = await world.start(1)
     for (let round = 1; round <= 9; round++) one.manager.send(2, vote(round))
@@ -117,7 +117,7 @@ describe('only the newest message is sent', () => {
     expect(two.rounds).toEqual([9])
   })
 
-  test('a new connection starts with the last message', async () => {
+  test('the last notification is sent again on a new connection', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(4))
@@ -127,7 +127,7 @@ describe('only the newest message is sent', () => {
     expect(one.rounds).toEqual([4, 4])
   })
 
-  test('a message that is sent as the connection comes up replaces the queued one', async () => {
+  test('a notification that is sent while the connection is being established replaces the queued one', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(4))
@@ -140,7 +140,7 @@ describe('only the newest message is sent', () => {
     expect(one.rounds.slice(1)).not.toContain(4)
   })
 
-  test('a peer that does not read uses bounded memory, and later gets the newest message', async () => {
+  test('the queue for a peer that does not read stays bounded, and the peer later gets the newest notification', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -164,7 +164,7 @@ describe('the end of a connection', () => {
     ['the larger id dies', 2, 1],
     ['the smaller id dies', 1, 2],
   ] as const) {
-    test(`${name}: the peer is reported at once as down and refusing`, async () => {
+    test(`${name}: the peer is reported at once as down and as refusing connections`, async () => {
       const world = new Ports()
       for (const sid of [1, 2]) await world.start(sid)
       const port = world.port(alive)
@@ -184,7 +184,7 @@ describe('the end of a connection', () => {
     })
   }
 
-  test('a hung peer is reported as down, but not as refusing', async () => {
+  test('a hung peer is reported as down, but not as refusing connections', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -198,7 +198,7 @@ describe('the end of a connection', () => {
     expect(world.openLinks()).toBe(1)
   })
 
-  test('a peer whose machine has forgotten the connection gets a new one', async () => {
+  test('a server reconnects to a peer whose machine has lost the state of the TCP connection', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -215,7 +215,7 @@ describe('the end of a connection', () => {
 })
 
 describe('connection attempts', () => {
-  test('attempts continue while a message is queued, and slow down to one per second', async () => {
+  test('a server keeps dialing a peer while a notification is queued, and slows down to one attempt per second', async () => {
     const world = new Ports()
     const one = await world.start(1)
     one.manager.send(2, vote(1))
@@ -260,7 +260,7 @@ describe('connection attempts', () => {
     expect(accepted).toBeLessThan(50)
   })
 
-  test('stop ends all connections, attempts and timers', async () => {
+  test('stopping the election port ends all its connections, connection attempts and timers', async () => {
     const world = new Ports()
     const [one, two] = [await world.start(1), await world.start(2)]
     two.manager.send(1, vote(1))
@@ -278,7 +278,7 @@ describe('connection attempts', () => {
   })
 })
 
-test('the server with the smaller id closes its connection after the header', async () => {
+test('the server with the smaller id closes the election connection that it opened right after sending its header', async () => {
   const world = new Ports()
   const heard: Buffer[] = []
   let ends = 0

@@ -69,7 +69,7 @@ class Pair {
   }
 }
 
-test('both servers warn once about a differing server line, even across reconnects', async () => {
+test('two servers with different server.N lines each warn once, even if they reconnect', async () => {
   const wrong = { ...listOf(at(1), at(2)), config: 'server.1=s1:2888:3888\nserver.2=s2:2889:3888' }
   const world = new Pair(listOf(at(1), at(2)), wrong)
   await world.start(1)

@@ -49,7 +49,7 @@ async function withTwin(sid: number): Promise<ElectionEnsemble> {
 }
 
 test.each([1, 2, 3])(
-  'both servers with the id %i log the address of the other one, and what to do',
+  'two servers that both have the id %i each log the address of the other, and what to do',
   async sid => {
     const world = await withTwin(sid)
     const [first, twin] = [`s${sid}`, 'twin'].map(name => world.sim.host(name))
@@ -74,7 +74,7 @@ test.each([1, 2, 3])(
   },
 )
 
-test('the other servers also log the duplicate id, and the ensemble keeps running', async () => {
+test('if two servers have the same id, the other servers log that too, and the ensemble keeps running', async () => {
   const world = await withTwin(2)
   for (const sid of [1, 3]) {
     const said = world.warnings.filter(text => text.startsWith(`s${sid}: `))
@@ -90,7 +90,7 @@ test.each([
   [{ host: '255.255.255.255', port: 65_535 }, '255.255.255.255:65535'],
   [{ host: 'fd00:1:2:3:4:5:6:7', port: 45_678 }, ''],
 ])(
-  'the frame that reports a duplicate at %j is too short to be mistaken for a notification',
+  'the frame that reports a duplicate server id at %j is too short to be mistaken for a notification',
   (address, text) => {
     const frame = encodeRival(address)
     const payload = frame.subarray(4)
@@ -102,7 +102,7 @@ test.each([
   },
 )
 
-test('a malformed duplicate-id frame is ignored, and escape codes in one are removed', () => {
+test('a malformed report of a duplicate server id is ignored, and escape codes are removed from a valid one', () => {
   expect(decodeRival(Buffer.alloc(27, 1))).toBeUndefined()
   expect(decodeRival(Buffer.alloc(3))).toBeUndefined()
   const frame = Buffer.from(encodeRival({ host: '\u001b[31mx', port: 1 }))

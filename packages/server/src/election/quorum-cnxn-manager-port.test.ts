@@ -121,7 +121,7 @@ describe('a connection is closed with one warning that says why', () => {
   }
 })
 
-test('a partial frame does not block other connections', async () => {
+test('a peer that sends only part of a frame does not block other connections to the election port', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const caller = await connect(1)
     caller.send(header(3), encodeNotification(VOTE).subarray(0, 20))
@@ -138,7 +138,7 @@ test('a partial frame does not block other connections', async () => {
   await expectUndisturbed(world)
 })
 
-test('a header and frames may arrive byte by byte', async () => {
+test('the election port accepts a header and notifications that arrive byte by byte', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const caller = await connect(1)
     for (const byte of [...header(3), ...encodeNotification(VOTE)]) {
@@ -150,7 +150,7 @@ test('a header and frames may arrive byte by byte', async () => {
   expect(world.warnings).toEqual([])
 })
 
-test('two hundred silent connections do not keep a server from connecting', async () => {
+test('two hundred silent connections to the election port do not keep a server from connecting', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const callers: Caller[] = []
     for (let count = 0; count < 200; count++) callers.push(await connect(2))
@@ -162,7 +162,7 @@ test('two hundred silent connections do not keep a server from connecting', asyn
   expect(world.warnings.filter(text => text.startsWith('s2'))).toHaveLength(1)
 })
 
-test('two servers with the same larger id cause a warning, and one keeps its connection', async () => {
+test('if two peers with the same id connect, the server logs a warning and keeps one connection', async () => {
   const world = await besideTwo(async (connect, { sim }) => {
     const claimed: Caller[] = []
     for (let times = 0; times < 8; times++) {
@@ -181,7 +181,7 @@ test.each([
   { rhythm: 'steadily', pausesMs: Array.from({ length: 30 }, () => 300) },
   { rhythm: 'ever less often, as Java does', pausesMs: [200, 400, 800, 1_600, 3_200, 6_400] },
 ])(
-  'a second server with a smaller id that knocks $rhythm causes a warning',
+  'a warning is logged if a second server with the id of a connected peer keeps connecting $rhythm',
   async ({ pausesMs }) => {
     const world = await besideTwo(async (connect, { sim }) => {
       for (const pauseMs of pausesMs) {

@@ -3,7 +3,7 @@ import { ensemble } from '../../test/zab/election-world.ts'
 import { ElectionEnsemble, hostOf } from '../../test/election/election-ensemble.ts'
 
 describe('elections over a simulated network', () => {
-  test('three servers that start together agree within a few round trips', async () => {
+  test('three servers that start together agree on a leader within a few round trips', async () => {
     const world = new ElectionEnsemble(1, ensemble([1, 2, 3]))
     for (const sid of [1, 2, 3]) world.start(sid)
     await world.sim.runUntil(() => world.agreed(), { limitMs: 1_000 })
@@ -12,7 +12,7 @@ describe('elections over a simulated network', () => {
     expect(world.warnings).toEqual([])
   })
 
-  test('after the leader is killed, the other servers elect without the finalize wait', async () => {
+  test('after the leader is killed, the other servers elect a new one without waiting for finalizeWait', async () => {
     const world = new ElectionEnsemble(2, ensemble([1, 2, 3]))
     for (const sid of [1, 2, 3]) world.start(sid)
     await world.sim.runUntil(() => world.agreed(), { limitMs: 1_000 })
@@ -25,7 +25,7 @@ describe('elections over a simulated network', () => {
     expect(world.sim.now - killedAt).toBeLessThan(50)
   })
 
-  test('servers agree despite resets, delays and packet loss', async () => {
+  test('servers agree on a leader despite connection resets, delays and packet loss', async () => {
     for (let seed = 0; seed < 10; seed++) {
       const world = new ElectionEnsemble(seed, ensemble([1, 2, 3, 4, 5]))
       world.sim.network.setDefault({ minMs: 0.2, maxMs: 50, loss: 0.05 })
@@ -39,7 +39,7 @@ describe('elections over a simulated network', () => {
     }
   })
 
-  test('servers agree soon after kills, restarts, hangs and partitions have ended', async () => {
+  test('servers agree on a leader soon after kills, restarts, hangs and partitions have ended', async () => {
     for (let seed = 0; seed < SEEDS; seed++) {
       const sids = [1, 2, 3, 4, 5]
       const world = new ElectionEnsemble(seed, ensemble(sids))

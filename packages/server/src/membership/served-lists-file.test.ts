@@ -6,12 +6,12 @@ import { ServedListsFile } from './served-lists-file.ts'
 
 const PATH = `${DIRECTORY}/lastServers`
 
-test('without the file, no earlier configuration is known', async () => {
+test('without the file lastServers, a server knows no earlier quorum configuration', async () => {
   const { lists } = await ServedListsFile.open(new MemoryDisk(), '/data')
   expect(lists).toEqual({ epoch: 0, lists: [] })
 })
 
-test('saved configurations are read back after reopening', async () => {
+test('quorum configurations that were saved in lastServers are read back after reopening', async () => {
   const disk = new MemoryDisk()
   const file = await ServedListsFile.open(disk, '/data')
   await file.save({ epoch: 7, lists: [ensemble(3), ensemble(5, 1)] })
@@ -21,7 +21,7 @@ test('saved configurations are read back after reopening', async () => {
 })
 
 test.each(['', 'epoch=7\n', 'epoch=7\nserver.1', 'server.1=a:1:2\nversion=0'])(
-  'a damaged file (%j) is refused with advice',
+  'a damaged lastServers file (%j) is refused with advice for the operator',
   async text => {
     const disk = new MemoryDisk()
     disk.files.set(PATH, Buffer.from(text))
@@ -31,7 +31,7 @@ test.each(['', 'epoch=7\n', 'epoch=7\nserver.1', 'server.1=a:1:2\nversion=0'])(
   },
 )
 
-test('a standalone server deletes the file', async () => {
+test('a standalone server deletes the file lastServers', async () => {
   const disk = new MemoryDisk()
   await ServedListsFile.forget(disk, '/data')
   await (await ServedListsFile.open(disk, '/data')).save({ epoch: 7, lists: [ensemble(3)] })

@@ -4,7 +4,7 @@ import { join, relative } from 'node:path'
 import { expect, test } from 'vitest'
 import { nodeProcessFacts } from './node-process-facts.ts'
 
-test('directory returns the absolute path and the total size of all files below it', () => {
+test('directory() returns the absolute path of a directory and the total size of all files below it', () => {
   const directory = mkdtempSync(join(tmpdir(), 'facts-'))
   try {
     mkdirSync(join(directory, 'below'))
@@ -28,7 +28,7 @@ test.runIf(process.platform === 'linux')('openFiles counts newly opened files', 
   expect(after?.maxCount).toBeGreaterThan(after?.openCount ?? Infinity)
 })
 
-test('the environment has the keys that ZooKeeper reports', () => {
+test('the environment for the four-letter word envi has the keys that ZooKeeper reports', () => {
   const keys = nodeProcessFacts.environment().map(([key]) => key)
   for (const key of ['host.name', 'java.version', 'os.name', 'user.dir', 'os.memory.max']) {
     expect(keys).toContain(key)

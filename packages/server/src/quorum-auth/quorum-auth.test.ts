@@ -37,11 +37,11 @@ test.each([
   ['all servers require SASL', [2, 2, 2]],
   ['only some servers have enabled SASL', [0, 1, 1]],
   ['only one server requires SASL', [1, 2, 1]],
-])('an ensemble serves if %s', async (_, stages) => {
+])('with SASL between servers, the ensemble serves clients if %s', async (_, stages) => {
   await withEnsemble(allServe, { own: sid => at(stages[sid - 1]) })
 })
 
-test('a server with a wrong password cannot join, and the others serve', async () => {
+test('a server with a wrong SASL password cannot join, and the other servers keep serving', async () => {
   await withEnsemble(
     async world => {
       const leader = await world.leader()

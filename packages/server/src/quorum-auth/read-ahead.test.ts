@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ReadAhead } from './read-ahead.ts'
 
-test('input is paused at a limit during a login, and is delivered completely afterwards', async () => {
+test('during a SASL login, a server stops reading at its buffer limit, and delivers all input after the login', async () => {
   const piece = new Uint8Array(64 * 1024).fill(7)
   let isPaused = false
   const link = { pause: () => (isPaused = true), resume: () => (isPaused = false) }

@@ -8,7 +8,7 @@ function reference(input: Uint8Array): number {
   return deflateSync(input).subarray(-4).readUInt32BE(0)
 }
 
-test('the checksum equals that of zlib, whether computed at once or in chunks', () => {
+test('the Adler-32 checksum equals that of zlib, whether computed at once or in chunks', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(), (input, at) => {
       const cut = at % (input.length + 1)

@@ -44,7 +44,7 @@ async function served(): Promise<{
 }
 
 describe('reading the files of a server', () => {
-  test('the state at any txn can be read without changing the files', async () => {
+  test('the tree as of any txn can be read from the data files without changing them', async () => {
     const { disk, trees, maker } = await served()
     const before = new Map(disk.files)
     for (const [zxid, tree] of trees) {
@@ -61,7 +61,7 @@ describe('reading the files of a server', () => {
     )
   })
 
-  test('a partly written record is ignored until it is complete', async () => {
+  test('a partly written log record is ignored until it is complete', async () => {
     const { disk, maker } = await served()
     const path = [...disk.files.keys()].findLast(name => name.includes('/log.')) ?? ''
     const whole = disk.get(path)
@@ -78,7 +78,7 @@ describe('reading the files of a server', () => {
     expect((await readHistory(disk, FILES)).lastZxid).toBe(maker.zxid)
   })
 
-  test('a fuzzy snapshot is not used for a zxid that was applied while it was written', async () => {
+  test('reading the tree as of a zxid skips a snapshot that was still being written at that zxid', async () => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk)
     const maker = new TxnMaker(tree)

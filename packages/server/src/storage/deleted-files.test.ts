@@ -27,14 +27,14 @@ async function storeWithThreeLogs() {
   return { disk, store, tree, sessions, remove, removeBefore }
 }
 
-test('a zxid in a deleted log is not located, but later zxids still are', async () => {
+test('after a log file is deleted, the store no longer finds its zxids, but still finds later ones', async () => {
   const { store, remove } = await storeWithThreeLogs()
   remove('log.1')
   expect(await store.locate(2)).toBeUndefined()
   expect(await store.locate(6)).toMatchObject({ known: true })
 })
 
-test('after a read has missed a log, no zxid before that log is located', async () => {
+test('after a read finds a log file missing, the store no longer offers the zxids before that file', async () => {
   const { store, remove } = await storeWithThreeLogs()
   remove('log.5')
   const range = { fromExclusive: 2, toInclusive: 12 }
@@ -45,12 +45,15 @@ test('after a read has missed a log, no zxid before that log is located', async 
 test.each([
   ['open', 'snapshot.4', ['log.1', 'log.5', 'log.9', 'snapshot.0', 'snapshot.8']],
   ['remove', 'snapshot.0', ['log.5', 'log.9', 'snapshot.4', 'snapshot.8']],
-])('a purge completes if, before its %s, %s is deleted', async (kind, name, left) => {
-  const { disk, store, removeBefore } = await storeWithThreeLogs()
-  removeBefore(kind, name)
-  await store.purge(2)
-  expect(await disk.list(DIRECTORY)).toEqual(left)
-})
+])(
+  'a purge completes if, just before its call to %s, another program deletes %s',
+  async (kind, name, left) => {
+    const { disk, store, removeBefore } = await storeWithThreeLogs()
+    removeBefore(kind, name)
+    await store.purge(2)
+    expect(await disk.list(DIRECTORY)).toEqual(left)
+  },
+)
 
 test('a backup starts again from a newer snapshot if its log is deleted', async () => {
   const { disk, removeBefore } = await storeWithThreeLogs()
@@ -80,7 +83,7 @@ test('a truncation is refused if the remaining files could not rebuild the tree'
   expect(store.syncedZxid).toBe(12)
 })
 
-test('the remaining files are kept aside if one is deleted meanwhile', async () => {
+test('the store still copies its remaining files aside if another program deletes one during the copy', async () => {
   const { disk, removeBefore } = await storeWithThreeLogs()
   removeBefore('open', 'log.1')
   const [kept] = await keepAside(disk, { dataDir: '/data', dataLogDir: '/data', lastZxid: 12 })
@@ -93,9 +96,12 @@ test.each([
   [['snapshot.8', 'log.5'], true],
   [['snapshot.0', 'snapshot.4', 'snapshot.8'], true],
   [['log.9'], true],
-])('after %j is deleted, a snapshot is due: %s', async (names, isDue) => {
-  const { store, remove } = await storeWithThreeLogs()
-  remove(...names)
-  await store.checkFiles()
-  expect(store.snapshotDue).toBe(isDue)
-})
+])(
+  'after another program deletes %j, whether a new snapshot is due is %s',
+  async (names, isDue) => {
+    const { store, remove } = await storeWithThreeLogs()
+    remove(...names)
+    await store.checkFiles()
+    expect(store.snapshotDue).toBe(isDue)
+  },
+)

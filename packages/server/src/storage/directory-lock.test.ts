@@ -49,7 +49,7 @@ async function inWorld<T>(sim: Simulation, body: (runtime: Runtime) => Promise<T
   return result.value
 }
 
-test('a second server is told which process holds the directories, and its client address', async () => {
+test('a second server on the same directories gets an error with the process and the client address of the first', async () => {
   const sim = new Simulation({ seed: 1 })
   await take(sim, lockingOf(11))
   const { error } = await take(sim, lockingOf(12))
@@ -72,7 +72,7 @@ test('the lock file of a killed server does not block a start, and is overwritte
   expect(user?.holder).toEqual({ id: 4, host: 'zk1', clientAddress: '127.0.0.1:2181' })
 })
 
-test('a held lock is refused even if its file does not name the holder', async () => {
+test('a server cannot lock a directory that is in use, even if the lock file does not name its holder', async () => {
   const sim = new Simulation({ seed: 3 })
   await take(sim, { config: CONFIG })
   const { error } = await take(sim, lockingOf(12))
@@ -89,7 +89,7 @@ test('a dataLogDir that another server uses is reported, and the dataDir lock is
   await inWorld(sim, async ({ disk }) => (await disk.lock('/disk/data/baton.lock')).release())
 })
 
-test('checking unused directories for a running server creates no files', async () => {
+test('checking whether a server uses a directory creates no files in it', async () => {
   const sim = new Simulation({ seed: 5 })
   const stat = await inWorld(sim, async ({ disk }) => {
     expect(await directoryUser(disk, CONFIG)).toBeUndefined()

@@ -29,26 +29,26 @@ const saved = (disk: MemoryDisk): string[] =>
 const text = (disk: MemoryDisk, name: string): string => disk.get(`${DIRECTORY}/${name}`).toString()
 
 describe('opening the epoch files', () => {
-  test('reads the files that ZooKeeper wrote, with or without a final newline', async () => {
+  test('epoch files that ZooKeeper wrote are read, with or without a final newline', async () => {
     const disk = diskWith({ acceptedEpoch: '7', currentEpoch: '6\n' })
     const { accepted, current } = await open(disk, 6 * EPOCH + 3)
     expect([accepted, current]).toEqual([7, 6])
   })
 
-  test('uses the epoch of the last zxid for missing files, and writes them', async () => {
+  test('missing epoch files are created with the epoch of the last zxid', async () => {
     const disk = diskWith({})
     const { accepted, current } = await open(disk, 4 * EPOCH + 9)
     expect([accepted, current]).toEqual([4, 4])
     expect([text(disk, 'acceptedEpoch'), text(disk, 'currentEpoch')]).toEqual(['4', '4'])
   })
 
-  test('writes nothing in an empty directory', async () => {
+  test('opening the epoch files writes nothing in an empty directory', async () => {
     const disk = diskWith({})
     const { accepted, current } = await open(disk, 0, true)
     expect([accepted, current, disk.files.size]).toEqual([0, 0, 0])
   })
 
-  test('treats a server with acceptedEpoch but no currentEpoch as blank, whatever its log has', async () => {
+  test('a server with acceptedEpoch but no currentEpoch counts as having lost its data, whatever its log contains', async () => {
     const disk = diskWith({ acceptedEpoch: '7', 'currentEpoch.next': '7' })
     const files = await open(disk, 7 * EPOCH + 3)
     expect([files.accepted, files.current, files.blank]).toEqual([7, 0, true])
@@ -58,7 +58,7 @@ describe('opening the epoch files', () => {
     expect([again.blank, (await open(disk, 7 * EPOCH + 3)).blank]).toEqual([false, false])
   })
 
-  test('does not treat a founding member as blank, although it has completed no epoch', async () => {
+  test('a server that helped to start the ensemble does not count as having lost its data, even before its first epoch', async () => {
     const disk = diskWith({})
     const files = await open(disk, 0, true)
     expect(files.blank).toBe(true)
@@ -68,7 +68,7 @@ describe('opening the epoch files', () => {
     expect([again.accepted, again.current, again.blank]).toEqual([1, 0, false])
   })
 
-  test('keeps the accepted epoch but resets the current epoch if there is no data', async () => {
+  test('a server without snapshots and logs keeps its accepted epoch but resets its current epoch', async () => {
     const disk = diskWith({ acceptedEpoch: '7', currentEpoch: '7' })
     const { accepted, current } = await open(disk, 0, true)
     expect([accepted, current]).toEqual([7, 0])
@@ -95,7 +95,7 @@ describe('opening the epoch files', () => {
       8,
       /6, is older/,
     ],
-  ])('refuses %s', async (_, files, epoch, message) => {
+  ])('opening the epoch files fails for %s', async (_, files, epoch, message) => {
     const disk = diskWith(files)
     const opening = open(disk, epoch * EPOCH + 1)
     await expect(opening).rejects.toThrow(DamageError)
@@ -103,7 +103,7 @@ describe('opening the epoch files', () => {
   })
 
   test.each(['', 'x', '-1', '1.5', '5 ', '99999999', '0x5', '\u0000\u0000'])(
-    'refuses %j in either file, naming it',
+    'acceptedEpoch or currentEpoch with the content %j is refused, and the error names the file',
     async damaged => {
       for (const name of ['acceptedEpoch', 'currentEpoch']) {
         const disk = diskWith({ acceptedEpoch: '5', currentEpoch: '5', [name]: damaged })
@@ -112,20 +112,20 @@ describe('opening the epoch files', () => {
     },
   )
 
-  test('refuses a file that is much too large', async () => {
+  test('an epoch file that is much too large is refused', async () => {
     const disk = diskWith({ acceptedEpoch: '1'.repeat(100), currentEpoch: '1' })
     await expect(open(disk, 1)).rejects.toThrow(/larger than expected/)
   })
 })
 
 describe('a log with a newer epoch than currentEpoch', () => {
-  test('is accepted if ZooKeeper left that epoch in currentEpoch.tmp', async () => {
+  test('a log that is ahead of currentEpoch is accepted if ZooKeeper left its epoch in currentEpoch.tmp', async () => {
     const disk = diskWith({ acceptedEpoch: '9', currentEpoch: '6', 'currentEpoch.tmp': '9' })
     const { accepted, current } = await open(disk, 8 * EPOCH + 1)
     expect([accepted, current, text(disk, 'currentEpoch')]).toEqual([9, 9, '9'])
   })
 
-  test('is accepted after an interrupted synchronization, and its epoch becomes the current one', async () => {
+  test('a log that is ahead of currentEpoch is accepted after an interrupted synchronization, and currentEpoch is updated', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const logger = new RecordingLogger()
     await (await open(disk, 6 * EPOCH + 1)).saveAccepted(9)
@@ -134,13 +134,13 @@ describe('a log with a newer epoch than currentEpoch', () => {
     expect((await open(disk, 9 * EPOCH + 1)).current).toBe(9)
   })
 
-  test('is accepted also if ZooKeeper wrote acceptedEpoch', async () => {
+  test('a log that is ahead of currentEpoch is also accepted if it was ZooKeeper that wrote acceptedEpoch', async () => {
     const disk = diskWith({ acceptedEpoch: '9', currentEpoch: '6' })
     await open(disk, 6 * EPOCH + 1)
     expect((await open(disk, 9 * EPOCH + 1)).current).toBe(9)
   })
 
-  test('is refused as damage if the synchronization had been completed', async () => {
+  test('a log that is ahead of currentEpoch is refused as damage if the synchronization had been completed', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const epochs = await open(disk, 6 * EPOCH + 1)
     await epochs.saveAccepted(9)
@@ -161,7 +161,7 @@ describe('the next value of an epoch file', () => {
     return made.filter(operation => !operation.includes('.next'))
   }
 
-  test('is written in advance, so that a save needs only a rename and one sync', async () => {
+  test('the likely next epoch is written in advance, so that saving it needs only a rename and one sync', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const epochs = await open(disk, 6 * EPOCH + 1)
     await epochs.saveAccepted(7)
@@ -177,7 +177,7 @@ describe('the next value of an epoch file', () => {
     expect([text(disk, 'acceptedEpoch'), text(disk, 'currentEpoch')]).toEqual(['8', '7'])
   })
 
-  test('is written again if the guess was wrong or the advance write failed', async () => {
+  test('an epoch file is written again if the value written in advance was wrong or its write failed', async () => {
     const disk = diskWith({ acceptedEpoch: '6', currentEpoch: '6' })
     const epochs = await open(disk, 6 * EPOCH + 1)
     await epochs.saveAccepted(7)
@@ -198,7 +198,7 @@ describe('the next value of an epoch file', () => {
   })
 })
 
-test('epochs never decrease, and saves do not overlap', async () => {
+test('the epoch files refuse a lower epoch, and a save while another save is running', async () => {
   const epochs = await open(diskWith({ acceptedEpoch: '7', currentEpoch: '6' }), 1)
   await expect(epochs.saveAccepted(6)).rejects.toThrow('acceptedEpoch never decreases')
   await expect(epochs.saveCurrent(5)).rejects.toThrow('never falls')

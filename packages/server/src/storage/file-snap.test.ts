@@ -18,14 +18,14 @@ const acls = ['one', 'two', 'three'].map(id => [
 ])
 
 describe('a new data directory', () => {
-  test('gets an empty snapshot of the same size as the one that ZooKeeper writes', async () => {
+  test('a new data directory gets an empty snapshot of the same size as the one that ZooKeeper writes', async () => {
     const disk = new MemoryDisk()
     const { snapshotPath = '', lastZxid, tree } = await open(disk)
     expect([snapshotPath, lastZxid, tree.nodeCount]).toEqual([`${DIRECTORY}/snapshot.0`, 0, 5])
     expect(disk.get(snapshotPath).length).toBe(478)
   })
 
-  test('causes the disk error to be reported if it is not writable', async () => {
+  test('opening a new data directory that is not writable reports the disk error', async () => {
     const disk = new MemoryDisk()
     disk.onOperation = () => {
       throw new Error('EROFS')
@@ -60,7 +60,7 @@ test('a snapshot and the log after it restore the tree, the sessions and the dig
 })
 
 describe('a fuzzy snapshot', () => {
-  test('gives the correct tree after the replay, whatever txns were applied while it was written', async () => {
+  test('a fuzzy snapshot and the replayed log give the correct tree, whatever txns were applied while it was written', async () => {
     const seen = { duringWalk: 0, runs: 0 }
     await fc.assert(
       fc.asyncProperty(fc.infiniteStream(fc.nat()), async choices => {
@@ -121,7 +121,7 @@ describe('a fuzzy snapshot', () => {
 })
 
 describe('damaged snapshots', () => {
-  test('an older snapshot is used if the log reaches back to it', async () => {
+  test('if the newest snapshot is damaged, an older one is used if the log reaches back to it', async () => {
     const disk = new MemoryDisk()
     const { store, tree, sessions } = await open(disk)
     const maker = new TxnMaker(tree)
@@ -196,7 +196,7 @@ describe('damaged snapshots', () => {
     ['a header of snappy alone', Buffer.from('82534e41505059000000000100000001', 'hex')],
     ['snappy cut short', Buffer.from('82534e415050590000000001000000010000ffff', 'hex')],
     ['snappy that is none', Buffer.from('82534e4150505900000000010000000100000002ffff', 'hex')],
-  ])('%s is refused with a clear message', async (_, content) => {
+  ])('a damaged snapshot is refused with a clear message: %s', async (_, content) => {
     const disk = new MemoryDisk()
     disk.files.set(`${DIRECTORY}/snapshot.0`, content)
     await expect(open(disk)).rejects.toThrow(PersistenceError)

@@ -52,7 +52,7 @@ describe('group commit', () => {
     expect(disk.syncCount - before).toBe(1)
   })
 
-  test('a group of several megabytes is written in parts and read back completely', async () => {
+  test('a batch of several megabytes of txns is written in parts and read back completely', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk)
     const maker = new TxnMaker()
@@ -124,7 +124,7 @@ const STEP = import.meta.env.MODE === 'full' ? 1 : 37
 
 describe('a crash at any byte', () => {
   test.each(['cut off there', 'zeros from there'])(
-    'keeps every complete record before that byte, and the log continues: %s',
+    'after a crash at any byte of the log, all earlier complete records are kept and appending continues: %s',
     async shape => {
       const { disk, maker } = await made(205)
       const snapshots = await snapshotsOf(maker, 10)
@@ -209,7 +209,7 @@ describe('a crash at any byte', () => {
     }
   })
 
-  test('a group whose first pages never reached the disk is treated as a torn tail', async () => {
+  test('a last batch of txns whose first pages never reached the disk is cut off as an interrupted write', async () => {
     const { disk, maker } = await made(60)
     const file = disk.get(LOG)
     const [from, to] = [1024, 2048]
@@ -222,7 +222,7 @@ describe('a crash at any byte', () => {
 })
 
 describe('damage to acknowledged txns', () => {
-  test('a flipped bit before good records is refused, and the error names the file and offset', async () => {
+  test('a log with a flipped bit before valid records is refused, and the error names the file and offset', async () => {
     const { disk } = await made(40)
     const clean = Buffer.from(disk.get(LOG))
     const ends = recordEnds(clean)
@@ -238,7 +238,7 @@ describe('damage to acknowledged txns', () => {
     }
   })
 
-  test('a record that was overwritten with zeros is refused', async () => {
+  test('a log with a record that was overwritten with zeros is refused', async () => {
     const { disk } = await made(20)
     const ends = recordEnds(disk.get(LOG))
     // Stay within one sector, since a whole sector of zeros would look like a torn tail.
@@ -247,7 +247,7 @@ describe('damage to acknowledged txns', () => {
     await expect(open(disk)).rejects.toThrow(`offset ${ends[2]}: a bad record`)
   })
 
-  test('good records far after a hole are not mistaken for a torn group', async () => {
+  test('a run of zeros counts as damage, not as an interrupted write, if valid records follow far after it', async () => {
     const { disk } = await made(5)
     const file = disk.get(LOG)
     const last = file.subarray(recordEnds(file).at(-2))
@@ -255,7 +255,7 @@ describe('damage to acknowledged txns', () => {
     await expect(open(disk)).rejects.toThrow(/whole records follow at offset 52/)
   })
 
-  test('a missing log between two others is refused', async () => {
+  test('recovery fails if a log file between two others is missing', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk, { txnLogSizeLimitBytes: 500 })
     const maker = new TxnMaker()
@@ -292,22 +292,25 @@ describe('a last log file without a complete record', () => {
     ['a header and zeros', Buffer.concat([header, Buffer.alloc(9000)])],
     ['nothing but zeros', Buffer.alloc(70_000)],
     ['a torn first record', Buffer.concat([header, Buffer.from('00000000aabbccdd000000', 'hex')])],
-  ])('with %s is deleted, and its name is used again', async (_, content) => {
-    const { disk } = await made(6)
-    disk.files.set(`${DIRECTORY}/log.7`, content)
-    const { store, tree, lastZxid } = await open(disk)
-    expect(lastZxid).toBe(6)
-    const next = new TxnMaker(tree)
-    next.create('/next')
-    await log(store, next.made)
-    expect(disk.get(`${DIRECTORY}/log.7`).length).toBeGreaterThan(60)
-    const again = await open(disk)
-    expect(again.lastZxid).toBe(7)
-    expect(dump(again.tree)).toBe(dump(tree))
-  })
+  ])(
+    'a last log file with %s is deleted at recovery, and its name is used again',
+    async (_, content) => {
+      const { disk } = await made(6)
+      disk.files.set(`${DIRECTORY}/log.7`, content)
+      const { store, tree, lastZxid } = await open(disk)
+      expect(lastZxid).toBe(6)
+      const next = new TxnMaker(tree)
+      next.create('/next')
+      await log(store, next.made)
+      expect(disk.get(`${DIRECTORY}/log.7`).length).toBeGreaterThan(60)
+      const again = await open(disk)
+      expect(again.lastZxid).toBe(7)
+      expect(dump(again.tree)).toBe(dump(tree))
+    },
+  )
 })
 
-test('only the first of two txns with the same zxid is replayed, as after a malformed write in Java', async () => {
+test('if a Java server logged two txns with the same zxid, only the first is replayed', async () => {
   const { disk, maker } = await made(9)
   const records = disk.get(LOG)
   const ends = recordEnds(records)

@@ -158,7 +158,7 @@ test(`a history that is truncated or replaced at random survives a power failure
 })
 
 test.each(['the process is killed', 'the power goes'] as const)(
-  'an empty directory is blank or initialized after a crash at any step: %s',
+  'a crash at any step of a start with the file "initialize" leaves an empty store that can be opened: %s',
   async how => {
     const options = { ...OPTIONS, mayStayBlank: true }
     const steps = await crashEverywhere(

@@ -38,13 +38,16 @@ describe('data files written by Apache ZooKeeper and by Baton', () => {
     ],
     ['a snapshot of Java’s', ['zookeeper-3.9.5/snapshot.21'], 'zookeeper-3.9.5/in-snapshot.21.txt'],
     ['ours, as Java read it', ['baton/snapshot.1a', 'baton/log.1b'], 'baton/after-log.1b.txt'],
-  ])('%s loads with the state that Java clients saw, and all digests match', async (_, files, expected) => {
-    const logger = new RecordingLogger()
-    const { tree, sessions } = await open(diskWith(...files), { extendedTypes: true }, logger)
-    expect(dump(tree)).toBe(fixture(expected).toString())
-    expect(logger.lines).toEqual([])
-    expect([...sessions.values()]).toEqual([30_000])
-  })
+  ])(
+    '%s loads with the state that Java clients saw, and all digests match',
+    async (_, files, expected) => {
+      const logger = new RecordingLogger()
+      const { tree, sessions } = await open(diskWith(...files), { extendedTypes: true }, logger)
+      expect(dump(tree)).toBe(fixture(expected).toString())
+      expect(logger.lines).toEqual([])
+      expect([...sessions.values()]).toEqual([30_000])
+    },
+  )
 
   test.each(['zookeeper-3.9.5/log.1', 'baton/log.1b'])(
     'every record of %s is encoded to the same bytes after decoding',
@@ -95,7 +98,7 @@ describe('data files written by Apache ZooKeeper and by Baton', () => {
   })
 })
 
-test('a snapshot is due after half to all of snapCount txns, and rolls the log', async () => {
+test('a snapshot is due after between snapCount/2 and snapCount txns, and taking it starts a new log file', async () => {
   const disk = new MemoryDisk()
   const { store, tree, sessions } = await open(disk, { snapCount: 20 })
   const maker = new TxnMaker(tree)
@@ -127,7 +130,7 @@ test('a snapshot is due after half to all of snapCount txns, and rolls the log',
   expect(sized.store.snapshotDue).toBe(true)
 })
 
-test('replayed txns count towards the next snapshot', async () => {
+test('txns that are replayed at startup count towards snapCount', async () => {
   const disk = new MemoryDisk()
   const { store, tree } = await open(disk, { snapCount: 20 })
   const maker = new TxnMaker(tree)

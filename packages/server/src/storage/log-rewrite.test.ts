@@ -190,7 +190,7 @@ describe('truncating the log', () => {
     expect(disk.files).toEqual(before)
   })
 
-  test('a truncation refuses appends while it runs, and aborts a running snapshot', async () => {
+  test('while the log is being truncated, appends are refused and a running snapshot is aborted', async () => {
     const { disk, store, history } = await written()
     const tree = new DataTree()
     for (let i = 0; i < 30; i++) {
@@ -258,7 +258,7 @@ describe('installing a snapshot from the leader', () => {
     },
   )
 
-  test('all old logs and snapshots are deleted', async () => {
+  test('installing a snapshot from the leader deletes all old logs and snapshots', async () => {
     const { disk, store } = await written()
     await install(store, { tree: foreignTree(), sessions }, EPOCH + 2)
     expect([...disk.files.keys()]).toEqual([`${DIRECTORY}/snapshot.100000002`])
@@ -268,7 +268,7 @@ describe('installing a snapshot from the leader', () => {
     expect(store.logBytesSince(EPOCH + 2)).toBe(0)
   })
 
-  test('a snapshot that does not fit on the disk changes nothing', async () => {
+  test('a snapshot from the leader that does not fit on the disk leaves the old files unchanged', async () => {
     const { disk, store, history } = await written()
     const before = disk.copy().files
     disk.onOperation = (kind, path) => {
@@ -284,8 +284,8 @@ describe('installing a snapshot from the leader', () => {
   })
 })
 
-describe('a disk error during a rewrite', () => {
-  test('the store fails, and the next start finishes the rewrite or finds the old history', async () => {
+describe('a disk error while the history is truncated or replaced', () => {
+  test('after a disk error the store fails, and the next start finishes the operation or finds the old history', async () => {
     const ends = new Set<number>()
     for (let failAt = 1; ; failAt++) {
       const { disk, store, history } = await written()
@@ -303,7 +303,7 @@ describe('a disk error during a rewrite', () => {
     expect([...ends].sort()).toEqual([15, LAST].sort())
   })
 
-  test('an unreadable intent file is refused, and the error names it', async () => {
+  test('an unreadable rewrite.intent file stops the start, and the error names that file', async () => {
     const disk = new MemoryDisk()
     await open(disk)
     disk.files.set(`${DIRECTORY}/rewrite.intent`, Buffer.from('truncate'))

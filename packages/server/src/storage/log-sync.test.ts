@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { makeLogSync } from './log-sync.ts'
 import { ServerMetrics } from '../clients/metrics.ts'
 
-test('each sync is counted, and a slow sync and forceSync=no each cause a warning', async () => {
+test('each log sync is counted in the metrics, and a slow sync and forceSync=no each cause a warning', async () => {
   let nowMs = 0
   let takesMs = 10
   const said: string[] = []

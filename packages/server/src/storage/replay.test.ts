@@ -21,7 +21,7 @@ async function logged(more: (maker: TxnMaker) => void = () => {}, wrong = 0) {
   return { disk, maker }
 }
 
-test('deferred txns give the same tree and sessions once they are applied', async () => {
+test('txns whose replay is postponed at startup give the same tree and sessions once they are applied', async () => {
   const { disk, maker } = await logged()
   const onReplayed: number[] = []
   const found = await open(disk, {
@@ -40,7 +40,7 @@ test('deferred txns give the same tree and sessions once they are applied', asyn
   expect([sessions.has(7n), sessions.has(8n)]).toEqual([true, false])
 })
 
-test('a reconfig and the txns before it are never deferred', async () => {
+test('the replay at startup never postpones a reconfig or the txns before it', async () => {
   const config = { path: '/zookeeper/config', data: bytes('server.1=a:1:2'), version: -1 }
   const { disk, maker } = await logged(made => {
     made.apply({ type: OpCode.reconfig, body: config })
@@ -50,7 +50,7 @@ test('a reconfig and the txns before it are never deferred', async () => {
   expect(Buffer.from(tree.get(config.path)?.data ?? []).toString()).toBe('server.1=a:1:2')
 })
 
-test('a digest mismatch is reported after all txns are applied', async () => {
+test('the replay reports a digest mismatch after all txns are applied', async () => {
   const { disk } = await logged(() => {}, 1)
   const logger = new RecordingLogger()
   const { replay } = await open(disk, { mayStayBehind: true }, logger)

@@ -60,7 +60,7 @@ test('after a failed sync, no further sync starts and no caller waits forever', 
   expect([synced, failed]).toEqual([[], ['full']])
 })
 
-test('a sync reports exactly the txns that were appended before it began', async () => {
+test('a log sync reports as durable exactly the txns that were appended before it began', async () => {
   const store = new FakeStore()
   const ends = []
   const { log, synced, append } = logOf(store, () => {

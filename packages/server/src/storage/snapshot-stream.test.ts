@@ -62,8 +62,8 @@ function filled(): { tree: DataTree; maker: TxnMaker } {
   return { tree: maker.tree, maker }
 }
 
-describe('the stream of Apache ZooKeeper 3.9.5', () => {
-  test('is decoded to the state that its clients saw', () => {
+describe('a snapshot stream that Apache ZooKeeper 3.9.5 sent', () => {
+  test("ZooKeeper's snapshot stream is decoded to the state that its clients saw", () => {
     const stream = fixture('stream.21')
     const { tree, sessions, rest } = read(stream, [])
     expect(dump(tree)).toBe(fixture('in-snapshot.21.txt').toString())
@@ -72,7 +72,7 @@ describe('the stream of Apache ZooKeeper 3.9.5', () => {
   })
 
   /** The bytes are equal except for the order of the znodes, which follows Java's hash. */
-  test('has the same size and content when Baton writes it again', async () => {
+  test("ZooKeeper's snapshot stream has the same size and content when Baton writes it again", async () => {
     const stream = fixture('stream.21')
     const { tree, sessions } = read(stream, [])
     tree.lastProcessedZxid = 0x21
@@ -85,8 +85,8 @@ describe('the stream of Apache ZooKeeper 3.9.5', () => {
   })
 })
 
-describe('reading', () => {
-  test('accepts chunks of any size, and returns the bytes after the snapshot', async () => {
+describe('reading a snapshot stream', () => {
+  test('the reader accepts chunks of any size, and returns the bytes that follow the snapshot', async () => {
     const { tree } = filled()
     const sessions = new Map([
       [1n, 4000],
@@ -106,7 +106,7 @@ describe('reading', () => {
     fc.assert(fc.property(fc.array(fc.nat(stream.length)), check))
   })
 
-  test('continues correctly when a large znode arrives in small chunks', async () => {
+  test('the reader decodes a large znode that arrives in small chunks', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 3; i++) maker.create(`/large${i}`, Buffer.alloc(1_000_000, i))
     const stream = await streamOf(maker.tree)
@@ -114,7 +114,7 @@ describe('reading', () => {
     expect(dump(read(stream, cuts).tree)).toBe(dump(maker.tree))
   })
 
-  test('limits the memory for a record that never ends', async () => {
+  test('the reader limits the memory that it uses for a record that never ends', async () => {
     const maker = new TxnMaker()
     maker.create('/large', Buffer.alloc(10_000))
     const stream = await streamOf(maker.tree)
@@ -126,7 +126,7 @@ describe('reading', () => {
     expect(() => read(manyAcls, [], { recordBytesMax: 100_000 })).toThrow(JuteError)
   })
 
-  test('turns damaged bytes into a JuteError or a different tree, and nothing else', async () => {
+  test('damaged bytes make the reader throw a JuteError or return a different tree, but cause no other error', async () => {
     const { tree } = filled()
     const stream = await streamOf(tree, new Map([[1n, 4000]]))
     fc.assert(
@@ -152,20 +152,20 @@ describe('reading', () => {
     ['a negative count', Buffer.from('ffffffff', 'hex'), /session count -1/],
     ['a node before the root', Buffer.from('0000000000000000000000022f610000', 'hex'), undefined],
     ['no root', Buffer.from('0000000000000000000000012f', 'hex'), /no root/],
-  ])('refuses %s', (_, stream, message) => {
+  ])('the reader refuses %s', (_, stream, message) => {
     const padded = Buffer.concat([stream, Buffer.alloc(100)])
     expect(() => read(padded, [])).toThrow(message ?? /no parent/)
   })
 
-  test('refuses a stream with a wrong signature', async () => {
+  test('the reader refuses a stream with a wrong signature', async () => {
     const stream = await streamOf(new TxnMaker().tree)
     stream.write('BenWasGone', stream.length - 10)
     expect(() => read(stream, [])).toThrow(/does not end with BenWasHere/)
   })
 })
 
-describe('writing', () => {
-  test('waits for the receiver after each chunk, and no chunk exceeds 256 KiB', async () => {
+describe('writing a snapshot stream', () => {
+  test('the sender waits for the receiver after each chunk, and no chunk exceeds 256 KiB', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 40; i++) maker.create(`/n${i}`, Buffer.alloc(30_000 * (1 + (i % 20)), i))
     const sizes: number[] = []
@@ -187,7 +187,7 @@ describe('writing', () => {
     expect(timers).toBeGreaterThan(0)
   })
 
-  test('lets other work run between chunks, even if the receiver always has room', async () => {
+  test('the sender lets other work run between chunks, even if the receiver is always ready', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 40; i++) maker.create(`/n${i}`, Buffer.alloc(100_000, i))
     let [pieces, turnCount] = [0, 0]
@@ -198,7 +198,7 @@ describe('writing', () => {
     expect(turnCount).toBe(pieces)
   })
 
-  test('stops when the receiver fails', async () => {
+  test('the sender stops when the receiver fails', async () => {
     const send = (): Promise<void> => Promise.reject(new Error('the learner is gone'))
     const { tree } = filled()
     const writing = writeSnapshotStream(tree, new Map(), { clock: turns, send })
@@ -206,7 +206,7 @@ describe('writing', () => {
   })
 })
 
-test('a fuzzy stream and the txns after its start give the correct tree', async () => {
+test('a fuzzy snapshot stream and the txns after its start give the correct tree', async () => {
   await fc.assert(
     fc.asyncProperty(fc.infiniteStream(fc.nat()), async choices => {
       const sample = (below: number): number => Number(choices.next().value) % below
@@ -247,7 +247,7 @@ describe('a received snapshot', () => {
   const zxid = 0x5_0000_0007
   const sessions = new Map([[9n, 7000]])
 
-  test('can be installed, and is loaded at the next start', async () => {
+  test('a snapshot that was received from the leader can be installed, and is loaded at the next start', async () => {
     const { tree } = filled()
     const disk = new MemoryDisk()
     const { store } = await open(disk, { mayStayBlank: true })
@@ -265,7 +265,7 @@ describe('a received snapshot', () => {
     )
   })
 
-  test('is stored with the same bytes as a local snapshot, up to the digest', async () => {
+  test('a received snapshot is stored with the same bytes as a local snapshot, except for the digest at its end', async () => {
     const maker = filled().maker
     for (let i = 0; i < 40; i++) maker.create(`/large${i}`, Buffer.alloc(90_000, i))
     const disk = new MemoryDisk()
@@ -282,7 +282,7 @@ describe('a received snapshot', () => {
     expect(store.newestSnapshotBytes).toBe(received?.length)
   })
 
-  test('changes nothing if the transfer is incomplete', async () => {
+  test('an incomplete snapshot transfer leaves the data of the learner unchanged', async () => {
     const stream = await streamOf(filled().tree, sessions)
     const disk = new MemoryDisk()
     const { store } = await open(disk)
@@ -302,7 +302,7 @@ describe('a received snapshot', () => {
     expect(store.syncedZxid).toBe(11)
   })
 
-  test('is already on disk, except for its last chunks, when the transfer ends', async () => {
+  test('a snapshot is written to disk while it arrives, so only its last chunks remain when the transfer ends', async () => {
     const maker = new TxnMaker()
     for (let i = 0; i < 24; i++) maker.create(`/n${i}`, Buffer.alloc(900_000, i))
     const disk = new MemoryDisk()

@@ -59,7 +59,7 @@ function tear(disk: MemoryDisk, durableEnd: number, random: SimRandom): void {
 
 const WORLDS = import.meta.env.MODE === 'full' ? 300 : 50
 
-test(`a group with unwritten sectors does not keep the server from starting, ${WORLDS} runs`, async () => {
+test(`the server starts even if sectors of the last batch of txns were never written, ${WORLDS} runs`, async () => {
   const random = new Simulation({ seed: 11 }).random.fork('torn')
   let [cutInside, refused] = [0, 0]
   for (let i = 0; i < WORLDS; i++) {
@@ -78,7 +78,7 @@ test(`a group with unwritten sectors does not keep the server from starting, ${W
   expect(refused).toBeLessThanOrEqual(WORLDS / 50)
 })
 
-test(`a damaged byte in an acknowledged record is not mistaken for a torn tail, ${WORLDS} runs`, async () => {
+test(`a damaged byte in an acknowledged record is not mistaken for an interrupted write, ${WORLDS} runs`, async () => {
   const random = new Simulation({ seed: 12 }).random.fork('damage')
   let [lost, refused] = [0, 0]
   for (let i = 0; i < WORLDS; i++) {
@@ -95,23 +95,26 @@ test(`a damaged byte in an acknowledged record is not mistaken for a torn tail, 
 })
 
 test.each([
-  ['Java', 0, 900, 'begins at the first that is torn'],
-  ['Java', 0, 1100, 'is damage where more follow than one sync of ZooKeeper takes'],
-  ['us', 16, 900, 'is damage, since no group of ours is as long'],
-])('a tail of megabytes, written by %s (%i, %i txns), %s', async (_, headerBytes, count, what) => {
-  const disk = new MemoryDisk()
-  const { store } = await open(disk)
-  const maker = new TxnMaker()
-  maker.create('/synced')
-  const synced = 16 + (await log(store, maker.made), disk.get(LOG).length - 16)
-  maker.create('/torn', Buffer.alloc(1_500_000, 7))
-  for (let i = 0; i < count; i++) maker.create(`/behind${i}`)
-  await log(store, maker.made.slice(1))
-  const written = disk.get(LOG)
-  const file = Buffer.alloc(Math.ceil(written.length / 65_536) * 65_536 + headerBytes)
-  written.copy(file)
-  file.fill(0, synced, synced + 4096)
-  disk.files.set(LOG, file)
-  if (what.startsWith('is damage')) await expect(open(disk)).rejects.toThrow(/are damaged/)
-  else expect((await open(disk)).lastZxid).toBe(1)
-})
+  ['Java', 0, 900, 'is cut off at the first incomplete record'],
+  ['Java', 0, 1100, 'is damage, since ZooKeeper never syncs that many txns at once'],
+  ['Baton', 16, 900, 'is damage, since Baton never syncs that many bytes at once'],
+])(
+  'a log tail of megabytes after an unwritten page, written by %s (%i header bytes, %i txns), %s',
+  async (_, headerBytes, count, what) => {
+    const disk = new MemoryDisk()
+    const { store } = await open(disk)
+    const maker = new TxnMaker()
+    maker.create('/synced')
+    const synced = 16 + (await log(store, maker.made), disk.get(LOG).length - 16)
+    maker.create('/torn', Buffer.alloc(1_500_000, 7))
+    for (let i = 0; i < count; i++) maker.create(`/behind${i}`)
+    await log(store, maker.made.slice(1))
+    const written = disk.get(LOG)
+    const file = Buffer.alloc(Math.ceil(written.length / 65_536) * 65_536 + headerBytes)
+    written.copy(file)
+    file.fill(0, synced, synced + 4096)
+    disk.files.set(LOG, file)
+    if (what.startsWith('is damage')) await expect(open(disk)).rejects.toThrow(/are damaged/)
+    else expect((await open(disk)).lastZxid).toBe(1)
+  },
+)

@@ -87,7 +87,7 @@ describe('reading txns back', () => {
     return { store, maker }
   }
 
-  test('returns any range of txns with exactly the bytes that were appended', async () => {
+  test('reading any range of txns from the log returns exactly the bytes that were appended', async () => {
     const { store, maker } = await three()
     const all = maker.made.map(made => ({ zxid: made.header.zxid, bytes: encodeTxn(made) }))
     for (let from = 0; from <= 35; from += 5) {
@@ -101,7 +101,7 @@ describe('reading txns back', () => {
     }
   })
 
-  test('waits for the receiver after each txn, while appends continue', async () => {
+  test('the log reader waits for the receiver after each txn, while appends continue', async () => {
     const { store, maker } = await three()
     let [under, count] = [0, 0]
     await store.readTxns({ fromExclusive: 3, toInclusive: 33 }, async zxid => {
@@ -115,7 +115,7 @@ describe('reading txns back', () => {
     expect(await read(store, 62, 65)).toEqual([63, 64, 65])
   })
 
-  test('covers the txns since the snapshot that was loaded at the start', async () => {
+  test('the log can be read back as far as the snapshot that was loaded at startup', async () => {
     const disk = new MemoryDisk()
     const { store, maker } = await three(disk)
     await store.sync()
@@ -128,14 +128,14 @@ describe('reading txns back', () => {
     expect(await read(again.store, 33, 38)).toEqual([34, 35, 36, 37, 38])
   })
 
-  test('does not cover txns in logs that were purged', async () => {
+  test('txns in purged log files can no longer be read', async () => {
     const { store } = await three()
     await store.purge(1)
     expect(await read(store, 25, 35)).toHaveLength(10)
     await expect(read(store, 9, 35)).rejects.toThrow(/does not have all txns/)
   })
 
-  test('rejects if a record is lost or the receiver fails', async () => {
+  test('reading a range of txns fails if a record is lost or the receiver fails', async () => {
     const disk = new MemoryDisk()
     const { store } = await three(disk)
     await store.sync()
@@ -148,7 +148,7 @@ describe('reading txns back', () => {
     await expect(read(store, 30, 40)).rejects.toThrow(/does not have all txns/)
   })
 
-  test('starts reading close to the requested zxid, even in a large file', async () => {
+  test('the log reader starts close to the requested zxid, even in a large file', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk)
     const maker = new TxnMaker()
@@ -183,7 +183,7 @@ describe('locating a zxid', () => {
     return store
   }
 
-  test('reports whether the log has the zxid, and the zxids before and after it', async () => {
+  test('locate() reports whether the log has a zxid, and which zxids come before and after it', async () => {
     const store = await epochs()
     const shown = async (zxid: number): Promise<unknown> => {
       const { known, floorZxid, nextZxid } = (await store.locate(zxid)) ?? {}
@@ -199,7 +199,7 @@ describe('locating a zxid', () => {
     expect(await shown(9 * EPOCH)).toEqual([false, 5 * EPOCH + 4, undefined])
   })
 
-  test('finds no zxid that is older than the snapshot that was loaded at the start', async () => {
+  test('locate() finds no zxid that is older than the snapshot that was loaded at startup', async () => {
     const disk = new MemoryDisk()
     await install(await epochs(disk), { tree: new TxnMaker().tree }, 3 * EPOCH + 2)
     const { store } = await open(disk)
@@ -227,7 +227,7 @@ test('replayed txns are reported with the bytes that were appended', async () =>
 describe('an empty directory of a member of an ensemble', () => {
   const rules = { mayStayBlank: true }
 
-  test('stays empty across restarts', async () => {
+  test('the empty data directory of an ensemble member stays empty across restarts', async () => {
     const disk = new MemoryDisk()
     for (let i = 0; i < 3; i++) {
       const { blank, initialize, snapshotPath, store, lastZxid } = await open(disk, rules)
@@ -236,7 +236,7 @@ describe('an empty directory of a member of an ensemble', () => {
     }
   })
 
-  test('counts as a valid history once it is initialized', async () => {
+  test('an empty data directory counts as a valid history once initialize() is called', async () => {
     const disk = new MemoryDisk()
     const { store } = await open(disk, rules)
     await Promise.all([store.initialize(), store.initialize()])
@@ -246,7 +246,7 @@ describe('an empty directory of a member of an ensemble', () => {
     expect([again.blank, again.snapshotPath]).toEqual([false, `${DIRECTORY}/snapshot.0`])
   })
 
-  test('gets an empty snapshot when the first txn is logged', async () => {
+  test('an empty data directory gets an empty snapshot when the first txn is logged', async () => {
     const disk = new MemoryDisk()
     const { store, tree } = await open(disk, rules)
     const maker = new TxnMaker(tree)
@@ -256,17 +256,20 @@ describe('an empty directory of a member of an ensemble', () => {
     expect([lastZxid, replayedCount]).toEqual([3, 3])
   })
 
-  test.each(['/data', '/logs'])('counts as a valid history if %s has the file initialize', async directory => {
-    const disk = new MemoryDisk()
-    disk.files.set(`${directory}/initialize`, Buffer.alloc(0))
-    const options = { ...rules, dataLogDir: '/logs' }
-    const { blank, initialize, store } = await open(disk, options)
-    expect([blank, initialize, store.blank]).toEqual([true, true, false])
-    const paths = [...disk.files.keys()].filter(path => !path.endsWith('/logsApart'))
-    expect(paths).toEqual([`${DIRECTORY}/snapshot.0`])
-  })
+  test.each(['/data', '/logs'])(
+    'an empty data directory counts as a valid history if %s contains the file "initialize"',
+    async directory => {
+      const disk = new MemoryDisk()
+      disk.files.set(`${directory}/initialize`, Buffer.alloc(0))
+      const options = { ...rules, dataLogDir: '/logs' }
+      const { blank, initialize, store } = await open(disk, options)
+      expect([blank, initialize, store.blank]).toEqual([true, true, false])
+      const paths = [...disk.files.keys()].filter(path => !path.endsWith('/logsApart'))
+      expect(paths).toEqual([`${DIRECTORY}/snapshot.0`])
+    },
+  )
 
-  test('keeps its data and only deletes the file initialize if that file is added later', async () => {
+  test('if the file "initialize" is added to a directory with data, the data is kept and the file is deleted', async () => {
     const disk = new MemoryDisk()
     await open(disk)
     disk.files.set('/data/initialize', Buffer.alloc(0))

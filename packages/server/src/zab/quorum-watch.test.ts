@@ -2,7 +2,7 @@ import { silentLogger } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { QuorumWatch } from './quorum-watch.ts'
 
-test('a member without a quorum logs the reasons after 5 s and then every minute', () => {
+test('a server without a quorum logs why it has none after 5 s, and then every minute', () => {
   let nowMs = 0
   let look = (): void => {}
   const said: string[] = []

@@ -16,7 +16,7 @@ test('all connections are admitted if the throttle is off', () => {
   expect(countOf(() => none.admits('global', 0))).toBe(100)
 })
 
-test('one connection is admitted per token, and tokens are refilled over time', () => {
+test('the connection throttle admits one connection per token, and refills its tokens over time', () => {
   const limited = throttle(
     'connection_throttle_tokens=10\nconnection_throttle_fill_time=100\nconnection_throttle_fill_count=2',
   )
@@ -25,7 +25,7 @@ test('one connection is admitted per token, and tokens are refilled over time', 
   expect(countOf(() => limited.admits('global', 100_000))).toBe(10)
 })
 
-test('with weights, a new global session costs more tokens than a local one', () => {
+test('with session weights, a new global session costs more throttle tokens than a local one', () => {
   const weighed = () =>
     throttle('connection_throttle_tokens=10\nconnection_throttle_weight_enabled=true')
   const [global, renewed, local] = [weighed(), weighed(), weighed()]
@@ -34,7 +34,7 @@ test('with weights, a new global session costs more tokens than a local one', ()
   expect(countOf(() => local.admits('local', 0))).toBe(30)
 })
 
-test('while the bucket is empty, the probability of dropping a connection grows', () => {
+test('while the throttle has no tokens, the probability of dropping a connection grows', () => {
   const lines =
     'connection_throttle_tokens=1\nconnection_throttle_fill_time=1000000\n' +
     'connection_throttle_freeze_time=10\nconnection_throttle_drop_increase=0.25'

@@ -7,8 +7,8 @@ const THREE = ensemble([1, 2, 3])
 const WIPED = { blank: true }
 const HISTORY = { peerEpoch: 2, zxid: zxidOf(2, 7) }
 
-describe('a blank server', () => {
-  test('votes in a new ensemble, so any majority can start it', () => {
+describe('a server that starts without data', () => {
+  test('servers without data vote in a new ensemble, so any majority of them can elect a leader', () => {
     for (let seed = 0; seed < 50; seed++) {
       const world = new ElectionWorld(THREE)
       for (const sid of [1, 2]) world.start(sid, WIPED)
@@ -22,7 +22,7 @@ describe('a blank server', () => {
     }
   })
 
-  test('does not form a majority with a server that has data', () => {
+  test('a server without data does not form a majority with a server that has data', () => {
     for (let seed = 0; seed < 50; seed++) {
       const world = new ElectionWorld(THREE)
       world.start(1, HISTORY)
@@ -36,7 +36,7 @@ describe('a blank server', () => {
     }
   })
 
-  test('withdraws its vote when it learns later that another server has data', () => {
+  test('a server without data withdraws its vote when it learns that another server has data', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
     for (const sid of [4, 5]) world.start(sid, WIPED)
     world.run(FIRST, 100)
@@ -50,7 +50,7 @@ describe('a blank server', () => {
     expect(world.leader()).toBe(3)
   })
 
-  test('never counts towards the election of a server that has data', () => {
+  test('the vote of a server without data never helps to elect a server that has data', () => {
     for (let seed = 0; seed < 100; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
@@ -66,7 +66,7 @@ describe('a blank server', () => {
     }
   })
 
-  test('does not lead servers that follow it because of an old vote', () => {
+  test('a server that lost its data does not lead servers that still follow it because of an old vote', () => {
     const world = new ElectionWorld(THREE)
     world.start(3, WIPED)
     const history = {
@@ -83,7 +83,7 @@ describe('a blank server', () => {
     expect(world.elected.has(3)).toBe(false)
   })
 
-  test('abstains with zxid -1, which Java servers ignore', () => {
+  test('a server without data abstains by sending zxid -1, which Java servers ignore', () => {
     const world = new ElectionWorld(THREE)
     world.start(3, WIPED)
     world.start(1, HISTORY)
@@ -93,7 +93,7 @@ describe('a blank server', () => {
     expect([...world.core(1).state.ballots.keys()]).toEqual([1])
   })
 
-  test('does not found an ensemble after it has heard of data or accepted an epoch', () => {
+  test('a server without data does not start a new ensemble once it has heard of data or accepted an epoch', () => {
     const world = new ElectionWorld(THREE)
     world.start(1, HISTORY)
     world.start(2, WIPED)
@@ -111,10 +111,10 @@ describe('a blank server', () => {
   })
 })
 
-describe('a former standalone server among blank servers', () => {
+describe('a former standalone server among servers without data', () => {
   const ALONE = { zxid: 7 }
 
-  test('is elected once all servers run, in any start order', () => {
+  test('a former standalone server is elected once all servers run, in any start order', () => {
     for (let seed = 0; seed < 200; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(THREE)
@@ -131,7 +131,7 @@ describe('a former standalone server among blank servers', () => {
     }
   })
 
-  test('keeps the blank servers from founding an ensemble after it has stopped', () => {
+  test('servers without data do not start a new ensemble after the former standalone server has stopped', () => {
     for (let seed = 0; seed < 200; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(THREE)
@@ -147,7 +147,7 @@ describe('a former standalone server among blank servers', () => {
     }
   })
 
-  test('gets no votes from blank servers if its data has a txn of an ensemble', () => {
+  test('servers without data do not vote for a server whose data has a txn that an ensemble wrote', () => {
     const world = new ElectionWorld(THREE)
     world.start(1, HISTORY)
     for (const sid of [2, 3]) world.start(sid, WIPED)

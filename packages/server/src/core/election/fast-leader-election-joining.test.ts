@@ -44,7 +44,7 @@ describe('joining an existing leader', () => {
     }
   })
 
-  test('a late server joins from any round, and adopts the round of the ensemble', () => {
+  test('a late server joins the leader whatever its own election round is, and adopts the round of the ensemble', () => {
     const world = new ElectionWorld(THREE)
     for (const sid of [1, 2]) world.start(sid)
     world.run()
@@ -107,14 +107,14 @@ describe('conditions for joining a leader', () => {
     expect(joined).toMatchObject({ state: 'following', vote: { leader: 3 } })
   })
 
-  test('a server joins only a leader that a quorum names', () => {
+  test('a server joins a leader only if a quorum of servers reports that leader', () => {
     const { hear } = looking(1, FIVE)
     expect(elected(hear(3, { state: 'leading', electionEpoch: 7 }))).toBeUndefined()
     expect(elected(hear(2, { state: 'following', electionEpoch: 7 }))).toBeUndefined()
     expect(elected(hear(4, { state: 'following', electionEpoch: 7 }))).toBeDefined()
   })
 
-  test('a server no longer counts a supporter of the leader that starts looking again', () => {
+  test('a follower that starts a new election no longer counts towards the quorum of its old leader', () => {
     const { hear } = looking(1, FIVE)
     hear(3, { state: 'leading', electionEpoch: 7 })
     hear(2, { state: 'following', electionEpoch: 7 })
@@ -122,7 +122,7 @@ describe('conditions for joining a leader', () => {
     expect(elected(hear(4, { state: 'following', electionEpoch: 7 }))).toBeUndefined()
   })
 
-  test('a server does not join a leader that is gone', () => {
+  test('a server does not join a leader whose port refuses connections', () => {
     const { core, hear } = looking(1, FIVE)
     hear(3, { state: 'leading', electionEpoch: 7 })
     hear(2, { state: 'following', electionEpoch: 7 })
@@ -137,7 +137,7 @@ describe('conditions for joining a leader', () => {
     }
   })
 
-  test('observers and unknown servers cannot confirm a leader', () => {
+  test('reports from observers and unknown servers are not enough to make a server join a leader', () => {
     const { hear } = looking(1, ensemble([1, 2, 3], [4]))
     expect(elected(hear(3, { state: 'leading', electionEpoch: 7 }))).toBeUndefined()
     expect(elected(hear(4, { state: 'observing', electionEpoch: 7 }))).toBeUndefined()
@@ -181,7 +181,7 @@ describe('known ZooKeeper bugs', () => {
     }
   })
 
-  test('a server leads when the others follow it because of its vote in this round', () => {
+  test('a server leads if the other servers follow it because of the vote that it cast in this round', () => {
     const { core, hear } = looking(3)
     const now = {
       state: 'following',
@@ -201,7 +201,7 @@ describe('known ZooKeeper bugs', () => {
     expect(core.state.round).toBe(round)
   })
 
-  test('a named successor does not lead if it knows a better vote or was already followed', () => {
+  test('a successor that a Java leader named does not lead if it knows a better vote, or if its followers already have an epoch', () => {
     const { hear } = looking(1)
     const appointed = { state: 'following', leader: 1, electionEpoch: -1, peerEpoch: -1 } as const
     expect(elected(hear(2, { ...appointed, peerEpoch: 1 }))).toBeUndefined()
@@ -209,7 +209,7 @@ describe('known ZooKeeper bugs', () => {
     expect(elected(hear(2, appointed))).toBeUndefined()
   })
 
-  test('ZOOKEEPER-3537: a server accepts the leader that was confirmed in the current round', () => {
+  test('ZOOKEEPER-3537: a server joins a leader once a quorum confirms that leader in the current round', () => {
     const { core, hear } = looking(1)
     const round = core.state.round
     const joined = elected(hear(3, { state: 'leading', zxid: 5, electionEpoch: round }))
@@ -226,7 +226,7 @@ describe('known ZooKeeper bugs', () => {
     expect(elected(hear(5, { state: 'following', electionEpoch: 7 }))).toBeDefined()
   })
 
-  test('ZOOKEEPER-3109: a better vote at the last moment keeps the worse vote from winning', () => {
+  test('ZOOKEEPER-3109: a better vote that arrives just before the election ends still wins', () => {
     const world = new ElectionWorld(THREE)
     for (const sid of [1, 2]) world.start(sid, { peerEpoch: 1, zxid: 5 })
     world.run(FIRST, 199)

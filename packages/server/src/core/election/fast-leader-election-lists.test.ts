@@ -33,14 +33,14 @@ test('a new server finds the leader before most servers of the new configuration
   expect(world.leader()).toBe(3)
 })
 
-test('new servers that may vote do not found a second ensemble beside the existing one', () => {
+test('newly added servers that may vote do not start a second ensemble beside the existing one', () => {
   const world = threeServe()
   for (const sid of [4, 5]) world.startWith(ensemble([3, 4, 5]), sid, {})
   world.run()
   expect(world.leader()).toBe(3)
 })
 
-test('new servers do not found a second ensemble while the existing one is electing', () => {
+test('newly added servers do not start a second ensemble while the existing one is electing a leader', () => {
   const core = newCore(5, ensemble([1, 4, 5]))
   core.step({ kind: 'look', zxid: 0, peerEpoch: 0, blank: false }, 0)
   const says = (from: number, vote: Vote) => {
@@ -71,7 +71,7 @@ test('a server that was no voter in the old configuration votes for others, even
   expect(world.leader()).toBe(2)
 })
 
-test('when its period ends, the election asks the driver to start again before it elects a leader', () => {
+test('once the time lookAgainAt has passed, the election asks to be restarted instead of electing a leader', () => {
   const core = newCore(1, OLD)
   core.step({ kind: 'look', ...LED, blank: false, mayLead: true, lookAgainAt: 100 }, 0)
   const message = { leader: 1, ...LED, state: 'looking', electionEpoch: 1, version: 2, config: '' }

@@ -92,7 +92,7 @@ describe('repeating an unchanged vote', () => {
     expect(gaps.at(-1)).toBe(60_000)
   })
 
-  test('the interval becomes short again when the server hears of a running ensemble', () => {
+  test('a looking server repeats its vote at short intervals again once it hears of a running ensemble', () => {
     const core = newCore(1, THREE)
     core.step(LOOK, 0)
     for (let now = 0; now < 100_000; now = core.wakeAt ?? now) core.step({ kind: 'tick' }, now)
@@ -103,7 +103,7 @@ describe('repeating an unchanged vote', () => {
 })
 
 describe('a server whose port refuses connections', () => {
-  test('is not waited for, and its vote does not count', () => {
+  test('the election does not wait for a server that refuses connections, and drops its vote', () => {
     const core = newCore(1, ensemble([1, 2, 3, 4, 5]))
     core.step({ kind: 'look', zxid: 9, peerEpoch: 1, blank: false }, 0)
     for (const from of [2, 3]) {
@@ -125,7 +125,7 @@ describe('a server whose port refuses connections', () => {
     ])
   })
 
-  test('is waited for again when it returns', () => {
+  test('the election waits again for a server that was down and has reconnected', () => {
     for (const back of [
       { kind: 'present', sid: 3 },
       { kind: 'notification', from: 3, message: vote(3, 0) },
@@ -140,7 +140,7 @@ describe('a server whose port refuses connections', () => {
     }
   })
 
-  test('gets no votes, and the other servers start a new round without it', () => {
+  test('a server that refuses connections gets no votes, and the other servers start a new round without it', () => {
     for (let seed = 0; seed < 50; seed++) {
       const pick = picker(seed)
       const world = new ElectionWorld(ensemble([1, 2, 3, 4, 5]))
@@ -172,7 +172,7 @@ describe('replies to notifications', () => {
     expect(told(effects)).toMatchObject([[1, { ...expected, config: THREE.text }]])
   })
 
-  test('a looking server is told again when the epoch is established, until it stops looking', () => {
+  test('a looking server is told the leader again when the new epoch is established, unless it has stopped looking', () => {
     const core = newCore(2, THREE)
     const decided = { leader: 2, zxid: 5, peerEpoch: 1 }
     core.step({ kind: 'settled', state: 'leading', vote: decided }, 0)
@@ -186,14 +186,14 @@ describe('replies to notifications', () => {
     expect(settle(3)).toEqual([])
   })
 
-  test('a follower or leader gets no reply, which would start an endless exchange', () => {
+  test('a notification from a follower or a leader gets no reply, because replies would never end', () => {
     const core = newCore(2, THREE)
     core.step({ kind: 'settled', state: 'leading', vote: { leader: 2, zxid: 5, peerEpoch: 1 } }, 0)
     const message: Notification = { ...vote(2, 1), state: 'following' }
     expect(core.step({ kind: 'notification', from: 1, message }, 0)).toEqual([])
   })
 
-  test('an observer is answered at once, even during an election', () => {
+  test('a notification from an observer is answered at once, even during an election', () => {
     const core = newCore(2, ensemble([1, 2, 3], [4]))
     core.step(LOOK, 0)
     const message: Notification = { ...vote(0, 1), ...NO_VOTE }
@@ -212,7 +212,7 @@ describe('replies to notifications', () => {
     expect(told(effects)).toMatchObject([[4, { state: 'leading', leader: 2 }]])
   })
 
-  test('an observer asks only voters, and casts no vote', () => {
+  test('an observer sends its notifications only to voters, and casts no vote', () => {
     const core = newCore(4, ensemble([1, 2, 3], [4, 5]))
     const first = told(core.step(LOOK, 0))
     expect(first.map(([to]) => to)).toEqual([1, 2, 3])
@@ -221,7 +221,7 @@ describe('replies to notifications', () => {
     expect(core.step({ kind: 'notification', from: 3, message: vote(3, 1) }, 0)).toEqual([])
   })
 
-  test('the current state is sent first on a new connection', () => {
+  test('a server sends its current vote first on a new election connection', () => {
     const core = newCore(2, THREE)
     expect(core.step({ kind: 'present', sid: 1 }, 0)).toEqual([])
     core.step(LOOK, 0)
@@ -256,7 +256,7 @@ describe('replies to notifications', () => {
 })
 
 describe('the exchange of notifications', () => {
-  test('ends between servers of all kinds, in any rounds', () => {
+  test('voters and other servers eventually stop sending notifications, whatever rounds they start in', () => {
     const verifier = ensemble([1, 2, 3, 4], [5, 6])
     for (let seed = 0; seed < 100; seed++) {
       const pick = picker(seed)
@@ -273,7 +273,7 @@ describe('the exchange of notifications', () => {
     }
   })
 
-  test('ends between servers that disagree on weights', () => {
+  test('servers that disagree on weights eventually stop sending notifications', () => {
     const [a, b] = [
       [1, 0],
       [0, 1],
@@ -294,7 +294,7 @@ describe('the exchange of notifications', () => {
   })
 })
 
-test('no message from a peer makes the election throw, and equal inputs have equal effects', () => {
+test('no message from a peer makes the election throw, and the same inputs always give the same output', () => {
   const small = fc.integer({ min: -1, max: 6 })
   const message = fc.record<Notification>({
     state: fc.constantFrom('looking', 'following', 'leading', 'observing'),

@@ -95,7 +95,7 @@ describe('the better vote wins', () => {
     })
   }
 
-  test('a server of weight 0 never leads, and follows', () => {
+  test('a server with weight 0 is never elected, but follows the elected leader', () => {
     const weights = new Map([
       [1, 1],
       [2, 1],
@@ -144,7 +144,7 @@ test('with groups, a leader needs a majority within a majority of the groups', (
 })
 
 describe('without a quorum', () => {
-  test('neither half of four servers elects a leader', () => {
+  test('if four servers are split into two halves, neither half elects a leader', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3, 4]))
     for (const a of [1, 2]) for (const b of [3, 4]) world.cut(a, b)
     startAll(world, [1, 2, 3, 4])
@@ -155,7 +155,7 @@ describe('without a quorum', () => {
     expect(world.leader()).toBe(4)
   })
 
-  test('one of two servers elects no leader', () => {
+  test('a single running server of an ensemble of two elects no leader', () => {
     const world = new ElectionWorld(ensemble([1, 2]))
     world.start(2)
     world.run()
@@ -164,7 +164,7 @@ describe('without a quorum', () => {
 })
 
 describe('the wait for better votes', () => {
-  test('lasts its full time while a voter is silent', () => {
+  test('a server waits the full finalizeWait for better votes while a voter is silent', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3]))
     startAll(world, [1, 2])
     world.run()
@@ -172,7 +172,7 @@ describe('the wait for better votes', () => {
     expect(world.now).toBe(FINALIZE_WAIT_MS)
   })
 
-  test('is skipped if the silent voter is gone', () => {
+  test('a server skips the wait for better votes if the silent voter refuses connections', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3]))
     startAll(world, [1, 2])
     world.gone(3)
@@ -181,7 +181,7 @@ describe('the wait for better votes', () => {
     expect(world.now).toBe(0)
   })
 
-  test('lets a better vote win that arrives in time', () => {
+  test('a better vote wins if it arrives during the finalizeWait', () => {
     const world = new ElectionWorld(ensemble([1, 2, 3]))
     startAll(world, [1, 2])
     world.run(FIRST, FINALIZE_WAIT_MS - 1)

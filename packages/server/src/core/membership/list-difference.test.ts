@@ -58,12 +58,12 @@ const rows: readonly (readonly [string, string, string | undefined])[] = [
 ]
 
 for (const [name, theirs, difference] of rows) {
-  test(`a configuration with ${name} ${difference === undefined ? 'agrees' : 'differs'}`, () => {
+  test(`a peer's quorum configuration with ${name} ${difference === undefined ? 'agrees' : 'differs'}`, () => {
     expect(configDifference(OURS, theirs)).toBe(difference)
   })
 }
 
-test('only the first three differing lines are reported', () => {
+test('only the first three lines in which two quorum configurations differ are reported', () => {
   const lines = (port: number): string =>
     [1, 2, 3, 4, 5].map(sid => `server.${sid}=h${sid}:2888:${port}:participant`).join('\n')
   expect(configDifference(lines(1), lines(2))).toBe(
@@ -72,7 +72,7 @@ test('only the first three differing lines are reported', () => {
   )
 })
 
-test('two addresses match if their ports are equal and their hosts may be the same', () => {
+test('two addresses match if their ports are equal and their hosts are equal or one is a wildcard', () => {
   const at = (host: string, port = 1): { host: string; port: number } => ({ host, port })
   expect(isSamePlace(at('a'), at('a'))).toBe(true)
   expect(isSamePlace(at('a'), at('0.0.0.0'))).toBe(true)

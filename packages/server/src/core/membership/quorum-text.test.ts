@@ -10,7 +10,7 @@ test.each([
     'groups and weights',
     'server.1=a:1:2:participant\nserver.2=b:1:2:participant\ngroup.5=1:2\nweight.1=1\nweight.2=0',
   ],
-])('the text that Java prints for %s is parsed correctly', (_, lines) => {
+])('the quorum configuration that Java prints for %s is parsed correctly', (_, lines) => {
   const text = `${lines}\nversion=100000000`
   expect(readQuorumText(text)?.text).toBe(text)
 })

@@ -23,7 +23,7 @@ test.each([
   [{ joining: '4=a:1:2:observer|[::1]:1:2:observer;2181' }, [1, 2, 3], [4]],
   [{ members: 'server.1=1111:1234:1235;1236,server.3=1114:1240:1241;1242' }, [1, 3], []],
   [{ members: `${LINES},group.1=1:2,weight.1=3` }, [1, 2], []],
-])('%j is accepted, as in ZooKeeper', (request, voters, observers) => {
+])('the reconfig request %j is accepted, as in ZooKeeper', (request, voters, observers) => {
   const list = changedList(ensemble(3), request, RULES)
   expect([...list.voters]).toEqual(voters)
   expect([...list.servers.keys()].filter(sid => !list.voters.has(sid))).toEqual(observers)
@@ -37,7 +37,7 @@ test.each([
   { leaving: '0x3' },
   { joining: 'weight.1=5' },
   { leaving: '1.5' },
-])('the invalid request %j is refused as a whole', asked => {
+])('the invalid reconfig request %j is refused as a whole', asked => {
   expect(changedList(ensemble(3), asked, RULES)).toBeTypeOf('string')
 })
 

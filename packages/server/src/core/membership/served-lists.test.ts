@@ -6,7 +6,7 @@ import { listsThatCount, jointLists, readLists, formatLists } from './served-lis
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 
-test('both configurations count until the log has a txn of the epoch of the new one', () => {
+test('the old and the new configuration both need a quorum until the log has a txn that was written under the new one', () => {
   const kept = { epoch: 4, lists: [THREE, FIVE] }
   const after = (lastLoggedZxid: number) =>
     listsThatCount(kept, { lastLoggedZxid, currentEpoch: 4 })
@@ -14,13 +14,13 @@ test('both configurations count until the log has a txn of the epoch of the new 
   expect(after(zxidOf(4, 1))).toEqual([FIVE])
 })
 
-test('stored configurations no longer count once the server has a later epoch', () => {
+test('stored quorum configurations are ignored once the server has a later epoch than the one stored with them', () => {
   const kept = { epoch: 4, lists: [THREE] }
   expect(listsThatCount(kept, { lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })).toEqual([])
   expect(listsThatCount(kept, { lastLoggedZxid: zxidOf(4, 1), currentEpoch: 5 })).toEqual([])
 })
 
-test('a leader counts its own configuration only once, as the last one', () => {
+test('among the configurations in which a leader needs a quorum, its own appears only once and comes last', () => {
   expect(jointLists(FIVE, [])).toEqual([FIVE])
   expect(jointLists(FIVE, [FIVE])).toEqual([FIVE])
   expect(jointLists(FIVE, [FIVE, THREE])).toEqual([THREE, FIVE])
@@ -32,7 +32,7 @@ test('a joint quorum needs a quorum of each configuration', () => {
   expect([isQuorum(1, 4, 5), isQuorum(1, 2), isQuorum(1, 2, 4)]).toEqual([false, false, true])
 })
 
-test('configurations are unchanged after formatting and parsing', () => {
+test('quorum configurations are unchanged after formatting and parsing', () => {
   const read = readLists(formatLists([THREE, FIVE])) ?? []
   expect(read.map(({ text }) => text)).toEqual([THREE.text, FIVE.text])
   expect(read.every((list, at) => sameQuorums(list, [THREE, FIVE][at] ?? THREE))).toBe(true)

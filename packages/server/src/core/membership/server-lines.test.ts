@@ -58,7 +58,7 @@ const REFUSED = [
   ['weight.1=-1', 'expected a whole number from 0 to 1000000'],
 ] as const
 
-test.each(REFUSED)('%s is refused: %s', (line, reason) => {
+test.each(REFUSED)('the configuration line %s is refused: %s', (line, reason) => {
   expect(read(line).problems).toEqual([`line 1: ${line}: ${reason}`])
 })
 
@@ -80,7 +80,7 @@ test('group and weight lines are parsed', () => {
   expect(read('server.1=a:1:2').groups).toBeUndefined()
 })
 
-test('any invalid line is reported as a problem and never throws', () => {
+test('the parser of server.N lines reports any invalid line as a problem and never throws', () => {
   const piece = fc.constantFrom(
     'a',
     '::1',

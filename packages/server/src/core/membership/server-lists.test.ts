@@ -28,7 +28,7 @@ async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } =
 
 const votersOf = list => [...list.voters]
 
-test('the previous configuration also counts until a reconfig is known to be committed', async () => {
+test('a server also needs a quorum of the previous configuration until it knows that a reconfig is committed', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 4 })
@@ -40,7 +40,7 @@ test('the previous configuration also counts until a reconfig is known to be com
   expect(lists.all.containsQuorum(new Set([3, 4, 5]))).toBe(true)
 })
 
-test('a removed server votes in the old configuration until a leader has counted only the new one', async () => {
+test('a removed server votes in the old configuration until a leader has served with only the new one', async () => {
   const lists = await listsOf(3)
   const without = ensemble(1).text.replace('version=0', `version=${CHANGED_AT.toString(16)}`)
   lists.onLogged(Buffer.from(without))
@@ -67,7 +67,7 @@ test('a server that was added and removed in one epoch still votes after a resta
   expect(lists.historyLists.map(votersOf)).toEqual([[1, 2, 3, 4], [1]])
 })
 
-test('a reconfig that is truncated from the log no longer counts', async () => {
+test('a server forgets the configuration of a reconfig that is truncated from its log', async () => {
   const lists = await listsOf(3)
   lists.onLogged(changed(5))
   lists.onTruncated(CHANGED_AT - 1)
@@ -85,7 +85,7 @@ test('a restarted server uses the result of a reconfig until its zoo.cfg is edit
   expect(votersOf((await listsOf(5, { disk })).own)).toEqual([1, 2, 3, 4, 5])
 })
 
-test('a zoo.cfg that names the dynamic file of an earlier reconfig does not count as edited', async () => {
+test('a zoo.cfg that names the dynamic file of an earlier reconfig does not override the latest reconfig', async () => {
   const disk = new MemoryDisk()
   const file = await ChangedListFile.open(disk, '/data', ensemble(3))
   const [first, second] = [changed(4), changed(5, CHANGED_AT + 1)].map(String).map(readQuorumText)
@@ -103,7 +103,7 @@ test('a logged reconfig is discarded if a later leader used another configuratio
   expect(votersOf(lists.all)).toEqual([1, 2, 3])
 })
 
-test('a configuration is adopted only from a known member at its known address', async () => {
+test('a server adopts the configuration in a notification only from a known member at its known address', async () => {
   const lists = await listsOf(3)
   const foreign = changed(4).toString().replace('s1:2888:3888', 'x:2888:3888')
   expect(lists.adoptFrom(4, changed(4).toString())).toBe(false)
@@ -113,7 +113,7 @@ test('a configuration is adopted only from a known member at its known address',
   expect(votersOf(lists.own)).toEqual([1, 2, 3, 4])
 })
 
-test('a logged reconfig counts if the last leader used it, even before its file is written', async () => {
+test('a logged reconfig applies if the last leader used its configuration, even before changedServers is written', async () => {
   const lists = await listsOf(3, { epoch: 6, led: 5 })
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: zxidOf(6, 1), currentEpoch: 6 })
@@ -145,7 +145,7 @@ test('a joining server keeps the configuration of its zoo.cfg if the leader does
   expect(votersOf((await listsOf(3, { disk })).own)).toEqual([1, 2, 3])
 })
 
-test('a server returns to its zoo.cfg once the other servers were restarted with that configuration', async () => {
+test('a server returns to the configuration in its zoo.cfg once the other servers were restarted with it', async () => {
   const lists = await listsOf(3)
   const before = readQuorumText(changed(4).toString())
   expect(lists.onLeaderServes(before, { epoch: 4, zxid: CHANGED_AT })).toBe(true)

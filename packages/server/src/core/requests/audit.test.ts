@@ -14,7 +14,7 @@ function audited() {
 
 const WHO = 'session=0x100 user=127.0.0.1 ip=127.0.0.1'
 
-test('each change is logged as one line with its user and its result', () => {
+test('the audit log has one line per change, with the user and the result', () => {
   const { world, cnxn, take } = audited()
   world.create(cnxn, '/a')
   world.create(cnxn, '/a')
@@ -31,7 +31,7 @@ test('each change is logged as one line with its user and its result', () => {
   ])
 })
 
-test('the creation of a TTL znode and its deletion by the server are logged', () => {
+test('the audit log records the creation of a TTL znode and its deletion by the server', () => {
   const { world, cnxn, take } = audited()
   const request = { path: '/t', data: null, acl: OPEN_ACL_UNSAFE, flags: 5, ttl: 10 }
   world.call(cnxn, OpCode.createTTL, encode(jute.CreateTTLRequest, request))
@@ -43,7 +43,7 @@ test('the creation of a TTL znode and its deletion by the server are logged', ()
   ])
 })
 
-test('a multi logs one line per change, or a single line if it fails', () => {
+test('the audit log has one line per change of a multi, or a single line if the multi fails', () => {
   const { world, cnxn, take } = audited()
   const part = (path: string) => ({
     type: OpCode.create,
@@ -58,7 +58,7 @@ test('a multi logs one line per change, or a single line if it fails', () => {
   ])
 })
 
-test("the deletion of a closed session's ephemeral znodes is logged as the server's user", () => {
+test("the audit log attributes the deletion of a closed session's ephemeral znodes to the server's user", () => {
   const { world, cnxn, take } = audited()
   world.create(cnxn, '/e', 1)
   take()
@@ -70,7 +70,7 @@ test("the deletion of a closed session's ephemeral znodes is logged as the serve
   ])
 })
 
-test('no line contains a password hash, and no user name can split a line', () => {
+test('the audit log contains no password hash, and a user name cannot insert a line break into it', () => {
   const { world, cnxn, take } = audited()
   cnxn.ids.push({ scheme: 'digest', id: 'ann:secrethash' })
   world.create(cnxn, '/a')

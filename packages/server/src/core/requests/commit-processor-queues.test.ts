@@ -24,7 +24,7 @@ function deliver({ pipeline }: PipelineWorld, clientId: bigint, txn: Txn, cxid: 
   pipeline.commit.deliver({ clientId, cxid, zxid, time: 0, type: txn.type }, txn, undefined)
 }
 
-test('the queue of a closed session is released after its last pending write', () => {
+test('the request queue of a closed session is released after its last pending write', () => {
   const made = world()
   const a = made.session()
   made.request(a, 1, OpCode.create, create('/a'))
@@ -33,7 +33,7 @@ test('the queue of a closed session is released after its last pending write', (
   expect(made.pipeline.commit.queueOf(a.sessionId)).not.toBe(a.queue)
 })
 
-test('the queue of a closed session is released when the role ends', () => {
+test('the request queue of a closed session is released when the server stops leading or following', () => {
   const made = world()
   const a = made.session()
   made.request(a, 1, OpCode.create, create('/a'))
@@ -42,7 +42,7 @@ test('the queue of a closed session is released when the role ends', () => {
   expect(made.pipeline.commit.queueOf(a.sessionId)).not.toBe(a.queue)
 })
 
-test('a session that is used again after it was forgotten keeps its queue', () => {
+test('a request queue that was marked for release is kept if its session is used again', () => {
   const made = world()
   const a = made.session()
   made.request(a, 1, OpCode.create, create('/a'))

@@ -13,7 +13,7 @@ test.each([
   ['ephemeral', CreateMode.ephemeral],
   ['persistent', CreateMode.persistent],
 ])(
-  'closeSession keeps a path that another session has recreated as %s before the sync',
+  'closeSession does not delete a former ephemeral path that another session is recreating as %s',
   (_, mode) => {
     const world = new PipelineWorld()
     const [a, b] = [world.cnxn(), world.cnxn()]
@@ -28,7 +28,7 @@ test.each([
   },
 )
 
-test('closeSession takes unsynced creates and deletes of the session into account', () => {
+test('closeSession takes uncommitted creates and deletes into account when it lists the ephemeral znodes to delete', () => {
   const world = new PipelineWorld()
   const a = world.cnxn()
   world.create(a, '/old', CreateMode.ephemeral)
@@ -50,7 +50,7 @@ test('closeSession takes unsynced creates and deletes of the session into accoun
   expect([...world.tree.ephemeralSessions()]).toEqual([])
 })
 
-test('closeSession keeps a path that the session created only in a failed multi', () => {
+test("closeSession does not delete another client's znode at a path that the session tried to create in a failed multi", () => {
   const world = new PipelineWorld()
   const [a, b] = [world.cnxn(), world.cnxn()]
   const body = { path: '/x', data: null, acl: OPEN_ACL_UNSAFE, flags: CreateMode.ephemeral }

@@ -30,12 +30,12 @@ describe('create', () => {
     ['/..', 0, ErrorCode.badArguments, 'two dots'],
     ['/ok', 9, ErrorCode.badArguments, 'a flag that does not exist'],
     ['/ok', CreateMode.persistentWithTtl, ErrorCode.unimplemented, 'TTL without extended types'],
-  ])('of %j with flags %d returns the code %d: %s', (name, flags, code) => {
+  ])('a create of %j with flags %d returns the code %d: %s', (name, flags, code) => {
     const world = new PipelineWorld()
     expect(world.create(world.cnxn(), name, flags)).toBe(code)
   })
 
-  test('numbers a sequential znode by the count of all creates under its parent', () => {
+  test('the number of a sequential znode is the count of all earlier creates under its parent', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/p')
@@ -46,7 +46,7 @@ describe('create', () => {
     expect(world.create(a, '/p/', sequential)).toBe('/p/0000000002')
   })
 
-  test('uses negative sequence numbers after the counter overflows', () => {
+  test('sequential znodes get negative numbers after the counter overflows', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/p')
@@ -64,14 +64,14 @@ describe('create', () => {
     expect(world.create(a, '/p/s', sequential)).toBe('/p/s-2147483648')
   })
 
-  test('under an ephemeral znode is refused', () => {
+  test('a create under an ephemeral znode is refused', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/e', CreateMode.ephemeral)
     expect(world.create(a, '/e/x')).toBe(ErrorCode.noChildrenForEphemerals)
   })
 
-  test("checks the ACL before the parent, and the parent's permission before the name", () => {
+  test('create reports an invalid ACL before a missing parent, and a missing permission before an invalid name', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     expect(world.create(a, '/none/x', 0, [])).toBe(ErrorCode.invalidACL)
@@ -80,7 +80,7 @@ describe('create', () => {
     expect(world.create(a, '/r/..')).toBe(ErrorCode.noAuth)
   })
 
-  test('with a TTL needs extended types, the operation createTTL and a valid TTL', () => {
+  test('creating a TTL znode needs extendedTypesEnabled, the operation createTTL and a valid TTL', () => {
     const world = new PipelineWorld({ extendedTypes: true })
     const a = world.cnxn()
     const flags = CreateMode.persistentWithTtl
@@ -105,7 +105,7 @@ describe('create', () => {
 })
 
 describe('delete', () => {
-  test('checks the permission on the parent before it looks for the node', () => {
+  test('delete checks the permission on the parent before it checks that the znode exists', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/r', 0, readOnly)
@@ -113,7 +113,7 @@ describe('delete', () => {
   })
 
   test.each(['', '/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config', 'zz'])(
-    'of %j is refused',
+    'a delete of the path %j is refused with badArguments',
     name => {
       const world = new PipelineWorld()
       const reply = world.call(world.cnxn(), OpCode.delete, remove(name))
@@ -121,7 +121,7 @@ describe('delete', () => {
     },
   )
 
-  test('sees children whose creation is not applied yet', () => {
+  test('a delete is refused if the znode has a child whose create is proposed but not yet applied', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/p')
@@ -133,7 +133,7 @@ describe('delete', () => {
     expect(a.words()).toEqual(['1:0', '2:-111', '3:0', '4:0'])
   })
 
-  test('of a container by a client needs the same permission as a normal delete', () => {
+  test('a client needs the same permission for deleteContainer as for a normal delete', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/r')
@@ -182,7 +182,7 @@ describe('a multi is parsed as in ZooKeeper', () => {
   })
 })
 
-test('skipACL=yes lets everyone do everything', () => {
+test('with skipACL=yes, no ACL restricts any client', () => {
   const world = new PipelineWorld({ skipAcl: true })
   const a = world.cnxn()
   world.create(a, '/r', 0, [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }])
@@ -247,7 +247,7 @@ function timeless(sent: Sent): Sent {
   return sent.kind === 'reply' ? { ...sent, zxid: 0 } : sent
 }
 
-test('writes have the same results whether earlier writes are outstanding or applied', () => {
+test('writes have the same results whether earlier writes are only proposed or already applied', () => {
   fc.assert(
     fc.property(script, steps => {
       expect(play(steps, false)).toEqual(play(steps, true))

@@ -110,7 +110,7 @@ test("requests of clients and learners get consecutive zxids in the leader's epo
   expect(client.words()).toEqual(['1:-110'])
 })
 
-test('a learner owns the session that it created until another learner claims it', () => {
+test('a learner owns the session that it created until another learner revalidates that session', () => {
   const leading = new Leadership()
   const other = { name: 'another learner' }
   leading.session(9n)
@@ -123,7 +123,7 @@ test('a learner owns the session that it created until another learner claims it
   expect(leading.revalidate(other, 10n)).toEqual([false])
 })
 
-test('a claim is confirmed when it is committed, after all earlier requests', () => {
+test('the leader confirms the move of a session once its txn is committed, after all earlier requests', () => {
   const leading = new Leadership()
   const [a, b] = [leading.learner, { name: 'b' }]
   leading.session(9n)
@@ -140,7 +140,7 @@ test('a claim is confirmed when it is committed, after all earlier requests', ()
   expect(leading.commit()).toEqual([])
 })
 
-test('the first claim under a new leader is logged, whoever owned the session before', () => {
+test('a new leader logs a txn for the first move of a session, whichever server owned the session before', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.world.sessions.forgetProposed()
@@ -150,7 +150,7 @@ test('the first claim under a new leader is logged, whoever owned the session be
   expect(claim?.header).toMatchObject({ clientId: 9n, cxid: 0 })
 })
 
-test('a session does not expire while its claim is uncommitted', () => {
+test('a session does not expire while the txn for its move to another server is uncommitted', () => {
   const leading = new Leadership()
   const { sessions } = leading.world
   leading.session(9n)
@@ -161,7 +161,7 @@ test('a session does not expire while its claim is uncommitted', () => {
   expect(sessions.expire(endsMs)).toEqual([])
 })
 
-test('a held connection keeps an unclaimed session without a txn', () => {
+test('a connection that stayed open during an election keeps its session without a txn, if the session has not moved', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.world.sessions.forgetProposed()
@@ -170,7 +170,7 @@ test('a held connection keeps an unclaimed session without a txn', () => {
   expect(leading.commit()).toEqual([])
 })
 
-test('a session that moves to a learner loses its connection to the leader', () => {
+test('the leader closes its connection to a client whose session moves to a learner', () => {
   const leading = new Leadership()
   const client = leading.world.session()
   client.session.cnxn = client
@@ -181,7 +181,7 @@ test('a session that moves to a learner loses its connection to the leader', () 
   expect(client.words()).toEqual(['closed'])
 })
 
-test('a closing session accepts no further request, revalidation or touch', () => {
+test('the leader refuses requests, revalidations and timeout renewals for a session that is closing', () => {
   const leading = new Leadership()
   leading.session(9n)
   leading.remote(OpCode.closeSession, NO_BYTES)
@@ -222,7 +222,7 @@ test('a forwarded request is checked with the identities of its client', () => {
   expect(leading.prepared.at(-1)?.txn?.type).toBe(OpCode.setData)
 })
 
-test('a sync is answered once what was proposed before it is applied', () => {
+test('the leader answers a sync once all earlier proposals are applied', () => {
   const leading = new Leadership()
   const { world, proposer } = leading
   const client = world.session()
@@ -249,7 +249,7 @@ test('actions that wait for the same txn run in the order in which they were add
   expect(told).toEqual([1, 2, 3])
 })
 
-test('after the last zxid of its epoch a leader prepares nothing', () => {
+test('a leader proposes no more txns after it has used the last zxid of its epoch', () => {
   const leading = new Leadership((EPOCH + 1) * EPOCH_UNIT - 3)
   leading.session(9n)
   expect(leading.usedUpCount).toBe(0)

@@ -54,7 +54,7 @@ test('zookeeper_stats counts a znode toward every quota above it', () => {
   ])
 })
 
-test('pipelined writes cannot exceed a hard limit', () => {
+test('pipelined writes cannot exceed a hard quota', () => {
   const hard = 'count=-1,bytes=-1=;byteHardLimit=6;countHardLimit=3'
   const { world, cnxn, stats } = withQuotas({ '/a': hard })
   for (const [xid, name] of ['b', 'c', 'd'].entries()) {
@@ -84,7 +84,7 @@ test('a multi that exceeds a quota changes nothing and uses none of the quota', 
   expect(stats('/a')).toBe('count=2,bytes=2')
 })
 
-test('a soft limit, or a hard limit that is not enforced, only reports the excess', () => {
+test('a write above a soft quota, or above a hard quota that is not enforced, succeeds and is reported', () => {
   const soft = withQuotas({ '/a': 'count=1,bytes=-1' })
   expect(soft.world.create(soft.cnxn, '/a/b')).toBe('/a/b')
   const told = { path: '/a', unit: 'znodes', wanted: 2, max: 1, isRefused: false }
@@ -94,7 +94,7 @@ test('a soft limit, or a hard limit that is not enforced, only reports the exces
   expect(hard.world.exceeded).toEqual([told])
 })
 
-test('a write that shrinks data is allowed above the limit, and a new limit applies at once', () => {
+test('a write that shrinks data is allowed while a quota is exceeded, and a changed quota applies at once', () => {
   const { world, cnxn } = withQuotas({ '/a': 'count=-1,bytes=-1' })
   const set = (path: string, data: string) =>
     world.call(cnxn, OpCode.setData, setData(path, data)).err

@@ -31,7 +31,7 @@ describe('order', () => {
     expect(a.words()).toEqual(['1:0', '2:0'])
   })
 
-  test('a write is not visible before it is synced', () => {
+  test('a write is not visible to readers before it is synced to disk', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.request(a, 1, OpCode.create, create('/a'))
@@ -104,7 +104,7 @@ describe('watches', () => {
     expect(a.words()).toEqual(['event 1 /w', 'event 4 /', '1:0'])
   })
 
-  test('the event comes before any read that shows the change', () => {
+  test('a client gets a watch event before any read reply that shows the change', () => {
     const world = new PipelineWorld()
     const [a, b] = [world.cnxn(), world.cnxn()]
     world.create(a, '/w')
@@ -116,7 +116,7 @@ describe('watches', () => {
     expect(b.words()).toEqual(['2:0', 'event 3 /w', '3:0'])
   })
 
-  test('the events that setWatches catches up on arrive before its reply', () => {
+  test('the events that a reconnected client has missed arrive before the reply to setWatches', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     world.create(a, '/d')
@@ -142,7 +142,7 @@ describe('watches', () => {
 })
 
 describe('multi', () => {
-  test('a failed multi changes nothing, has code 0 in its header, and marks the failed part', () => {
+  test('a failed multi changes nothing, and its reply has code 0 in the header and the error in the failed operation', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const body = multi(
@@ -161,7 +161,7 @@ describe('multi', () => {
     expect(world.tree.lastProcessedZxid).toBe(2)
   })
 
-  test('each part sees the changes of the earlier parts', () => {
+  test('each operation of a multi sees the changes of the earlier operations', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const body = multi(
@@ -175,7 +175,7 @@ describe('multi', () => {
     expect(world.tree.get('/a/b')?.version).toBe(1)
   })
 
-  test('a failed multi restores the sequence counter, even between outstanding writes', () => {
+  test('a failed multi uses up no sequence number, even while other writes are outstanding', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const seq = CreateMode.persistentSequential
@@ -219,7 +219,7 @@ describe('multi', () => {
 })
 
 describe('sessions', () => {
-  test('closeSession deletes all its ephemeral znodes in one txn, including outstanding ones', () => {
+  test('closeSession deletes all ephemeral znodes of the session in one txn, including those not yet committed', () => {
     const world = new PipelineWorld()
     const [a, b] = [world.cnxn(), world.cnxn()]
     world.create(a, '/e1', CreateMode.ephemeral)
@@ -237,7 +237,7 @@ describe('sessions', () => {
     expect(world.sessions.get(a.sessionId)).toBeUndefined()
   })
 
-  test('closeSession lists only as many ephemeral znodes as fit, but deletes all', () => {
+  test('a closeSession txn lists only as many ephemeral znodes as fit into it, but all of them are deleted', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const paths = Array.from({ length: 10 }, (_, at) => `/${at}${'e'.repeat(994)}`)
@@ -247,7 +247,7 @@ describe('sessions', () => {
     expect(paths.filter(name => world.tree.get(name) !== undefined)).toEqual([])
   })
 
-  test('a write on a connection whose session has moved closes that connection', () => {
+  test('the server closes a connection that sends a write after its session has moved', () => {
     const world = new PipelineWorld()
     const a = world.cnxn()
     const other = new FakeCnxn(a.session, a.queue)

@@ -11,7 +11,7 @@ function storm(world: PipelineWorld, count: number) {
   return cnxns
 }
 
-test('writes above the limit wait, and start in their order of arrival', () => {
+test('writes above the limit of requests in progress wait, and start in their order of arrival', () => {
   const world = new PipelineWorld({ requestThrottle: { requestsMax: 2 } })
   const cnxns = storm(world, 5)
   expect(world.pipeline.commit.outstandingCount).toBe(2)
@@ -41,7 +41,7 @@ test('a write that waits too long gets throttledOp and is not applied; its sessi
   expect(world.create(second, '/1')).toBe('/1')
 })
 
-test('large requests wait until there is room for their bytes, small ones do not', () => {
+test('large requests wait while largeRequestMaxBytes is used up, but small requests do not', () => {
   const world = new PipelineWorld({ requestThrottle: { largeBytesMin: 500, largeBytesMax: 2000 } })
   const [a, b, c] = [world.cnxn(), world.cnxn(), world.cnxn()]
   world.create(a, '/a')
@@ -56,7 +56,7 @@ test('large requests wait until there is room for their bytes, small ones do not
   expect([a, b, c].map(cnxn => cnxn.words())).toEqual([['1:0'], ['1:0'], ['1:0']])
 })
 
-test("a closed connection's write is skipped, and waiting clients are closed when the role ends", () => {
+test('a throttled write is skipped if its connection has closed, and throttled clients are disconnected when an election starts', () => {
   const world = new PipelineWorld({ requestThrottle: { requestsMax: 1 } })
   const [, gone, left] = storm(world, 3)
   if (gone !== undefined) gone.isClosed = true

@@ -31,7 +31,7 @@ test('the digest id of a user and password equals that of ZooKeeper', () => {
 })
 
 describe('permits', () => {
-  test('an empty ACL allows everything, and so does the id super', () => {
+  test('an empty ACL allows everything, and a client with the id super passes every ACL', () => {
     expect(may([], WRITE, [])).toBe(true)
     expect(may([acl(READ, 'digest', 'x:y')], WRITE, [SUPER_ID])).toBe(true)
   })
@@ -80,13 +80,13 @@ describe('permits', () => {
     ['2001:db8::1', '2001:db8::/32', true],
     ['2001:db9::1', '2001:db8::/32', false],
     ['::1', '0:0:0:0:0:0:0:1', true],
-  ])('ip %s is in %s: %s', (own, named, expected) => {
+  ])('whether the IP address %s matches the ACL entry %s is %s', (own, named, expected) => {
     expect(may([acl(READ, 'ip', named)], READ, [ipId(own)])).toBe(expected)
   })
 })
 
 describe('fixupAcl', () => {
-  test('accepts the scheme sasl only if it is enabled', () => {
+  test('a new ACL may use the scheme sasl only if that scheme is enabled', () => {
     const offered = new Set(['world', 'sasl'])
     const isTaken = (id: string, schemes?: Set<string>): boolean =>
       fixupAcl([acl(READ, 'sasl', id)], [], ROOM, schemes) !== undefined
@@ -96,19 +96,19 @@ describe('fixupAcl', () => {
 
   const ROOM = { bytes: 1_000 }
 
-  test('expands auth to every identity of the connection except its IP address', () => {
+  test('an ACL entry with the scheme auth expands to every identity of the client except its IP address', () => {
     expect(fixupAcl(CREATOR_ALL_ACL, [local, bob], ROOM)).toEqual([{ perms: 31, id: bob }])
     expect(fixupAcl(CREATOR_ALL_ACL, [local], ROOM)).toBeUndefined()
     expect(fixupAcl(CREATOR_ALL_ACL, [SUPER_ID], ROOM)).toBeUndefined()
   })
 
-  test('refuses to expand auth beyond the room that is left in the txn', () => {
+  test('an ACL is refused if expanding the scheme auth would make the txn too large', () => {
     const room = { bytes: 2 * (18 + bob.id.length) }
     const lists = [1, 2, 3].map(() => fixupAcl(CREATOR_ALL_ACL, [bob], room))
     expect(lists.map(list => list?.length)).toEqual([1, 1, undefined])
   })
 
-  test('removes duplicate entries', () => {
+  test('duplicate entries are removed from a new ACL', () => {
     expect(fixupAcl([...OPEN_ACL_UNSAFE, ...OPEN_ACL_UNSAFE], [], ROOM)).toEqual(OPEN_ACL_UNSAFE)
   })
 
@@ -125,12 +125,12 @@ describe('fixupAcl', () => {
     ['too many bits', [acl(1, 'ip', '1.2.3.4/33')]],
     ['a broken v6', [acl(1, 'ip', '1::2::3')]],
     ['one bad among good', [...OPEN_ACL_UNSAFE, acl(1, 'nobody', 'x')]],
-  ])('%s is refused', (_, list) => {
+  ])('an invalid ACL is refused: %s', (_, list) => {
     expect(fixupAcl(list, [bob], ROOM)).toBeUndefined()
   })
 })
 
-test('masking hides the hash of digest ids and nothing else', () => {
+test('masking an ACL hides the hashes of digest ids and nothing else', () => {
   expect(maskAcl([acl(1, 'digest', 'bob:hash'), acl(2, 'world', 'anyone')])).toEqual([
     acl(1, 'digest', 'bob:x'),
     acl(2, 'world', 'anyone'),
@@ -169,7 +169,7 @@ describe('the ACL cache', () => {
     expect(cache.acquire(null).id).toBe(-1)
   })
 
-  test('an ACL number that is missing from the snapshot denies all access', () => {
+  test('a znode denies all access if its ACL number is missing from the ACL table of the snapshot', () => {
     const cache = new AclCache()
     const unknown = cache.acquireById(7)
     expect(may(unknown.list, 31, [bob])).toBe(false)

@@ -31,7 +31,7 @@ function digestFromScratch(tree: DataTree): bigint {
 describe('a fresh tree', () => {
   const tree = new DataTree()
 
-  test('has the nodes, the counts and the digest of a fresh ZooKeeper', () => {
+  test('a new tree has the same znodes, counts and digest as a new ZooKeeper server', () => {
     expect(tree.nodeCount).toBe(5)
     expect(tree.approximateDataSizeBytes).toBe(44)
     expect(tree.digest.toBigInt()).toBe(0x51c6d660n)
@@ -42,12 +42,12 @@ describe('a fresh tree', () => {
     expect(tree.get('')?.id).toBe(tree.get('/')?.id)
   })
 
-  test('shows the cversion of /zookeeper as -2, as ZooKeeper does', () => {
+  test('a new tree shows the cversion of /zookeeper as -2, as ZooKeeper does', () => {
     expect(statOf(tree.get('/zookeeper')).cversion).toBe(-2)
   })
 })
 
-test('the cversion for clients counts creates and deletes, the internal one only creates', () => {
+test('the cversion that clients see counts creates and deletes of children, but the stored one counts only creates', () => {
   const maker = new TxnMaker()
   maker.create('/p')
   maker.create('/p/a')
@@ -68,7 +68,7 @@ test("a parent's cversion wraps around like a 32-bit integer", () => {
   expect(maker.tree.get('/p')?.cversion).toBe(-2_147_483_648)
 })
 
-test('replay repairs a fuzzy Java snapshot with a new child under an old, deleted parent', () => {
+test('replaying the log repairs a fuzzy Java snapshot that has a new child under a parent that was deleted earlier', () => {
   const maker = new TxnMaker()
   const tree = new DataTree()
   const caught = (path: string): void => {
@@ -93,7 +93,7 @@ test('replay repairs a fuzzy Java snapshot with a new child under an old, delete
   expect([...tree.nodes()].map(({ path }) => path).slice(-3)).toEqual(['/a', '/a/b', '/a/b/c'])
 })
 
-test('null data stays null and is not empty data', () => {
+test('a znode with null data keeps null, which differs from empty data', () => {
   const maker = new TxnMaker()
   maker.create('/null', null)
   maker.create('/empty', bytes(''))
@@ -143,7 +143,7 @@ test('an ephemeral znode of server 255 is not mistaken for a TTL znode', () => {
   expect([maker.tree.ephemerals(session), [...maker.tree.ttls()]]).toEqual([['/lock'], []])
 })
 
-test('closeSession deletes all ephemeral znodes of the session, even those that it omits', () => {
+test('closeSession deletes all ephemeral znodes of the session, even those that the txn does not list', () => {
   const maker = new TxnMaker()
   maker.create('/mine', null, { session: 7n })
   maker.create('/mine2', null, { session: 7n })
@@ -189,7 +189,7 @@ test('each result of a multi has the stat from right after its own operation', (
   expect(stats?.map(stat => stat?.dataLength)).toEqual([1, 2, undefined])
 })
 
-test('compacting the memory changes neither the data nor the digest', () => {
+test('compacting the memory of the tree changes neither its data nor its digest', () => {
   const maker = new TxnMaker()
   for (let i = 0; i < 50; i++) maker.create(`/n${i}`, Buffer.alloc(100, i))
   const { tree } = maker
@@ -326,7 +326,7 @@ function compare(tree: DataTree, model: Model): void {
   }
 }
 
-test('the tree behaves like a plain map with counters under random operations', () => {
+test('under random operations, the tree gives the same results as a simple reference model', () => {
   const histogram: Record<string, number> = {}
   fc.assert(
     fc.property(fc.array(anyCommand, { minLength: 20, maxLength: 80 }), commands => {

@@ -25,11 +25,11 @@ test.each([
   ['/\ud83d\ude00', 'U+d83d'],
   ['/\uf8ff', 'U+f8ff'],
   ['/\ufff0', 'U+fff0'],
-])('%j is refused: it %s', (path, reason) => {
+])('the path %j is refused, because it %s', (path, reason) => {
   expect(pathProblem(path)).toContain(reason)
 })
 
-test('a sequential name has ten digits, eleven characters once the counter overflowed', () => {
+test('the suffix of a sequential znode has ten digits, and up to eleven characters after the counter overflows', () => {
   expect(sequentialPath('/a/', 4)).toBe('/a/0000000004')
   expect(sequentialPath('/a/x-', 2_147_483_647)).toBe('/a/x-2147483647')
   expect(sequentialPath('/a/x-', -2_147_483_648)).toBe('/a/x--2147483648')

@@ -9,7 +9,7 @@ import {
   sessionPassword,
 } from './session-tracker.ts'
 
-test('a session expires never early and at most one tick late, under random touches', () => {
+test('with clients active at random times, a session never expires early and expires at most one tick late', () => {
   const counts = { touched: 0, expired: 0, lateTick: 0, removed: 0 }
   const command = fc.record({
     session: fc.bigInt(1n, 6n),
@@ -69,7 +69,7 @@ test('a session expires never early and at most one tick late, under random touc
   expect(counts.removed).toBeGreaterThan(10)
 })
 
-test('an expired session is returned once, is marked as closing, and cannot be touched', () => {
+test('the tracker reports an expired session once, marks it as closing, and does not extend it again', () => {
   const tracker = new SessionTracker(1000)
   const session = tracker.track(5n, 2000, 0)
   expect(session.deadline).toBe(3000)
@@ -82,7 +82,7 @@ test('an expired session is returned once, is marked as closing, and cannot be t
   expect(tracker.size).toBe(0)
 })
 
-test('a session belongs to the connection that claimed it', () => {
+test('a session belongs to the connection that last took it over, and other connections get sessionMoved', () => {
   const tracker = new SessionTracker(1000)
   const [first, second] = [{}, {}]
   const session = tracker.commit(9n, 2000, 0)
@@ -102,7 +102,7 @@ test('session passwords equal the output of java.util.Random for the session id'
   expect(sessionPassword(-2n).toString('hex')).toBe('0dd532b5c441e3927c04b55e50fd9421')
 })
 
-test('session ids start with the server id, and timeouts are clamped', () => {
+test('session ids start with the server id, and session timeouts are kept within their bounds', () => {
   const id = initialSessionId(1, 1_700_000_000_000)
   expect(id >> 56n).toBe(1n)
   expect(BigInt.asIntN(64, initialSessionId(255, 1_700_000_000_000)) >> 56n).toBe(-1n)

@@ -46,7 +46,7 @@ test.each(everyKind)('a txn of type $type and its digest are decoded as they wer
   expect(decodeTxn(encoded(txn)).digest).toBeUndefined()
 })
 
-test('old formats are decoded: a create without parentCVersion, and an empty closeSession', () => {
+test('txns in old formats are decoded: a create without parentCVersion, and a closeSession without a body', () => {
   const txn: Txn = { type: OpCode.create, body: create }
   const old = encoded(txn).subarray(0, -4)
   expect(decodeTxn(old).txn.body).toMatchObject({ path, parentCVersion: -1 })

@@ -66,7 +66,7 @@ test('a delete notifies a connection once, even if it watches both data and chil
   expect(maker.tree.watchCount).toBe(0)
 })
 
-test('setACL fires nothing', () => {
+test('setACL fires no watch', () => {
   const maker = tree()
   const listener = new Listener()
   maker.tree.addWatch('/a', AddWatchMode.persistent, listener)
@@ -103,7 +103,7 @@ test('a recursive watch reports each descendant by its path, and never a change 
   expect(root.take()).toEqual([...heard, 'nodeCreated /other 6'])
 })
 
-test('watches of several modes on one path are independent of each other', () => {
+test('standard, persistent and recursive watches on one path are independent of each other', () => {
   const { tree: it } = tree()
   const listener = new Listener()
   it.dataWatches.add('/a', listener)
@@ -184,7 +184,7 @@ test('setWatches fires the watches that missed a change and restores the others'
   ])
 })
 
-test('an event carries the ACL of its znode', () => {
+test('a watch event carries the ACL of its znode', () => {
   const maker = tree()
   const acl = [{ perms: 31, id: { scheme: 'digest', id: 'bob:x' } }]
   const listener = new Listener()
@@ -194,7 +194,7 @@ test('an event carries the ACL of its znode', () => {
   expect(listener.events.map(event => event.acl)).toEqual([acl, maker.tree.get('/')?.acl.list])
 })
 
-test('a multi that failed fires nothing', () => {
+test('a failed multi fires no watch', () => {
   const maker = tree()
   const listener = new Listener()
   maker.tree.addWatch('/', AddWatchMode.persistentRecursive, listener)

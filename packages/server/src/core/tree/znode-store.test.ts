@@ -7,7 +7,7 @@ import { ZnodeStore } from './znode-store.ts'
 
 const SLAB_BYTES = 64 * 1024
 
-test('compaction keeps the memory below twice the size of the live records', () => {
+test('compaction keeps the memory of the znode store below twice the size of the existing znodes', () => {
   let most = 0
   fc.assert(
     fc.property(fc.infiniteStream(fc.nat()), choices => {

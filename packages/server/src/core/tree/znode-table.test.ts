@@ -70,7 +70,7 @@ const anyData = fc
   .map(([length, byte]) => Buffer.alloc(length, byte))
 const anyChange = fc.tuple(anyPath, fc.option(anyData, { nil: undefined, freq: 3 }))
 
-test('the table behaves like a plain map under random changes', () => {
+test('under random changes, the znode table gives the same results as a plain Map', () => {
   fc.assert(
     fc.property(fc.array(anyChange, { minLength: 50, maxLength: 300 }), changes => {
       const world = new World()

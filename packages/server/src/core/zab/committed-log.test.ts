@@ -34,7 +34,7 @@ class Twin {
   }
 }
 
-test('the ring buffer behaves like an array that drops its oldest entries', () => {
+test('the committed log gives the same results as an array that drops its oldest entries', () => {
   const step = fc.oneof(
     { weight: 8, arbitrary: fc.record({ gap: fc.integer({ min: 1, max: 3 }), size: fc.nat(40) }) },
     { weight: 1, arbitrary: fc.record({ cut: fc.nat(60) }) },
@@ -78,7 +78,7 @@ test('the ring buffer behaves like an array that drops its oldest entries', () =
 })
 
 describe('the committed log', () => {
-  test('returns a range that excludes its start and includes its end', () => {
+  test('a range of txns from the committed log excludes its start zxid and includes its end zxid', () => {
     const log = new CommittedLog(10)
     for (let zxid = 1; zxid <= 6; zxid++) log.append(zxid, Buffer.from([zxid]))
     const range = log.range(2, 5)
@@ -87,7 +87,7 @@ describe('the committed log', () => {
     expect(log.range(7, EVERYTHING)).toEqual([])
   })
 
-  test('stores the given bytes without copying them', () => {
+  test('the committed log stores the bytes of a txn without copying them', () => {
     const log = new CommittedLog(1)
     const bytes = Buffer.from('a txn among others')
     log.append(1, bytes, 2, 5)
@@ -96,14 +96,14 @@ describe('the committed log', () => {
     expect(bytesOf(log)).toBe(3)
   })
 
-  test('keeps the newest txn even if it exceeds the byte limit', () => {
+  test('the committed log keeps the newest txn even if that txn exceeds the byte limit', () => {
     const log = new CommittedLog(10, 100)
     log.append(1, Buffer.alloc(10))
     log.append(2, Buffer.alloc(1000))
     expect([log.minZxid, countOf(log)]).toEqual([2, 1])
   })
 
-  test('refuses a zxid that does not increase', () => {
+  test('the committed log refuses a txn whose zxid is not higher than the last one', () => {
     const log = new CommittedLog(10)
     log.append(5, Buffer.alloc(1))
     expect(() => log.append(5, Buffer.alloc(1))).toThrow('zxids grow')

@@ -41,7 +41,7 @@ test.each([
   ['TRUNC', PacketType.trunc, ['truncate 4:7']],
   ['SNAP', PacketType.snap, ['receiveSnapshot 4:7']],
   ['DIFF', PacketType.diff, []],
-])('a new configuration is saved before %s is carried out', (_, type, next) => {
+])('a learner saves a new quorum configuration before it carries out %s', (_, type, next) => {
   const step = agreed()
   const data = Buffer.from(formatLists([THREE, FIVE]))
   expect(step({ kind: 'packet', packet: packet(type, E4, data) })).toEqual([
@@ -50,12 +50,12 @@ test.each([
   expect(step({ kind: 'listsSaved' })).toEqual(next)
 })
 
-test('under a Java leader, the old configuration counts beside the one in its notifications', () => {
+test("under a Java leader, a learner stores the old quorum configuration together with the one from the leader's notifications", () => {
   const snap = packet(PacketType.snap, E4)
   expect(agreed(FIVE)({ kind: 'packet', packet: snap })).toEqual(['saveLists 5 123 and 12345'])
 })
 
-test('a learner leaves a leader that sends an invalid configuration', () => {
+test('a learner disconnects from a leader that sends an invalid quorum configuration', () => {
   const diff = packet(PacketType.diff, E4, Buffer.from('x'))
   expect(agreed()({ kind: 'packet', packet: diff })).toEqual([
     'end DIFF with a list of servers that cannot be read',
@@ -66,7 +66,7 @@ test.each([
   ['a follower', false, 'deliver 5:1'],
   ['an observer', true, 'deliver 5:1'],
 ])(
-  '%s applies the reconfig of a Java leader, and leaves a leader that was replaced',
+  "%s applies a Java leader's reconfig, and disconnects if that reconfig names another leader",
   (_, ...rest) => {
     const [observer, delivered] = rest
     for (const next of [1, 3]) {
@@ -89,7 +89,7 @@ test.each([
   },
 )
 
-test('a different configuration in the same epoch means a foreign ensemble, except after a reconfig', () => {
+test('a learner takes a leader with the same epoch but another configuration for a foreign ensemble, unless a reconfig explains it', () => {
   const history = { lastLoggedZxid: E4, newEpoch: 4, leaderHistoryEpoch: 3 }
   const isBeside = (before: typeof THREE, now: typeof THREE): boolean =>
     hasForeignHistory(history as FollowerState, { historyLists: [before] } as FollowerOptions, [

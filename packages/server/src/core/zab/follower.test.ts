@@ -77,7 +77,7 @@ test('ACKEPOCH is sent with the last zxid, and only after the accepted epoch is 
   expect(world.saved('accepted')).toEqual(['send ackEpoch 4:7'])
 })
 
-test('an epoch below the accepted one is refused, and an equal one is acknowledged without counting', () => {
+test('a learner refuses an epoch below its accepted epoch, and acknowledges an equal one with an ACKEPOCH that is not counted', () => {
   const below = new FollowerWorld(6)
   below.in({ kind: 'connected' })
   expect(below.leaderInfo(5)[0]).toMatch(/^end the leader's epoch 5 is below 6/)
@@ -105,7 +105,7 @@ test('NEWLEADER is acknowledged only after all earlier txns and the epoch are du
   expect(world.saved('current')).toEqual(['send ack 5:0', 'send ack 4:9'])
 })
 
-test('TRUNC and SNAP replace the history before any later packet is handled', () => {
+test('a learner completes TRUNC or SNAP before it handles any later packet', () => {
   const truncated = new FollowerWorld().untilAgreed()
   expect(truncated.from(PacketType.trunc, zxidOf(4, 5))).toEqual(['truncate 4:5'])
   expect(truncated.in({ kind: 'logTruncated', zxid: zxidOf(4, 5) })).toEqual([])
@@ -157,7 +157,7 @@ test('clients are not served before UPTODATE, and then see only committed txns',
   expect(world.from(PacketType.commit, zxidOf(5, 2))).toEqual(['deliver 5:2'])
 })
 
-test('a proposal is acknowledged once it is in the log, and delivered once it is committed', () => {
+test('a follower acknowledges a proposal once it is logged, and applies it once it is committed', () => {
   const world = new FollowerWorld().untilServing()
   expect(world.proposal(zxidOf(5, 1))).toEqual(['append 5:1'])
   expect(world.proposal(zxidOf(5, 2))).toEqual(['append 5:2'])
@@ -166,7 +166,7 @@ test('a proposal is acknowledged once it is in the log, and delivered once it is
   expect(world.synced(zxidOf(5, 2))).toEqual(['send ack 5:2'])
 })
 
-test('a COMMIT may arrive before the proposal is synced', () => {
+test('a follower accepts a COMMIT that arrives before it has synced the proposal', () => {
   const world = new FollowerWorld().untilServing()
   world.proposal(zxidOf(5, 1))
   expect(world.from(PacketType.commit, zxidOf(5, 1))).toEqual(['deliver 5:1'])
@@ -182,31 +182,31 @@ test.each<[string, QuorumPacket]>([
   ['a second NEWLEADER', packet(PacketType.newLeader, zxidOf(5, 0))],
   ['a request', packet(PacketType.request, -1, TXN)],
   ['a reconfiguration', packet(PacketType.commitAndActivate, zxidOf(5, 1), TXN)],
-])('%s ends the connection with a reason', (_, given) => {
+])('a follower disconnects, with a reason, if the leader unexpectedly sends %s', (_, given) => {
   const world = new FollowerWorld().untilServing()
   expect(world.in({ kind: 'packet', packet: given })[0]).toMatch(/^end ./)
 })
 
-test('the first proposal of a new epoch must have counter 1', () => {
+test('a follower requires the first proposal of a new epoch to have the zxid counter 1', () => {
   const world = new FollowerWorld().untilServing()
   expect(world.proposal(zxidOf(5, 1))).toEqual(['append 5:1'])
   expect(world.proposal(zxidOf(6, 2))[0]).toMatch(/^end proposal .* does not follow/)
 })
 
-test('pings are answered only while the learner serves', () => {
+test("a learner answers the leader's pings only while it serves clients", () => {
   const early = new FollowerWorld().untilAgreed()
   expect(early.from(PacketType.ping, 0)).toEqual([])
   const world = new FollowerWorld().untilServing()
   expect(world.from(PacketType.ping, E4)).toEqual(['pong 4:7'])
 })
 
-test('an observer delivers the txns in INFORM and acknowledges no proposal', () => {
+test('an observer applies the txns in INFORM and acknowledges no proposal', () => {
   const world = new FollowerWorld(4, true).untilServing()
   expect(world.from(PacketType.inform, zxidOf(5, 1), TXN)).toEqual(['append 5:1', 'deliver 5:1'])
   expect(world.synced(zxidOf(5, 1))).toEqual([])
 })
 
-test('a silent leader is left after initLimit during synchronization, and after syncLimit later', () => {
+test('a learner gives up on a silent leader after initLimit during synchronization, and after syncLimit later', () => {
   const serving = new FollowerWorld().untilServing()
   serving.now = 5 * TICK_MS - 1
   expect(serving.in({ kind: 'tick' })).toEqual([])
@@ -217,7 +217,7 @@ test('a silent leader is left after initLimit during synchronization, and after 
   expect(early.in({ kind: 'tick' })[0]).toMatch(/^end the leader said nothing for 1000 ms/)
 })
 
-test('the learner gets the previous epoch from a Baton leader, but not from a Java leader', () => {
+test('a Baton leader tells the learner its previous epoch, but a Java leader does not', () => {
   const told = (...behind: readonly number[]): number => {
     const world = new FollowerWorld()
     world.in({ kind: 'connected' })
@@ -234,13 +234,55 @@ describe('txns of epoch 0, which a standalone server acknowledged', () => {
   const BLANK = { currentEpoch: 0, isFounded: false }
   const { trunc, snap, diff } = PacketType
   test.each([
-    ['are not cut off', STOOD_ALONE, trunc, 4, false],
-    ['are not cut off where they were led with', MEMBER, trunc, 4, false],
-    ['may be a part of a leader that is gone', BLANK, trunc, 4, true],
-    ['do not make room for a snapshot', STOOD_ALONE, snap, zxidOf(1, 9), false],
-    ['do not make room for a shorter history', STOOD_ALONE, snap, 4, false],
-    ['are in the snapshot of an ensemble that took them over', MEMBER, snap, zxidOf(1, 9), true],
-    ['go on', STOOD_ALONE, diff, 9, true],
+    [
+      'a former standalone server refuses a TRUNC that drops its txns',
+      STOOD_ALONE,
+      trunc,
+      4,
+      false,
+    ],
+    [
+      'a member that has completed an epoch refuses a TRUNC that drops txns of epoch 0',
+      MEMBER,
+      trunc,
+      4,
+      false,
+    ],
+    [
+      'a server that started without data accepts a TRUNC that drops txns of epoch 0',
+      BLANK,
+      trunc,
+      4,
+      true,
+    ],
+    [
+      'a former standalone server refuses a snapshot from a later epoch',
+      STOOD_ALONE,
+      snap,
+      zxidOf(1, 9),
+      false,
+    ],
+    [
+      'a former standalone server refuses a snapshot that is older than its log',
+      STOOD_ALONE,
+      snap,
+      4,
+      false,
+    ],
+    [
+      'a member that has completed an epoch accepts a snapshot from a later epoch',
+      MEMBER,
+      snap,
+      zxidOf(1, 9),
+      true,
+    ],
+    [
+      'a former standalone server accepts a DIFF that continues its txns',
+      STOOD_ALONE,
+      diff,
+      9,
+      true,
+    ],
   ])('%s', (_, { currentEpoch, isFounded }, type, zxid, taken) => {
     const limits = { initLimitMs: 1000, syncLimitMs: 500 }
     const options = { sid: 2, observer: false, ...limits, isFounded, baseZxid: 0 }

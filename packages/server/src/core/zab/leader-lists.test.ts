@@ -54,7 +54,7 @@ class GrowingLeader {
   }
 }
 
-test('the leader needs a quorum of both configurations for FOLLOWERINFO and for ACKEPOCH', () => {
+test('during a membership change, the leader needs FOLLOWERINFO and ACKEPOCH from a quorum of both configurations', () => {
   const world = new GrowingLeader()
   expect(world.connect(4, 5)).toEqual([])
   expect(world.connect(2)).toEqual(['saveEpoch accepted 5'])
@@ -64,7 +64,7 @@ test('the leader needs a quorum of both configurations for FOLLOWERINFO and for 
   expect(world.from(2, ackEpoch(4, E4))).toEqual(['saveLists 5 123 and 12345'])
 })
 
-test('both configurations are saved before the current epoch, and sent with the history', () => {
+test('the leader saves the old and the new configuration before its current epoch, and sends both to its learners', () => {
   const world = new GrowingLeader()
   world.connect(2, 3)
   world.epochSaved('accepted')
@@ -74,7 +74,7 @@ test('both configurations are saved before the current epoch, and sent with the 
   expect(world.epochSaved('current')).toContain('synchronize 2 4:7 0:0 4:7 123 and 12345')
 })
 
-test('the leader serves once a quorum of both configurations is synchronized, and then needs only its own', () => {
+test('the leader serves once a quorum of the old and of the new configuration is synchronized, and then needs only the new one', () => {
   const world = new GrowingLeader().untilNewLeader(2, 4, 5)
   expect(world.from(4, ack(zxidOf(5, 0)))).toEqual([])
   expect(world.from(5, ack(zxidOf(5, 0)))).toEqual([])
@@ -88,7 +88,7 @@ test('the leader serves once a quorum of both configurations is synchronized, an
   expect(world.from(3, ackEpoch(4, E4))[0]).toBe('synchronize 3 4:7 0:0 5:1')
 })
 
-test('a newer history ends the leadership only if its server was a voter in the old configuration', () => {
+test('the leader steps down for a learner with a newer history only if that learner was a voter in the old configuration', () => {
   const world = new GrowingLeader()
   world.connect(2, 3, 4)
   world.epochSaved('accepted')
@@ -96,7 +96,7 @@ test('a newer history ends the leadership only if its server was a voter in the 
   expect(world.from(3, ackEpoch(4, zxidOf(4, 8)))[0]).toMatch(/^end server 3 has a newer history/)
 })
 
-test('a server that is in no configuration may follow, but does not count', () => {
+test('a server that is in no quorum configuration may follow the leader, but does not count towards a quorum', () => {
   const world = new GrowingLeader().untilNewLeader(2, 3)
   for (const sid of [2, 3]) world.from(sid, ack(zxidOf(5, 0)))
   expect(world.connect(9)).toEqual(['send 9 leaderInfo 5:0'])
@@ -115,25 +115,28 @@ test.each([
   { who: 'a promoted Baton observer', sid: 2, isObserver: true, baseZxid: 0, needsSnapshot: false },
   { who: 'a Java observer without a vote', sid: 4, isObserver: true, needsSnapshot: false },
   { who: 'a Java follower', sid: 2, isObserver: false, needsSnapshot: false },
-])('$who must get a snapshot: $needsSnapshot', ({ sid, isObserver, baseZxid, needsSnapshot }) => {
-  const limits = { tickMs: 100, initLimitMs: 1_000, syncLimitMs: 500 }
-  const leader = Leader.begin(
-    { sid: 1, verifier: ensemble(3, 1), historyLists: [], reconfigEnabled: true, ...limits },
-    { acceptedEpoch: 4, currentEpoch: 4, lastLoggedZxid: E4 },
-    0,
-  )
-  const inputs: LeaderInput[] = [
-    { kind: 'connected', learner: sid },
-    { kind: 'packet', learner: sid, packet: hello(sid, 4, isObserver) },
-    { kind: 'connected', learner: 3 },
-    { kind: 'packet', learner: 3, packet: hello(3, 4) },
-    { kind: 'epochSaved', which: 'accepted', epoch: 5 },
-    { kind: 'packet', learner: sid, packet: ackEpoch(4, E4 - 2, baseZxid) },
-    { kind: 'packet', learner: 3, packet: ackEpoch(4, E4) },
-    { kind: 'listsSaved' },
-  ]
-  for (const input of inputs) leader.step(input, 0)
-  const effects = leader.step({ kind: 'epochSaved', which: 'current', epoch: 5 }, 0)
-  const effect = effects.find(({ kind, learner }) => kind === 'synchronize' && learner === sid)
-  expect(effect.needsSnapshot === true).toBe(needsSnapshot)
-})
+])(
+  'whether the leader forces a snapshot for $who is $needsSnapshot',
+  ({ sid, isObserver, baseZxid, needsSnapshot }) => {
+    const limits = { tickMs: 100, initLimitMs: 1_000, syncLimitMs: 500 }
+    const leader = Leader.begin(
+      { sid: 1, verifier: ensemble(3, 1), historyLists: [], reconfigEnabled: true, ...limits },
+      { acceptedEpoch: 4, currentEpoch: 4, lastLoggedZxid: E4 },
+      0,
+    )
+    const inputs: LeaderInput[] = [
+      { kind: 'connected', learner: sid },
+      { kind: 'packet', learner: sid, packet: hello(sid, 4, isObserver) },
+      { kind: 'connected', learner: 3 },
+      { kind: 'packet', learner: 3, packet: hello(3, 4) },
+      { kind: 'epochSaved', which: 'accepted', epoch: 5 },
+      { kind: 'packet', learner: sid, packet: ackEpoch(4, E4 - 2, baseZxid) },
+      { kind: 'packet', learner: 3, packet: ackEpoch(4, E4) },
+      { kind: 'listsSaved' },
+    ]
+    for (const input of inputs) leader.step(input, 0)
+    const effects = leader.step({ kind: 'epochSaved', which: 'current', epoch: 5 }, 0)
+    const effect = effects.find(({ kind, learner }) => kind === 'synchronize' && learner === sid)
+    expect(effect.needsSnapshot === true).toBe(needsSnapshot)
+  },
+)

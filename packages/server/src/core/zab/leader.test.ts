@@ -69,7 +69,7 @@ class LeaderWorld {
   }
 }
 
-test('LEADERINFO is sent only after a quorum of FOLLOWERINFO, and after the accepted epoch is saved', () => {
+test('the leader sends LEADERINFO only after a quorum has sent FOLLOWERINFO and the accepted epoch is saved', () => {
   const world = new LeaderWorld(5)
   expect(world.connect(2, hello(2, 6))).toEqual([])
   expect(world.connect(3, hello(3, 4))).toEqual(['saveEpoch accepted 7'])
@@ -82,7 +82,7 @@ test('LEADERINFO is sent only after a quorum of FOLLOWERINFO, and after the acce
   expect(world.connect(5, hello(5, 4))).toEqual(['send 5 leaderInfo 7:0'])
 })
 
-test('NEWLEADER is sent only after a quorum of ACKEPOCH, and after the current epoch is saved', () => {
+test('the leader sends NEWLEADER only after a quorum has sent ACKEPOCH and the current epoch is saved', () => {
   const world = new LeaderWorld()
   world.connect(2, hello(2, 4))
   world.saved('accepted')
@@ -143,7 +143,7 @@ test('a late learner gets the committed txns first, and then the outstanding pro
   ])
 })
 
-test('a follower with a newer history ends the leadership', () => {
+test('the leader steps down if a follower reports a newer history', () => {
   for (const [epoch, zxid] of [
     [4, zxidOf(4, 8)],
     [5, zxidOf(4, 1)],
@@ -155,7 +155,7 @@ test('a follower with a newer history ends the leadership', () => {
   }
 })
 
-test('a newer history on a server with weight 0 does not end the leadership', () => {
+test('the leader does not step down if a server with weight 0 reports a newer history', () => {
   const groups = { groups: new Map([[1, [1, 2, 3]]]), weights: new Map([[3, 0]]) }
   const verifier = hierarchical(ensemble(3).servers.values(), groups, 0)
   const world = new LeaderWorld(3, undefined, undefined, verifier)
@@ -166,7 +166,7 @@ test('a newer history on a server with weight 0 does not end the leadership', ()
   expect(world.from(2, ackEpoch(4, E4))).toEqual(['saveEpoch current 5'])
 })
 
-test('a learner that already accepted this epoch from another leader does not count', () => {
+test('a learner that already accepted this epoch from another leader does not count towards the quorum', () => {
   const world = new LeaderWorld(5)
   for (const learner of [2, 3]) world.connect(learner, hello(learner, 4))
   world.saved('accepted')
@@ -179,7 +179,7 @@ test.each([
   ['a standalone server had', 5, ['saveEpoch accepted 1']],
   ['an ensemble had', zxidOf(1, 5), []],
 ])(
-  'blank servers count only if all are present, and only for a history that %s',
+  "servers without data count towards a quorum only if all voters are present and no ensemble wrote the leader's history (%s it)",
   (_, zxid, expected) => {
     const history = { acceptedEpoch: 0, currentEpoch: 0, lastLoggedZxid: zxid }
     const verifier = ensemble(3)
@@ -195,7 +195,7 @@ test.each([
   },
 )
 
-test('a blank server does not count in discovery, but its ACK of NEWLEADER counts', () => {
+test('a server without data does not count towards the quorum in discovery, but its ACK of NEWLEADER counts', () => {
   const world = new LeaderWorld(5)
   world.connect(2, hello(2, 0))
   expect(world.connect(3, hello(3, 4))).toEqual([])
@@ -209,14 +209,14 @@ test('a blank server does not count in discovery, but its ACK of NEWLEADER count
   expect(world.from(3, ack(zxidOf(5, 0)))[0]).toBe('serve 5')
 })
 
-test('a partly synchronized server without a current epoch does not count in discovery', () => {
+test('a partly synchronized server without a current epoch does not count towards the quorum in discovery', () => {
   const world = new LeaderWorld(3)
   expect(world.connect(2, hello(2, 4))).toEqual(['saveEpoch accepted 5'])
   world.saved('accepted')
   expect(world.from(2, ackEpoch(0, zxidOf(4, 3)))).toEqual([])
 })
 
-test('a founding member with an empty history counts in discovery', () => {
+test('a server whose history is empty because it helped to start the ensemble counts towards the quorum in discovery', () => {
   const world = new LeaderWorld(3)
   const founded = {
     ...hello(2, 0),
@@ -227,7 +227,7 @@ test('a founding member with an empty history counts in discovery', () => {
   expect(world.from(2, ackEpoch(0, 0))).toEqual(['saveEpoch current 5'])
 })
 
-test('in a new ensemble, any majority of blank servers counts', () => {
+test('in a new ensemble, any majority of servers without data is a quorum', () => {
   const world = new LeaderWorld(3, { acceptedEpoch: 0, currentEpoch: 0, lastLoggedZxid: 0 })
   expect(world.connect(2, hello(2, 0))).toEqual(['saveEpoch accepted 1'])
 })
@@ -262,10 +262,18 @@ test('a second connection with the same server id is refused while the first is 
 })
 
 test.each([
-  ['our own id', hello(1, 4), /it claims the id 1/],
-  ['another packet first', packet(PacketType.ack, 1), /its first packet was ACK/],
-  ['no data', packet(PacketType.followerInfo, 0), /has no server id/],
-])('%s is disconnected without affecting the other learners', (_, first, reason) => {
+  ['claims the id of the leader', hello(1, 4), /it claims the id 1/],
+  [
+    'starts with another packet than FOLLOWERINFO',
+    packet(PacketType.ack, 1),
+    /its first packet was ACK/,
+  ],
+  [
+    'sends FOLLOWERINFO without a server id',
+    packet(PacketType.followerInfo, 0),
+    /has no server id/,
+  ],
+])('a learner that %s is disconnected without affecting the other learners', (_, first, reason) => {
   const world = new LeaderWorld(3).untilBroadcast()
   world.now = TICK_MS
   expect(world.connect(7, first)[0]).toMatch(reason)
@@ -273,16 +281,16 @@ test.each([
 })
 
 test.each([
-  ['an ACK of what nobody proposed', ack(zxidOf(5, 3))],
+  ['an ACK for a zxid that was never proposed', ack(zxidOf(5, 3))],
   ['a second ACKEPOCH', ackEpoch(4, E4)],
-  ['a leader of its own', packet(PacketType.proposal, zxidOf(5, 1), TXN)],
-])('%s closes only that connection', (_, given) => {
+  ['a PROPOSAL', packet(PacketType.proposal, zxidOf(5, 1), TXN)],
+])('if a learner sends %s, the leader closes only that connection', (_, given) => {
   const world = new LeaderWorld(3).untilBroadcast()
   expect(world.from(2, given)[0]).toMatch(/^close 2/)
   expect(world.leader.state.phase).toBe('broadcast')
 })
 
-test('without a quorum of followers the leader steps down at the next check', () => {
+test('a leader that has lost its quorum of followers steps down at its next periodic check', () => {
   const world = new LeaderWorld(3).untilBroadcast()
   world.in({ kind: 'closed', learner: 2 })
   world.now = TICK_MS
@@ -311,7 +319,7 @@ test('a leader that finds no quorum within initLimit gives up', () => {
   expect(world.in({ kind: 'tick' })[0]).toMatch(/^end no quorum completed the phase 'discovery'/)
 })
 
-test('a snapshot to a voter may take longer than initLimit, as long as each chunk arrives within it', () => {
+test('sending a snapshot to a voter may take longer than initLimit, as long as no single chunk does', () => {
   const world = new LeaderWorld().untilNewLeader()
   world.connect(4, hello(4, 4, true))
   world.now = 9 * TICK_MS

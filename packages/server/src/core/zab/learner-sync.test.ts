@@ -67,21 +67,21 @@ const HISTORY = ['1:8', '1:9', '3:1', '3:2', '3:3', '5:1', '5:2']
 
 describe('the basic cases of synchronization', () => {
   test.each([
-    ['equal', '5:2', 'DIFF 5:2, txns after 5:2'],
-    ['beyond, in the same epoch', '5:4', 'TRUNC 5:2, txns after 5:2'],
-    ['beyond, in a later epoch', '6:1', 'TRUNC 5:2, txns after 5:2'],
-    ['beyond, with an epoch and no txn of it', '6:0', 'DIFF 5:2, txns after 5:2'],
-    ['the oldest in memory', '1:8', 'DIFF 5:2, txns after 1:8'],
-    ['in memory', '3:2', 'DIFF 5:2, txns after 3:2'],
-    ['the last of an epoch', '3:3', 'DIFF 5:2, txns after 3:3'],
-    ['in between, with an epoch and no txn of it', '3:0', 'DIFF 5:2, txns after 3:0'],
-    ['in between, of an epoch without a txn here', '4:0', 'DIFF 5:2, txns after 4:0'],
-    ['in between, and never committed', '3:4', 'SNAP'],
-    ['in between, of an epoch we know nothing of', '2:1', 'SNAP'],
-    ['the one before the oldest in memory', '1:7', 'DIFF 5:2, txns after 1:7'],
-    ['older', '1:6', 'SNAP'],
-    ['empty', '0:0', 'SNAP'],
-  ])('%s', (_, peer, expected) => {
+    ['equals that of the leader', '5:2', 'DIFF 5:2, txns after 5:2'],
+    ['is ahead of the leader in the same epoch', '5:4', 'TRUNC 5:2, txns after 5:2'],
+    ['is ahead of the leader in a later epoch', '6:1', 'TRUNC 5:2, txns after 5:2'],
+    ['is the start of a later epoch, with counter 0', '6:0', 'DIFF 5:2, txns after 5:2'],
+    ['is the oldest txn that the leader has in memory', '1:8', 'DIFF 5:2, txns after 1:8'],
+    ['is a txn that the leader has in memory', '3:2', 'DIFF 5:2, txns after 3:2'],
+    ['is the last txn of an earlier epoch', '3:3', 'DIFF 5:2, txns after 3:3'],
+    ['is the start of an earlier epoch, with counter 0', '3:0', 'DIFF 5:2, txns after 3:0'],
+    ['is the start of an earlier epoch that has no txns', '4:0', 'DIFF 5:2, txns after 4:0'],
+    ['is a txn of an earlier epoch that was never committed', '3:4', 'SNAP'],
+    ['is in an earlier epoch of which the leader has no txn', '2:1', 'SNAP'],
+    ['directly precedes the oldest txn in memory', '1:7', 'DIFF 5:2, txns after 1:7'],
+    ['is older than the txns in memory', '1:6', 'SNAP'],
+    ['is zero', '0:0', 'SNAP'],
+  ])('a learner whose last zxid %s (%s) gets %s', (_, peer, expected) => {
     expect(plan({ window: HISTORY, peer })).toBe(expected)
   })
 
@@ -102,7 +102,7 @@ describe('the basic cases of synchronization', () => {
     }
   })
 
-  test('uncommitted txns in memory do not affect the plan', () => {
+  test("uncommitted txns in the leader's memory do not affect the choice of DIFF, TRUNC or SNAP", () => {
     const window = [...HISTORY, '5:3', '5:4']
     expect(plan({ window, last: '5:2', peer: '5:3' })).toBe('TRUNC 5:2, txns after 5:2')
     expect(plan({ window, last: '5:2', peer: '3:1' })).toBe('DIFF 5:2, txns after 3:1')
@@ -124,26 +124,26 @@ describe('a learner whose last zxid is older than the txns in memory', () => {
   const window = HISTORY
 
   test.each<[string, string, string, string[]?]>([
-    ['is known to the log', '1:3', 'DIFF 5:2, txns after 1:3 from the log'],
-    ['is older than the log', '1:1', 'SNAP'],
-    ['was never committed, and later epochs followed', '0:9', 'SNAP', ['0:5', '1:1', ...log]],
-    ['is unknown to the log within its epoch', '1:5', 'TRUNC 1:4, txns after 1:4 from the log'],
-  ])('%s', (_, peer, expected, logged = log) => {
+    ['is in the log files of the leader', '1:3', 'DIFF 5:2, txns after 1:3 from the log'],
+    ['is older than the log files of the leader', '1:1', 'SNAP'],
+    ['belongs to an old epoch and was never committed', '0:9', 'SNAP', ['0:5', '1:1', ...log]],
+    ['is missing from its epoch in the log files', '1:5', 'TRUNC 1:4, txns after 1:4 from the log'],
+  ])('a learner whose last zxid %s (%s) gets %s', (_, peer, expected, logged = log) => {
     expect(plan({ window, log: logged, peer })).toBe(expected)
   })
 
   test.each<[string, Partial<SyncView>]>([
-    ['more than the part of a snapshot that is allowed', { logBytes: 331 }],
-    ['nothing it may be measured against', { snapshotBytes: 0 }],
-    ['not to be used', { snapshotSizeFactor: -1 }],
-    ['no more', { log: undefined }],
-    ['of unknown size', { logBytes: undefined }],
-  ])('gets a snapshot if the log is %s', (_, rules) => {
+    ['the missing txns are too large compared with a snapshot', { logBytes: 331 }],
+    ['the size of the snapshot is 0', { snapshotBytes: 0 }],
+    ['snapshotSizeFactor is negative', { snapshotSizeFactor: -1 }],
+    ['the log files do not reach back to its zxid', { log: undefined }],
+    ['the size of the missing txns is unknown', { logBytes: undefined }],
+  ])('a learner that is far behind gets a snapshot if %s', (_, rules) => {
     expect(plan({ window, log, peer: '1:3', rules })).toBe('SNAP')
     expect(plan({ window, log, peer: '1:3', rules: { logBytes: 330 } })).not.toBe('SNAP')
   })
 
-  test('is the only kind of learner for which the log files are read', () => {
+  test('the leader reads its log files only for a learner whose last zxid is older than the txns in memory', () => {
     const asks = (peer: string, rules: Partial<SyncView> = {}): boolean =>
       needsLog(at(peer), viewOf({ window, log, peer, rules }))
     expect(['1:3', '1:6', '0:0'].map(peer => asks(peer))).toEqual([true, true, true])
@@ -203,7 +203,7 @@ describe('Apache ZooKeeper 3.9.5', () => {
     return first !== undefined && at(first) === at(peer) + 1
   }
 
-  test(`chooses the same plan in ${cases.length} cases, except for unnecessary snapshots`, () => {
+  test(`Baton chooses DIFF, TRUNC or SNAP as ZooKeeper does in ${cases.length} cases, except that it avoids unnecessary snapshots`, () => {
     let spared = 0
     for (const java of cases) {
       const { answer, txns } = ours(java)
