@@ -5,11 +5,13 @@ import type { Cancel, Runtime } from '@baton/runtime'
 import type { InputBody, NodeRef } from '../core/inputs-and-effects.ts'
 import { nodeName } from '../core/active-breadcrumb.ts'
 import type { EventSender } from '../drivers/event-sender.ts'
+import { whenAnswersAgain } from './answers-again.ts'
 import { summarizeAttempts } from './index.ts'
 import type { FenceTarget } from './index.ts'
 import type { LeaseFence } from './lease-fence.ts'
 import { addressOf } from '../ha-service-target.ts'
 import type { HaServiceTarget } from '../ha-service-target.ts'
+import { ANSWERS_AGAIN } from './node-fencer.ts'
 import { Rehearser } from './rehearser.ts'
 import type { FencingProof } from './rehearser.ts'
 import type { ReloadedFencers } from './reloaded-fencers.ts'
@@ -36,6 +38,8 @@ export interface FenceIoOptions {
   readonly events: Pick<EventSender, 'send'>
 }
 
+const UNREACHABLE: ReadonlySet<string> = new Set(['connectTimeout', 'unreachable'])
+
 /**
  * Performs the two stages of fencing for the controller: graceful fencing (transitionToStandby) and
  * the configured fencing methods. While neither is running, it tests the methods in dry runs.
@@ -47,6 +51,8 @@ export class FenceIo {
   #lastMethods: Promise<unknown> = Promise.resolve()
   readonly #ips: TargetIps
   readonly #rehearser: Rehearser
+  /** The last request to step down could not connect. */
+  #wasUnreachable = false
   #stopFollowing: Cancel = () => {}
 
   constructor(options: FenceIoOptions) {
@@ -90,7 +96,10 @@ export class FenceIo {
       .call(address, HAServiceProtocol.transitionToStandby, request, options)
       .then(
         () => ({ ok: true, text: 'it confirmed standby', unresolved: false }),
-        (error: unknown) => gracefulFailure(error, limitMs),
+        (error: unknown) => {
+          this.#wasUnreachable = error instanceof IpcError && UNREACHABLE.has(error.code)
+          return gracefulFailure(error, limitMs)
+        },
       )
       .then(result => {
         cancelLimit()
@@ -144,7 +153,7 @@ export class FenceIo {
   }
 
   async #run(node: NodeRef, signal: AbortSignal): Promise<{ ok: boolean; text: string }> {
-    const { events, fencers, lease } = this.#options
+    const { events, fencers, lease, ipc, runtime, targets } = this.#options
     const fencer = fencers.get(node.namenodeId)
     assert(fencer !== undefined, 'a reload replaces fencers but never removes one')
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
@@ -153,14 +162,25 @@ export class FenceIo {
     events.send({ kind: 'fencingStarted', target, methodCount })
     const fenceTarget = await this.#resolveTarget(node, signal)
     if (signal.aborted) return { ok: false, text: 'the failover was called off' }
+    const watch = new AbortController()
+    const answersAgain = whenAnswersAgain({
+      clock: runtime.clock,
+      ipc,
+      address: addressOf(node, targets),
+      wasUnreachable: this.#wasUnreachable,
+      signal: watch.signal,
+    })
     const { ok, attempts } = await fencer.fence(fenceTarget, {
       signal,
+      answersAgain,
       lease,
       onAttempt: (attempt, number) => {
         const count = Math.max(number, methodCount)
         events.send({ kind: 'fencingAttempt', target, attempt, number, methodCount: count })
       },
     })
+    watch.abort()
+    if (!ok && answersAgain.aborted) return { ok, text: ANSWERS_AGAIN }
     return { ok, text: summarizeAttempts(ok ? attempts.slice(-1) : attempts) }
   }
 

@@ -75,3 +75,17 @@ test('an expired lease does not count as fencing if always-fail.sh is a configur
   expect(await fence(`shell(${path})`, fenceByLease)).toEqual([false, [`shell(${path})`]])
   expect(fenceByLease.calls).toBe(0)
 })
+
+test('a NameNode that answers again stops sshfence, and no script is started', async () => {
+  const conf = configuration({ 'dfs.ha.fencing.methods': 'sshfence\nshell(x)' })
+  const answered = new AbortController()
+  const runCount = deadHost.runs.length
+  const fenced = NodeFencer.create(conf, fencingRuntime(deadHost)).fence(NN1, {
+    signal: never(),
+    answersAgain: answered.signal,
+  })
+  await expect.poll(() => deadHost.runs.length).toBeGreaterThan(runCount)
+  answered.abort()
+  const { ok, attempts } = await fenced
+  expect([ok, attempts.map(({ method }) => method)]).toEqual([false, ['sshfence']])
+})

@@ -30,8 +30,12 @@ import { LEASE_METHOD } from './method-names.ts'
  * used, because the operator wants a person to decide.
  */
 
+export const ANSWERS_AGAIN = 'the NameNode answers again, so the next attempt asks it to step down'
+
 export interface FenceOptions {
   readonly signal: AbortSignal
+  /** Aborts if the NameNode can be asked to step down after all. A running script is not canceled. */
+  readonly answersAgain?: AbortSignal
   /** Fences by the old controller's lease if no method succeeds. */
   readonly lease?: Pick<LeaseFence, 'tryFence'> | undefined
   /** Called when an attempt has ended. `number` is the method's position, starting at 1. */
@@ -136,20 +140,24 @@ export class NodeFencer {
       attempts.push(attempt)
       options.onAttempt?.(attempt, number)
     }
-    const lease = this.#leaseAttempt(tasks, options)
+    const { signal: canceled, answersAgain } = options
+    const needless =
+      answersAgain === undefined ? canceled : AbortSignal.any([canceled, answersAgain])
+    const lease = this.#leaseAttempt(tasks, { ...options, signal: needless })
     logger.info(logFields(targets), '====== Beginning Service Fencing Process... ======')
     for (const [index, method] of this.#methods.entries()) {
       const number = index + 1
       const applicable = tasks.filter(task => method.appliesTo(task.role))
-      const replacement = method.leasePolicy === 'replaceable' ? lease : undefined
+      const isReplaceable = method.leasePolicy === 'replaceable'
+      const replacement = isReplaceable ? lease : undefined
       let fencedCount = 0
       for (const task of applicable) {
-        if (options.signal.aborted || replacement?.isProven === true) break
+        if (needless.aborted || replacement?.isProven === true) break
         const trying = `Trying method ${number}/${this.methodCount}: ${method.javaText}`
         logger.info(logFields([task.target]), trying)
         const run = (signal: AbortSignal): Promise<FenceAttempt> =>
           this.#tryMethod(method, task, signal)
-        const attempt = await (replacement?.race(run) ?? run(options.signal))
+        const attempt = await (replacement?.race(run) ?? run(isReplaceable ? needless : canceled))
         note(attempt, number)
         if (!attempt.ok) {
           const text = `Fencing method ${method.javaText} was unsuccessful: ${attempt.cause}`
@@ -164,6 +172,10 @@ export class NodeFencer {
         logger.info(logFields(targets), text)
         return { ok: true, attempts }
       }
+    }
+    if (answersAgain?.aborted === true) {
+      logger.info(logFields(targets), `Fencing was stopped: ${ANSWERS_AGAIN}`)
+      return { ok: false, attempts }
     }
     if (lease !== undefined && !options.signal.aborted) {
       const attempt = await lease.attempt()

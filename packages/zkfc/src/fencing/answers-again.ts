@@ -1,0 +1,47 @@
+import { HAServiceProtocol } from '@baton/hadoop'
+import type { IpcClient } from '@baton/hadoop'
+import { sleep } from '@baton/runtime'
+import type { Address, Clock } from '@baton/runtime'
+import { outcomeOf } from '../drivers/ha-service-client.ts'
+
+export interface AnswerWatch {
+  readonly clock: Pick<Clock, 'now' | 'after'>
+  readonly ipc: IpcClient
+  readonly address: Address
+  /** The request to step down could not connect, so the NameNode has not seen it. */
+  readonly wasUnreachable: boolean
+  /** Ends the watch. */
+  readonly signal: AbortSignal
+}
+
+const POLL_MS = 400
+const ANSWER_MS_MAX = 2000
+
+/**
+ * Polls a NameNode that is being fenced. The returned signal aborts when another request to step down
+ * would be enough: the NameNode is no longer active, or its host is back after a network outage.
+ * `sshfence` waits up to 30 s for such a host, and would then kill a healthy NameNode.
+ */
+export function whenAnswersAgain(watch: AnswerWatch): AbortSignal {
+  const answered = new AbortController()
+  void poll(watch).then(hasAnswered => hasAnswered && answered.abort())
+  return answered.signal
+}
+
+async function poll({
+  clock,
+  ipc,
+  address,
+  wasUnreachable,
+  signal,
+}: AnswerWatch): Promise<boolean> {
+  const limits = { rpcTimeoutMs: ANSWER_MS_MAX, connectTimeoutMs: POLL_MS, signal }
+  for (;;) {
+    await sleep(clock, POLL_MS, signal)
+    if (signal.aborted) return false
+    const outcome = await ipc
+      .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
+      .then(({ state }) => ({ ok: true, state }) as const, outcomeOf)
+    if (outcome.ok && (wasUnreachable || outcome.state !== 'active')) return true
+  }
+}
