@@ -140,6 +140,7 @@ describe('an unsupported setting', () => {
     const lines = [
       'admin.portUnification=true',
       `metricsProvider.className=${PREFIX}.metrics.prometheus.PrometheusMetricsProvider`,
+      'metricsProvider.httpHost=localhost',
       'metricsProvider.maxQueueSize=1000',
       'metricsProvider.numWorkerThreads=1',
       'audit.enable=true',

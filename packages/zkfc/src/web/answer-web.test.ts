@@ -36,7 +36,7 @@ test('the health routes and the metrics of a controller show the new state after
   expect(await ask('nn2', '/health/active')).toBe('200 active\n')
   expect(await ask('nn1', '/health/active')).toBe('503 not active\n')
   expect(await ask('nn1', '/health/ready')).toBe('503 its NameNode is notResponding\n')
-  expect(await ask('nn1', '/')).toMatch(/^404 there are \/metrics/)
+  expect(await ask('nn1', '/')).toMatch(/^404 not found; the paths are \/metrics/)
 
   const metrics = await ask('nn2', '/metrics')
   const own = 'nameservice="mycluster",namenode="nn2"'
