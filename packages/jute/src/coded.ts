@@ -1,7 +1,7 @@
 /**
  * Hand-written readers and writers for the records that every write request uses. They are several
- * times faster than the generic table-driven code, because V8 sees only one object shape at each
- * call site. A test checks that they match the record definitions.
+ * times faster than the generic code that `record()` derives from a field list, because V8 sees
+ * only one object shape at each call site. A test checks that they match the record definitions.
  */
 import { ustring } from './types.ts'
 import type { Fields, RecordOf, RecordType, Type } from './types.ts'

@@ -12,7 +12,8 @@ export const TXN_LOG_MAGIC = 0x5a4b4c47
 export const SNAPSHOT_MAGIC = 0x5a4b534e
 
 /**
- * The 60-byte stat in a snapshot. It omits `dataLength` and `numChildren`, which the tree derives.
+ * The 60-byte stat in a snapshot. It omits `dataLength` and `numChildren`, because they can be
+ * computed from the znode's data and children.
  */
 export const StatPersisted = record('StatPersisted', {
   czxid: long,

@@ -43,7 +43,8 @@ function requestRecord(type: number): AnyType | undefined {
 }
 
 /**
- * Returns the response record for a result type. createContainer and createTTL respond as create2.
+ * Returns the response record for the op code of a result in a multi response. The results of
+ * createContainer and createTTL have the op code of create2.
  */
 function responseRecord(type: number): AnyType | undefined {
   const row = wireOperations[type]

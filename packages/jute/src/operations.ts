@@ -118,7 +118,8 @@ export const wireOperations: Readonly<Record<number, WireOperation>> = {
     response: records.GetDataResponse,
     txn: txns.SetDataTxn,
   },
-  // Only learners send this request, to the leader. Clients send a ConnectRequest instead.
+  // A learner sends createSession to the leader. Clients never send it; they open a session with a
+  // ConnectRequest.
   [OpCode.createSession]: { request: txns.CreateSessionTxn, txn: txns.CreateSessionTxn },
   [OpCode.closeSession]: { txn: txns.CloseSessionTxn },
   [OpCode.error]: { response: records.ErrorResponse, txn: txns.ErrorTxn, listedAs: OpCode.error },

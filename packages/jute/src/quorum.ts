@@ -57,7 +57,7 @@ export function packetTypeName(type: number): string {
 
 export interface QuorumPacket {
   readonly type: number
-  /** This is -1 for packet types that have no zxid. */
+  /** The packet's zxid, or -1 for packet types that have no zxid. */
   readonly zxid: number
   readonly data: Buffer | null
   readonly authinfo: readonly Id[] | null
@@ -67,8 +67,9 @@ export interface QuorumPacket {
 export const ZAB_PROTOCOL_VERSION = 0x10000
 
 /**
- * The records below are the data of packets. Except for `configVersion`, the `trailing` fields are
- * Baton's extensions. Java servers do not send them, and ignore them when they receive them.
+ * The records below describe the `data` field of quorum packets. Fields marked `trailing` are
+ * optional. All of them except `configVersion` are Baton's extensions, which Java servers never
+ * send and ignore when they receive them.
  */
 
 /**
@@ -80,22 +81,30 @@ export const LearnerInfo = record('LearnerInfo', {
   protocolVersion: int,
   /** The version of the learner's quorum configuration. ZooKeeper sends it since 3.5. */
   configVersion: trailing(long),
-  /** True if the learner's history is valid even if it is empty, as in a newly founded ensemble. */
+  /**
+   * True if the learner's txn history is valid even if it is empty, as in a newly created ensemble.
+   * Otherwise an empty history could mean that the learner has lost its data.
+   */
   isFounded: trailing(boolean),
 })
 
 /** The data of LEADERINFO. The packet's zxid carries the new epoch. */
 export const LeaderInfo = record('LeaderInfo', {
   protocolVersion: int,
-  /** Sent only by a Baton leader. No leader has served between `historyEpoch` and the new epoch. */
+  /**
+   * Sent only by a Baton leader. It tells the learner that no leader has served clients in an epoch
+   * between `historyEpoch` and the new epoch.
+   */
   ours: trailing(record('OurLeaderInfo', { isOurs: boolean, historyEpoch: int })),
-  /** The time at which the leader's ensemble was founded, in ms since 1970, if it is known. */
+  /**
+   * The time at which the leader's ensemble was first created, in ms since 1970, if it is known.
+   */
   foundedAtMs: trailing(long),
 })
 
 /**
- * The `currentEpoch` in ACKEPOCH if the learner had already accepted the new epoch. Such an
- * acknowledgement does not count toward the quorum.
+ * The value that a learner sends as `currentEpoch` in ACKEPOCH if it had already accepted the new
+ * epoch earlier. Such an acknowledgement does not count toward the quorum.
  */
 export const PROMISED_BEFORE = -1
 
@@ -121,8 +130,8 @@ export const ForwardedRequest = record('ForwardedRequest', {
 })
 
 /**
- * The data of a REVALIDATE from a learner to the leader. `keeps` is true if an existing connection
- * wants to keep its session, and false if a client has reconnected.
+ * The data of a REVALIDATE from a learner to the leader. `keeps` is true if the learner asks about
+ * the session of a client that is still connected, and false if the client has just reconnected.
  */
 export const Revalidate = record('Revalidate', {
   sessionId: long64,
@@ -236,7 +245,8 @@ export class QuorumPacketDecoder extends StreamDecoder<QuorumPacket> {
 }
 
 /**
- * Reads a zxid. A value beyond 2^53 becomes `UNREADABLE_ZXID`, and the caller decides how to react.
+ * Reads a zxid. A value beyond 2^53 does not fit into a number, so `UNREADABLE_ZXID` is returned
+ * for it, and the caller decides how to react.
  */
 function readZxid(buffer: Buffer, at: number): number {
   const value = buffer.readInt32BE(at) * 0x1_0000_0000 + buffer.readUInt32BE(at + 4)

@@ -86,7 +86,10 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Reads a big-endian int. Unlike `readInt32BE`, it does not repeat the bounds check of `take`. */
+/**
+ * Reads a big-endian int. Unlike `readInt32BE`, it does not check the bounds, because the caller
+ * has already checked them with `take`.
+ */
 function intAt(bytes: Uint8Array, at: number): number {
   return (
     ((bytes[at] as number) << 24) |

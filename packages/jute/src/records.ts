@@ -40,7 +40,10 @@ export const Stat = record('Stat', {
 })
 export type Stat = TypeOf<typeof Stat>
 
-/** A client's handshake. Since ZooKeeper 3.4, a `readOnly` byte can follow it and its response. */
+/**
+ * A client's handshake. Since ZooKeeper 3.4, both the request and its response can end with an
+ * additional `readOnly` byte.
+ */
 export const ConnectRequest = record('ConnectRequest', {
   protocolVersion: int,
   lastZxidSeen: long,

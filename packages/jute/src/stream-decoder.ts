@@ -8,21 +8,25 @@ export abstract class StreamDecoder<Unit> {
   /** The buffered chunks. They are concatenated only when enough bytes have arrived. */
   protected pending: Buffer[] = []
   /**
-   * The minimum size of the next unit. Decoding is not attempted until this many bytes are
-   * buffered.
+   * The minimum size of the next frame or packet. Decoding is not attempted until this many bytes
+   * are buffered.
    */
   protected neededBytes = 0
   #pendingBytes = 0
 
-  /** The number of buffered bytes, from an incomplete unit or left over after `onUnit` stopped. */
+  /**
+   * The number of buffered bytes. They belong to an incomplete frame or packet, or were left over
+   * when the callback of `push` stopped the decoding.
+   */
   get pendingBytes(): number {
     return this.#pendingBytes
   }
 
   /**
-   * Calls `onUnit` for each complete unit. The unit's bytes are a view that stays valid. If
-   * `onUnit` returns false, decoding stops and the remaining bytes are kept for the next push.
-   * Throws `JuteError` on malformed input, after which the stream is unusable.
+   * Adds received bytes, and calls `onUnit` for each complete frame or packet. The bytes passed to
+   * `onUnit` are not copied, but stay valid. If `onUnit` returns false, decoding stops and the
+   * remaining bytes are kept for the next push. Throws `JuteError` on malformed input, after which
+   * the stream is unusable.
    */
   push(bytes: Uint8Array, onUnit: (unit: Unit) => boolean | void): void {
     this.keep(bytes)
@@ -51,8 +55,8 @@ export abstract class StreamDecoder<Unit> {
   }
 
   /**
-   * Decodes units from `all` and returns the offset of the first unused byte. May set
-   * `neededBytes`.
+   * Decodes the complete frames or packets in `all`, and returns the offset of the first unused
+   * byte. It may set `neededBytes` to the size of the incomplete frame or packet that follows.
    */
   protected abstract cut(all: Buffer, onUnit: (unit: Unit) => boolean | void): number
 }

@@ -79,7 +79,8 @@ export const CreateSessionTxn = record('CreateSessionTxn', { timeOut: int })
 export type CreateSessionTxn = TypeOf<typeof CreateSessionTxn>
 
 /**
- * Lists the session's ephemeral znodes, which are deleted. Logs from before 3.6 lack this record.
+ * The txn of closeSession. It lists the session's ephemeral znodes, which the txn deletes. Logs
+ * from before ZooKeeper 3.6 lack this record.
  */
 export const CloseSessionTxn = record('CloseSessionTxn', { paths2Delete: vector(ustring) })
 export type CloseSessionTxn = TypeOf<typeof CloseSessionTxn>

@@ -24,7 +24,8 @@ export const long: Type<number> = {
 }
 
 /**
- * A 64-bit integer that is represented as a BigInt. It is used for session IDs, digests and owners.
+ * A 64-bit integer that is represented as a BigInt. It is used for session IDs, digests and
+ * `ephemeralOwner`.
  */
 export const long64: Type<bigint> = {
   name: 'long64',

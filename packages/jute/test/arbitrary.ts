@@ -3,7 +3,10 @@ import fc from 'fast-check'
 import * as jute from '../src/index.ts'
 import type { AnyType } from '../src/index.ts'
 
-/** Some strings start with U+FEFF, which must not be stripped as a byte-order mark. */
+/**
+ * Generates strings. Some start with U+FEFF, to check that decoding does not strip it as a
+ * byte-order mark.
+ */
 const text = fc
   .tuple(fc.constantFrom('', '\ufeff'), fc.string({ unit: 'grapheme', maxLength: 12 }))
   .map(([begin, rest]) => begin + rest)

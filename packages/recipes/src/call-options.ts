@@ -8,15 +8,18 @@ import type { CallOptions, ZooKeeper } from '@baton/client'
 export interface Subject {
   readonly operation: string
   readonly path: string
-  /** True if the call writes, so that its timeout error can report `mayHaveHappened`. */
+  /**
+   * True if the call writes. If such a call times out, its error can have `mayHaveHappened` set,
+   * which means that the server may have applied the write.
+   */
   readonly isWrite?: boolean
 }
 
 /**
  * Runs `work` with a signal that aborts when the caller's signal aborts or the timeout expires. The
  * call then rejects with an `AbortError` or with a `ZooKeeperError` of code `requestTimeout`. If
- * `work` writes, it must wrap its reads in `orAbort`, because any other unanswered request is taken
- * for a write that may have happened.
+ * `work` both reads and writes, it must wrap its reads in `orAbort`. Otherwise an unanswered read
+ * would be reported as a write that the server may have applied.
  */
 export async function withCallOptions<T>(
   zk: ZooKeeper,
@@ -56,8 +59,8 @@ export async function withCallOptions<T>(
 }
 
 /**
- * Waits for `promise`, but rejects as soon as the signal aborts. A later result is passed to
- * `late`.
+ * Waits for `promise`, but rejects as soon as the signal aborts. If `promise` resolves after the
+ * abort, its value is passed to `late`, which can clean it up.
  */
 export function orAbort<T>(
   signal: AbortSignal,

@@ -14,9 +14,9 @@ export interface Waiting<T> {
 }
 
 /**
- * Reads with a watch, and waits for the watch to fire unless `isDone` accepts the value. Returns
- * true if the wait is over. Returns false if the znode changed or the session was lost; the caller
- * should then call it again.
+ * Reads a znode and sets a watch on it. Returns true at once if `isDone` accepts the value.
+ * Otherwise it waits until the watch fires or the session is lost. It then returns false, so that
+ * the caller reads again, unless `isDoneBy` accepts the watch event.
  */
 export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Promise<boolean> {
   const { path, signal, read, isDone } = waiting
@@ -39,7 +39,10 @@ export async function waitForChange<T>(zk: ZooKeeper, waiting: Waiting<T>): Prom
   }
 }
 
-/** Like `waitForChange`, but returns true if the znode does not exist. */
+/**
+ * Returns true if the znode does not exist. Otherwise it waits until the znode changes or the
+ * session is lost, and returns false so that the caller checks again.
+ */
 export function waitForAbsence(zk: ZooKeeper, path: string, signal: AbortSignal): Promise<boolean> {
   const read = (options: ReadOptions): Promise<unknown> => zk.exists(path, options)
   return waitForChange(zk, { path, signal, read, isDone: stat => stat === undefined })

@@ -17,7 +17,7 @@ export interface Counted {
 
 interface Present {
   readonly value: bigint
-  /** The znode's version. It is undefined if the znode does not exist, and the value is then 0. */
+  /** The znode's version, or undefined if the znode does not exist. A missing znode counts as 0. */
   readonly version: number | undefined
 }
 
@@ -79,8 +79,8 @@ export class DistributedAtomicLong {
   }
 
   /**
-   * Replaces the value with `next(value)`, retrying on conflicts. If that is undefined, does
-   * nothing.
+   * Replaces the counter's value with `next(value)`, and retries if another client wrote first. If
+   * `next` returns undefined, the counter stays unchanged.
    */
   #change(
     next: (value: bigint) => bigint | undefined,
@@ -100,7 +100,8 @@ export class DistributedAtomicLong {
   }
 
   /**
-   * Returns false if another client wrote first or the write certainly failed, so a retry is safe.
+   * Writes `value` if the znode still has `version`. Returns false if the write was certainly not
+   * applied, for example because another client wrote first. The caller can then safely retry.
    */
   async #write(value: bigint, version: number | undefined, signal: AbortSignal): Promise<boolean> {
     const data = Buffer.alloc(8)
@@ -119,15 +120,16 @@ export class DistributedAtomicLong {
       if (isOvertaken) return false
       if (!isOutage(this.#zk, error)) throw error
       if (!error.mayHaveHappened) return false
-      // If this check fails too, the outcome stays unknown, so throw the original error.
+      // The reply was lost. If the znode's version is unchanged, the write was not applied. If the
+      // version has changed or cannot be read, the outcome is unknown, so throw the original error.
       if (await this.#isStillAt(version, signal).catch(() => false)) return false
       throw error
     }
   }
 
   /**
-   * True if the znode still has `version` after a sync. The lost write then can no longer be
-   * applied.
+   * True if the znode still has `version` after a sync. This proves that a write whose reply was
+   * lost has not been applied, and never will be.
    */
   async #isStillAt(version: number | undefined, signal: AbortSignal): Promise<boolean> {
     await keepTrying(this.#zk, () => this.#zk.sync(this.#path, { signal }))

@@ -32,7 +32,8 @@ export class DistributedDoubleBarrier {
   async enter(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk
     const ready = join(this.#path, READY)
-    // Use a new name for each call, because an aborted call's znode may be deleted later.
+    // Use a new znode name for each call. The znode of an aborted call is deleted in the
+    // background, and that deletion must not remove the znode of this call.
     const own = join(this.#path, uuid(zk))
     this.#own = own
     const subject = { operation: 'enter', path: this.#path }
@@ -43,12 +44,14 @@ export class DistributedDoubleBarrier {
           signal,
           read: (watched: ReadOptions) => zk.exists(ready, watched),
           isDone: (stat: unknown) => stat !== undefined,
-          // Fast members may already have left and deleted the ready znode.
+          // The creation event is enough to pass the barrier. Reading the `ready` znode again could
+          // miss it, because fast members may already have left and deleted it.
           isDoneBy: (event: WatchedEvent) => event.type === EventType.nodeCreated,
         }
         do {
-          // Recreate our znode if the session was lost, so that the other members count us. If it
-          // already exists, it is ours.
+          // Create our znode on each attempt, because it disappears with a lost session and the
+          // other members must count us. The name is unique, so a znode that already exists is our
+          // own.
           await createIfAbsent(zk, own, null, CreateMode.ephemeral, { signal })
           if ((await this.#members(signal)).length >= this.#memberCount) {
             await createIfAbsent(zk, ready, null, CreateMode.persistent, { signal })
@@ -63,8 +66,9 @@ export class DistributedDoubleBarrier {
   }
 
   /**
-   * Resolves when all members have left. The member with the lowest name waits for the member with
-   * the highest name, and leaves last. The others leave immediately and wait for the lowest.
+   * Resolves when all members have left. The member whose znode name sorts first leaves last; it
+   * watches the member whose name sorts last. Every other member deletes its znode immediately and
+   * waits for the first member to leave.
    */
   leave(options: CallOptions = {}): Promise<void> {
     const zk = this.#zk

@@ -3,8 +3,8 @@
  *
  * It has the guarantees of `InterProcessMutex`, and later readers do not overtake a waiting writer.
  * Inside `writeLock.run`, the read lock is granted immediately and can be kept after the write lock
- * is released. Upgrading deadlocks, so a reader must release its lock before requesting the write
- * lock.
+ * is released. A reader that requests the write lock would wait for itself forever, so it must
+ * release the read lock first.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { CreateMode } from '@baton/client'
@@ -48,7 +48,8 @@ class ReadLock extends QueueLock {
   }
 
   /**
-   * Inside the write lock, this reuses the writer's sequence number, so no writer gets in between.
+   * Acquires the read lock. If the caller holds the write lock, the reader's znode gets the same
+   * sequence number as the writer's znode, so that no other writer can be queued between them.
    */
   override async acquire(options: CallOptions = {}): Promise<Lease> {
     const writer = this.#writeLock.outer
@@ -59,7 +60,8 @@ class ReadLock extends QueueLock {
     const queue = { ...this.queue, name: READ + number, mode: CreateMode.ephemeral }
     const lease = await this.enqueue({ ...queue, predecessor: () => undefined }, options)
     try {
-      // If the writer's session expired meanwhile, another writer may now hold the lock.
+      // Check the write lock again. If its session expired while the reader's znode was being
+      // created, another writer may now hold the lock.
       writer.assertHeld()
       return lease
     } catch (error) {

@@ -2,8 +2,8 @@
  * A semaphore with at most `leasesMax` holders at a time (Curator `InterProcessSemaphoreV2`). All
  * programs that use the same path must pass the same `leasesMax`.
  *
- * Ordering and release work as for `InterProcessMutex`. As there, a holder that pauses for too long
- * can lose its lease without noticing.
+ * Leases are granted in request order, and the lease of a holder that dies is released when its
+ * session expires. A holder that pauses for too long can lose its lease without noticing.
  */
 import { orAbsent } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'

@@ -22,7 +22,9 @@ export async function keepTrying<T>(zk: ZooKeeper, ask: () => Promise<T>): Promi
   }
 }
 
-/** Like `keepTrying`, but returns undefined if the znode does not exist. */
+/**
+ * Retries `ask` after a lost connection or session. Returns undefined if the znode does not exist.
+ */
 export function ifThere<T>(zk: ZooKeeper, ask: () => Promise<T>): Promise<T | undefined> {
   return keepTrying(zk, () => orAbsent(ask()))
 }

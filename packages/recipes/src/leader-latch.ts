@@ -61,7 +61,8 @@ export class LeaderLatch {
   }
 
   /**
-   * Resolves with the lease when this latch becomes the leader. Rejects if it fails or is closed.
+   * Resolves with the lease when this latch becomes the leader. Rejects if the latch is closed or
+   * stops with an error before that.
    */
   untilLeader(options: CallOptions = {}): Promise<Lease> {
     const subject = { operation: 'untilLeader', path: this.#queue.directory }

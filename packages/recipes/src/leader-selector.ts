@@ -19,7 +19,10 @@ import type { WaitQueue } from './wait-queue.ts'
 export interface LeaderSelectorOptions {
   /** The ID that other participants see. Default: an empty string. */
   readonly id?: string
-  /** If true, rejoins the election after each leadership. By default, it leads only once. */
+  /**
+   * If true, the selector rejoins the election each time its leadership ends. By default, it leads
+   * only once.
+   */
   readonly autoRequeue?: boolean
 }
 
@@ -70,7 +73,8 @@ export class LeaderSelector {
   }
 
   /**
-   * Leaves the election. If the function is running, aborts its lease's signal and waits for it.
+   * Leaves the election. If this selector is the leader, it aborts the signal of its lease and
+   * waits for the leader's function to return.
    */
   async close(): Promise<void> {
     this.#lease?.requestRelease()

@@ -3,9 +3,9 @@
  *
  * **A lease can be lost.** A process that pauses for longer than its session timeout resumes
  * believing that it holds the lock, while another process holds it. `signal` and `isHeld` report
- * the loss as early as this process can know. Only the store that the holder writes to can be
- * certain, by checking `fencingToken`. The token grows with every holder, so the store must reject
- * a token that is lower than the highest it has seen.
+ * the loss as early as this process can know, which may be after a write. To be safe, send
+ * `fencingToken` with each write to external storage. The token grows with every holder, so the
+ * storage must reject a token that is lower than the highest it has seen.
  */
 import { EventType } from '@baton/client'
 import type { WatchedEvent, ZooKeeper } from '@baton/client'
@@ -30,7 +30,9 @@ export class Lease {
     hold.count += 1
   }
 
-  /** Aborts as soon as another process may hold the lock. */
+  /**
+   * A signal that aborts as soon as this lease may be lost, so another process may hold the lock.
+   */
   get signal(): AbortSignal {
     return this.#hold.lost.signal
   }
@@ -69,7 +71,7 @@ export class Lease {
       throw new Error(`${this.path} may be lost, so a nested lock cannot be acquired`)
   }
 
-  /** @internal Asks the holder to stop. */
+  /** @internal Aborts the lease's `signal`, which asks the holder to stop and release the lease. */
   requestRelease(): void {
     this.#hold.lost.abort(new Error(`${this.path} should be released`))
   }
@@ -82,9 +84,9 @@ export class Lease {
 }
 
 /**
- * The znode behind one or more leases. It is watched from the moment the lock is acquired, because
- * an operator can delete it, which passes the lock to the next waiter. Setting the watch costs one
- * read, which `acquire` does not wait for.
+ * The lock znode that one or more leases share. It is watched from the moment the lock is acquired,
+ * because an operator can delete it, which passes the lock to the next waiter. Setting the watch
+ * costs one read, which `acquire` does not wait for.
  */
 export class Hold {
   readonly own: OwnZnode

@@ -82,8 +82,8 @@ export class LiveConfiguration<T> {
   }
 
   /**
-   * Applies the znode's data. If the znode is absent (`data` is undefined), `initial` applies
-   * again.
+   * Updates the configuration from the znode's data. If the znode does not exist (`data` is
+   * undefined), the configuration reverts to the `initial` value.
    */
   #read(data: Data | undefined): void {
     try {

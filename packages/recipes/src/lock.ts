@@ -1,4 +1,4 @@
-/** The code that all locks based on a queue of znodes share. */
+/** The code shared by all locks whose waiters form a queue of znodes. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { checkOptions } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -12,7 +12,10 @@ export interface LockOptions {
   readonly data?: Data
 }
 
-/** Validates the options and returns the data for the holder's znode. `subject` is for errors. */
+/**
+ * Validates the options and returns the data for the holder's znode. `subject` names the lock in
+ * error messages.
+ */
 export function dataOf(subject: string, options: LockOptions | undefined): Data {
   checkOptions(subject, options, { data: true })
   return options?.data ?? null
@@ -45,9 +48,9 @@ export class QueueLock implements InterProcessLock {
   }
 
   /**
-   * Waits for the lock. It is re-entrant inside `run` of the same object, where it is granted
-   * immediately. If the outer lease has been lost, it rejects instead of queueing, because it could
-   * wait forever behind its own znode.
+   * Waits for the lock. The lock is re-entrant: code that is called from this object's `run` method
+   * gets it immediately. If the lease of that `run` call has been lost, this method rejects instead
+   * of queueing, because it could wait forever behind the znode of the lost lease.
    */
   async acquire(options: CallOptions = {}): Promise<Lease> {
     const { outer } = this

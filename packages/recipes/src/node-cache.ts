@@ -1,5 +1,6 @@
 /**
- * Keeps one znode's data up to date in memory (Curator `NodeCache`), with `TreeCache`'s guarantees.
+ * Keeps one znode's data up to date in memory (Curator `NodeCache`). It has the same guarantees as
+ * `TreeCache`.
  */
 import type { CallOptions, ZooKeeper } from '@baton/client'
 import { checkListener } from './report.ts'

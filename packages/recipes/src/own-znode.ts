@@ -10,8 +10,9 @@ import type { CallOptions, CreateOptions, Data, Stat, ZooKeeper } from '@baton/c
 import { isOutage, keepTrying } from './keep-trying.ts'
 
 /**
- * The data of a znode for which the caller gave none. It must be empty instead of null: Curator's
- * queue treats null as no item, and its group and shared value fail on null for all members.
+ * The data of a znode for which the caller gave no data. It must be empty instead of null, because
+ * Curator's queue treats null as no item, and null makes Curator's `GroupMember` and `SharedValue`
+ * fail in every Java program that uses the same path.
  */
 export const NO_DATA: Uint8Array = new Uint8Array()
 
@@ -50,8 +51,9 @@ export async function createOwn(zk: ZooKeeper, request: OwnZnodeRequest): Promis
 }
 
 /**
- * Looks for the znode of a create whose reply was lost. After the sync, a missing znode will never
- * appear, because the servers ignore the old connection once the session has used a new one.
+ * Looks for the znode of a create request whose reply was lost. If the znode is missing after a
+ * sync, it will never appear, because the servers ignore requests from the old connection once the
+ * session has moved to a new connection.
  */
 async function findOwn(
   zk: ZooKeeper,
@@ -85,7 +87,8 @@ export async function createWithParents(
     try {
       return await zk.create2(path, data ?? NO_DATA, { ...options, mode })
     } catch (error) {
-      // If the root is missing, the chroot does not exist. The user has to create it.
+      // Do not try to create the root. If it is missing, the client's chroot path does not exist,
+      // and the user has to create it.
       if (!isCode(error, 'noNode') || parentOf(path) === '/') throw error
     }
     await createIfAbsent(zk, parentOf(path), null, CreateMode.container, options)
@@ -93,8 +96,8 @@ export async function createWithParents(
 }
 
 /**
- * Like `createWithParents`, but retries through outages. Returns false if the znode already exists,
- * possibly because of an earlier attempt whose reply was lost.
+ * Creates a znode and its missing parents, retrying after a lost connection or session. Returns
+ * false if the znode already exists, possibly because of an earlier attempt whose reply was lost.
  */
 export function createIfAbsent(
   zk: ZooKeeper,

@@ -32,7 +32,10 @@ export class PathChildrenCache {
     return this.#tree.childrenOf(this.#path)
   }
 
-  /** Calls `listener` after each later change of a child. Returns a function that removes it. */
+  /**
+   * Calls `listener` after each later change of a child. Returns a function that removes the
+   * listener.
+   */
   onChange(listener: Listener<[CacheEvent]>): () => void {
     checkListener(listener)
     return this.#tree.onChange(event => {
@@ -40,7 +43,10 @@ export class PathChildrenCache {
     })
   }
 
-  /** Calls `listener` once after each batch of changes. Returns a function that removes it. */
+  /**
+   * Calls `listener` once after each batch of changes. Returns a function that removes the
+   * listener.
+   */
   onSettled(listener: Listener<[]>): () => void {
     return this.#tree.onSettled(listener)
   }

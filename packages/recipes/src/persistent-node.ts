@@ -2,7 +2,8 @@
  * Keeps a znode in existence until it is closed (Curator `PersistentNode`). The znode is recreated
  * with the latest data after a session loss or a deletion.
  *
- * It can be absent for a moment. If another program uses the same path, the two share the znode.
+ * The znode can be absent for a moment before it is recreated. If another program uses the same
+ * path, both programs share one znode.
  */
 import { checkOptions, CreateMode, isCode } from '@baton/client'
 import type { CallOptions, Data, ZooKeeper } from '@baton/client'
@@ -89,8 +90,8 @@ export class PersistentNode {
   }
 
   /**
-   * Creates the znode. If it already exists, perhaps from our previous session, updates its data.
-   * The caller then watches it and recreates it when it is deleted.
+   * Creates the znode. If it already exists, perhaps from our previous session, this updates its
+   * data. The caller then watches the znode and recreates it when it is deleted.
    */
   async #make(): Promise<void> {
     const zk = this.#zk
@@ -98,7 +99,8 @@ export class PersistentNode {
       const data = this.#data
       try {
         await createWithParents(zk, this.path, data, this.#mode)
-        // `setData` may have been called while the parents were being created.
+        // `setData` may have changed the data while the parents were being created. In that case,
+        // loop again to write the new data.
         if (data === this.#data) return
       } catch (error) {
         if (isCode(error, 'nodeExists')) {

@@ -35,7 +35,8 @@ export interface FoundInstance<T = unknown> extends ServiceInstance<T> {
 }
 
 /**
- * The allowed fields. They include Java's fields, so that a found instance can be registered again.
+ * The fields that `register` accepts. They include the fields that only Curator sets, so that an
+ * instance that was found by a lookup can be passed to `register` unchanged.
  */
 const INSTANCE = {
   ...{ name: true, id: true, address: true, port: true, sslPort: true, payload: true },

@@ -12,7 +12,10 @@ export class SessionGuard {
   readonly #losses = new Set<() => void>()
   #cancel: Cancel = () => {}
 
-  /** Returns the client's guard, so that all of its leases share one timer. */
+  /**
+   * Returns the one `SessionGuard` of this client, so that all of the client's leases share a
+   * timer.
+   */
   static of(zk: ZooKeeper): SessionGuard {
     const known = SessionGuard.#guards.get(zk)
     if (known !== undefined) return known

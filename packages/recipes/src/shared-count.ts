@@ -31,7 +31,10 @@ export class SharedCount {
     return this.#value.setValue(bytesOf(count), options)
   }
 
-  /** Sets the count, unless it has changed since `seen` was read. Returns false in that case. */
+  /**
+   * Sets the count only if it has not changed since `seen` was read. Returns false if it has
+   * changed.
+   */
   trySetCount(
     seen: VersionedValue<number>,
     count: number,

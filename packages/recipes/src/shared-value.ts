@@ -61,7 +61,10 @@ export class SharedValue {
     await this.#zk.setData(this.#path, value ?? NO_DATA, options)
   }
 
-  /** Sets the value, unless it has changed since `seen` was read. Returns false in that case. */
+  /**
+   * Sets the value only if it has not changed since `seen` was read. Returns false if it has
+   * changed.
+   */
   async trySetValue(
     seen: VersionedValue<unknown>,
     value: Data,
@@ -69,7 +72,8 @@ export class SharedValue {
   ): Promise<boolean> {
     const [zk, path, { version }] = [this.#zk, this.#path, seen]
     try {
-      // Do not pass -1 to `setData`, because the servers take it to mean any version.
+      // The caller saw no znode, so create it. Passing the version `ABSENT` (-1) to `setData` would
+      // be wrong, because the servers take -1 to mean any version.
       if (version === ABSENT) {
         await createWithParents(zk, path, value, CreateMode.persistent, options)
       } else await zk.setData(path, value ?? NO_DATA, { ...options, version })

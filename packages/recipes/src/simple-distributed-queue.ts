@@ -90,9 +90,10 @@ export class SimpleDistributedQueue {
   }
 
   /**
-   * Claims an item by deleting it. If a reply was lost and the item is gone, this client may have
-   * deleted it, so the claim succeeds: a duplicate is better than a lost item. For the same reason,
-   * the claim cannot be aborted.
+   * Claims an item by deleting its znode. If the reply is lost and a retry finds the znode gone,
+   * this client may have deleted it. The claim then counts as successful, because delivering an
+   * item twice is better than losing it. The claim cannot be aborted, because that could lose the
+   * item too.
    */
   async #claim(path: string): Promise<boolean> {
     let mayBeOurs = false

@@ -18,7 +18,7 @@ export class Task {
     return this.#ends.signal.aborted
   }
 
-  /** Aborts, with the reason, when the task has failed or has been closed. */
+  /** A signal that aborts when the task has failed or has been closed. Its `reason` says why. */
   get failure(): AbortSignal {
     return this.#failure.signal
   }

@@ -58,7 +58,9 @@ export class TreeCache {
   readonly #reading = new Set<string>()
   readonly #ends = new AbortController()
   #waiting: { readonly resolve: () => void; readonly reject: (error: unknown) => void }[] = []
-  /** The error that stopped the cache because the client has ended permanently. */
+  /**
+   * The error that stopped the cache. It is set when the client has ended and will not reconnect.
+   */
   #failure: unknown
   /**
    * The read error for each znode that could not be read. The znode's next change causes a retry.
@@ -130,7 +132,10 @@ export class TreeCache {
     return this.#listeners.add(listener)
   }
 
-  /** Calls `listener` once after each batch of changes. Returns a function that removes it. */
+  /**
+   * Calls `listener` once after each batch of changes. Returns a function that removes the
+   * listener.
+   */
   onSettled(listener: Listener<[]>): () => void {
     return this.#settledListeners.add(listener)
   }
@@ -194,8 +199,8 @@ export class TreeCache {
   }
 
   /**
-   * Handles a failed read. A znode without read permission is omitted; an ended client stops the
-   * cache.
+   * Handles a failed read. A znode that the client may not read is left out of the cache. If the
+   * client has ended and will not reconnect, the cache stops.
    */
   #onFailure(path: string, error: unknown): void {
     if (this.#ends.signal.aborted) return
@@ -222,7 +227,8 @@ export class TreeCache {
     if (this.#ends.signal.aborted) return
     this.#unread.delete(path)
     if (found === undefined) return this.#onAbsent(path)
-    // The parent's child list may have been read in the meantime and no longer contain this znode.
+    // Discard the result if the znode no longer belongs in the cache. That happens if its parent
+    // was read again in the meantime and no longer lists it as a child.
     if (!this.#isWanted(path)) return this.#zk.unwatch(path, this.#watch)
     const [{ data, stat }, listed] = found
     this.#keep({ path, data, stat })
@@ -231,7 +237,8 @@ export class TreeCache {
 
   /**
    * Handles a znode that does not exist. Its parent is read again, because the cached child list
-   * may be outdated. For the root, it sets a watch that fires when the root is created.
+   * may be outdated. If the missing znode is the root of the cache, a watch is set for its
+   * creation.
    */
   async #onAbsent(path: string): Promise<void> {
     this.#drop(path)

@@ -22,7 +22,8 @@ export interface WaitQueue {
   /** Sorts the znode names into queue order. */
   sorted(children: readonly string[]): readonly string[]
   /**
-   * Returns the znode that the waiter at index `at` must wait for, or undefined if it has the lock.
+   * Returns the name of the znode that the waiter at index `at` must wait for. Returns undefined if
+   * that waiter has the lock.
    */
   predecessor(names: readonly string[], at: number): string | undefined
 }
@@ -34,7 +35,8 @@ export function fifoQueue(directory: string, name: string, data: Data): WaitQueu
 }
 
 /**
- * Sorts children by the text after one of `names`. Other children are sorted by their full name.
+ * Sorts znode names by their sequence number, which is the text after one of the markers in
+ * `names`, such as `lock-`. A znode name without such a marker is compared as a whole.
  */
 export function sortByNumber(names: readonly string[], children: readonly string[]): string[] {
   const key = (child: string): string => {
@@ -59,7 +61,7 @@ export async function acquireInQueue(
   for (;;) {
     const leave = (own: OwnZnode): void => deleteInBackground(zk, own)
     const creating = createOwn(zk, queue)
-    // Send the list request right after the create, so that both need only one round trip.
+    // Send getChildren without waiting for the reply to the create, to save one round trip.
     const first = zk.getChildren(queue.directory, { signal }).catch(() => undefined)
     const own = await orAbort(signal, creating, leave)
     try {
@@ -74,7 +76,8 @@ export async function acquireInQueue(
 }
 
 /**
- * Waits for the lock. Returns false if our znode expired or was deleted, so a new znode is needed.
+ * Waits until our znode has the lock. Returns false if the znode was deleted or its session
+ * expired; the caller must then queue again with a new znode.
  */
 async function waitForPredecessors(
   zk: ZooKeeper,
@@ -92,8 +95,8 @@ async function waitForPredecessors(
     const at = names.indexOf(own.name)
     const predecessor = queue.predecessor(names, at)
     if (predecessor === undefined) return true
-    // List the queue again after this wait. Our znode may have been deleted in the meantime, and
-    // then the next waiter has the lock.
+    // When the predecessor is gone, list the queue again instead of assuming that we have the lock.
+    // Our own znode may have been deleted in the meantime, and then the next waiter has the lock.
     await waitForChange(zk, {
       ...{ path: join(directory, predecessor), signal },
       read: options => orAbsent(zk.getData(join(directory, predecessor), options)),
@@ -113,7 +116,7 @@ export function deleteInBackground(zk: ZooKeeper, { path }: { readonly path: str
   removeOwn(zk, path).catch((error: unknown) => report(zk, `deleting ${path}`, error))
 }
 
-/** Releases an unused lease without waiting, which could take long during an outage. */
+/** Releases an unused lease in the background, because a release can take long during an outage. */
 export function releaseInBackground(zk: ZooKeeper, lease: Lease): void {
   lease.release().catch((error: unknown) => report(zk, `deleting ${lease.path}`, error))
 }

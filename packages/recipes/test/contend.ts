@@ -9,7 +9,10 @@ import {
 
 const alone = kinds => kinds.length <= 1
 
-/** For each lock type: which holders may coexist, how to create it, and the znodes that remain. */
+/**
+ * For each lock type: which holders may coexist, how to create the lock, and which znodes are
+ * expected to remain after a test.
+ */
 export const LOCKS = {
   InterProcessMutex: {
     isAllowed: alone,

@@ -170,7 +170,8 @@ export class Holders {
       if (!this.#isAllowed(kinds)) this.problems.push(`together: ${kinds}`)
       await wait(20)
     }
-    // Remove the entry first, because the next holder may start before the release is answered.
+    // Stop counting this program as a holder before the release, because the next holder may start
+    // before the server's reply to the release arrives.
     this.#held.delete(entry)
     await lease.release()
   }

@@ -32,14 +32,17 @@ export class EditLogTailer {
   }
 
   /**
-   * Applies the ops that the active NameNode has planned itself. The simulation hooks this method
-   * to distinguish them from ops that were read from the journal.
+   * Applies the ops that this NameNode has created itself while it is active. The simulation tests
+   * intercept this method to distinguish such ops from ops that were read from the journal.
    */
   apply(ops: readonly EditLogOp[]): void {
     for (const op of ops) this.namespace.apply(op)
   }
 
-  /** Continues tailing after `lastTxid`. The edits up to it were already applied with `apply`. */
+  /**
+   * Makes the next read from the journal start after `lastTxid`. The NameNode has already applied
+   * the edits up to that txid while it was active.
+   */
   resumeAfter(lastTxid: number): void {
     this.#lastTxid = lastTxid
   }

@@ -18,13 +18,16 @@ import type { Logger } from '@baton/runtime'
 import { encodeEditLogOp, LAYOUT_VERSION, type EditLogOp } from './core/edit-log-op.ts'
 
 export interface EditLogWriterOptions {
-  /** A journal that has been recovered. The writer takes ownership of it. */
+  /**
+   * The journal client, on which segment recovery has completed. The writer takes ownership of it.
+   */
   readonly journal: QuorumJournal
   readonly logger: Logger
   /** A segment is rolled when it reaches this number of txns. */
   readonly segmentTxnsMax: number
   /**
-   * New edits are refused while this many bytes are queued, because the queue is sent as one batch.
+   * The size limit for queued edits. New edits are refused at this limit, because the whole queue
+   * is sent to the JournalNodes as one batch.
    */
   readonly batchBytesMax: number
   /** Called once, on the first failure. No edit is acknowledged afterwards. */
@@ -111,7 +114,8 @@ export class EditLogWriter {
   }
 
   /**
-   * Queues ops in the order of the calls. If `ops` is empty, it returns the previously logged edit.
+   * Assigns txids to `ops` and queues them for the JournalNodes, in the order of the calls. If
+   * `ops` is empty, it returns the result of the previous edit.
    */
   log(ops: readonly EditLogOp[]): Logged {
     if (this.#failure !== undefined) {

@@ -35,8 +35,8 @@ export class JournalFollower {
     const { shared, tailer } = this.#options
     const reader = shared.open()
     try {
-      // Read the finalized segments even if the edit cache has everything, because this call also
-      // checks that the journal is formatted.
+      // Read the finalized segments first, even if the JournalNodes' edit cache could supply all
+      // edits, because this read also checks that the journal is formatted.
       await tailer.readFinalized(reader)
       await tailer.catchUp(reader)
     } finally {

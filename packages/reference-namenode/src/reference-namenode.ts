@@ -65,8 +65,8 @@ export interface ReferenceNameNodeOptions {
   readonly nameserviceId: string
   readonly namenodeId: string
   /**
-   * The only user who may request health checks and transitions. If absent, any user may. The
-   * NameNode also calls the JournalNodes as this user.
+   * The only user who may request health checks and transitions. If absent, all users may request
+   * them. The NameNode also calls the JournalNodes as this user.
    */
   readonly superuser?: string
   /** If true, the NameNode starts in safe mode. Call `setSafeMode` to leave it. */
@@ -82,8 +82,8 @@ export interface ReferenceNameNodeOptions {
    */
   readonly updateCommittedTxid?: boolean
   /**
-   * Starts the web server for `/jmx` if `dfs.namenode.http-address` is set. If absent, there is
-   * none.
+   * The function that starts the web server for `/jmx`, if `dfs.namenode.http-address` is set.
+   * Without this function, the NameNode has no web server.
    */
   readonly startHttp?: StartHttp
 }
@@ -190,7 +190,8 @@ export class ReferenceNameNode {
   }
 
   /**
-   * Shuts down. If the JournalNodes respond in time, it first flushes and finalizes the segment.
+   * Shuts the NameNode down. An active NameNode first flushes its edits and finalizes the open
+   * segment, provided that the JournalNodes respond in time.
    */
   async stop(): Promise<void> {
     const { clock } = this.#options.runtime
@@ -300,7 +301,8 @@ export class ReferenceNameNode {
   }
 
   /**
-   * Applies an edit in memory immediately, as HDFS does. Acknowledge it only after `safe` resolves.
+   * Logs an edit and applies it in memory immediately, as HDFS does. The caller must not
+   * acknowledge the edit to the client before the returned `safe` promise has resolved.
    */
   #log(operation: EditOperation): Logged {
     throwIf(refuseNamespaceCall(this.#facts, 'WRITE'))
@@ -382,14 +384,16 @@ export class ReferenceNameNode {
   async #listenForWeb(): Promise<void> {
     const { conf, nameserviceId, namenodeId, startHttp } = this.#options
     const key = effectiveKey(conf, 'dfs.namenode.http-address', nameserviceId, namenodeId)
-    // Do not use Hadoop's default port, because several reference NameNodes can run on one host.
+    // Start the web server only if its address is configured explicitly. Hadoop's default port
+    // would collide when several reference NameNodes run on one host.
     if (startHttp === undefined || conf.sourceOf(key) === 'default') return
     const address = httpAddress(conf, nameserviceId, namenodeId)
     try {
       this.#web = await startHttp(address, async target => answerWeb(this.#info, target))
     } catch (error) {
       if (!(error instanceof NetworkError)) throw error
-      // The web port is optional, and another NameNode on this host may already be using it.
+      // Only warn, because the web server is optional and another NameNode on this host may already
+      // be using the port.
       const why = conf.describe(key, `the web server was not started: ${error.message}`)
       this.#logger.warn({ code: error.code }, why)
     }

@@ -21,7 +21,7 @@ export interface SharedJournalOptions extends Identity {
   readonly conf: Configuration
   /** The user as whom to call the JournalNodes. */
   readonly user: string
-  /** See `ReferenceNameNodeOptions`. */
+  /** Whether the writer sends the committed txid to the JournalNodes immediately. Default: true. */
   readonly updateCommittedTxid?: boolean | undefined
 }
 

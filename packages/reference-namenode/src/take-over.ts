@@ -11,7 +11,7 @@ import type { SharedJournal } from './shared-journal.ts'
 
 export interface TakeOverOptions {
   readonly shared: SharedJournal
-  /** The takeover applies all edits of the journal to this tailer. */
+  /** The tailer with which the takeover reads and applies the remaining edits in the journal. */
   readonly tailer: EditLogTailer
   readonly logger: Logger
   readonly segmentTxnsMax: number
@@ -23,7 +23,10 @@ export class TakeOver {
   readonly #options: TakeOverOptions
   readonly #journal: QuorumJournal
   #writer: EditLogWriter | undefined
-  /** True if a JournalNode returned and requested a roll before the writer was ready. */
+  /**
+   * True if a JournalNode came back before the writer was ready. The writer must then roll the
+   * segment, because that JournalNode can rejoin only in a new segment.
+   */
   #isRollDue = false
 
   constructor(options: TakeOverOptions) {

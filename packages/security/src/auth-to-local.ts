@@ -25,7 +25,10 @@ interface Rule {
 export interface AuthToLocalOptions {
   readonly rules: string
   readonly defaultRealm: string
-  /** If false, a short name may contain `/` and `@`, and an unmatched principal is its own name. */
+  /**
+   * If false, a short name may contain `/` and `@`, and a principal that matches no rule is
+   * returned unchanged. If true, both cases are errors.
+   */
   readonly isStrict: boolean
 }
 

@@ -151,7 +151,10 @@ interface DigestFields {
   readonly nonce: string
   readonly cnonce: string
   readonly uri: string
-  /** The authorization ID. It is part of the digest, but a client always acts as `username`. */
+  /**
+   * The SASL authorization ID. It only enters the digest; the client is always logged in as
+   * `username`.
+   */
   readonly authzid: string | undefined
 }
 

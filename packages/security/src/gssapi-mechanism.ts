@@ -8,8 +8,8 @@ import { saslFailure } from './sasl-error.ts'
 export type Protection = 'authentication' | 'integrity' | 'privacy'
 
 /**
- * The bits for the security layers, in the first byte of the server's offer and the client's
- * choice.
+ * The bit that stands for each protection level (RFC 4752 calls them security layers). The bits are
+ * sent in the first byte of the server's offer and of the client's choice.
  */
 const LAYER: Readonly<Record<Protection, number>> = {
   authentication: 1,
@@ -86,8 +86,8 @@ export class GssapiAcceptor {
   }
 
   /**
-   * Returns the next challenge, or an empty array at the end. Rejects with `GssError` or
-   * `SaslError`.
+   * Handles the client's token and returns the next challenge, or an empty array when the login is
+   * complete. Rejects with `GssError` or `SaslError`.
    */
   async evaluate(token: Uint8Array): Promise<Uint8Array> {
     if (!this.#context.isEstablished) {

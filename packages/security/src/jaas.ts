@@ -63,7 +63,8 @@ function readable(text: string, name: string): string {
 export class JaasFile {
   readonly #name: string
   /**
-   * This is a private field so that logging the object cannot reveal the passwords in the options.
+   * The login modules of each section. The field is private so that logging this object cannot
+   * reveal the passwords in the modules' options.
    */
   readonly #sections = new Map<string, readonly Module[]>()
 
@@ -177,7 +178,10 @@ export class JaasFile {
   }
 }
 
-/** Describes an unexpected token. A word is not quoted, because it might be a password. */
+/**
+ * Describes an unexpected token for an error message. Only punctuation is shown, because any other
+ * token might be a password.
+ */
 function describeToken({ kind, text }: Token): string {
   return kind === 'sign' ? `"${text}"` : 'a word'
 }

@@ -1,7 +1,8 @@
 /**
- * Fetches the tickets of one principal with its keytab, and keeps them in an in-memory cache. MIT's
- * own renewal would contact the KDC during a login, and would empty the cache before refilling it.
- * Instead, this class fills a new cache and switches to it when it is complete.
+ * Fetches the tickets of one principal with its keytab, and keeps them in an in-memory cache. The
+ * automatic renewal of MIT Kerberos is not used, because it contacts the KDC during a login and
+ * empties the cache before refilling it. Instead, this class fills a new cache and switches to it
+ * when it is complete.
  */
 import { GssError } from './gssapi.ts'
 import type { KeytabCredential, RenewedTickets } from './gssapi.ts'
@@ -71,7 +72,8 @@ export class KeytabTickets {
     const { keytab, principal } = this.#from
     this.#count += 1
     for (const service of this.#cache?.services ?? []) this.#wanted.add(service)
-    // Cache names are global to the process, which may use two keytabs for the same principal.
+    // Include the keytab in the cache name. Cache names are global to the process, which may use
+    // two keytabs for the same principal.
     const name = `MEMORY:baton-${this.#count}-${principal}-${keytab}`
     const cache = { name, services: new Set<string>() }
     try {

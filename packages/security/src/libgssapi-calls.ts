@@ -43,7 +43,10 @@ export class Calls {
   readonly native: Functions
   readonly #threads: Semaphore
   #callCount = 0
-  /** The latest "KDC unreachable" error, and the number of calls that had been queued by then. */
+  /**
+   * The latest "KDC unreachable" error, and the number of the last call that was queued when it
+   * occurred. Queued calls up to that number fail with this error without contacting the KDC.
+   */
   #kdcFailure: { readonly error: GssError; readonly callCount: number } | undefined
 
   constructor(native: Functions, threads: Semaphore) {
@@ -92,8 +95,8 @@ export class Calls {
   }
 
   /**
-   * Imports a name, passes it to `use`, and releases it. Undefined becomes GSS_C_NO_NAME (any
-   * name).
+   * Converts `name` to a GSSAPI name, passes the result to `use`, and then frees it. If `name` is
+   * undefined, `use` gets GSS_C_NO_NAME, which stands for any name.
    */
   async withName<T>(name: string | undefined, use: (name: Pointer) => Promise<T>): Promise<T> {
     const imported = name === undefined ? null : this.importName(name)
@@ -134,8 +137,8 @@ export class Calls {
   /** Returns the Kerberos error text for a status, or the generic GSSAPI text if there is none. */
   #statusText(major: number, minor: number): string {
     if ((major & ERROR_MASK) === 0) return 'a message is missing, replayed or out of order'
-    // Kerberos reports a missing key in the minor status. Without a minor status, the error comes
-    // from the GSSAPI layer, which has no credential for the peer's mechanism.
+    // When Kerberos itself lacks a key, it sets a minor status. "No credential" without a minor
+    // status therefore means that the peer used a mechanism other than Kerberos.
     if ((major & ROUTINE_ERROR_MASK) === NO_CREDENTIAL && minor === 0) return OTHER_MECHANISM
     const said = this.#display(minor, MECHANISM_STATUS)
     return said === 'Success' ? this.#display(major, GSSAPI_STATUS) : said
@@ -154,9 +157,9 @@ export interface Acquired {
 }
 
 /**
- * Acquires a credential for `name`, or for any principal in the store if `name` is null. The
- * mechanisms are listed explicitly, because the library would otherwise enable every mechanism that
- * is installed on the host, including NTLM.
+ * Acquires a credential for `name`, or for any principal in the keytab or ticket cache if `name` is
+ * null. The mechanisms are listed explicitly, because the library would otherwise enable every
+ * mechanism that is installed on the host, including NTLM.
  */
 export async function acquireCredential(
   calls: Calls,

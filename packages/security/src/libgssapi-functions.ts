@@ -4,9 +4,12 @@ import type { LibraryHandle } from 'koffi'
 import { GssError } from './gssapi.ts'
 
 const LIBRARY = 'libgssapi_krb5.so.2'
-/** `libgssapi_krb5` depends on this library, so both are installed together. */
+/** The Kerberos library. It is always installed with `libgssapi_krb5`, which depends on it. */
 const KRB5_LIBRARY = 'libkrb5.so.3'
-/** The C library's DNS resolver may need a larger stack than koffi's default of 128 KiB. */
+/**
+ * The stack size for library calls on worker threads. The FFI package koffi defaults to 128 KiB,
+ * which may be too small for the C library's DNS resolver.
+ */
 const THREAD_STACK_BYTES = 1024 * 1024
 
 /** The layout of the C struct `gss_OID_desc`. */

@@ -178,7 +178,8 @@ class LibContext implements SecurityContext {
   }
 
   /**
-   * Returns the context handle. Throws if the connection closed and released it in the meantime.
+   * Returns the GSSAPI context handle. Throws if the context has already been released, which
+   * happens when its connection closes.
    */
   #handle(): Pointer {
     if (this.#isReleased) throw new GssError('the connection has ended', false)
@@ -186,8 +187,8 @@ class LibContext implements SecurityContext {
   }
 
   /**
-   * Releases the context. If a step is running on another thread, the memory is freed after it
-   * ends.
+   * Releases the context. If a handshake step is running on another thread, the memory is freed
+   * when that step has finished.
    */
   release(): void {
     if (this.#isReleased) return
@@ -224,7 +225,10 @@ class Initiating implements Side {
     return [isDone, answer]
   }
 
-  /** Runs the first step. If all tickets have expired, it renews them and tries once more. */
+  /**
+   * Runs the client's first handshake step. If all tickets have expired, it renews them and tries
+   * once more.
+   */
   async #begin(context: [Pointer]): ReturnType<typeof initiatorStep> {
     this.#target = this.#calls.importName(this.#service)
     const tickets = this.#tickets

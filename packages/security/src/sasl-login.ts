@@ -24,7 +24,8 @@ export class GssapiLogin implements SaslLogin {
   }
 
   async evaluate(challenge?: Uint8Array): Promise<Uint8Array | undefined> {
-    // The client has sent its choice of protection, so the server's reply contains no challenge.
+    // The client's choice of protection is its last token. If that has been sent, the login is
+    // complete, and the server's reply contains no challenge.
     if (this.#mechanism.protection !== undefined) return undefined
     if (challenge?.length === 0) throw saslNotConfigured()
     return this.#mechanism.evaluate(challenge)

@@ -18,7 +18,10 @@ export function textOfFile(bytes: Uint8Array): string {
   }
 }
 
-/** Returns already decoded text. Throws `RangeError` if NUL or U+FFFD reveals a wrong encoding. */
+/**
+ * Checks text that was decoded elsewhere, and returns it unchanged. Throws `RangeError` if it
+ * contains NUL or U+FFFD, which indicate that the file was not in UTF-8.
+ */
 export function plainText(text: string): string {
   if (/[\0\ufffd]/.test(text)) throw new RangeError(NOT_UTF8)
   return text

@@ -27,7 +27,9 @@ export class TicketKeeper {
   #cancel = (): void => {}
   #lifeMs = 0
   #endsMs = 0
-  /** The last message about a failed renewal, which is not logged again. */
+  /**
+   * The last message that was logged about a failed renewal. An identical message is not repeated.
+   */
   #lastLogged = ''
 
   constructor(options: TicketKeeperOptions) {
@@ -94,8 +96,9 @@ export class TicketKeeper {
   }
 
   /**
-   * Waits in short intervals and checks the wall clock after each. Timers stop while the host is
-   * suspended, but tickets expire by the wall clock.
+   * Waits until the next renewal is due, in short intervals, and checks the wall clock after each
+   * interval. A single timer could fire too late, because timers stop while the host is suspended,
+   * but tickets expire by the wall clock.
    */
   #wait(leftMs: number, dueMs: number): void {
     const { clock } = this.#options

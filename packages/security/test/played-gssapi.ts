@@ -1,7 +1,10 @@
 import { GssError } from '../src/gssapi.ts'
 import type { Gssapi, SecurityContext } from '../src/gssapi.ts'
 
-/** The first bytes of two real tokens, padded with zeros to their original length. */
+/**
+ * Fake Kerberos tokens. Each has the first bytes of a real token, padded with zeros to the real
+ * token's length.
+ */
 export const TOKENS = {
   first: token('608202eb06092a864886f71201020201006e8202da308202d6a003020105a10302010e', 751),
   answer: token(

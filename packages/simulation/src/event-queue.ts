@@ -50,7 +50,7 @@ export class EventQueue {
     return first
   }
 
-  /** Removes the cancelled events. A sorted array is a valid heap. */
+  /** Removes the cancelled events. Sorting the remaining events restores the heap order. */
   #compact(): void {
     this.#heap = this.#heap.filter(event => event.run !== undefined)
     this.#heap.sort((a, b) => (before(a, b) ? -1 : 1))

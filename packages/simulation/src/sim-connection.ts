@@ -1,7 +1,7 @@
 /**
- * One end of a simulated TCP connection. The kernel's side (`arrive`, `fail`, `abandon`) keeps
- * working while the process is paused. Handlers are called only in turns of the process. The states
- * are:
+ * One end of a simulated TCP connection. The methods that simulate the kernel (`arrive`, `fail`,
+ * `abandon`) keep working while the process is paused. The process's handlers are called only when
+ * its event loop runs. The states are:
  *
  * - open: data flows in both directions.
  * - closing: this side has sent FIN. Data that still arrives is discarded.
@@ -92,7 +92,7 @@ export class SimConnection implements Connection, LinkEnd {
     return this.#state === 'dead'
   }
 
-  /** True if this end's host has lost power, so that lost segments are not retransmitted. */
+  /** True if this end's host has lost power. Its lost segments are then not retransmitted. */
   get isPowerless(): boolean {
     return this.#powerless
   }
@@ -130,7 +130,7 @@ export class SimConnection implements Connection, LinkEnd {
     this.#sendReset('ECONNRESET')
   }
 
-  // The kernel's side of the connection.
+  // The following methods simulate the kernel. They run even while the process is paused.
 
   arrive(segment: Segment): void {
     if (segment.kind === 'reset') return this.fail(segment.reason)
@@ -178,7 +178,10 @@ export class SimConnection implements Connection, LinkEnd {
     this.#die()
   }
 
-  /** Called when data has reached the receiver's kernel. Runs `onDrain` if there is room again. */
+  /**
+   * Called when sent data has reached the receiver's kernel. Runs the sender's `onDrain` handler if
+   * its send queue has room again.
+   */
   onMoved(): void {
     if (!this.#drainDue || this.queuedBytes > SEND_MARK_BYTES / 2) return
     this.#drainDue = false
@@ -216,7 +219,7 @@ export class SimConnection implements Connection, LinkEnd {
     }
   }
 
-  // The process's side of the connection.
+  // The following methods deliver received data and events to the process's handlers.
 
   #hasWork(): boolean {
     if (this.#settled || this.#paused || this.#data === undefined) return false
@@ -226,8 +229,8 @@ export class SimConnection implements Connection, LinkEnd {
   #wake(): void {
     if (this.#turnDue || !this.#hasWork()) return
     this.#turnDue = true
-    // Deliver in a new turn, so that a handler that calls `resume` or sets `onData` is not
-    // re-entered.
+    // Deliver the data in a later pass of the process's event loop, so that a handler that calls
+    // `resume` or sets `onData` is not re-entered.
     this.process.sim.event(0, () => {
       this.process.turn('data', () => {
         this.#turnDue = false
@@ -252,7 +255,10 @@ export class SimConnection implements Connection, LinkEnd {
     }
   }
 
-  /** Takes the data for one read: all buffered bytes up to 64 KiB, or at random only a prefix. */
+  /**
+   * Removes and returns the data for one read: all buffered bytes, up to 64 KiB. With the
+   * probability `splitChance`, it returns only some of those bytes.
+   */
   #take(): Uint8Array {
     const { splitChance } = this.#network
     const here = this.process.host
@@ -345,7 +351,7 @@ class SimFlow {
     this.#givingUp = undefined
   }
 
-  /** Retransmits the segments that were held back, if the link is no longer cut. */
+  /** Retransmits the segments that a network cut held back, if the link works again. */
   kick(): void {
     const head = this.#queue[0]
     if (head === undefined || this.#pumping !== undefined || this.#isBlocked()) return
@@ -395,8 +401,8 @@ class SimFlow {
   }
 
   /**
-   * Holds segments back during a cut, until the TCP timeout. A RST and the segments of a host
-   * without power are dropped, because they are never retransmitted.
+   * Holds segments back while the link is cut, until the TCP timeout expires. A RST is dropped
+   * instead, because TCP never retransmits it. So are the segments of a host that has lost power.
    */
   #hold(): void {
     if (this.#from.isPowerless || this.#queue[0]?.kind === 'reset') return this.drop()

@@ -98,7 +98,7 @@ export class SimDisk {
     this.random = sim.random.fork(`disk/${name}`)
   }
 
-  // Methods for tests.
+  // The following methods let tests inject faults, and inspect or prepare the disk.
 
   /** Makes matching operations fail. Returns a function that removes the fault. */
   fail(fault: DiskFault): () => void {
@@ -158,7 +158,8 @@ export class SimDisk {
     this.sim.note(`disk ${this.name}`, 'wiped')
   }
 
-  // The methods below are internal to the simulation. `shown` is the path as the program passed it.
+  // The methods below are internal to the simulation. Their parameter `shown` is the path as the
+  // program passed it, which error messages use.
 
   /** Throws a `DiskError` if an injected fault applies to this operation. */
   admit(kind: DiskOperationKind, path: string, shown: string, host: Machine): void {
@@ -306,7 +307,8 @@ export class SimDisk {
   }
 
   /**
-   * Applies a power loss of `host`, which has this disk mounted, to that host's unsynced changes.
+   * Simulates a power loss of `host`, which has this disk mounted. Only the unsynced changes that
+   * this host made can be lost.
    */
   losePower(host: Machine): void {
     const own = this.#nameChanges.filter(change => change.by === host)
@@ -355,7 +357,10 @@ export class SimDisk {
     return directory
   }
 
-  /** Returns every file and directory that a visible, durable or pending entry refers to. */
+  /**
+   * Returns every file and directory that is still referred to: by a directory entry that programs
+   * see, by a durable entry, or by an unsynced change to an entry.
+   */
   #nodes(): ReadonlySet<SimNode> {
     const found = new Set<SimNode>([this.#root])
     for (const { sets } of this.#nameChanges) {

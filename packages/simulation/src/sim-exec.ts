@@ -11,7 +11,8 @@ import type { Owner } from './world.ts'
 export interface ProgramContext {
   readonly caller: Owner
   /**
-   * True once a timeout, an abort or a power loss has killed the program. It must then do nothing.
+   * True once a timeout, an abort or a power loss has killed the program. The function that
+   * simulates the program must check this, and have no further effects once it is true.
    */
   readonly killed: boolean
   line(text: string, stream?: 'stdout' | 'stderr'): void
@@ -74,8 +75,8 @@ export class SimExec implements Exec {
           if (!ended) caller.turn('exec', () => options.onLine?.(text, stream))
         },
       }
-      // The timeout is a timer in the calling process, so it does not fire if that is paused or
-      // dead.
+      // The timeout is a timer in the calling process, so it does not fire while that process is
+      // paused, or after it has died.
       const cancelLimit = caller.runtime.clock.after(options.timeoutMs, () => kill(true))
       if (options.signal?.aborted === true) onAbort()
       else options.signal?.addEventListener('abort', onAbort, { once: true })

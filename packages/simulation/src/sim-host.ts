@@ -2,10 +2,10 @@
  * Simulated hosts and processes. A host has a network name, a disk and clocks. A process runs code
  * that accesses the outside world only through its `Runtime`.
  *
- * All code of a process runs in turns. A paused process takes no turns. Its events wait in an
- * inbox, as timers and readable sockets do in a real stopped process. A dead process never runs
- * again, and calls from its leftover promises have no effect, because every runtime method checks
- * `alive`.
+ * All code of a process runs in turns. A turn is one pass of its event loop, and handles one event.
+ * A paused process takes no turns. Its events wait in an inbox, as timers and readable sockets do
+ * in a real stopped process. A dead process never runs again, and calls from its leftover promises
+ * have no effect, because every runtime method checks `alive`.
  */
 import type { Cancel, Clock, ExecOptions, ExecResult, Logger, Runtime } from '@baton/runtime'
 import { SimDisk } from './sim-disk.ts'
@@ -43,7 +43,7 @@ export type ExecHandler = (
 ) => ExecResult | Promise<ExecResult>
 
 export interface LagOptions {
-  /** The probability that a turn is delayed. */
+  /** The probability that a process handles an event late. */
   readonly chance: number
   readonly maxMs: number
 }
@@ -84,7 +84,7 @@ export class SimHost implements Machine {
     return [...this.#processes]
   }
 
-  /** Starts a process. `main` runs as its first turn, at the current virtual time. */
+  /** Starts a process. `main` is scheduled as its first event, at the current virtual time. */
   spawn(name: string, main: Main, options: SpawnOptions = {}): SimProcess {
     if (!this.up) throw this.sim.failure(`${this.name} is powered off and cannot start a process`)
     const owner = new SimProcess(this, name, options)
@@ -108,7 +108,8 @@ export class SimHost implements Machine {
   }
 
   /**
-   * Sets the handler for all programs that run on this host. Without a handler, they exit with 127.
+   * Sets the function that simulates all external programs on this host. Without such a function,
+   * every program exits with code 127 (command not found).
    */
   onExec(handler: ExecHandler): void {
     this.#execHandler = handler
@@ -148,7 +149,9 @@ export class SimHost implements Machine {
     this.sim.note(this.name, 'wall clock stepped', deltaMs)
   }
 
-  /** Randomly delays the turns of this host's processes from now on. */
+  /**
+   * From now on, makes the processes of this host handle some events late, as on a busy machine.
+   */
   lag(options: LagOptions): void {
     this.#lag = options
   }
@@ -286,14 +289,20 @@ export class SimProcess implements Owner {
     for (const watch of this.#exitWatchers) watch(exited)
   }
 
-  /** Simulates SIGSTOP, which takes effect before the next turn. */
+  /**
+   * Simulates SIGSTOP. The process finishes its current event, and handles no more until it
+   * resumes.
+   */
   pause(): void {
     if (!this.alive || this.#paused) return
     this.#paused = true
     this.sim.note(this.label, 'paused')
   }
 
-  /** Simulates SIGCONT. Waiting events run now, and the seed decides whether timers come first. */
+  /**
+   * Simulates SIGCONT. The events that arrived during the pause are handled now. Whether expired
+   * timers run before the other events is chosen at random.
+   */
   resume(): void {
     if (!this.alive || !this.#paused) return
     this.#paused = false
@@ -307,7 +316,10 @@ export class SimProcess implements Owner {
     this.#wake()
   }
 
-  /** Simulates a SIGSTOP from a program in the cluster. Only `thaw` ends it, not `resume`. */
+  /**
+   * Simulates a SIGSTOP that a simulated program sends, such as a fencing command. Only `thaw` lets
+   * the process continue; `resume`, which ends a pause injected by the test, does not.
+   */
   freeze(): void {
     if (!this.alive || this.#frozen) return
     this.#frozen = true
@@ -329,8 +341,8 @@ export class SimProcess implements Owner {
   }
 
   /**
-   * Runs one turn of the process's event loop, or queues it if the process is paused or has a
-   * backlog.
+   * Calls `run` as one pass (a turn) of the process's event loop. If the process is paused or has
+   * earlier events waiting, `run` is queued instead.
    */
   turn(kind: TurnKind, run: () => void, cancelled = NEVER_CANCELLED): void {
     if (!this.alive) return

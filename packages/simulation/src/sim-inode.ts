@@ -17,8 +17,8 @@ const CAPACITY_MIN = 256
 /** The content of a file, together with the unsynced changes that a power loss can undo. */
 export class SimInode {
   /**
-   * The file's bytes, with zeros from `#size` on. It can be shorter than a file that `truncate`
-   * grew.
+   * The file's bytes. Everything from offset `#size` on is zero. If `truncate` has extended the
+   * file, this array can be shorter than the file; the missing bytes count as zeros.
    */
   #bytes = new Uint8Array(0)
   #size = 0
@@ -64,9 +64,9 @@ export class SimInode {
   }
 
   /**
-   * Makes all changes durable, except those whose earlier sync failed. After a power loss, their
-   * bytes revert to the old content unless they have been overwritten since. The file size does not
-   * revert.
+   * Makes all changes durable, except for changes whose earlier sync failed. A later power loss can
+   * still revert the bytes of such a change to their old content, unless they have been overwritten
+   * since. It does not revert the file size.
    */
   sync(): void {
     const changes = this.#pending
@@ -83,14 +83,18 @@ export class SimInode {
     }
   }
 
-  /** Records a failed sync. Like Linux, the kernel then no longer treats these pages as dirty. */
+  /**
+   * Records a failed sync. As in Linux, the unsynced changes then no longer count as dirty, so a
+   * later sync does not write them.
+   */
   syncFailed(): void {
     for (const change of this.#pending) change.isSyncFailed = true
   }
 
   /**
-   * Applies a power loss of one host. A random prefix of its unsynced changes survives. The next
-   * change may be torn: cut short, or padded with zeros. The changes of other hosts are kept.
+   * Simulates a power loss of one host. A random number of that host's oldest unsynced changes
+   * survive. The change after those may be torn: cut short, or padded with zeros. The changes of
+   * other hosts are kept.
    */
   losePower(host: Machine, random: SimRandom): void {
     const changes = this.#pending
@@ -151,7 +155,8 @@ export class SimInode {
 }
 
 /**
- * Copies the overlapping part of `bytes` (at file offset `at`) into `under` (at offset `underAt`).
+ * Copies `bytes` into `under` where the two overlap in the file. `bytes` starts at file offset
+ * `at`, and `under` at file offset `underAt`.
  */
 function overlay(under: Uint8Array, underAt: number, bytes: Uint8Array, at: number): void {
   const from = Math.max(at, underAt)
@@ -160,7 +165,8 @@ function overlay(under: Uint8Array, underAt: number, bytes: Uint8Array, at: numb
 }
 
 /**
- * Picks how many of `count` unsynced changes survive: none, all or a random number, equally often.
+ * Picks how many of `count` unsynced changes survive a power loss. There are three equally likely
+ * outcomes: none, all, or a random number of them.
  */
 export function sampleSurvivors(count: number, random: SimRandom): number {
   const kind = random.int(3)

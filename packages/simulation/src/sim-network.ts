@@ -1,6 +1,6 @@
 /**
- * The network between hosts. It simulates delay, packet loss and cuts as a program sees them over
- * TCP.
+ * The simulated network between hosts. It simulates delay, packet loss and cuts (links that pass no
+ * packets) as a program sees them over TCP.
  *
  * An open connection never loses bytes. Packet loss appears as a delay, or at worst as a reset. A
  * cut holds back the data in flight. After `heal`, that data arrives late, like retransmitted data,
@@ -14,7 +14,8 @@ export interface LinkOptions {
   readonly minMs: number
   readonly maxMs: number
   /**
-   * The probability that a segment is lost. A loss adds 200 ms, doubling with each further loss.
+   * The probability that a TCP segment is lost. The first loss delays the segment by 200 ms, and
+   * the delay doubles with each further loss.
    */
   readonly loss: number
 }
@@ -124,7 +125,7 @@ export class SimNetwork {
     this.kick()
   }
 
-  /** Cuts a host from all others. */
+  /** Cuts the links between this host and all other hosts. */
   isolate(host: Machine | string): void {
     const alone = this.#host(host)
     for (const other of this.sim.hosts) if (other !== alone) this.cut(alone, other)
@@ -191,7 +192,7 @@ export class SimNetwork {
     return delayMs
   }
 
-  /** Picks the delay until held data is retransmitted after a cut. */
+  /** Picks a random delay after which the data that a cut held back is retransmitted. */
   sampleRetransmitMs(): number {
     return this.random.between(1, RETRANSMIT_MS_MIN)
   }

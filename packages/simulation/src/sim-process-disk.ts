@@ -1,6 +1,6 @@
 /**
- * Implements the runtime's `Disk` for a simulated process, including operations in flight at its
- * death.
+ * Implements the runtime's `Disk` for a simulated process. It also decides what happens to the
+ * operations that are still in flight when the process dies.
  */
 import { type Disk, DiskError, type DiskFile, type DiskLock, type OpenMode } from '@baton/runtime'
 import { partsOf, type DiskOperationKind, type SimDisk } from './sim-disk.ts'
@@ -29,8 +29,8 @@ interface Located {
 
 interface OperationOptions {
   /**
-   * The earliest virtual time for the operation. It keeps the operations of one file handle in
-   * order.
+   * The earliest virtual time at which the operation may take effect. This keeps the operations of
+   * one file handle in order.
    */
   readonly notBeforeMs?: number
   readonly tear?: () => void
@@ -114,7 +114,7 @@ export class SimProcessDisk implements Disk {
     return this.operate('stat', place, () => place.disk.stat(place.path, path))
   }
 
-  /** Simulated disks have no symbolic links. */
+  /** Returns an existing path unchanged, because simulated disks have no symbolic links. */
   realPath(path: string): Promise<string> {
     return this.#mustExist(path).then(() => path)
   }
@@ -179,8 +179,8 @@ export class SimProcessDisk implements Disk {
   }
 
   /**
-   * Called when the process ends. A random prefix of its operations in flight takes effect, and the
-   * next operation may take effect in part.
+   * Called when the process ends. A random number of its oldest operations in flight take effect,
+   * and the operation after those may take effect in part. The rest are lost.
    */
   end(): void {
     const operations = [...this.#inFlight]
@@ -210,7 +210,8 @@ export class SimProcessDisk implements Disk {
 }
 
 /**
- * A simulated open file. It keeps failing after an append or sync error; `NodeDiskFile` says why.
+ * A simulated open file. Like the real `NodeDiskFile`, it keeps failing after an append or a sync
+ * has failed, because the content of the file is then unknown.
  */
 class SimDiskFile implements DiskFile {
   readonly path: string

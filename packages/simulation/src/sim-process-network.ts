@@ -235,8 +235,8 @@ function isLocal(network: SimNetwork, host: Machine, name: string): boolean {
 type Match = (bound: string, wanted: string) => boolean
 
 /**
- * A listener on loopback accepts only loopback connections, and vice versa. A wildcard accepts
- * both.
+ * Whether a listener on `bound` accepts a connection to `wanted`. A wildcard listener accepts all
+ * connections. Otherwise, either both addresses or neither of them must be loopback.
  */
 const accepts: Match = (bound, wanted) =>
   WILDCARDS.has(bound) || isLoopback(bound) === isLoopback(wanted)

@@ -41,7 +41,8 @@ const EVENTS_MAX = 20_000_000
 const TRACE_MAX = 2_000
 const REPORT_LINES = 80
 /**
- * Yield to the real event loop after this many events, so that the test runner stays responsive.
+ * The simulation yields to the real event loop after this many events, so that the test runner
+ * stays responsive.
  */
 const EVENTS_PER_YIELD = 8_192
 const WALL_TIME_MS = 1_750_000_000_000
@@ -53,8 +54,9 @@ export class Simulation implements HostWorld {
   readonly network: SimNetwork
   readonly wallTimeAtStartMs: number
   /**
-   * Called before each turn of each process. If it pauses the process, the turn is postponed; if it
-   * kills the process, the turn is dropped. `index` counts that process's turns from 0.
+   * Called before each turn (one pass of the event loop) of each process. If this callback pauses
+   * the process, the turn is postponed; if it kills the process, the turn is dropped. `index`
+   * counts that process's turns from 0.
    */
   beforeTurn: ((process: SimProcess, kind: TurnKind, index: number) => void) | undefined
   onLog: ((line: LogLine) => void) | undefined
@@ -109,7 +111,8 @@ export class Simulation implements HostWorld {
   }
 
   /**
-   * Calls `run` outside of any process at a virtual time, or right away if that time has passed.
+   * Calls `run` at the virtual time `atMs`, or right away if that time has passed. `run` does not
+   * belong to any simulated process.
    */
   schedule(atMs: number, run: () => void): () => void {
     const event = this.event(Math.max(0, atMs - this.#now), () => {
@@ -128,7 +131,10 @@ export class Simulation implements HostWorld {
     })
   }
 
-  /** Runs to an absolute virtual time, or until the predicate holds after an event. */
+  /**
+   * Runs the simulation until `goal` is reached. The goal is either a virtual time or a predicate
+   * that is checked after each event.
+   */
   async runUntil(goal: number | (() => boolean), options: RunOptions = {}): Promise<void> {
     if (this.#running) throw new SimulationFailure('runUntil is already under way')
     this.#running = true

@@ -28,9 +28,9 @@ export interface Machine {
   readonly name: string
   readonly ip: string
   readonly up: boolean
-  /** How often the host has been powered on, including the first time. */
+  /** How many times the host has been powered on, including the first time. */
   readonly bootCount: number
-  /** Links from this host to these are cut; set through `sim.network`. */
+  /** The hosts to which this host cannot send packets. Change it only through `sim.network`. */
   readonly cutTo: Set<Machine>
   nextClientPort: number
 }
@@ -44,6 +44,6 @@ export interface Owner {
   readonly label: string
   readonly alive: boolean
   readonly runtime: Runtime
-  /** Runs one turn of the process's event loop, or queues it if the process is paused. */
+  /** Calls `run` as one pass of the process's event loop, or queues it if the process is paused. */
   turn(kind: TurnKind, run: () => void): void
 }

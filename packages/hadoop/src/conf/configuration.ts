@@ -36,7 +36,10 @@ export class Configuration {
   readonly #entries: ReadonlyMap<string, ConfigurationEntry>
   readonly #surroundings: ConfigurationSurroundings
 
-  /** The source from which `read` and `readAll` take values. A blank value counts as not set. */
+  /**
+   * Gives `read` and `readAll` access to this configuration's values. A blank value counts as not
+   * set.
+   */
   readonly #source: SettingSource = {
     getTrimmed: key => this.getTrimmed(key) || undefined,
     problem: (key, text) => this.problem(key, text),
@@ -95,8 +98,8 @@ export class Configuration {
   }
 
   /**
-   * Reads a table of settings and returns the values under the same property names. If `problems`
-   * is given, errors are collected there instead of being thrown.
+   * Reads every setting in `rows`, and returns each value under the property name of its setting.
+   * If `problems` is given, errors are collected there instead of being thrown.
    */
   readAll<Rows extends Settings>(rows: Rows, problems?: ProblemCollector): ValuesOf<Rows> {
     return readSettings(rows, this.#source, problems && (error => problems.take(error)))
@@ -107,7 +110,10 @@ export class Configuration {
     return this.read(row(key, whole(-(2 ** 31)), defaultValue))
   }
 
-  /** A value other than `true` or `false` yields the default, as in Hadoop, and logs a warning. */
+  /**
+   * Reads a boolean. As in Hadoop, a value other than `true` or `false` yields the default. Such a
+   * value also causes a warning.
+   */
   getBoolean(key: string, defaultValue: boolean): boolean {
     return this.read(row(key, lenientFlag, defaultValue))
   }
@@ -153,8 +159,8 @@ export class Configuration {
   }
 
   /**
-   * Returns a copy in which `entries` override existing values. `sourceOf` reports `source` for
-   * them.
+   * Returns a copy of this configuration in which `entries` override the existing values. The copy
+   * records `source` as the origin of these entries.
    */
   with(entries: Iterable<readonly [string, string]>, source = '-D'): Configuration {
     const copy = new Map(this.#entries)

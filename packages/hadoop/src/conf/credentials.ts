@@ -36,7 +36,8 @@ async function findInProvider(
   key: string,
   disk: Disk,
 ): Promise<string | undefined> {
-  // The `user:` provider holds the credentials of a running job. Baton's programs have none.
+  // Hadoop's `user:` provider holds the credentials of a running job. Baton's programs do not run
+  // as jobs, so this provider never has a password for them.
   if (provider.startsWith('user:')) return undefined
   const [, nested, path = ''] = /^(?:local)?jceks:\/\/([^/]*)(\/.*)$/.exec(provider) ?? []
   const refuse = (text: string): ConfigurationError => conf.problem(PATH, `${provider}: ${text}`)
@@ -65,8 +66,9 @@ async function findInProvider(
 }
 
 /**
- * Returns the password of the credential stores. A relative password file is looked up in the
- * directory of the site files, advice Java's class path begins.
+ * Returns the password that opens the credential stores. A relative path to the password file is
+ * resolved against the directory of the site files, because Java finds that file on its class path,
+ * which begins with that directory.
  */
 async function storePassword(conf: Configuration, disk: Disk): Promise<string> {
   const given = conf.environment(PASSWORD_VARIABLE)

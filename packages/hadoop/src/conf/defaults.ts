@@ -7,8 +7,8 @@ export function keysWithDefault(): readonly string[] {
 }
 
 /**
- * Returns Hadoop's default for a key. The two tables are searched one after the other, because
- * merging them would slow down the start of every command.
+ * Returns Hadoop's default for a key. The HDFS defaults and the core defaults are searched one
+ * after the other, because merging the two tables would slow down the start of every command.
  */
 export function hadoopDefault(key: string): string | undefined {
   return [HDFS, CORE].find(table => Object.hasOwn(table, key))?.[key]

@@ -5,15 +5,17 @@ import { promoteKeys } from './promote-keys.ts'
 
 /** The configured addresses of one NameNode and its controller (Java `NNHAServiceTarget`). */
 export interface HaTarget extends Identity {
-  /** The address to which state transitions are sent. */
+  /** The NameNode's RPC address for state transitions, such as `transitionToActive`. */
   readonly address: Address
   /**
    * The address for health checks: the lifeline server if one is configured, otherwise `address`.
-   * Java's messages also show this address.
+   * Hadoop also uses this address to name the NameNode in its messages.
    */
   readonly healthAddress: Address
   readonly zkfcAddress: Address
-  /** The configuration for this NameNode, in which its suffixed keys override the plain keys. */
+  /**
+   * The configuration for this NameNode, in which `key.<nameservice>.<namenode>` overrides `key`.
+   */
   readonly conf: Configuration
 }
 

@@ -68,10 +68,10 @@ export function onlyNameServiceId(conf: Configuration): string {
 }
 
 /**
- * Determines which NameNode runs on this machine. `dfs.nameservice.id` and `dfs.ha.namenode.id`
- * take precedence, and a single nameservice needs no ID. Otherwise this is the NameNode whose RPC
- * address resolves to loopback or to one of `localAddresses`, the IP addresses of the local
- * interfaces.
+ * Determines which NameNode runs on this machine. `dfs.nameservice.id` and `dfs.ha.namenode.id` are
+ * used if they are set. The nameservice ID is not needed if there is only one nameservice. If an ID
+ * is still missing, the result is the NameNode whose RPC address resolves to loopback or to one of
+ * `localAddresses`, the IP addresses of the local interfaces.
  */
 export async function localIdentity(
   conf: Configuration,
@@ -213,7 +213,8 @@ function describeKnownIds(conf: Configuration, nameserviceId: string, namenodeId
 }
 
 /**
- * Returns the lifeline address, or undefined if it is not set. Only the fully suffixed key is read.
+ * Returns the NameNode's lifeline address, or undefined if it is not set. Only the key with the
+ * full suffix `.<nameservice>.<namenode>` is read.
  */
 export function lifelineRpcAddress(
   conf: Configuration,
@@ -234,9 +235,9 @@ export function zkfcAddress(
 }
 
 /**
- * Returns the address on which the controller listens. The host is the NameNode's service RPC or
- * RPC bind host if one is set, otherwise the NameNode's own host. It is a wildcard address only if
- * a bind host says so.
+ * Returns the address on which the controller listens. The host comes from
+ * `dfs.namenode.servicerpc-bind-host` or else `dfs.namenode.rpc-bind-host`. If neither key is set,
+ * the controller listens on the NameNode's own host, not on a wildcard address.
  */
 export function zkfcBindAddress(
   conf: Configuration,
@@ -311,7 +312,7 @@ export function addressOf(
   const text = plain.endsWith(':') ? plain.slice(0, -1) : plain
   try {
     const address = parseAddress(text, defaultPort)
-    // Java parses the address as a URI, which has no host if the name contains other characters.
+    // Java parses the address as a URI, and rejects a host name with characters other than these.
     if (!/^[A-Za-z0-9.:%-]+$/.test(address.host)) throw new RangeError('not a host name')
     return address
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
  * The Hadoop keys that Baton reads, grouped by the component that reads them. Each key has the same
- * meaning as in Hadoop, and Hadoop's default unless its row gives another default.
+ * meaning as in Hadoop. It also has Hadoop's default, unless its definition below gives another.
  */
 import { assert, parseAddress, type Address } from '@baton/runtime'
 import { bytes, lenientFlag, ms, row, text, whole } from '@baton/runtime/settings'
@@ -80,9 +80,11 @@ export const CONTROLLER_KEYS = {
 }
 
 export const COMMON_KEYS = {
-  /** The key can have a nameservice suffix, or a nameservice and a NameNode suffix. */
+  /**
+   * The controller's RPC port. The key can end in `.<nameservice>` or `.<nameservice>.<namenode>`.
+   */
   zkfcPort: hadoop('dfs.ha.zkfc.port', whole(0, 65_535)),
-  /** The key can have a nameservice suffix. */
+  /** Whether automatic failover is enabled. The key can end in `.<nameservice>`. */
   isAutomatic: hadoop('dfs.ha.automatic-failover.enabled', lenientFlag),
   /** If true, each host name in a list of JournalNodes is expanded to all hosts it resolves to. */
   resolvesJournalNodes: hadoop(
@@ -112,7 +114,9 @@ export const SSH_KEYS = {
   keyFiles: row('dfs.ha.fencing.ssh.private-key-files', text),
 }
 
-/** How long the writer waits for a majority of JournalNodes to answer each kind of call. */
+/**
+ * How long the edit log writer waits for a majority of JournalNodes to answer each kind of call.
+ */
 export const QJOURNAL_MAJORITY_KEYS = {
   startSegmentMs: hadoop('dfs.qjournal.start-segment.timeout.ms', duration),
   prepareRecoveryMs: hadoop('dfs.qjournal.prepare-recovery.timeout.ms', duration),
@@ -126,7 +130,7 @@ export const QJOURNAL_MAJORITY_KEYS = {
 
 export const QJOURNAL_TIMEOUT_KEYS = {
   ...QJOURNAL_MAJORITY_KEYS,
-  /** A download fails if the JournalNode sends no data for this long. */
+  /** The download of a segment fails if the JournalNode sends no data for this long. */
   httpReadMs: hadoop('dfs.qjournal.http.read.timeout.ms', duration),
   /** The timeout for `format` and for other calls that have no key of their own. */
   operationsMs: hadoop('dfs.qjm.operations.timeout', duration),
@@ -149,8 +153,9 @@ export const JOURNALNODE_KEYS = {
   /** The permissions with which new journal directories are created (HDFS-2470). */
   directoryMode: hadoop('dfs.journalnode.edits.dir.perm', permissions, '0.2'),
   /**
-   * Java's default is half of its heap, several hundred MB. Baton's is smaller: a standby that
-   * tails in-progress edits polls several times a second, so caching a minute of edits is enough.
+   * The size of the JournalNode's edit cache. Java's default is half of its heap, several hundred
+   * MB. Baton's default is smaller: a standby that tails in-progress edits polls several times a
+   * second, so caching a minute of edits is enough.
    */
   cacheBytes: row('dfs.journalnode.edit-cache-size.bytes', largeBytes, 32 * MIB),
   isSynced: hadoop('dfs.journalnode.enable.sync', lenientFlag),
@@ -164,12 +169,15 @@ export const JOURNALNODE_KEYS = {
    * limit.
    */
   sentBytesPerSecMax: row('dfs.image.transfer.bandwidthPerSec', byteRate),
-  /** The rate limit for each segment that the syncer downloads. */
+  /** The rate limit for each segment that a JournalNode downloads from a peer to fill a gap. */
   syncedBytesPerSecMax: hadoop('dfs.edit.log.transfer.bandwidthPerSec', byteRate),
   idleTimeoutMs: hadoop('hadoop.http.idle_timeout.ms', ms(1), '0.2'),
 }
 
-/** Keys that other modules read by name, with or without a nameservice and NameNode suffix. */
+/**
+ * Keys that other modules read by their string name, with or without a nameservice and NameNode
+ * suffix. Each has Hadoop's default.
+ */
 const NAMED = [
   'dfs.ha.nn.not-become-active-in-safemode',
   'dfs.ha.zkfc.client.ssl.enabled',
@@ -182,7 +190,7 @@ const NAMED = [
   'hadoop.tmp.dir',
 ].map(key => hadoop(key, text))
 
-/** More keys that are read by name. Baton applies no default to these. */
+/** Keys that other modules read by their string name, and for which Baton applies no default. */
 const WITHOUT_DEFAULT = [
   'dfs.cluster.administrators',
   'ha.zookeeper.auth',
@@ -220,7 +228,10 @@ const SECURITY_WITHOUT_DEFAULT = [
   'ssl.server.truststore.password',
 ].map(key => row(key, text, undefined, { since: '0.2' }))
 
-/** All keys that are read by name instead of through one of the typed tables above. */
+/**
+ * All keys that other modules read by their string name, such as `conf.get('hadoop.tmp.dir')`,
+ * instead of through a table of typed settings such as `COMMON_KEYS`.
+ */
 export const NAMED_SETTINGS: readonly Setting[] = [
   ...NAMED,
   ...WITHOUT_DEFAULT,

@@ -78,8 +78,9 @@ export function javaAddressText(
 }
 
 /**
- * Resolves a configured address and formats it as Java does. With `named`, the name of an IP
- * literal is looked up first. Java prints that form after `getHostName` was called on the address.
+ * Resolves a configured address and formats it like Java's `InetSocketAddress.toString`. If `named`
+ * is true, the result includes the reverse DNS name of an IP literal, as it does in Java after
+ * `getHostName` has been called on the address.
  */
 export async function resolveJavaAddressText(
   address: Address,

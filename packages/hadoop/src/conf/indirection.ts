@@ -37,7 +37,10 @@ export async function resolveIndirection(
   }
 }
 
-/** Like `getIndirect`, but for a secret: the credential providers are searched first. */
+/**
+ * Returns the secret for `key`, from the credential providers or else from the site files. A value
+ * of the form `@/path/file` is replaced by the content of that file.
+ */
 export async function getIndirectPassword(
   conf: Configuration,
   key: string,
@@ -47,7 +50,10 @@ export async function getIndirectPassword(
   return value === undefined ? undefined : resolveIndirection(value, disk, key)
 }
 
-/** Returns the key's value with `@/path/file` resolved, or undefined if the key is not set. */
+/**
+ * Returns the key's value, or undefined if the key is not set. A value of the form `@/path/file` is
+ * replaced by the content of that file.
+ */
 export async function getIndirect(
   conf: Configuration,
   key: string,

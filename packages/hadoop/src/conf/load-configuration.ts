@@ -19,7 +19,10 @@ import { decodeXml } from './xml-encoding.ts'
 
 export interface ConfigurationEntry {
   readonly value: string
-  /** The origin of the value: a file, `-D`, `default`, or the suffixed key it was copied from. */
+  /**
+   * The origin of the value: a file, `-D` or `default`. If the value was copied from a key such as
+   * `key.<nameservice>`, the origin is the name of that key.
+   */
   readonly source: string
 }
 
@@ -109,7 +112,8 @@ class ConfigurationLoader {
   }
 
   /**
-   * Returns the names of the files that configure the key stores for HTTPS. They need not exist.
+   * Returns the names of the files that configure the key stores for HTTPS. These files are
+   * optional.
    */
   tlsFiles(): readonly string[] {
     return [

@@ -21,8 +21,8 @@ export function localPath(value: string): string {
   try {
     return decodeURIComponent(path)
   } catch (error) {
-    // The path is not percent-encoded, as in `file:///100%/a`. Use it literally, because version
-    // 0.1.0 stored its data there.
+    // The path is not valid percent-encoding; `file:///100%/a` is an example. Use the path without
+    // decoding it, because Baton 0.1.0 did so and may have stored data in that directory.
     if (error instanceof URIError) return path
     throw error
   }

@@ -5,7 +5,10 @@
  */
 import type { Configuration } from './configuration.ts'
 
-/** `NameNode.NAMENODE_SPECIFIC_KEYS` and the controller's own `ZKFC_CONF_KEYS`. */
+/**
+ * The keys that can be set for a single NameNode: Hadoop's `NameNode.NAMENODE_SPECIFIC_KEYS` and
+ * the ZKFC's `ZKFC_CONF_KEYS`.
+ */
 export const NAMENODE_SPECIFIC_KEYS: readonly string[] = [
   'dfs.namenode.rpc-address',
   'dfs.namenode.rpc-bind-host',
@@ -45,7 +48,7 @@ export const CONTROLLER_SPECIFIC_KEYS: readonly string[] = [
 
 export const NAMESERVICE_SPECIFIC_KEYS: readonly string[] = ['dfs.ha.automatic-failover.enabled']
 
-/** Returns the plain names of the `baton.*` keys that are set with one of `suffixes`. */
+/** Finds the `baton.*` keys that end in one of `suffixes`, and returns them without the suffix. */
 function ownSpecificKeys(conf: Configuration, suffixes: readonly string[]): readonly string[] {
   const keys = [...conf.keys()].filter(key => key.startsWith('baton.'))
   return suffixes.flatMap(suffix =>
@@ -72,9 +75,10 @@ export function effectiveKey(
 }
 
 /**
- * Returns the configuration for one NameNode, with its suffixed keys copied to the plain keys. As
- * in Java, variables are substituted before a value is copied, and `dfs.nameservice.id`,
- * `dfs.ha.namenode.id` and `fs.defaultFS` are set. `sourceOf` reports the key a value came from.
+ * Returns the configuration for one NameNode, in which the value of `key.<nameservice>.<namenode>`
+ * or `key.<nameservice>` is copied to `key`. As in Java, variables are substituted before a value
+ * is copied, and `dfs.nameservice.id`, `dfs.ha.namenode.id` and `fs.defaultFS` are set. `sourceOf`
+ * reports the key from which a value was copied.
  */
 export function promoteKeys(
   conf: Configuration,

@@ -1,7 +1,8 @@
 /**
- * Checks the security settings in the site files against what Baton supports. If an unsupported
- * setting would let unauthorized users in, the program refuses to start. Otherwise it logs a
- * warning. Baton never silently provides less protection than the configuration requests.
+ * Checks the security settings in the site files against what Baton supports. The program refuses
+ * to start if ignoring an unsupported setting would let unauthorized users in. Any other
+ * unsupported setting causes a warning. Baton never silently provides less protection than the
+ * configuration requests.
  *
  * A test with real Hadoop releases checks that each of Hadoop's relevant security keys is accounted
  * for.
@@ -11,11 +12,17 @@ import type { Configuration } from './configuration.ts'
 import { hadoopDefault } from './defaults.ts'
 import { httpPolicy } from './web-tls.ts'
 
-/** An activity to which security settings apply. Each program declares its own activities. */
+/**
+ * Something that a program does and that security settings apply to, such as serving RPC or HTTP.
+ * Each program passes its own list to `requireOffered`, which checks the matching settings.
+ */
 export type Surface =
   /** The program makes or serves Hadoop RPC calls. */
   | 'rpc'
-  /** The program serves RPC as a test stand-in, without any authentication or authorization. */
+  /**
+   * The program serves RPC as a substitute for a NameNode in tests, without any authentication or
+   * authorization.
+   */
   | 'standIn'
   | 'rpcServer'
   | 'webServer'
@@ -147,7 +154,9 @@ export const SWITCHES: readonly Switch[] = [
   },
 ]
 
-/** True if `key` equals `row`, or if `row` ends in `*` and `key` has that prefix. */
+/**
+ * True if `key` matches the pattern `row`, which is either a full key or a prefix followed by `*`.
+ */
 export function isNamedBy(row: string, key: string): boolean {
   return row.endsWith('*') ? key.startsWith(row.slice(0, -1)) : key === row
 }
@@ -172,7 +181,10 @@ export function requireOffered(conf: Configuration, surfaces: readonly Surface[]
   if (problems.length > 0) throw new ConfigurationError(problems)
 }
 
-/** Accepts only `false` or an empty value, so that a misspelled `true` is not taken as `false`. */
+/**
+ * Checks a boolean setting that Baton supports only when it is off. Anything except `false` or an
+ * empty value is refused, so that a misspelled `true` is not taken as `false`.
+ */
 function onlyOff(value: string, whenOn: string): Verdict {
   if (['', 'false'].includes(value.toLowerCase())) return undefined
   return { refuse: value.toLowerCase() === 'true' ? whenOn : 'expected true or false' }

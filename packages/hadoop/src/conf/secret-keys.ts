@@ -1,7 +1,8 @@
 /**
  * Identifies the keys whose values must not be displayed or passed to a fencing command. These are
- * the keys in Hadoop's default `hadoop.security.sensitive-config-keys`, a few that it omits, and
- * those that the operator adds to that setting. Paths of key files are not secrets.
+ * the keys in Hadoop's default for `hadoop.security.sensitive-config-keys`, a few secret keys that
+ * this default lacks, and the keys that the operator adds to that setting. Paths of key files are
+ * not secrets.
  */
 import { splitTrimmed } from './value-parsers.ts'
 
@@ -30,14 +31,18 @@ export function isSecretKey(key: string, conf: Keys): boolean {
   return secretKeys(conf)(key)
 }
 
-/** Returns a predicate like `isSecretKey` that compiles the patterns only once. */
+/**
+ * Returns a function that tells whether a key's value is secret. Unlike `isSecretKey`, it compiles
+ * the configured patterns only once, so use it to check many keys.
+ */
 export function secretKeys(conf: Keys): (key: string) => boolean {
   const added = splitTrimmed(conf.getRaw(SENSITIVE) ?? '').map(compilePattern)
   return key => [...PATTERNS, ...added].some(pattern => pattern.test(key))
 }
 
 /**
- * Compiles a pattern. A pattern that is not valid in JavaScript is matched as a plain substring.
+ * Compiles a regular expression from `hadoop.security.sensitive-config-keys`. If the expression is
+ * not valid in JavaScript, it is matched as a plain substring.
  */
 function compilePattern(text: string): { test(key: string): boolean } {
   try {

@@ -23,7 +23,10 @@ export interface SubstitutionSource {
 
 const VARIABLE = /\$\{([^} $]+)\}/
 
-/** Substitutes all variables. Throws `RangeError` if the round or length limit is exceeded. */
+/**
+ * Substitutes all `${...}` variables in `expression`. Throws `RangeError` if this takes too many
+ * replacements or the result is too long.
+ */
 export function substitute(expression: string, source: SubstitutionSource): string {
   let text = expression
   for (let round = 0; round < SUBSTITUTION_ROUNDS_MAX; round += 1) {
@@ -52,7 +55,10 @@ function lookUpVariable(name: string, source: SubstitutionSource): string | unde
   return value ?? source.raw(name)
 }
 
-/** Evaluates `X`, `X-default` or `X:-default`. The leftmost `:-` or `-` is the separator. */
+/**
+ * Looks up the environment variable in `${env.TEXT}`, where `text` is `X`, `X-default` or
+ * `X:-default`. The leftmost `:-` or `-` separates the variable's name from its default.
+ */
 function fromEnvironment(text: string, source: SubstitutionSource): string | undefined {
   const mark = /:-|-/.exec(text)
   if (mark === null) return source.environment(text)

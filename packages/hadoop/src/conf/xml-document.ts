@@ -86,8 +86,8 @@ export function parseXml(text: string): XmlElement {
 const BARE_AMPERSAND = /<!--[\s\S]*?(?:-->|$)|<!\[CDATA\[[\s\S]*?(?:\]\]>|$)|&(?![^\s;&<]+;)/g
 
 /**
- * Returns the line of the first unescaped `&`. This is the most common mistake, and saxes reports
- * it only at the next `;`, which can be many lines later.
+ * Returns the line of the first unescaped `&`, which is the most common mistake in a site file. The
+ * saxes parser notices the mistake only at the next `;`, so its line number can be much too high.
  */
 function lineOfBareAmpersand(text: string): number | undefined {
   const found = text.matchAll(BARE_AMPERSAND)
@@ -105,7 +105,8 @@ const DECLARATION =
   /<!--[\s\S]*?-->|<!ENTITY\s+(%\s+)?([^\s%]+)\s+(?:(SYSTEM|PUBLIC)|"([^"]*)"|'([^']*)')/g
 
 /**
- * Adds the entities that the DOCTYPE declares to `entities`. All expansions share one size limit.
+ * Parses the entity declarations in the DOCTYPE and adds them to `entities`. One size limit applies
+ * to the total text of all entity expansions in the document.
  */
 function declareEntities(
   doctype: string,

@@ -33,7 +33,7 @@ export function decodeXml(bytes: Uint8Array): string {
   throw new XmlError(`the file is not valid ${encoding}: ${remedy}`, line)
 }
 
-/** Returns undefined if the encoding is unknown or the bytes are not valid in it. */
+/** Decodes `bytes`. Returns undefined if the encoding is unknown or the bytes are invalid in it. */
 function decode(bytes: Uint8Array, encoding: string): string | undefined {
   try {
     const text = createDecoder(encoding, true)?.decode(bytes)
@@ -52,8 +52,9 @@ function fromLatin1(text: string): string {
 }
 
 /**
- * Returns the encoding in the XML declaration. If a single-byte file declares UTF-16, an editor has
- * converted it without updating the declaration, so it is read as UTF-8.
+ * Returns the encoding in the XML declaration. A declaration that says UTF-16 but is itself written
+ * with one byte per character is wrong, usually because an editor converted the file. Such a file
+ * is read as UTF-8.
  */
 function declaredEncoding(bytes: Uint8Array): string {
   const start = new TextDecoder('latin1').decode(bytes.subarray(0, DECLARATION_BYTES_MAX))

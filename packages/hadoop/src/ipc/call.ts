@@ -3,7 +3,10 @@ import type { Address } from '@baton/runtime'
 import type { ServerLogIn } from './log-in.ts'
 import type { CallIdentity, ErrorAnswer } from './rpc-messages.ts'
 
-/** The caller's identity: authenticated by Kerberos, or as claimed with simple authentication. */
+/**
+ * The caller's identity. With Kerberos it is verified; with simple authentication it is whatever
+ * the caller claims.
+ */
 export interface CallContext {
   /** The effective user of the connection. It is empty if the caller did not name a user. */
   readonly user: string
@@ -27,7 +30,10 @@ export interface Call {
   /** The encoded request, or undefined if the frame ends without a request message. */
   readonly request: Uint8Array | undefined
   readonly context: CallContext
-  /** The monotonic time at which the connection last received data, used as the arrival time. */
+  /**
+   * The monotonic time at which the connection last received data. Metrics use it as the time at
+   * which this call arrived.
+   */
   readonly heardMs: number
 }
 
@@ -59,13 +65,13 @@ export interface IpcServerOptions {
   /** A connection that has not completed its handshake in this time is closed. Default: 20,000. */
   readonly handshakeTimeoutMs?: number
   /**
-   * The most calls handled at once across all connections. Further calls wait unread in their
-   * sockets. Default: 1,000.
+   * The maximum number of calls that are handled at once across all connections. Further calls wait
+   * unread in their sockets. Default: 1,000.
    */
   readonly callsInFlightMax?: number
   /**
-   * The most calls handled at once for one connection, so that it cannot starve others. Default:
-   * 100.
+   * The maximum number of calls that are handled at once for one connection, so that one client
+   * cannot starve the others. Default: 100.
    */
   readonly callsPerConnectionMax?: number
   /**

@@ -36,7 +36,8 @@ export interface ConnectionCallOptions {
   readonly rpcTimeoutMs: number
   readonly callerContext?: string | undefined
   /**
-   * Aborts the call with the code `aborted`. If the call was already sent, its outcome is unknown.
+   * When this signal aborts, the call rejects with the code `aborted`. If the call was already
+   * sent, the server may still execute it.
    */
   readonly signal?: AbortSignal | undefined
   /** The number of earlier attempts of the same call at other servers. */
@@ -64,14 +65,17 @@ export interface ClientConnectionOptions {
   readonly clock: Clock
   readonly clientId: Uint8Array
   readonly user: string
-  /** True if a SASL login has already sent the connection header, so that it is not sent again. */
+  /** True if a SASL login has already sent the connection header. The first call then omits it. */
   readonly isLoggedIn: boolean
   readonly protocol: string
   readonly callerContext: string | undefined
   /** While a call is pending, a ping is sent after this long without data. 0 disables pings. */
   readonly pingIntervalMs: number
   readonly responseBytesMax: number
-  /** A larger request is not sent, because the server would close the connection. */
+  /**
+   * The size limit for a request. A larger request fails without being sent, because the server
+   * would close the connection on receiving it.
+   */
   readonly requestBytesMax: number
   /** Returns the next call ID. All connections of a client share one counter. */
   readonly nextCallId: () => number
@@ -91,7 +95,9 @@ export class ClientConnection implements IpcConnection {
   readonly #pending = new Map<number, PendingCall>()
   /** The IDs of calls that timed out or were aborted. Their responses are dropped. */
   readonly #abandoned = new Set<number>()
-  /** Notifies the client that owns this connection. It runs before `onClose`. */
+  /**
+   * Tells the `IpcClient` that owns this connection that it has closed. It runs before `onClose`.
+   */
   onEnded: () => void = () => {}
   #greeted = false
   #lastHeardMs: number
@@ -295,7 +301,8 @@ export class ClientConnection implements IpcConnection {
   }
 
   /**
-   * Checks the client ID. A server may omit it, or leave it empty if it failed before reading ours.
+   * Checks that a response carries this client's ID. An empty ID is accepted too, because a server
+   * may omit the ID, or may have failed before reading it from the request.
    */
   #checkClientId({ clientId }: AnswerHeader): void {
     if (clientId.length === 0 || sameBytes(clientId, this.#options.clientId)) return

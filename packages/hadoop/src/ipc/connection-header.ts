@@ -25,9 +25,9 @@ import type { ErrorAnswer } from './rpc-messages.ts'
 export type HeaderVerdict =
   | { readonly kind: 'simple' }
   | { readonly kind: 'sasl' }
-  /** Send these bytes, which may be empty, and close the connection. */
+  /** The server must send the bytes in `answer`, if there are any, and close the connection. */
   | { readonly kind: 'raw'; readonly answer: Uint8Array; readonly reason: string }
-  /** Send a FATAL response and close the connection. */
+  /** The server must send a FATAL response and close the connection. */
   | { readonly kind: 'fatal'; readonly error: ErrorAnswer }
 
 const HTTP_GET = new Uint8Array([0x47, 0x45, 0x54, 0x20])

@@ -1,9 +1,10 @@
 /**
  * Splits a byte stream into frames, each a 4-byte big-endian length followed by that many bytes.
  *
- * The length is validated first. The buffer grows with the data that has actually arrived, never
- * with the announced length. It doubles in size, so that a large frame in tiny chunks takes linear
- * time. Returned frames are views into the buffer, and their bytes are never overwritten.
+ * A frame's length is validated before its content is read. The buffer grows with the data that has
+ * actually arrived, never with the announced length. The buffer doubles when it is full, so that a
+ * large frame in tiny chunks takes linear time. Returned frames are views into the buffer, and
+ * their bytes are never overwritten.
  */
 export class FrameLengthError extends Error {
   override readonly name = 'FrameLengthError'

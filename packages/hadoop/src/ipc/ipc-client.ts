@@ -36,7 +36,7 @@ export interface IpcClientOptions {
 }
 
 export interface CallOptions extends ConnectionCallOptions {
-  /** How often to retry after a connection attempt has timed out. Default: 0. */
+  /** How many times to retry after a connection attempt has timed out. Default: 0. */
   readonly connectRetriesOnTimeouts?: number
   readonly connectTimeoutMs?: number
 }
@@ -97,7 +97,8 @@ export class IpcClient {
     try {
       return await pooled.connection.call(method, request, options)
     } catch (error) {
-      // After a timeout, new calls get a new connection. Pending calls keep waiting on this one.
+      // After a timeout, remove the connection from the pool, so that new calls open a new one.
+      // Calls that are already pending keep waiting on the old connection.
       const silent = error instanceof IpcError && error.code === 'timeout'
       if (silent && this.#pool.get(key) === pooled) this.#pool.delete(key)
       throw error
@@ -166,13 +167,15 @@ export class IpcClient {
       pooled.cancelIdle?.()
       if (this.#pool.get(key) === pooled) this.#pool.delete(key)
     }
-    // Start the idle timer now, because the caller may have given up in the meantime.
+    // Start the idle timer now. The call that needed this connection may have been aborted while
+    // connecting, and nothing else would then close the connection.
     this.#closeWhenIdle(key, pooled)
     return pooled
   }
 
   /**
-   * Waits for a shared connection attempt. The attempt is aborted when its last waiter gives up.
+   * Waits for a connection attempt that several calls can share. The attempt is aborted when all of
+   * those calls have been aborted.
    */
   async #waitFor(
     opening: Opening,
@@ -256,8 +259,8 @@ export class IpcClient {
   }
 
   /**
-   * Returns a signal that aborts when `from` aborts or the client closes, until `release` is
-   * called.
+   * Returns a signal that aborts when `from` aborts or this client closes. Calling `release`
+   * disconnects the signal from both causes.
    */
   #track(from: AbortSignal | undefined): { signal: AbortSignal; release: () => void } {
     const controller = new AbortController()
@@ -273,8 +276,8 @@ export class IpcClient {
   }
 
   /**
-   * Closes a connection without pending calls: after the idle timeout if it is still in the pool,
-   * otherwise immediately.
+   * Closes a connection if it has no pending calls. A connection that is still in the pool is
+   * closed after the idle timeout, and any other connection is closed immediately.
    */
   #closeWhenIdle(key: string, pooled: Pooled): void {
     const { connection } = pooled

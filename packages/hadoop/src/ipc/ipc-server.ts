@@ -86,7 +86,10 @@ export class IpcServer {
     this.metrics = new RpcMetrics(runtime.clock)
   }
 
-  /** `implementation` is keyed by method name; see `implement`. */
+  /**
+   * Registers the handlers of a protocol. `implementation` maps each method name to a handler that
+   * was created with `implement`.
+   */
   register(protocol: string, implementation: Readonly<Record<string, Handler>>): void {
     const handlers = new Map<string, Handler>()
     for (const [name, handler] of Object.entries(implementation)) {
@@ -124,8 +127,8 @@ export class IpcServer {
   }
 
   /**
-   * There is no connection limit here. The listener refuses connections when file descriptors run
-   * low.
+   * Accepts a new connection. The number of connections is not limited here, because the listener
+   * already refuses connections when file descriptors run low.
    */
   #accept(link: Connection): void {
     const connection: ServerConnection = new ServerConnection(link, {
@@ -156,7 +159,8 @@ export class IpcServer {
   }
 
   /**
-   * The handler is not awaited, so that a failed assertion crashes the process, not just the call.
+   * Starts handling a call. The promise is deliberately left unhandled, so that a failed assertion
+   * crashes the process instead of failing only this call.
    */
   #start(call: Call, connection: ServerConnection): void {
     this.#callsInFlight += 1
@@ -173,8 +177,9 @@ export class IpcServer {
   }
 
   /**
-   * Resumes paused connections while there is capacity. Resuming only the first is not enough,
-   * because it may have no call to start.
+   * Resumes the connections that were paused because too many calls were running, until that limit
+   * is reached again. Resuming only the first connection is not enough, because it may have no call
+   * to start.
    */
   #wakeHeld(): void {
     for (const waiting of [...this.#held]) {
@@ -231,8 +236,8 @@ export class IpcServer {
   }
 
   /**
-   * Closes connections whose handshake has timed out. Above the threshold, it also closes idle
-   * connections, oldest first (Java `ConnectionManager.closeIdle`).
+   * Closes connections whose handshake has timed out. If there are more than `idleThresholdCount`
+   * connections, it also closes idle ones, oldest first (Java `ConnectionManager.closeIdle`).
    */
   #closeIdle(): void {
     const now = this.#runtime.clock.now()

@@ -26,8 +26,8 @@ export interface LoggedIn {
 /** The server side of a login, which authenticates the caller of one connection. */
 export interface ServerLogIn {
   /**
-   * Handles a SASL message. If the login fails, it rejects with a `ServiceException` for the
-   * caller.
+   * Handles a SASL message from the client and returns the server's reply. If the login fails, it
+   * rejects with the `ServiceException` that should be sent to the client.
    */
   answer(message: RpcSasl): Promise<ServerLogInStep>
   /**

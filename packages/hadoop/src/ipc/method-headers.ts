@@ -2,7 +2,9 @@ import { sameBytes } from '@baton/runtime'
 import type { RequestHeader } from '../protocol/gen/rpc_pb.ts'
 import { decodeMethodHeader } from './rpc-messages.ts'
 
-/** Longer headers are not cached. The header of every existing method is shorter than this. */
+/**
+ * The size limit for caching a method header. The headers of all existing RPC methods are smaller.
+ */
 const KEPT_BYTES_MAX = 512
 
 /**

@@ -4,12 +4,13 @@
 export const MAGIC = new Uint8Array([0x68, 0x72, 0x70, 0x63])
 export const IPC_VERSION = 9
 /**
- * The header consists of the magic, the version, the service class and the authentication protocol.
+ * The size of the connection header, which consists of "hrpc", the version, the service class and
+ * the authentication protocol.
  */
 export const CONNECTION_HEADER_BYTES = 7
 
 export const AUTH_NONE = 0x00
-/** This is -33 as a signed Java byte. */
+/** The byte in the connection header that selects SASL. Java writes it as the signed byte -33. */
 export const AUTH_SASL = 0xdf
 
 /** Negative call IDs identify control messages instead of calls. */

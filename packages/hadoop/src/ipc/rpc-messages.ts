@@ -54,7 +54,8 @@ interface RequestParts extends CallIdentity {
 }
 
 /**
- * The header of a call. Fields that are not set on the wire are not own properties of the object.
+ * The header of a call. Use `Object.hasOwn` to tell whether the client sent a field, because a
+ * field that was not sent is not an own property.
  */
 export type CallHeader = Pick<
   RpcRequestHeader,
@@ -220,7 +221,10 @@ export function encodeError(
   return encodeFrame(responseHeader(identity, status, error))
 }
 
-/** Encodes the SASL response of a server without Kerberos: continue with simple authentication. */
+/**
+ * Encodes the SASL SUCCESS with which a server without Kerberos tells the client to continue with
+ * simple authentication.
+ */
 export function encodeSaslSuccess(): Uint8Array {
   return encodeSaslAnswer({ state: SASL_SUCCESS })
 }
@@ -248,7 +252,8 @@ export function decodeSaslRequest(frame: Uint8Array): RpcSasl | undefined {
 
 export function decodeRequestHeader(bytes: Uint8Array): CallHeader {
   const found = requestHeaders.decode(bytes)
-  // If `retryCount` is absent, use the protobuf library, which fills in its default.
+  // The fast decoder does not fill in defaults. If it failed or `retryCount` is absent, decode the
+  // header again with the protobuf library.
   return found?.retryCount === undefined ? decodeMessage(RpcRequestHeaderSchema, bytes) : found
 }
 
@@ -268,7 +273,8 @@ const answerHeaders = quickCodec<AnswerHeader>(RpcResponseHeaderSchema)
 
 export function decodeResponseHeader(bytes: Uint8Array): AnswerHeader {
   const found = answerHeaders.decode(bytes)
-  // Errors and headers without a client ID need the protobuf library, which fills in defaults.
+  // The fast decoder does not fill in defaults. Decode an error response, or a header without a
+  // client ID, again with the protobuf library.
   const isPlain = found?.status === STATUS_SUCCESS && found.clientId !== undefined
   return isPlain ? found : decodeMessage(RpcResponseHeaderSchema, bytes)
 }

@@ -23,7 +23,7 @@ export class RpcMetrics {
   /** The number of calls that were answered without an error. */
   successCount = 0
   #times: RpcTimes = { queueMsMean: 0, processingMsMean: 0 }
-  /** The totals for the current window. */
+  /** The total queue time and processing time of the calls in the current ten-second window. */
   #queueMs = 0
   #processingMs = 0
   #countBefore = 0

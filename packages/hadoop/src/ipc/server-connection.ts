@@ -70,11 +70,13 @@ export interface ServerConnectionOptions {
   readonly metrics: Pick<RpcMetrics, 'receivedBytes' | 'sentBytes'>
   readonly start: (call: Call) => void
   /**
-   * Returns false if the server is at capacity. The server then calls `proceed` when it has room.
+   * Returns false if the server is already handling its maximum number of calls. The server then
+   * calls this connection's `proceed` method as soon as another call can start.
    */
   readonly mayStart: () => boolean
   /**
-   * `reason` is set only if the server closed the connection because of a fault that it should log.
+   * Called when the connection has closed. `reason` is set only if the server closed it because of
+   * a fault that should be logged.
    */
   readonly onClose: (reason: string | undefined) => void
 }
@@ -99,7 +101,10 @@ const NO_CLIENT_ID = new Uint8Array(0)
 const HANDSHAKE_FRAME_BYTES_MAX = 128 * 1024
 
 export class ServerConnection {
-  /** This is replaced by a wrapper if the login negotiates signing or encryption. */
+  /**
+   * The underlying connection. If the login negotiates signing or encryption, it is replaced by a
+   * wrapper that protects the traffic.
+   */
   #link: Connection
   readonly #options: ServerConnectionOptions
   readonly #frames: FrameCutter
@@ -155,7 +160,8 @@ export class ServerConnection {
   }
 
   /**
-   * Sends the response to a call. Calls can finish in any order, even after the connection closed.
+   * Sends the response to a call. Calls can finish in any order. If the connection has already
+   * closed, the response is dropped.
    */
   answer(call: Call, outcome: CallOutcome): void {
     this.#callsInFlight -= 1
@@ -215,7 +221,10 @@ export class ServerConnection {
     return this.#options.mayStart()
   }
 
-  /** This is a method because TypeScript's narrowing misses that handlers can change the phase. */
+  /**
+   * True if the connection has closed. An inline comparison would not compile, because TypeScript
+   * assumes that the phase cannot change while a handler is called.
+   */
   #isClosed(): boolean {
     return this.#phase === 'closed'
   }
@@ -381,7 +390,8 @@ export class ServerConnection {
   }
 
   /**
-   * Runs one login step. Callers do not await it, so that a failed assertion crashes the process.
+   * Runs one step of the SASL login. The returned promise is deliberately left unhandled, so that a
+   * failed assertion crashes the process.
    */
   async #logIn(logIn: ServerLogIn, message: RpcSasl): Promise<void> {
     const answer = logIn.answer(message)

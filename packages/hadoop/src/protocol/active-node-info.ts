@@ -7,7 +7,8 @@ export interface ActiveNodeInfo {
   readonly nameserviceId: string
   readonly namenodeId: string
   /**
-   * The host name as Java reports it. A configured IP literal is replaced by its reverse DNS name.
+   * The NameNode's host name as Java reports it. If an IP address is configured, this is the
+   * reverse DNS name of that address.
    */
   readonly hostname: string
   /** The service RPC port if it is configured, otherwise the RPC port. */

@@ -11,8 +11,8 @@ import { quickCodec } from './quick-codec.ts'
 import type { Fields } from './quick-codec.ts'
 
 /**
- * Creates the codec for a schema. `Value` must have the schema's field names, which only tests
- * check.
+ * Creates the codec for a protobuf schema. The type `Value` must have the same field names as the
+ * schema. The compiler cannot check this, so tests do.
  */
 export function javaShape<Value extends object>(schema: DescMessage): Shape<Value> {
   const { encode, decode } = quickCodec<Value>(schema)

@@ -55,8 +55,9 @@ export function decodeMessage<Desc extends DescMessage>(
 }
 
 /**
- * Checks the wire types and lengths of all fields. The library ignores the wire type in a tag and
- * reads past the end of a nested message, so it would otherwise decode garbage as numbers.
+ * Checks the wire types and lengths of all fields in a message. The protobuf library ignores the
+ * wire type in a tag and reads past the end of a nested message. Without this check, it would
+ * decode garbage as numbers.
  */
 function checkFields({ name, fields }: DescMessage, reader: BinaryReader, end: number): void {
   while (reader.pos < end) {

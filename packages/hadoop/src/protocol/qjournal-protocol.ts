@@ -17,21 +17,22 @@ export interface JournalId {
   readonly identifier: string
 }
 
-/** The header that a writer sends with every call. */
+/** The header that the writing NameNode sends with every call to a JournalNode. */
 export interface RequestInfo {
   readonly journalId: JournalId
   readonly epoch: number
   /** Increases with every call from this writer to this JournalNode. */
   readonly ipcSerialNumber: number
   /**
-   * The highest txid that the writer knows to be committed. Absent or `INVALID_TXID` if none is.
+   * The highest txid that the writer knows to be committed. If the writer knows of no committed
+   * txid, this field is absent or `INVALID_TXID`.
    */
   readonly committedTxId?: number
   readonly nameServiceId?: string | undefined
 }
 
 export interface StorageInfo {
-  /** Negative, decreasing with newer layouts: -67 in Hadoop 3.4. */
+  /** The layout version. It is negative and decreases with newer layouts; Hadoop 3.4 has -67. */
   readonly layoutVersion: number
   /** The misspelling is part of Hadoop's protocol. */
   readonly namespceID: number
@@ -116,7 +117,10 @@ export interface AcceptRecoveryRequest extends WriterRequestBase {
 export interface GetJournalStateResponse {
   readonly lastPromisedEpoch: number
   readonly httpPort: number
-  /** Readers use only the scheme and port of this URL, together with the host they already know. */
+  /**
+   * The JournalNode's web URL. A client takes only the scheme and the port from it, and combines
+   * them with the host name that it already uses for RPC.
+   */
   readonly fromURL?: string
 }
 export interface FormatRequest extends JournalRequestBase {
@@ -159,7 +163,10 @@ export interface CanRollBackRequest extends JournalRequestBase {
   readonly prevStorage: StorageInfo
   readonly targetLayoutVersion: number
 }
-/** Unlike the other requests, this one spells `nameserviceId` with a lowercase s, as in Hadoop. */
+/**
+ * The request of `doRollback`. Hadoop spells its field `nameserviceId`, whereas the other requests
+ * have `nameServiceId`.
+ */
 export interface DoRollbackRequest {
   readonly jid: JournalId
   readonly nameserviceId?: string
@@ -238,8 +245,9 @@ const getStorageInfo = defineMethod(
 )
 
 /**
- * The methods of `InterQJournalProtocol`. `getStorageInfo` was added in Hadoop 3.5 (HDFS-16690).
- * Baton 0.1 calls it `getStorageInfoFromJournal`.
+ * The methods of `InterQJournalProtocol`, which JournalNodes use among themselves. `getStorageInfo`
+ * was added in Hadoop 3.5 (HDFS-16690). In Baton 0.1, that method had the name
+ * `getStorageInfoFromJournal`.
  */
 export const InterQJournalProtocol = {
   name: INTER_NAME,
@@ -253,8 +261,8 @@ export const InterQJournalProtocol = {
 } as const
 
 /**
- * The codec for a file in `paxos/`, without the file's length prefix. `decodePaxosData` throws
- * `ProtocolError`.
+ * Encodes and decodes the accepted recovery that a JournalNode stores in its `paxos/` directory.
+ * The length prefix of the file is not included. `decodePaxosData` throws `ProtocolError`.
  */
 export const { encode: encodePaxosData, decode: decodePaxosData } =
   javaShape<PersistedRecoveryPaxosData>(pb.PersistedRecoveryPaxosDataSchema)

@@ -1,7 +1,8 @@
 /**
- * A fast codec that converts directly between bytes and the plain objects of `java-values.ts`,
- * using a plan that is computed once per schema. A JournalNode decodes one message for each batch
- * of edits, and the protobuf library takes several times as long.
+ * A fast protobuf codec that converts directly between bytes and the plain objects of
+ * `java-values.ts`. It analyzes the fields of each schema only once. Speed matters because a
+ * JournalNode decodes one message for each batch of edits, and the protobuf library takes several
+ * times as long.
  */
 import { ScalarType } from '@bufbuild/protobuf'
 import type { DescField, DescMessage } from '@bufbuild/protobuf'
@@ -15,9 +16,9 @@ export type Fields = Readonly<Record<string, unknown>>
 export interface QuickCodec<Value> {
   readonly encode: (value: Value) => Uint8Array
   /**
-   * Returns undefined for unusual input: a malformed or incomplete message, a number above 49 bits,
-   * or a field that is unknown, duplicated or a list. The caller then falls back to the protobuf
-   * library, which decodes the message or reports the error.
+   * Decodes a message, or returns undefined for unusual input: a malformed or incomplete message, a
+   * number above 49 bits, an unknown or duplicated field, or a `repeated` field. The caller then
+   * falls back to the protobuf library, which decodes the message or reports the error.
    */
   readonly decode: (bytes: Uint8Array) => Value | undefined
 }
@@ -91,7 +92,8 @@ interface FieldPlan extends Kind {
   readonly isList: boolean
   readonly isRequired: boolean
   /**
-   * True if the decoded object must have this property. A list must be present even if it is empty.
+   * True if the decoded object must have this property. That includes `repeated` fields, which need
+   * an array even if they have no elements.
    */
   readonly isNeeded: boolean
 }

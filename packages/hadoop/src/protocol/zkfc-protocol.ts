@@ -9,13 +9,19 @@ import {
 } from './gen/ha_pb.ts'
 
 export interface CedeActiveRequest {
-  /** How long to stay out of the election. A value of 0 or less cancels an earlier delay. */
+  /**
+   * How long the controller must stay out of the election. With a value of 0 or less, a controller
+   * that was told to stay out may rejoin immediately.
+   */
   readonly millisToCede: number
 }
 
 const NAME = 'org.apache.hadoop.ha.ZKFCProtocol'
 
-/** The field is a uint32 but Java's value is an int, so -1 is encoded as `08 ff ff ff ff 0f`. */
+/**
+ * The codec for the `cedeActive` request. `millisToCede` is a uint32 on the wire but an int in
+ * Java, so -1 is encoded as `08 ff ff ff ff 0f`.
+ */
 const cede = javaShape<CedeActiveRequest>(CedeActiveRequestSchema)
 
 /** The methods of `org.apache.hadoop.ha.ZKFCProtocol`. */

@@ -1,6 +1,7 @@
 /**
- * The Kerberos login of a Hadoop RPC client. This driver carries out the effects of `SaslClient`.
- * Requests to the KDC run on another thread, so that they do not block the event loop.
+ * The Kerberos login of a Hadoop RPC client. The state machine `SaslClient` decides each step, and
+ * this file computes the tokens and does the network I/O. Requests to the KDC run on another
+ * thread, so that they do not block the event loop.
  */
 import { assert, CoreRunner, formatAddress, messageOf, unreachable } from '@baton/runtime'
 import type { Connection, GetWebTicket, HttpAccess, Runtime } from '@baton/runtime'
@@ -230,7 +231,10 @@ class KerberosLogIn {
     return this.#error('login', `${error.className}: ${error.message}`)
   }
 
-  /** Adds advice to a rejected ticket, because the server does not tell the client the reason. */
+  /**
+   * If the server rejected our Kerberos ticket, adds advice on what to check to the error, because
+   * the server does not tell the client the reason.
+   */
   #explainServerError(refusal: RemoteException): RemoteException {
     const { className, shortMessage, errorDetail, fatal } = refusal
     if (shortMessage !== GSS_REFUSED) return refusal

@@ -20,8 +20,8 @@ export interface KerberosServiceOptions extends OwnIdentity {
   /** The servers that the daemon may call. Service tickets for them are fetched in advance. */
   readonly peers: readonly { readonly protocol: string; readonly address: Address }[]
   /**
-   * Whether to keep waiting for a KDC that does not respond, which is the default. Commands pass
-   * false, because they cannot do anything without tickets.
+   * Whether the daemon starts and keeps retrying if no KDC responds. Default: true. Command-line
+   * tools pass false and fail instead, because they cannot do anything without tickets.
    */
   readonly isPatient?: boolean
 }

@@ -56,7 +56,7 @@ export class SaslConnection implements Connection {
   onDrain: () => void = () => {}
   onClose: (cause: CloseCause) => void = () => {}
 
-  /** The security context is released when the connection closes. */
+  /** Takes ownership of the security `context`, and releases it when the connection closes. */
   constructor(link: Connection, context: SecurityContext, options: SaslConnectionOptions) {
     this.#link = link
     this.#context = context
@@ -124,7 +124,8 @@ export class SaslConnection implements Connection {
   }
 
   /**
-   * Unwraps a frame. Unprotected frames, even errors, are rejected because they could be forged.
+   * Verifies or decrypts a frame and returns its content. A frame that is neither signed nor
+   * encrypted could be forged, so it is rejected even if it is an error response.
    */
   #unwrap(frame: Uint8Array): Uint8Array {
     const message = this.#side.decode(frame)

@@ -11,8 +11,9 @@ import { CLASS_ARGUMENT, SaslError } from '@baton/security'
 const NAMENODE = {
   principal: 'dfs.namenode.kerberos.principal',
   /**
-   * Hadoop's haadmin and ZKFC copy the principal to `hadoop.security.service.user.name.key`, so the
-   * pattern is read from that key's `.pattern`.
+   * The key for a pattern of acceptable principals. Hadoop's haadmin and ZKFC copy the NameNode's
+   * principal to `hadoop.security.service.user.name.key`, and so they look for the pattern under
+   * that key with the suffix `.pattern`. Baton reads the same key.
    */
   pattern: 'hadoop.security.service.user.name.key.pattern',
 }
@@ -25,7 +26,10 @@ const JOURNAL_PROTOCOLS: ReadonlySet<string> = new Set([
   InterQJournalProtocol.name,
 ])
 
-/** Returns the keys for a protocol's server. A NameNode and its controller share one principal. */
+/**
+ * Returns the configuration keys that name the principal of the server of `protocol`. A NameNode
+ * and its controller share one principal.
+ */
 function principalKeys(protocol: string): typeof NAMENODE {
   return JOURNAL_PROTOCOLS.has(protocol) ? JOURNALNODE : NAMENODE
 }
@@ -39,7 +43,10 @@ export interface ServerNames {
   readonly hostName: string
 }
 
-/** Returns the full principal to request a ticket for. Throws `SaslError` on a mismatch. */
+/**
+ * Returns the server's full principal, for which the client requests a ticket. Throws `SaslError`
+ * if the name that the server advertised does not match the configuration.
+ */
 export function serverPrincipal(conf: Configuration, protocol: string, names: ServerNames): string {
   const keys = principalKeys(protocol)
   const pattern = conf.get(keys.pattern)
@@ -75,7 +82,10 @@ export function configuredPrincipal(
   return configured === '' ? undefined : principalAt(configured, hostName)
 }
 
-/** The keys that name a daemon's keytab and principal, and the host that replaces `_HOST`. */
+/**
+ * The configuration keys for a daemon's keytab and principal, and the host name that replaces
+ * `_HOST` in that principal.
+ */
 export interface OwnIdentity {
   readonly keys: { readonly keytab: string; readonly principal: string }
   readonly host: string
@@ -84,8 +94,9 @@ export interface OwnIdentity {
 const NAMENODE_ADDRESS = 'dfs.namenode.rpc-address'
 
 /**
- * Returns the identity of a NameNode, which its controller also uses. The host comes from the RPC
- * address, even if a service RPC address is set. `conf` must be the result of `promoteKeys`.
+ * Returns the Kerberos identity of a NameNode, which its controller also uses. The host comes from
+ * the RPC address, even if a service RPC address is set. `conf` must be the configuration for this
+ * NameNode, as `promoteKeys` returns it.
  */
 export function nameNodeIdentity(conf: Configuration): OwnIdentity {
   const address = addressOf(conf, NAMENODE_ADDRESS)

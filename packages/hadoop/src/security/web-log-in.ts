@@ -14,23 +14,27 @@ import type { AuthToLocal } from '@baton/security'
 
 const PREFIX = 'hadoop.http.authentication'
 const KEYTAB = 'dfs.web.authentication.kerberos.keytab'
-/** In both of these lists, the first key that is set is used. */
+/**
+ * The keys for the web server's keytab and principal. In each list, the first key that is set is
+ * used.
+ */
 const KEYTABS = [KEYTAB, `${PREFIX}.kerberos.keytab`]
 const PRINCIPALS = ['dfs.web.authentication.kerberos.principal', `${PREFIX}.kerberos.principal`]
-/** This value accepts every principal in the keytab. */
+/** If the web principal is set to this value, every principal in the keytab is accepted. */
 const ANY = '*'
 const SECRET_FILE = `${PREFIX}.signature.secret.file`
 const SECRET_BYTES_MAX = 64 * 1024
 const COOKIE = 'hadoop.auth'
 const NEGOTIATE = /^Negotiate +([A-Za-z0-9+/=]+)$/i
 /**
- * Health checks need no authentication. Load balancers have no tickets, and learn only the status.
+ * The health check paths, which need no authentication. Load balancers have no Kerberos tickets,
+ * and these paths reveal only the health status.
  */
 const UNAUTHENTICATED_PATHS = /^\/health\/(?:live|ready|active)(?:\?[^#]*)?$/
 const METHODS = ['GET', 'HEAD', 'OPTIONS']
 /**
- * The characters allowed in a cookie (RFC 6265), except `&`. It separates the cookie's fields, so a
- * name that contains it could inject fields.
+ * The characters allowed in a cookie (RFC 6265), except `&`. Hadoop separates the cookie's fields
+ * with `&`, so a user name that contains `&` could inject fields.
  */
 const IN_COOKIE = /^[!#-%'-+\--:<-[\]-~]+$/
 
@@ -41,11 +45,14 @@ export interface WebLogInOptions {
   readonly runtime: WebRuntime
   /** The host name that replaces `_HOST`. */
   readonly hostName: string
-  /** The daemon whose keytab and principal keys are used if the general web keys are not set. */
+  /**
+   * The kind of daemon. Its own keytab and principal settings apply if none are configured for the
+   * web ports in general.
+   */
   readonly part: 'namenode' | 'journalnode'
   /**
-   * The key that makes the server trust `?user.name=`, as Hadoop does on a port without SPNEGO. If
-   * this is absent, `?user.name=` is never trusted.
+   * The name of a setting that, if true, makes the server trust `?user.name=`, as Hadoop does on a
+   * port without SPNEGO. If `trustKey` is absent, `?user.name=` is never trusted.
    */
   readonly trustKey?: string
 }
@@ -90,7 +97,9 @@ export async function openWebLogIn(options: WebLogInOptions): Promise<WebLogIn> 
 
 interface WebIdentity {
   readonly keytab: string | undefined
-  /** If undefined, any principal in the keytab is accepted. */
+  /**
+   * The web server's principal. If undefined, a ticket for any principal in the keytab is accepted.
+   */
   readonly principal: string | undefined
 }
 
@@ -105,8 +114,8 @@ function readWebIdentity({ conf, hostName, part }: WebLogInOptions): WebIdentity
 }
 
 /**
- * Checks the keytab at startup. Without the right key, the server would reject every request, and
- * no NameNode could read edits from it.
+ * Checks at startup that the keytab has a key for the web server's principal. Without that key, the
+ * server would reject every request, and NameNodes could not download edits from it.
  */
 async function checkIdentity(
   gssapi: Gssapi,
@@ -231,7 +240,9 @@ export class WebLogIn {
   #fromCookie(header: string): HttpCaller | undefined {
     const [, text = '', signature = ''] =
       /(?:^|;\s*)hadoop\.auth="?([^";]*)&s=([^";&]+)"?/.exec(header) ?? []
-    // Sign both signatures again, so that the time the comparison takes reveals nothing.
+    // Compare HMACs of the received and the expected signature instead of the signatures
+    // themselves, so that the duration of the comparison reveals nothing about the expected
+    // signature.
     if (text === '' || this.#sign(signature) !== this.#sign(this.#sign(text))) return undefined
     const fields = new Map(text.split('&').map(field => [field[0], field.slice(2)]))
     const { runtime, trustsUserName } = this.#options

@@ -36,7 +36,8 @@ export async function serve(options: Partial<IpcServerOptions> = {}) {
 }
 
 /**
- * Registers handlers that respond like the recorded daemons: an active NameNode and its controller.
+ * Registers handlers that give the same responses as the active NameNode and the ZKFC whose traffic
+ * was recorded for these tests.
  */
 export function registerRecorded(server: IpcServer, protocols: readonly string[]): void {
   const ha = {

@@ -70,7 +70,10 @@ const ENTRY_NAME = /^entry\.([1-9]\d{0,14})$/
 /** An op starts with its opcode, length and txid. The checksum follows the body. */
 const HEAD_BYTES = 13
 const CHECKSUM_BYTES = 4
-/** An op's length field counts itself (4 bytes) and the txid (8 bytes) in addition to the body. */
+/**
+ * The bytes that an op's length field counts in addition to the body: 4 for the length field itself
+ * and 8 for the txid.
+ */
 const LENGTH_AND_TXID_BYTES = 12
 
 /** Encodes a complete op, including its header and checksum. */
@@ -199,7 +202,10 @@ function readEntry(body: Uint8Array): EntryOp {
   return { kind: 'addEntry', path, count: Number(name[1]), entry }
 }
 
-/** Returns the length-delimited fields of a protobuf message by number. The last duplicate wins. */
+/**
+ * Returns the length-delimited fields of a protobuf message, keyed by field number. If a field
+ * occurs more than once, its last value is used.
+ */
 function readDelimitedFields(message: Uint8Array): ReadonlyMap<number, Uint8Array> {
   const reader = new BinaryReader(message)
   const found = new Map<number, Uint8Array>()

@@ -5,7 +5,7 @@
  *
  * 1. The request source: `user` is refused with automatic failover, and `zkfc` without it.
  * 2. The caller must be the superuser.
- * 3. The transition must be allowed from the current state and, if it is on, in safe mode.
+ * 3. The transition must be allowed from the current state, and safe mode must not forbid it.
  */
 import { ServiceException, type RequestSource, type ServiceState } from '@baton/hadoop'
 
@@ -28,7 +28,10 @@ const SAFE_MODE = 'org.apache.hadoop.hdfs.server.namenode.SafeModeException'
 const SAFE_MODE_TIP =
   'It was turned on manually. Use "hdfs dfsadmin -safemode leave" to turn safe mode off.'
 
-/** Returns the error if `source` may not request transitions. The error can name `remoteHost`. */
+/**
+ * Returns the exception to send if transitions from `source` (a user or the ZKFC) are not allowed,
+ * otherwise undefined. Its message can include the caller's `remoteHost`.
+ */
 export function refuseSource(
   facts: StateFacts,
   source: RequestSource,
@@ -94,7 +97,8 @@ export function notReadyReason(facts: StateFacts): string | undefined {
 }
 
 /**
- * Checks a namespace call. An active NameNode serves all calls, and an observer serves only reads.
+ * Returns the exception to send if the NameNode may not serve a read or write in its current state.
+ * An active NameNode serves both, an observer serves only reads, and a standby serves neither.
  */
 export function refuseNamespaceCall(
   facts: StateFacts,

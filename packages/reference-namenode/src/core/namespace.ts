@@ -1,7 +1,7 @@
 /**
- * A small in-memory namespace of directories and files, where a file is a list of short entries. A
- * request is first planned as edit log ops, which are then applied. Applying the same ops in the
- * same order produces the same namespace on every NameNode.
+ * A small in-memory namespace of directories and files, where a file is a list of short text
+ * entries. `plan` converts a request into edit log ops, and `apply` executes them. Applying the
+ * same ops in the same order produces the same namespace on every NameNode.
  */
 import { ServiceException } from '@baton/hadoop'
 import { unreachable } from '@baton/runtime'
@@ -70,7 +70,8 @@ export class Namespace {
   }
 
   /**
-   * Applies a planned or logged op. Throws `DamagedEditsError` if it does not fit the namespace.
+   * Applies an op that `plan` returned or that was read from the journal. Throws
+   * `DamagedEditsError` if the op is inconsistent with the namespace.
    */
   apply(op: EditLogOp): void {
     switch (op.kind) {

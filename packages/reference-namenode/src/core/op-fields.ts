@@ -10,7 +10,10 @@ export class FieldError extends Error {
 
 const UINT32 = 0x1_0000_0000
 const UTF8_BYTES_MAX = 0xffff
-/** Hadoop's `UTF8` class encodes each UTF-16 code unit separately, and U+0000 as two bytes. */
+/**
+ * The first code units that take two and three bytes. Hadoop's `UTF8` class encodes each UTF-16
+ * code unit separately, and also uses two bytes for U+0000.
+ */
 const TWO_BYTES_FROM = 0x80
 const THREE_BYTES_FROM = 0x800
 

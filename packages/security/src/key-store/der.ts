@@ -1,4 +1,7 @@
-/** One ASN.1 value in DER encoding. This file parses only as much as keys and names require. */
+/**
+ * One ASN.1 value in DER encoding. This file parses only the parts of DER that are needed to read
+ * key stores and certificate names.
+ */
 export interface DerValue {
   readonly tag: number
   /** The complete encoding, including the tag and the length. */
@@ -29,7 +32,10 @@ export function derValues(bytes: Buffer): DerValue[] {
   return found
 }
 
-/** Parses the DER value in `bytes` and returns the nested value at a path of child indexes. */
+/**
+ * Parses the DER value in `bytes` and returns a value nested in it. For example, the `path` 1, 0
+ * selects the first child of the second child.
+ */
 export function derAt(bytes: Buffer, ...path: readonly number[]): DerValue {
   let [value] = derValues(bytes)
   for (const index of path) {
@@ -40,7 +46,10 @@ export function derAt(bytes: Buffer, ...path: readonly number[]): DerValue {
   return value
 }
 
-/** Returns the content of an OCTET STRING. Older programs write the constructed form, in chunks. */
+/**
+ * Returns the content of an OCTET STRING. Older programs split the content into chunks (ASN.1's
+ * constructed form), which are joined here.
+ */
 export function octets({ tag, content }: DerValue): Buffer {
   const isConstructed = (tag & 0x20) !== 0
   return isConstructed ? Buffer.concat(derValues(content).map(octets)) : content

@@ -3,8 +3,8 @@ export interface KeyStore {
   readonly keys: readonly KeyEntry[]
   readonly trusted: readonly string[]
   /**
-   * Functions that decrypt the secrets, by alias in lowercase as Java stores it. Each call takes
-   * about a third of a second.
+   * Maps the alias of each secret to a function that decrypts it. Aliases are in lowercase, as Java
+   * stores them. Each decryption takes about a third of a second.
    */
   readonly secrets: ReadonlyMap<string, () => Buffer>
 }

@@ -62,7 +62,8 @@ export async function decrypt(
 
 function decryptPbes2(algorithm: Buffer, ciphertext: Buffer, password: string): Buffer {
   const [salt, count, ...rest] = derValues(derAt(algorithm, 1, 0, 1).content)
-  // The PBKDF2 parameters can have an optional keyLength before the PRF, which defaults to SHA-1.
+  // Find the PBKDF2 hash function (PRF) by its SEQUENCE tag, because an optional keyLength can
+  // precede it. If it is absent, SHA-1 is used.
   const digest = rest.findLast(({ tag }) => tag === 0x30)
   const digestName =
     digest === undefined ? 'sha1' : PRF_DIGESTS[objectIdentifier(derAt(digest.whole, 0))]

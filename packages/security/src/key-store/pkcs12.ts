@@ -82,7 +82,10 @@ function localKeyId(attributes: Buffer | undefined): string | undefined {
   return found && derAt(found.whole, 1, 0).content.toString('hex')
 }
 
-/** Builds each key's certificate chain from the unordered bags. Other certificates are trusted. */
+/**
+ * Builds the certificate chain of each key from the store's unordered certificates. Certificates
+ * that belong to no chain are returned as trusted certificates.
+ */
 function buildChains(keys: readonly Bag[], certificates: readonly Bag[]): KeyStore {
   const inChains = new Set<string>()
   const parsed = certificates.map(({ pem }) => new X509Certificate(pem))

@@ -34,7 +34,8 @@ export function bestKey({ keys }: KeyStore): KeyEntry | undefined {
 }
 
 /**
- * Returns a trust store's certificates. As in Java, these include the certificates of its own keys.
+ * Returns the certificates that a trust store trusts. As in Java, these include the certificate of
+ * each private key in the store.
  */
 export function trustedCertificates({ keys, trusted }: KeyStore): string[] {
   return [...trusted, ...keys.flatMap(({ chain }) => chain.slice(0, 1))]

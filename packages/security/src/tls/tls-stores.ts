@@ -23,7 +23,8 @@ export interface TlsWorld {
 
 const CHECK_INTERVAL_MIN_MS = 5_000
 /**
- * Check without connections too, so that the first client in months does not get an expired
+ * The longest time between two checks for changed key store files. The check also runs while there
+ * are no connections, so that the first client after a long idle time does not get an expired
  * certificate.
  */
 const CHECK_INTERVAL_MAX_MS = 60_000

@@ -14,7 +14,10 @@ interface Draft {
   clientHostNames?: boolean
 }
 
-/** Stores a setting's value in the draft. Returns an error message if the value is invalid. */
+/**
+ * Parses the value of one TLS setting and stores it in `draft`, the settings read so far. Returns
+ * an error message if the value is invalid.
+ */
 type Reader = (draft: Draft, value: string) => string | undefined
 
 const AUTH = ['none', 'want', 'need'] as const
@@ -42,7 +45,10 @@ function readEnabled({ rest }: Draft, value: string): string | undefined {
   return undefined
 }
 
-/** The versions for each value of `protocol`. In Java, it names the newest version to allow. */
+/**
+ * The TLS versions that each value of `ssl.protocol` allows. As in Java, the value names the newest
+ * allowed version.
+ */
 const PROTOCOLS: Readonly<Record<string, readonly TlsVersion[]>> = {
   'tlsv1.2': ['TLSv1.2'],
   'tlsv1.3': TLS_VERSIONS,
@@ -52,7 +58,8 @@ const PROTOCOLS: Readonly<Record<string, readonly TlsVersion[]>> = {
 }
 
 function readProtocol(draft: Draft, value: string): string | undefined {
-  // ZooKeeper expects one name, but Baton has always accepted a list too.
+  // ZooKeeper expects a single protocol name here. A comma-separated list is accepted too, because
+  // earlier Baton releases accepted it.
   if (value.includes(',')) return readEnabled(draft, value)
   const name = value.trim().toLowerCase()
   if (!Object.hasOwn(PROTOCOLS, name)) return `expected TLS, ${TLS_VERSIONS.join(' or ')}`
@@ -81,7 +88,7 @@ const ROWS: Readonly<Record<string, Reader>> = {
   ...storeRows('keyStore'),
   ...storeRows('trustStore'),
   protocol: readProtocol,
-  // This overrides `protocol`, because it is read later.
+  // `enabledProtocols` must come after `protocol` in this table, so that it overrides `protocol`.
   enabledProtocols: readEnabled,
   ciphersuites({ rest }, value) {
     rest.ciphers = value.split(',').map(opensslCipher)
@@ -146,8 +153,8 @@ export function readZooKeeperTls(
       trustStore: buildStoreSettings(draft, 'trustStore', prefix),
       checksServerName,
       checksClientName: draft.hostNames !== false && (draft.clientHostNames ?? byDefault),
-      // Server certificates contain host names, so a connecting peer's address needs a reverse
-      // lookup.
+      // The certificates of servers contain host names, but an incoming connection has only an IP
+      // address. Between servers, the address is therefore looked up in reverse DNS by default.
       asksClientName: draft.rest.asksClientName ?? peers === 'servers',
     },
     problems,

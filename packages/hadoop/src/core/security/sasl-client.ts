@@ -21,9 +21,12 @@ import { CLASS_ACCESS, CLASS_SASL, SaslError } from '@baton/security'
 export type SaslInput =
   | { readonly kind: 'begin' }
   | { readonly kind: 'received'; readonly message: RpcSasl }
-  /** The result of `initiate` or `evaluate`. `isComplete` is true if the mechanism has finished. */
+  /**
+   * The driver has carried out an `initiate` or `evaluate` effect, which produced `token`.
+   * `isComplete` is true if the SASL mechanism has finished.
+   */
   | { readonly kind: 'evaluated'; readonly token: Uint8Array; readonly isComplete: boolean }
-  /** The requested `initiate` or `evaluate` failed. */
+  /** The driver could not carry out an `initiate` or `evaluate` effect. */
   | { readonly kind: 'failed'; readonly error: Error }
   | { readonly kind: 'wake' }
 
@@ -32,8 +35,9 @@ type ServerAuth = Pick<RpcSaslAuth, 'method' | 'mechanism' | 'protocol' | 'serve
 export type SaslEffect =
   | { readonly kind: 'send'; readonly message: SaslMessage }
   /**
-   * Start the mechanism for the service that the server advertised, such as `nn/host`. The driver
-   * must first check that name against the configuration.
+   * Asks the driver to start the SASL mechanism for the service principal that the server
+   * advertised, such as `nn/host`. The driver must first check that principal against the
+   * configuration.
    */
   | { readonly kind: 'initiate'; readonly service: string }
   | { readonly kind: 'evaluate'; readonly challenge: Uint8Array }
@@ -48,7 +52,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   readonly #effects = new Effects<SaslEffect>()
   readonly #timeoutMs: number
   readonly #adviceWithoutTicket: string
-  /** The party whose input is expected next. */
+  /** Whether the next input must come from the server or from the local SASL mechanism. */
   #waitsFor: 'nobody' | 'server' | 'mechanism' = 'nobody'
   #auth: ServerAuth | undefined
   #offered: readonly RpcSaslAuth[] = []
@@ -125,7 +129,8 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   }
 
   /**
-   * Accepts SUCCESS only after the mechanism has completed and thereby authenticated the server.
+   * Handles the server's SUCCESS message. It is accepted only after the SASL mechanism has
+   * completed, because until then the server has not proved its identity.
    */
   #onSuccess(message: RpcSasl): void {
     if (this.#auth === undefined) return this.#fail(SIMPLE_SERVER, CLASS_ACCESS)
@@ -136,7 +141,7 @@ export class SaslClient implements Core<SaslInput, SaslEffect> {
   }
 
   #onEvaluated(token: Uint8Array, isComplete: boolean): void {
-    // the login has already ended
+    // Ignore a token that is computed after the login has ended.
     if (this.#waitsFor !== 'mechanism' || this.#auth === undefined) return
     this.#isComplete = isComplete
     if (this.#isInitiated) return this.#send({ state: SASL_RESPONSE, token })
