@@ -13,20 +13,20 @@ function cut(pieces: readonly Uint8Array[], decoder = new FrameDecoder()): strin
 
 const expected = payloads.map(payload => payload.toString())
 
-test('a stream split at any byte gives the same frames', () => {
+test('FrameDecoder returns the same frames wherever the stream is split', () => {
   for (let at = 0; at <= stream.length; at++) {
     expect(cut([stream.subarray(0, at), stream.subarray(at)])).toEqual(expected)
   }
 })
 
-test('a stream that arrives byte by byte gives the same frames and leaves nothing buffered', () => {
+test('FrameDecoder returns the same frames and keeps nothing buffered if the stream arrives byte by byte', () => {
   const decoder = new FrameDecoder()
   const bytes = [...stream].map(byte => Uint8Array.of(byte))
   expect(cut(bytes, decoder)).toEqual(expected)
   expect(decoder.pendingBytes).toBe(0)
 })
 
-test('a stream that arrives in random chunks gives the same frames', () => {
+test('FrameDecoder returns the same frames if the stream arrives in random chunks', () => {
   const pieces = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 60, maxLength: 60 })
   fc.assert(
     fc.property(pieces, lengths => {
@@ -51,11 +51,11 @@ test('a frame at the size limit is accepted, and a frame one byte longer is reje
   )
 })
 
-test('a negative length is refused', () => {
+test('FrameDecoder rejects a frame with a negative length', () => {
   expect(() => cut([Buffer.from('ffffffff', 'hex')])).toThrow(JuteError)
 })
 
-test('after the callback stops decoding, the next push delivers the next frame', () => {
+test('after the callback of FrameDecoder.push has stopped the decoding, the next push resumes it', () => {
   const decoder = new FrameDecoder()
   const found: string[] = []
   const stop = (payload: Buffer): boolean => {
@@ -68,7 +68,7 @@ test('after the callback stops decoding, the next push delivers the next frame',
   expect(found).toEqual(['', 'a'])
 })
 
-test('bytes buffered with keep are counted as frames and decoded by the next push', () => {
+test('frames that FrameDecoder.keep has buffered are counted as pending and decoded by the next push', () => {
   const decoder = new FrameDecoder()
   const stream = Buffer.concat([
     frame(Buffer.from('one')),

@@ -15,7 +15,7 @@ function survive(type: AnyType, bytes: Uint8Array): void {
   }
 }
 
-test('the package exports at least 50 record types, so the tests below cover them', () => {
+test('the package exports at least 50 record types, so the tests of each record are not vacuous', () => {
   expect(allRecords.length).toBeGreaterThanOrEqual(50)
 })
 
@@ -79,7 +79,7 @@ describe('multi', () => {
     expect(bytes.toString('hex')).toBe('ffffffff00ffffff99ffffff99ffffffff01ffffffff')
   })
 
-  test('rejects an operation type that a multi may not contain', () => {
+  test('the codec rejects an operation type that a multi may not contain', () => {
     const bytes = Buffer.from('0000000b00ffffffff', 'hex')
     expect(() => decode(MultiRequest, bytes)).toThrow(
       'MultiRequest: operation type 11 is not allowed in a multi',
@@ -97,7 +97,7 @@ describe('multi', () => {
   })
 })
 
-test('a vector count above the remaining bytes is rejected before allocating', () => {
+test('a vector whose element count exceeds the remaining bytes is rejected before memory is allocated', () => {
   const bytes = Buffer.from('7fffffff', 'hex')
   expect(() => decode(vector(ErrorResponse), bytes)).toThrow(
     'vector<ErrorResponse>: invalid element count',
@@ -114,7 +114,7 @@ test('a long above 2^53 is rejected, because a number cannot represent it exactl
   )
 })
 
-test('negative longs keep their sign across the 32-bit halves', () => {
+test('a negative long keeps its sign when it is encoded and decoded', () => {
   for (const value of [-1, -(2 ** 32), -(2 ** 32) - 1, 2 ** 32 - 1, Number.MIN_SAFE_INTEGER]) {
     const writer = new Writer(1)
     writer.long(value)
@@ -126,7 +126,7 @@ test('errorName formats an unknown error code as a number', () => {
   expect(errorName(-999)).toBe('error -999')
 })
 
-test('an Id whose id is null on the wire is read with an empty id', () => {
+test('an ACL Id whose id field is null on the wire is decoded with an empty string', () => {
   const auth = { scheme: 'auth', id: '' }
   const bytes = encode(Id, auth)
   bytes.writeInt32BE(-1, bytes.length - 4)

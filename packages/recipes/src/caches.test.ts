@@ -4,9 +4,12 @@ import { World } from '../test/world.ts'
 import { NodeCache, PathChildrenCache } from './index.ts'
 
 describe.each(Object.keys(OUTAGES))('after %s', outage => {
-  test.each([1, Infinity])('a cache of depth %d matches the tree', async depthMax => {
-    await cacheThrough(outage, { depthMax, seed: 1 })
-  })
+  test.each([1, Infinity])(
+    'a cache of depth %d ends up matching the znodes on the server',
+    async depthMax => {
+      await cacheThrough(outage, { depthMax, seed: 1 })
+    },
+  )
 })
 
 test('a NodeCache reports the creation, change and deletion of its znode', async () => {
@@ -30,7 +33,7 @@ test('a NodeCache reports the creation, change and deletion of its znode', async
   await world.end()
 })
 
-test('an error in a listener is logged and does not affect other listeners', async () => {
+test("an error in a cache's listener is logged and does not affect its other listeners", async () => {
   const world = new World()
   const errors = []
   world.sim.onLog = line => line.level === 'error' && errors.push(line.message)
@@ -56,7 +59,7 @@ test('an error in a listener is logged and does not affect other listeners', asy
   ])
 })
 
-test('a child list above responseBytesMax fails the cache until the list shrinks', async () => {
+test('a cache fails to start if a child list exceeds responseBytesMax, and recovers when it shrinks', async () => {
   const world = new World()
   const program = async (zk, wait) => {
     const names = Array.from({ length: 20 }, (_, n) => `/p/${String(n).padStart(50, 'n')}`)

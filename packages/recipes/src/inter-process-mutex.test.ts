@@ -9,7 +9,7 @@ const failure = asked =>
     error => error,
   )
 
-test('the lock is granted in request order', async () => {
+test('an InterProcessMutex is granted to its waiters in the order of their requests', async () => {
   const world = new World()
   const holders = []
   for (const [at, name] of ['a', 'b', 'c', 'd'].entries()) {
@@ -26,7 +26,7 @@ test('the lock is granted in request order', async () => {
   expect(holders).toEqual(['a', 'b', 'c', 'd'])
 })
 
-test('the lock is re-entrant inside run, and is released with the last lease', async () => {
+test('a mutex can be acquired again inside run(), and is held until all of its leases are released', async () => {
   const world = new World()
   world.run('a', async zk => {
     const mutex = new InterProcessMutex(zk, '/l')
@@ -60,7 +60,7 @@ test('a re-entrant acquire rejects instead of waiting if the lock may have been 
   await world.end()
 })
 
-test('a waiter that times out or is aborted leaves the queue', async () => {
+test("a waiter that times out or is aborted leaves the lock's queue", async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const mutex = new InterProcessMutex(zk, '/l')
@@ -82,7 +82,7 @@ test('a waiter that times out or is aborted leaves the queue', async () => {
   await world.end()
 })
 
-test('a waiter whose znode is deleted joins the queue again', async () => {
+test("a waiter whose znode is deleted joins the lock's queue again", async () => {
   const world = new World()
   const holders = new Holders(kinds => kinds.length <= 1)
   const take = (name, atMs) => async (zk, wait) => {
@@ -102,7 +102,7 @@ test('a waiter whose znode is deleted joins the queue again', async () => {
   expect([holders.problems, holders.leaseCount]).toEqual([[], 3])
 })
 
-test('a paused holder notices that it lost the lock, and a store rejects its old token', async () => {
+test('a holder that was paused notices that it lost the lock, and storage rejects its old fencing token', async () => {
   const world = new World()
   const store = new FencedStore()
   const holder = world.run('a', async (zk, wait) => {

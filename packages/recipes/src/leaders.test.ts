@@ -35,7 +35,7 @@ describe.each(Object.entries(ELECTIONS))('%s has at most one leader', (name, lea
     },
   }
   test.each(Object.entries(FAULTS))(
-    'the guarantee holds despite %s',
+    'two participants never lead at the same time, despite %s',
     async (_, { network, fault = () => {} }) => {
       const world = new World()
       const holders = new Holders(alone)
@@ -52,7 +52,7 @@ describe.each(Object.entries(ELECTIONS))('%s has at most one leader', (name, lea
   )
 })
 
-test('a latch lists its participants, loses the leadership with its session, and rejoins', async () => {
+test('a LeaderLatch lists its participants, stops leading when its session is lost, and rejoins', async () => {
   const world = new World()
   const told = []
   let latch
@@ -86,7 +86,7 @@ test('a latch lists its participants, loses the leadership with its session, and
   expect(told).toEqual(['leads true', 'lost', 'leads true', 'lost'])
 })
 
-test("an error in the leader's function is logged, and autoRequeue lets it lead again", async () => {
+test("an error in a LeaderSelector's function is logged, and with autoRequeue the selector leads again", async () => {
   const world = new World()
   const startsMs = []
   world.run('a', async (zk, wait) => {

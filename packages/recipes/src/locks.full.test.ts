@@ -3,7 +3,7 @@ import { contend, LOCKS } from '../test/contend.ts'
 import { cutting, SESSION_TIMEOUT_MS } from '../test/world.ts'
 
 test.each(Object.keys(LOCKS))(
-  '%s keeps its guarantees when the connection is cut at any request',
+  'holders of %s never conflict, at whichever request the connection is cut',
   async name => {
     for (let nth = 2; nth <= 30; nth += 1) {
       await contend(name, { seed: nth, network: cutting(nth, 'before') })
@@ -13,7 +13,7 @@ test.each(Object.keys(LOCKS))(
 )
 
 test.each(Object.keys(LOCKS))(
-  '%s keeps its guarantees when a holder pauses and the server restarts at any time',
+  'holders of %s never conflict when one pauses and the server restarts at any time',
   async name => {
     for (let atMs = 20; atMs <= 400; atMs += 20) {
       const fault = (world, [a, b]) => {
@@ -27,7 +27,7 @@ test.each(Object.keys(LOCKS))(
 )
 
 test.each(Object.keys(LOCKS))(
-  '%s keeps its guarantees when the leader of the ensemble dies repeatedly',
+  'holders of %s never conflict when the leader of the ensemble dies repeatedly',
   async name => {
     const hosts = ['zk1', 'zk2', 'zk3']
     for (let seed = 1; seed <= 5; seed += 1) {

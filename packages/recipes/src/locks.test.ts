@@ -13,22 +13,22 @@ import {
 
 describe.each(Object.keys(LOCKS))('%s', name => {
   test.each(['before', 'after'])(
-    'keeps its guarantees when the connection is cut %s the server executes a request',
+    'lock holders never conflict if the connection is cut %s the server executes a request',
     async when => {
       for (const nth of [3, 8]) await contend(name, { network: cutting(nth, when) })
     },
   )
 
-  test('keeps its guarantees when a holder pauses for longer than its session timeout', async () => {
+  test('lock holders never conflict if one of them pauses for longer than its session timeout', async () => {
     const fault = (world, [a]) => world.sim.schedule(80, () => a.stall(3 * SESSION_TIMEOUT_MS))
     await contend(name, { fault })
   })
 
-  test('keeps its guarantees when a holder dies', async () => {
+  test('if a holder dies, the other programs still get the lock and never conflict', async () => {
     await contend(name, { fault: (world, [a]) => world.sim.schedule(80, () => a.kill()) })
   })
 
-  test('keeps its guarantees when the server restarts', async () => {
+  test('if the server restarts, every program still gets the lock and holders never conflict', async () => {
     await contend(name, {
       fault: world => world.sim.schedule(80, () => world.restartServer(3_000)),
     })
@@ -78,7 +78,7 @@ test.each(Object.keys(HELD))(
   },
 )
 
-test('InterProcessMutex keeps its guarantees when the leader of the ensemble dies', () =>
+test('holders of an InterProcessMutex never conflict when the leader of the ensemble dies', () =>
   contend('InterProcessMutex', {
     hosts: ['zk1', 'zk2', 'zk3'],
     fault: (world, _, holders) =>
@@ -114,7 +114,7 @@ test('a writer that downgrades to the read lock admits readers but blocks writer
   expect(log).toEqual(['a reads', 'reader has it', 'a ends', 'writer has it'])
 })
 
-test('a writer that loses its session cannot get the read lock while the next writer writes', async () => {
+test('a writer that has lost its session cannot get the read lock while another writer holds the lock', async () => {
   const world = new World()
   const log = []
   world.run('a', async zk => {

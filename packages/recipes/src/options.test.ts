@@ -48,7 +48,7 @@ test('a recipe rejects an unknown option and names it in the error', async () =>
   await world.end()
 })
 
-test('the first read of a recipe ends after timeoutMs or signal while no server answers', async () => {
+test('while no server answers, starting a recipe rejects when timeoutMs passes or its signal aborts', async () => {
   const world = new World()
   world.run('a', async zk => {
     world.killServers(['zk'])

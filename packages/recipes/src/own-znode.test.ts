@@ -10,7 +10,7 @@ import {
   SimpleDistributedQueue,
 } from './index.ts'
 
-test('missing parents are created even without the permission to create znodes at the root', async () => {
+test('a recipe creates missing parent znodes even if it may not create znodes at the root', async () => {
   const world = new World()
   world.run('a', async zk => {
     await zk.create('/app', null)
@@ -33,7 +33,7 @@ test('a missing chroot is reported as noNode instead of being retried forever', 
   await world.end()
 })
 
-test('recipes store empty data instead of null, which Java programs cannot handle', async () => {
+test('recipes store empty data instead of null, because Curator cannot handle null data', async () => {
   const world = new World()
   world.run('a', async zk => {
     const member = new GroupMember(zk, '/group', 'me')

@@ -6,7 +6,7 @@ import { GroupMember, LeaderLatch, PersistentNode, ServiceDiscovery } from './in
 
 const text = data => data && String(data)
 
-test('after the server loses its data, all members rejoin and there is one leader', async () => {
+test('after the server loses its data, all group members rejoin and exactly one leader is elected', async () => {
   const world = new World()
   const leaders = new Set()
   const member = name => async (zk, wait) => {
@@ -122,7 +122,7 @@ test("a group's member list drops members that leave or die", async () => {
   expect([...new Set(seen)].slice(-3)).toEqual(['abc', 'ac', 'a'])
 })
 
-test('invalid data, IDs and paths are reported instead of causing an endless wait', async () => {
+test('GroupMember and LeaderLatch report invalid data, IDs and paths instead of waiting forever', async () => {
   const world = new World()
   world.run('a', async zk => {
     const member = new GroupMember(zk, '/group', 'a', { data: 'text' })
@@ -155,7 +155,7 @@ test("ServiceDiscovery writes and reads instances in Curator's JSON format", asy
   await world.end()
 })
 
-test('a failed registration can be retried', async () => {
+test('a service instance can be registered again after its registration failed', async () => {
   const world = new World()
   world.run('a', async zk => {
     const mayAll = perms => zk.setACL('/', [{ perms, id: { scheme: 'world', id: 'anyone' } }])
@@ -171,7 +171,7 @@ test('a failed registration can be retried', async () => {
   await world.end()
 })
 
-test('instances are found by service name with their details, and returned in round-robin order', async () => {
+test('ServiceDiscovery finds instances by service name, and picks them in round-robin order', async () => {
   const world = new World()
   const errors = []
   world.sim.onLog = line => line.level === 'error' && errors.push(line.message.split('\n')[0])

@@ -2,7 +2,7 @@ import { ZooKeeper } from '@baton/client'
 import { expect, test } from 'vitest'
 import { World } from '../test/world.ts'
 
-test('a thousand clients reconnect within 5 s of a restart, spread out over time', async () => {
+test('a thousand clients reconnect within 5 s of a server restart, but not all at the same moment', async () => {
   const world = new World()
   const backAtMs = []
   let upAtMs = Infinity

@@ -17,7 +17,7 @@ const failure = asked =>
   )
 
 test.each(['before', 'after'])(
-  'a counter applies each increment once if the connection is cut %s a request',
+  'a counter applies each increment once if the connection is cut %s the server executes a request',
   async when => {
     for (let nth = 2; nth <= 12; nth += 2) {
       const world = new World(nth)
@@ -160,7 +160,7 @@ test('a double barrier lets all members enter together and leave together', asyn
   }
 })
 
-test('a member that loses its session before a double barrier opens is counted again', async () => {
+test('a member that loses its session while waiting at a double barrier rejoins, so the barrier opens', async () => {
   const world = new World()
   const passed = []
   const member = (name, comesAtMs) =>
@@ -177,7 +177,7 @@ test('a member that loses its session before a double barrier opens is counted a
   expect(passed.toSorted()).toEqual(['late', 'lost'])
 })
 
-test('a write that times out reports that it may have happened', async () => {
+test('if a write to a counter or queue times out, the error says that it may have been applied', async () => {
   const world = new World()
   world.run('a', async (zk, wait) => {
     const counter = new DistributedAtomicLong(zk, '/counter')
@@ -263,7 +263,7 @@ test('a queue loses no item and duplicates at most one when a connection is cut'
   }
 })
 
-test('a LiveConfiguration follows changes and keeps its last valid value', async () => {
+test('a LiveConfiguration follows changes of its znode, and keeps its last value if new data is invalid', async () => {
   const world = new World()
   const errors = []
   world.sim.onLog = line => line.level === 'error' && errors.push(line.message.split('\n')[0])

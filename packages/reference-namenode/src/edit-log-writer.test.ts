@@ -33,7 +33,7 @@ async function opened(onFailure: (error: Error) => void = () => {}): Promise<Edi
   return EditLogWriter.open({ journal, logger: silentLogger, ...limits, onFailure }, 1)
 }
 
-test('abandon fails the edits that were logged in the same turn', async () => {
+test('abandoning the edit log writer fails the edits that were logged immediately before', async () => {
   const writer = await opened()
   const first = writer.log([OP])
   const second = writer.log([OP])
@@ -42,7 +42,7 @@ test('abandon fails the edits that were logged in the same turn', async () => {
   await expect(second.safe).rejects.toThrow('the NameNode has ended')
 })
 
-test('abandon fails edits in flight and queued edits without calling onFailure', async () => {
+test('abandoning the edit log writer fails both sent and queued edits, without calling onFailure', async () => {
   const failures: Error[] = []
   const writer = await opened(error => failures.push(error))
   const underWay = writer.log([OP])

@@ -47,8 +47,8 @@ function sampled(turns: number): readonly number[] {
 
 const swallow = (): void => {} // the tests do not depend on how the interrupted call ends
 
-describe('faults at each turn of an active NameNode', () => {
-  test('a paused NameNode loses no acknowledged edit, and cannot write after a takeover', async () => {
+describe("faults injected at each pass of an active NameNode's event loop", () => {
+  test('a paused NameNode loses no acknowledged edit, and cannot write after another has taken over', async () => {
     const turns = await turnsOfOneWriter(11)
     for (const turn of sampled(turns)) {
       const world = await begun(11)

@@ -6,7 +6,7 @@ const SERVICE_FAILED = 'org.apache.hadoop.ha.ServiceFailedException'
 const ACCESS_CONTROL = 'org.apache.hadoop.security.AccessControlException'
 
 describe('the reference NameNode', () => {
-  test('starts as standby, becomes active, and its acknowledged edits survive a failover', async () => {
+  test('a NameNode starts as standby and becomes active, and its acknowledged edits survive a failover', async () => {
     const world = await World.create(1)
     await world.start('nn1')
     await world.start('nn2')
@@ -59,7 +59,7 @@ describe('the reference NameNode', () => {
 describe("state rules with Hadoop's error messages", () => {
   const refusal = (className: string, message: string) => ({ className, message })
 
-  test('manual transitions are refused with automatic failover, and ZKFC transitions without it', async () => {
+  test('manual transitions are refused if automatic failover is on, and ZKFC transitions if it is off', async () => {
     const world = await World.create(4)
     await world.start('nn1')
     await expect(world.settle(world.transition('nn1', 'Active', 'user'))).rejects.toMatchObject(
@@ -81,7 +81,7 @@ describe("state rules with Hadoop's error messages", () => {
     await world.settle(world.transition('nn2', 'Standby', 'user'))
   })
 
-  test('only the superuser may ask for health and transitions', async () => {
+  test('only the superuser may request health checks and state transitions', async () => {
     const world = await World.create(5)
     await world.start('nn1', { superuser: 'root' })
     const address = { host: 'nn1', port: 8020 }
@@ -140,7 +140,7 @@ describe("state rules with Hadoop's error messages", () => {
     }
   })
 
-  test('safe mode fails health checks and blocks activation only if that is configured', async () => {
+  test('safe mode fails health checks and blocks activation only with not-become-active-in-safemode', async () => {
     const world = await World.create(8)
     const strict = conf([['dfs.ha.nn.not-become-active-in-safemode', 'true']])
     await world.start('nn1', { safeMode: true, conf: strict })

@@ -23,7 +23,7 @@ describe('the journal of a reference NameNode', () => {
     await expect(world.start('nn1')).rejects.toThrow(/JournalNotFormattedException/)
   })
 
-  test('becoming standby and shutting down both finalize the segment on a majority', async () => {
+  test('an active NameNode finalizes its segment on a majority when it becomes standby or shuts down', async () => {
     const world = await World.create(3)
     await world.start('nn1')
     await world.settle(world.transition('nn1', 'Active'))

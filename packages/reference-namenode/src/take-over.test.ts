@@ -36,8 +36,8 @@ async function expectNothingLeft(world: World): Promise<void> {
   await world.settle(world.mkdir('nn1', '/a'))
 }
 
-describe('a NameNode that is stopped during a takeover', () => {
-  test('the stopped NameNode writes nothing and leaks nothing when the JournalNodes return', async () => {
+describe('a NameNode that is shut down while it is becoming active', () => {
+  test('the stopped NameNode writes nothing and leaks no timer or connection when the JournalNodes return', async () => {
     const world = await waiting(31)
     await stop(world)
     await expectNothingLeft(world)
@@ -81,7 +81,7 @@ function stopAtFirstOp(world: World, names: readonly string[]): () => boolean {
   return () => names.every(name => world.journalNodes.get(name)?.paused === true)
 }
 
-test('a JournalNode that returns while the first segment is starting joins the next segment', async () => {
+test('a JournalNode that comes back while a new active NameNode starts its segment joins the next one', async () => {
   const world = await World.create(34)
   await world.start('nn1')
   world.journalNodes.get('j3')?.kill()

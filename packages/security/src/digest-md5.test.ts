@@ -8,7 +8,7 @@ const options = {
   randomBytes: (count: number) => new Uint8Array(count).fill(7),
 }
 
-test('computes the digests of the example in RFC 2831', () => {
+test('DIGEST-MD5 computes the digests of the example in RFC 2831', () => {
   const said = {
     username: 'chris',
     realm: 'elwood.innosoft.com',
@@ -49,13 +49,13 @@ test.each([
   await expect(logIn(username, password)).rejects.toThrow(/Mismatched response/)
 })
 
-test('an empty challenge is reported as a server without SASL configuration', async () => {
+test('the client reports an empty challenge as a sign that the server has no SASL configuration', async () => {
   const login = new DigestMd5Login({ username: 'bob', password: 'hunter2' }, options)
   await login.evaluate()
   await expect(login.evaluate(new Uint8Array(0))).rejects.toThrow('does not accept SASL logins')
 })
 
-test('a client with a different authorization ID is logged in under its own user name', async () => {
+test('a client whose SASL authorization ID names another user is logged in under its own user name', async () => {
   const acceptance = new DigestMd5Acceptance(new Map([['bob', 'hunter2']]), options)
   const challenge = new TextDecoder().decode(await acceptance.evaluate(bytes('')))
   const [, nonce = ''] = /nonce="([^"]*)"/.exec(challenge) ?? []

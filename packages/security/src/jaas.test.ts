@@ -10,7 +10,7 @@ Server {
 };
 `
 
-test('reads a server section with a Kerberos login module', () => {
+test('JaasFile reads a server section with a Kerberos login module', () => {
   expect(new JaasFile(SERVER, 'jaas.conf').server('Server')).toEqual({
     kind: 'kerberos',
     keytab: '/etc/security/zk.keytab',
@@ -18,7 +18,7 @@ test('reads a server section with a Kerberos login module', () => {
   })
 })
 
-test('reads the users of a server section, with punctuation and quotes in their passwords', () => {
+test('JaasFile reads the users of a server section, even with punctuation and quotes in their passwords', () => {
   const text = `\uFEFFServer{\r\n org.apache.zookeeper.server.auth.DigestLoginModule required
     user_super='a;b{c}' user_bob="say \\"ja\\" // \\\\" user_x=plain;};`
   const identity = new JaasFile(text, 'jaas.conf').server('Server')
@@ -30,7 +30,7 @@ test('reads the users of a server section, with punctuation and quotes in their 
   ])
 })
 
-describe('a client section', () => {
+describe('the client section of a JAAS file', () => {
   const client = (module: string): unknown =>
     new JaasFile(`Client { ${module}; };`, 'jaas.conf').client('Client')
   const KERBEROS = 'com.sun.security.auth.module.Krb5LoginModule required'
@@ -46,7 +46,7 @@ describe('a client section', () => {
       `${DIGEST} username="bob" password="p"`,
       { kind: 'digest', identity: { username: 'bob', password: 'p' } },
     ],
-  ])('reads the credentials from %s', (module, identity) => {
+  ])("the client's credentials are read from the login module %s", (module, identity) => {
     expect(client(module)).toEqual(identity)
   })
 
@@ -61,7 +61,7 @@ describe('a client section', () => {
     [`${DIGEST} password hunter2`, /line 1 has a word where = is expected/],
     [`${DIGEST} username=;`, /line 1 has ";" where the value of username is expected/],
     [`${KERBEROS} useTicketCache=true ticketCache=/t`, /ticketCache is not supported.*KRB5CCNAME/],
-  ])('reports what is wrong with %s', (module, message) => {
+  ])('the error says what is wrong with the login module %s', (module, message) => {
     expect(() => client(module)).toThrow(message)
   })
 })

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { PlayedGssapi, TOKENS } from '../test/played-gssapi.ts'
 import { KerberosAcceptance } from './sasl-acceptance.ts'
 
-test('a client with a different authorization ID is logged in as its own principal', async () => {
+test('a Kerberos client whose SASL authorization ID names another user is logged in as its own principal', async () => {
   const gssapi = new PlayedGssapi()
   const acceptance = new KerberosAcceptance(gssapi.accept())
   await acceptance.evaluate(TOKENS.first)

@@ -47,7 +47,7 @@ async function kept(isThere = true) {
   return { keeper, kdc, said, passTo, suspend }
 }
 
-test('renews the tickets after half of their lifetime', async () => {
+test('TicketKeeper renews the Kerberos tickets after half of their lifetime', async () => {
   const { keeper, kdc, passTo } = await kept()
   await passTo(4.9)
   expect(kdc.askedCount).toBe(1)
@@ -59,7 +59,7 @@ test('renews the tickets after half of their lifetime', async () => {
   expect(kdc.askedCount).toBe(4)
 })
 
-test('renews expired tickets within a minute after a suspended host resumes', async () => {
+test('TicketKeeper renews expired tickets within a minute after a suspended host resumes', async () => {
   const { keeper, passTo, suspend } = await kept()
   await passTo(1)
   suspend(12)
@@ -68,7 +68,7 @@ test('renews expired tickets within a minute after a suspended host resumes', as
   expect(keeper.whyLockedOut()).toBeUndefined()
 })
 
-test('while no KDC responds, logs one warning before the tickets expire and one error afterwards', async () => {
+test('while no KDC responds, TicketKeeper warns once before the tickets expire and logs one error after', async () => {
   const { keeper, kdc, said, passTo } = await kept()
   said.length = 0
   kdc.isThere = false
@@ -87,7 +87,7 @@ test('while no KDC responds, logs one warning before the tickets expire and one 
   expect(keeper.whyLockedOut()).toBeUndefined()
 })
 
-test('a daemon starts without a KDC, and gets its tickets soon after the KDC is back', async () => {
+test('a daemon starts while the KDC is down, and gets its tickets soon after the KDC is back', async () => {
   const { keeper, kdc, passTo } = await kept(false)
   expect(keeper.whyLockedOut()).toBe('there are no Kerberos tickets of nn/host@R yet')
   kdc.isThere = true

@@ -21,7 +21,7 @@ test('events are ordered by time and then by scheduling order, and cancelled eve
   )
 })
 
-test('cancelled events do not pile up', () => {
+test('cancelled events do not accumulate in the event queue', () => {
   const queue = new EventQueue()
   for (let round = 0; round < 100_000; round++) {
     queue.cancel(queue.push(1e9, () => {}))

@@ -67,7 +67,7 @@ test('after a power loss, an unsynced append is complete, lost or torn', async (
   }
 })
 
-test('a power loss keeps a prefix of several unsynced writes', async () => {
+test('of several unsynced writes, a power loss keeps only the earliest ones, without a gap', async () => {
   const seen = await contents(async ({ disk }) => {
     const file = await disk.open('/d/state', 'write')
     for (const digit of '0123') await file.append(new TextEncoder().encode(digit))
@@ -120,7 +120,7 @@ test('replaceFile leaves either the old or the new content, whenever the power f
   expect(seen).toEqual(new Set(['the old content', 'a new and longer content']))
 })
 
-test('when a process is killed, a prefix of its writes in flight takes effect', async () => {
+test('when a process is killed, only the earliest of its writes in flight take effect, without a gap', async () => {
   const seen = new Set<string | undefined>()
   for (let seed = 0; seed < 60; seed++) {
     const sim = new Simulation({ seed })
@@ -150,7 +150,7 @@ test('killing a process loses no completed write, even without a sync', async ()
   expect(content(sim, '/f')).toBe('a new and longer content')
 })
 
-test("hosts share the directory of a shared disk, and a crash loses only that host's writes", async () => {
+test('hosts see the same files on a shared disk, and a host that loses power loses only its own writes', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const sim = new Simulation({ seed })
     const shared = sim.sharedDisk('edits')
@@ -254,7 +254,7 @@ test('bytes of a failed sync become durable when they are rewritten and synced',
   expect(content(sim, '/f')).toBe('a new and longer content')
 })
 
-test('onOperation can fail each single operation of a run', async () => {
+test('the onOperation hook can inject an I/O error into any one disk operation of a program', async () => {
   const main = ({ disk }: Runtime): Promise<void> => replaceFile(disk, '/d/state', NEW)
   const clean = await runAndCrash(1, main)
   const { operationCount } = clean.host('a').disk

@@ -179,7 +179,7 @@ test('a process that is killed while paused never runs again', async () => {
   expect(ran).toBe(false)
 })
 
-test('beforeTurn can stop a process at each of its turns', async () => {
+test('the beforeTurn hook can pause a process before any pass of its event loop', async () => {
   const main = async (runtime: Runtime): Promise<void> => {
     await elapse(runtime, 1)
     await (await runtime.disk.open('/f', 'write')).append(Uint8Array.of(1))
@@ -201,7 +201,7 @@ test('beforeTurn can stop a process at each of its turns', async () => {
   }
 })
 
-test('lag delays the turns of a process', async () => {
+test('the processes of a host with lag handle their events late', async () => {
   const sim = new Simulation({ seed: 10 })
   sim.host('a').lag({ chance: 1, maxMs: 100 })
   const lateMs: number[] = []
@@ -217,7 +217,7 @@ test('lag delays the turns of a process', async () => {
   expect(Math.min(...lateMs)).toBeGreaterThanOrEqual(0)
 })
 
-test('a program outlives the process that started it, but not its host', async () => {
+test('an external program outlives the process that started it, but ends when its host loses power', async () => {
   const sim = new Simulation({ seed: 11 })
   const host = sim.host('a')
   const done: string[] = []

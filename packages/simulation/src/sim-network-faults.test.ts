@@ -37,7 +37,7 @@ async function connect(sim: Simulation, timeoutMs: number): Promise<string> {
   return code as unknown as string
 }
 
-test('a cut holds back data in both directions, and heal delivers it in order', async () => {
+test('a cut link holds back data in both directions, and delivers it in order when it is healed', async () => {
   const { sim, atA, atB } = await link(1)
   sim.network.cut('a', 'b')
   for (let byte = 0; byte < 20; byte++) atA.connection.send(Uint8Array.of(byte))
@@ -50,7 +50,7 @@ test('a cut holds back data in both directions, and heal delivers it in order', 
   expect(atA.bytes).toEqual([99])
 })
 
-test('a one-way cut stops one direction only', async () => {
+test('a link that is cut in one direction still delivers data in the other direction', async () => {
   const { sim, atA, atB } = await link(2)
   sim.network.cut('a', 'b', { oneWay: true })
   atA.connection.send(Uint8Array.of(1))
@@ -64,7 +64,7 @@ test('a one-way cut stops one direction only', async () => {
   expect(await connect(sim, 500)).toBe('ETIMEDOUT')
 })
 
-test('a connect through a cut succeeds when the cut heals before its time-out', async () => {
+test('a connection attempt over a cut link succeeds if the link is healed before the attempt times out', async () => {
   const { sim } = await link(3)
   sim.network.isolate('b')
   sim.schedule(sim.now + 2_000, () => sim.network.healAll())
@@ -80,7 +80,7 @@ test('after a partition, only hosts in the same group can communicate', async ()
   expect(sim.network.blocked(sim.host('c'), sim.host('a'))).toBe(true)
 })
 
-test("a cut that outlasts the TCP timeout resets only the sender's end", async () => {
+test("if a link stays cut for longer than the TCP timeout, only the sender's end is reset", async () => {
   const { sim, atA, atB } = await link(5)
   sim.network.tcpTimeoutMs = 20_000
   sim.network.cut('a', 'b')
@@ -94,7 +94,7 @@ test("a cut that outlasts the TCP timeout resets only the sender's end", async (
   expect(atB.causes).toEqual([{ kind: 'reset', reason: 'ECONNRESET' }])
 })
 
-test('a reset reaches both ends at once', async () => {
+test('an injected reset breaks both ends of a connection at once', async () => {
   const { sim, atA, atB } = await link(6)
   sim.network.reset('b', 'a')
   await sim.runFor(1)
@@ -136,7 +136,7 @@ test('a restarted host resets old connections and refuses new ones', async () =>
   expect(await connect(sim, 500)).toBe('ECONNREFUSED')
 })
 
-test('a peer that was killed during a cut is noticed on the first send after the cut heals', async () => {
+test('if a peer is killed while the link is cut, the first send after the link is healed detects it', async () => {
   const { sim, atA } = await link(9)
   sim.network.cut('a', 'b')
   sim.host('b').processes[0]?.kill()
@@ -149,7 +149,7 @@ test('a peer that was killed during a cut is noticed on the first send after the
   expect(atA.causes[0]?.kind).toBe('reset')
 })
 
-test("a listener on loopback is unreachable at the host's address, and vice versa", async () => {
+test("a listener on loopback is unreachable at the host's IP address, and vice versa", async () => {
   const sim = new Simulation({ seed: 10 })
   const codes: string[] = []
   sim.host('a').spawn('p', async ({ network }) => {
@@ -169,7 +169,7 @@ test("a listener on loopback is unreachable at the host's address, and vice vers
   expect(codes).toEqual(['resolved', 'ECONNREFUSED', 'resolved', 'ECONNREFUSED'])
 })
 
-test('names resolve to addresses and back', async () => {
+test('simulated host names resolve to IP addresses, and the addresses resolve back to the names', async () => {
   const sim = new Simulation({ seed: 11 })
   sim.host('nn1')
   sim.network.alias('nameservice', 'nn1')

@@ -81,7 +81,7 @@ test('the same seed produces the same trace, and a different seed a different tr
   expect(other.trace.hash).not.toBe(first.trace.hash)
 })
 
-test('two interleaved runs with the same seed produce the same trace', async () => {
+test('two simulations with the same seed produce the same trace even if their execution is interleaved', async () => {
   const [one, two] = await Promise.all([busyRun(3), busyRun(3)])
   expect(one?.trace.hash).toBe(two?.trace.hash)
 })
@@ -120,7 +120,7 @@ test('runUntil advances to the given time even if no event is scheduled', async 
   expect(sim.now).toBe(133.5)
 })
 
-test('a goal that is not reached fails with the seed and the last events', async () => {
+test('if runUntil does not reach its goal, the error includes the seed and the last events', async () => {
   const sim = new Simulation({ seed: 77 })
   sim.host('a').spawn('p', runtime => {
     runtime.clock.every(10, () => runtime.logger.info({ mood: 'bored' }, 'still waiting'))
@@ -136,7 +136,7 @@ test('runUntil fails immediately if the goal is not reached and no events are le
   await expect(sim.runUntil(() => false)).rejects.toThrow('no events are left')
 })
 
-test('an exception in a process fails the run, unless mayCrash is set', async () => {
+test('an uncaught exception in a process fails the simulation, unless the process has mayCrash set', async () => {
   const strict = new Simulation({ seed: 1 })
   const main = async (runtime: Runtime): Promise<void> => {
     await elapse(runtime, 5)
@@ -150,7 +150,7 @@ test('an exception in a process fails the run, unless mayCrash is set', async ()
   expect(process.exited).toEqual({ kind: 'crash', code: 1, atMs: 5 })
 })
 
-test('a checker can fail the run with sim.fail', async () => {
+test('code outside the simulated processes can fail the simulation with sim.fail', async () => {
   const sim = new Simulation({ seed: 9 })
   sim.schedule(5, () => sim.fail('checker', new Error('two actives')))
   await expect(sim.runUntil(10)).rejects.toThrow('checker failed: Error: two actives')
@@ -167,7 +167,7 @@ test("stepping a host's wall clock does not affect its monotonic clock", async (
   expect(clock.wallTime() - before.wall).toBe(1_000 - 3_600_000)
 })
 
-test('an exception in an async handler fails the run', async () => {
+test('an exception in an async handler fails the simulation', async () => {
   // Remove the test runner's own listener, which would fail this test on the rejection.
   const watchers = process.listeners('unhandledRejection')
   process.removeAllListeners('unhandledRejection')

@@ -1,7 +1,7 @@
 import { Trace } from '@baton/simulation'
 import { expect, test } from 'vitest'
 
-test('the ring buffer keeps only the latest events, but the hash covers all events', () => {
+test('a trace keeps only the latest events, but its hash covers all events', () => {
   const short = new Trace(3)
   const long = new Trace(100)
   for (let at = 0; at < 10; at++) {
@@ -15,7 +15,7 @@ test('the ring buffer keeps only the latest events, but the hash covers all even
   expect(short.hash).not.toBe(long.hash)
 })
 
-test("changing an event's time, source, kind or detail changes the hash", () => {
+test("changing an event's time, source, kind or detail changes the hash of the trace", () => {
   const hash = (...entry: [number, string, string, unknown]): string => {
     const trace = new Trace(1)
     trace.add(...entry)
@@ -32,7 +32,7 @@ test("changing an event's time, source, kind or detail changes the hash", () => 
   expect(new Set(hashes).size).toBe(hashes.length)
 })
 
-test('formats fields that contain BigInts and errors', () => {
+test('a trace can format event details that contain BigInts and errors', () => {
   const trace = new Trace(5)
   trace.add(1.5, 'p', 'log', { session: 0x1_0000_0000_0000_0001n, error: new Error('no') })
   expect(trace.text()).toBe('       1.500 p log {"session":"18446744073709551617","error":"no"}')

@@ -41,8 +41,8 @@ async function problemsOf(files: Files): Promise<readonly string[]> {
   return (error as ConfigurationError).problems
 }
 
-describe('the order of loading', () => {
-  test('loads the defaults, core-site.xml, hdfs-site.xml and -D in that order', async () => {
+describe('the order in which configuration files are loaded', () => {
+  test('the defaults, core-site.xml, hdfs-site.xml and -D options are loaded in that order', async () => {
     const core = property('a', 'core') + property('b', 'core') + property('c', 'core')
     const hdfs = property('b', 'hdfs') + property('c', 'hdfs')
     const { conf } = await load({
@@ -70,7 +70,7 @@ describe('the order of loading', () => {
     expect(warnings.join()).toMatch(/dfs\.ha\.zkfc\.port = "9000".*set it in hdfs-site\.xml/)
   })
 
-  test('the later property in a file overrides the earlier one', async () => {
+  test('if a file sets a key twice, the later value overrides the earlier one', async () => {
     const { conf } = await load({ core: property('a', '1') + property('a', '2') })
     expect(conf.get('a')).toBe('2')
   })
@@ -80,7 +80,7 @@ describe('the order of loading', () => {
     expect((await load({ hdfs: property('a', 'hdfs'), other })).conf.get('a')).toBe('rbf')
   })
 
-  test('additional files are read after the site files and must exist', async () => {
+  test('additional -conf files are read after the site files, and a missing one is an error', async () => {
     const files = { '/x.xml': configurationXml(property('a', 'more')) }
     const disk = filesDisk(files)
     const conf = await Configuration.load({ disk, env: {}, files: ['/x.xml'] })
@@ -96,7 +96,7 @@ describe('the order of loading', () => {
   })
 })
 
-describe('final', () => {
+describe('keys that a site file marks as final', () => {
   test('a later file cannot override a final key, and the attempt causes a warning', async () => {
     const files = { core: property('a', '1', FINAL), hdfs: property('a', '2') }
     const { conf, warnings } = await load(files)
@@ -106,7 +106,7 @@ describe('final', () => {
     ])
   })
 
-  test('repeating the value of a final key causes no warning', async () => {
+  test('a later file that sets a final key to the same value causes no warning', async () => {
     const files = { core: property('a', '1', FINAL), hdfs: property('a', '1') }
     expect((await load(files)).warnings).toEqual([])
   })
@@ -129,14 +129,14 @@ describe('final', () => {
   })
 })
 
-describe('properties', () => {
-  test('the name is trimmed, but the value is not', async () => {
+describe('<property> elements in a site file', () => {
+  test('the name of a property is trimmed, but its value is not', async () => {
     const { conf } = await load({ core: property('\n a \t', '\n x \n') })
     expect(conf.get('a')).toBe('\n x \n')
     expect(conf.getTrimmed('a')).toBe('x')
   })
 
-  test('an empty <value> element keeps the previous value', async () => {
+  test('a property with an empty <value> element leaves the earlier value of its key in place', async () => {
     const hdfs = '<property><name>a</name><value/></property><property><name>b</name></property>'
     const { conf } = await load({ core: property('a', '1'), hdfs })
     expect(conf.get('a')).toBe('1')
@@ -147,7 +147,7 @@ describe('properties', () => {
     expect((await load({ core: property('a', ' ') })).conf.get('a')).toBe(' ')
   })
 
-  test('a property can use attributes, and child elements override them', async () => {
+  test("a property's name and value can be XML attributes, which child elements override", async () => {
     const core =
       '<property name="a" value=" v "/><property name="b" value="1"><value>2</value></property>' +
       '<property name="c" value=""/><property name="d" value="1" final="true"/>'
@@ -155,7 +155,7 @@ describe('properties', () => {
     expect(['a', 'b', 'c', 'd'].map(key => conf.get(key))).toEqual([' v ', '2', '', '1'])
   })
 
-  test('description, source and tag are ignored, and a missing name causes a warning', async () => {
+  test('<description>, <source> and <tag> are ignored, and a property without a name causes a warning', async () => {
     const extra = '<source>me</source><tag>x</tag><description>d &gt; e</description>'
     const core = property('a', '1', extra) + '<property><value>lost</value></property>'
     const { conf, warnings } = await load({ core })
@@ -171,18 +171,21 @@ describe('properties', () => {
   })
 })
 
-describe('deprecated names', () => {
+describe('deprecated key names', () => {
   const old = property('dfs.federation.nameservices', 'old')
   const current = property('dfs.nameservices', 'new')
   test.each([
     ['the old name alone', old, 'old'],
     ['the new name last', old + current, 'new'],
     ['the old name last', current + old, 'old'],
-  ])('both names return the last value when the file sets %s', async (_, hdfs, expected) => {
-    const { conf } = await load({ hdfs })
-    expect(conf.get('dfs.nameservices')).toBe(expected)
-    expect(conf.get('dfs.federation.nameservices')).toBe(expected)
-  })
+  ])(
+    'the old and the new name of a key both return the value set last when a file has %s',
+    async (_, hdfs, expected) => {
+      const { conf } = await load({ hdfs })
+      expect(conf.get('dfs.nameservices')).toBe(expected)
+      expect(conf.get('dfs.federation.nameservices')).toBe(expected)
+    },
+  )
 
   test('a deprecated name also works as a -D override', async () => {
     const conf = Configuration.fromEntries([['dfs.federation.nameservice.id', 'x']])
@@ -214,28 +217,34 @@ describe('the encoding that a file declares', () => {
     ['GB2312', [0xe4, 0xb8, 0xad], '中'],
     // Only Java knows this encoding name.
     ['ISO8859_1', [0x61], 'a'],
-  ])('reads a file that declares %s', async (encoding, bytes, expected) => {
-    const text = new TextEncoder()
-    const file = [...text.encode(declaring(encoding)), ...bytes, ...text.encode(end)]
-    const { conf } = await load({ other: { '/c/core-site.xml': Uint8Array.from(file) } })
-    expect(conf.get('a')).toBe(expected)
-  })
+  ])(
+    'a site file that declares the encoding %s is decoded correctly',
+    async (encoding, bytes, expected) => {
+      const text = new TextEncoder()
+      const file = [...text.encode(declaring(encoding)), ...bytes, ...text.encode(end)]
+      const { conf } = await load({ other: { '/c/core-site.xml': Uint8Array.from(file) } })
+      expect(conf.get('a')).toBe(expected)
+    },
+  )
 
   test.each([
     ['little', true],
     ['little', false],
     ['big', true],
     ['big', false],
-  ])('reads UTF-16 in %s-endian order (byte-order mark: %s)', async (order, isMarked) => {
-    const text = `${isMarked ? '\ufeff' : ''}${declaring('UTF-16')}中${end}`
-    const file = Buffer.from(text, 'utf16le')
-    if (order === 'big') file.swap16()
-    const { conf } = await load({ other: { '/c/core-site.xml': file } })
-    expect(conf.get('a')).toBe('中')
-  })
+  ])(
+    'a site file in %s-endian UTF-16 is decoded correctly (byte-order mark: %s)',
+    async (order, isMarked) => {
+      const text = `${isMarked ? '\ufeff' : ''}${declaring('UTF-16')}中${end}`
+      const file = Buffer.from(text, 'utf16le')
+      if (order === 'big') file.swap16()
+      const { conf } = await load({ other: { '/c/core-site.xml': file } })
+      expect(conf.get('a')).toBe('中')
+    },
+  )
 })
 
-describe('includes', () => {
+describe('XInclude in site files', () => {
   const include = (href: string, inside = ''): string =>
     `<xi:include href="${href}">${inside}</xi:include>`
   const fallback = `<xi:fallback>${property('a', 'fallback')}</xi:fallback>`
@@ -249,7 +258,7 @@ describe('includes', () => {
   })
 
   test.each(['inc.xml', '/c/inc.xml', 'file:///c/inc.xml', 'file:/c/inc.xml'])(
-    'resolves the href %s',
+    'an include with the href %s finds its file',
     async href => {
       const { conf } = await load({ core: include(href), other: { '/c/inc.xml': inc } })
       expect(conf.get('i')).toBe('1')
@@ -269,7 +278,7 @@ describe('includes', () => {
     expect([conf.get('i'), conf.get('t'), conf.get('b')]).toEqual(['1', '2', 'b'])
   })
 
-  test('a nested include is searched in the configuration directory, then next to its parent', async () => {
+  test('a nested include is looked up in the configuration directory, then next to the including file', async () => {
     const other = {
       '/d/one.xml': configurationXml(include('two.xml') + include('three.xml')),
       '/c/two.xml': configurationXml(property('x', 'directory')),
@@ -280,13 +289,13 @@ describe('includes', () => {
     expect([conf.get('x'), conf.get('y')]).toEqual(['directory', 'beside'])
   })
 
-  test('the fallback is used only if the file is missing', async () => {
+  test('the <fallback> of an include is used only if the included file is missing', async () => {
     const core = include('inc.xml', fallback)
     expect((await load({ core })).conf.get('a')).toBe('fallback')
     expect((await load({ core, other: { '/c/inc.xml': inc } })).conf.get('a')).toBe('included')
   })
 
-  test('an empty fallback allows the file to be missing', async () => {
+  test('an include with an empty <fallback> may name a missing file', async () => {
     const { conf } = await load({
       core: include('nope.xml', '<xi:fallback/>') + property('b', '1'),
     })
@@ -305,7 +314,7 @@ describe('includes', () => {
     expect((await problemsOf(self)).join()).toMatch(/include each other/)
   })
 
-  test('files that include each other repeatedly stop at the include limit', async () => {
+  test('loading stops at the limit on includes if files include each other repeatedly', async () => {
     const twice = configurationXml(include('core-site.xml').repeat(2))
     expect((await problemsOf({ other: { '/c/core-site.xml': twice } })).join()).toMatch(
       /256 included files/,
@@ -313,7 +322,7 @@ describe('includes', () => {
   })
 })
 
-describe('problems', () => {
+describe('errors in the configuration', () => {
   test('one error reports every malformed file with its line number', async () => {
     const other = {
       '/c/core-site.xml': '<configuration>\n<property>\n<name>a</nam></property></configuration>',
@@ -327,7 +336,7 @@ describe('problems', () => {
     expect(problems[2]).toBe('/c/hdfs-rbf-site.xml: could not be read: EACCES')
   })
 
-  test('reports a file with invalid bytes and a file with an unknown encoding', async () => {
+  test('loading reports a file with invalid bytes and a file with an unknown encoding', async () => {
     const start = '<configuration>\n<!-- '
     const strange = (text: string): Uint8Array =>
       Uint8Array.of(...new TextEncoder().encode(text), 0xd6, 0xd0)
@@ -340,12 +349,12 @@ describe('problems', () => {
     expect(problems[1]).toMatch(/hdfs-site\.xml, line 1: .*"klingon" is not supported/)
   })
 
-  test('a directory without site files is an error', async () => {
+  test('loading fails if the configuration directory contains no site files', async () => {
     const loading = Configuration.load({ directory: '/nope', disk: filesDisk({}), env: {} })
     await expect(loading).rejects.toThrow(/\/nope: neither core-site\.xml nor hdfs-site\.xml/)
   })
 
-  test('the collector reports each problem once and lets other errors through', () => {
+  test('ProblemCollector records each configuration problem once and rethrows other errors', () => {
     const conf = Configuration.fromEntries([
       ['a', 'x'],
       ['b', 'y'],
@@ -369,7 +378,7 @@ describe('problems', () => {
   })
 })
 
-test('values are substituted from environment, system properties and other keys', async () => {
+test('variables in a value are substituted from the environment, system properties and other keys', async () => {
   const core = property('a', '${user.name}@${env.HOME}') + property('b', '<![CDATA[${a}]]>')
   const { conf } = await load({ core })
   expect(conf.get('b')).toBe('hdfs@/root')
@@ -402,10 +411,10 @@ test('arbitrary keys and values are read back unchanged from a file', async () =
   )
 })
 
-describe('indirection', () => {
+describe('values that refer to a file with @/path', () => {
   const disk = filesDisk({ '/s': ' digest:u:p\n', '/no': new DiskError('EACCES', '/no') })
 
-  test('@/path is replaced by the trimmed content of the file', async () => {
+  test('a value of the form @/path is replaced by the trimmed content of that file', async () => {
     expect(await resolveIndirection('@/s', disk)).toBe('digest:u:p')
     expect(await resolveIndirection('plain', disk)).toBe('plain')
     const conf = Configuration.fromEntries([['ha.zookeeper.auth', ' @/s ']])

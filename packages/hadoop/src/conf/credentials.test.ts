@@ -38,7 +38,7 @@ test('passwords in the site files are ignored if the clear-text fallback is off'
   expect(await getPassword(conf, 'other', disk)).toBeUndefined()
 })
 
-test("the store's password comes from the environment or from the configured password file", async () => {
+test("the credential store's password comes from the environment or from the configured password file", async () => {
   const key = 'hadoop.security.credstore.java-keystore-provider.password-file'
   const file = join(directory, 'password')
   writeFileSync(file, 'none\n')
@@ -52,7 +52,7 @@ test("the store's password comes from the environment or from the configured pas
 test.each([
   ['jceks://hdfs@nn1/a.jceks', 'only local credential stores are supported'],
   ['bcfks://file/a', 'only jceks and localjceks providers are supported'],
-])('the provider %s is rejected', async (provider, text) => {
+])('looking up a password fails with the credential provider %s', async (provider, text) => {
   const conf = await load({ [PATH]: provider })
   await expect(getPassword(conf, 'zk.pass', disk)).rejects.toThrow(text)
 })

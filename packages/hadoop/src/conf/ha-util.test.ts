@@ -51,14 +51,14 @@ const NAMES: Readonly<Record<string, string>> = {
 const network = { resolve, reverse: async (ip: string) => NAMES[ip] ?? ip }
 
 describe('nameservices and NameNodes', () => {
-  test('IDs are trimmed and deduplicated', () => {
+  test('configured lists of IDs are trimmed, and duplicate IDs are removed', () => {
     const found = conf({ 'dfs.nameservices': ' a ,b,,a' })
     expect(getNameServiceIds(found)).toEqual(['a', 'b'])
     expect(getNameNodeIds(conf(), 'c1')).toEqual(['nn1', 'nn2'])
     expect(getNameNodeIds(conf(), 'other')).toEqual([])
   })
 
-  test('selects the only nameservice, and asks for -ns if there are several', () => {
+  test('a single nameservice is selected automatically, and several cause an error that asks for -ns', () => {
     expect(onlyNameServiceId(conf())).toBe('c1')
     const two = conf({ 'dfs.nameservices': 'c1,c2' })
     expect(() => onlyNameServiceId(two)).toThrow(
@@ -70,14 +70,14 @@ describe('nameservices and NameNodes', () => {
   })
 })
 
-describe('addresses', () => {
+describe('the addresses of NameNodes and controllers', () => {
   test('the service RPC address takes precedence over the RPC address', () => {
     expect(serviceRpcAddress(conf(), 'c1', 'nn1')).toEqual({ host: 'host1', port: 8020 })
     const service = conf({ 'dfs.namenode.servicerpc-address.c1.nn1': 'host1:8040' })
     expect(serviceRpcAddress(service, 'c1', 'nn1').port).toBe(8040)
   })
 
-  test('the port defaults to 8020', () => {
+  test('an RPC address without a port gets port 8020', () => {
     for (const text of ['h', 'h:', ' h ', 'hdfs://h/']) {
       const found = conf({ 'dfs.namenode.rpc-address.c1.nn1': text })
       expect(serviceRpcAddress(found, 'c1', 'nn1'), text).toEqual({ host: 'h', port: 8020 })
@@ -111,7 +111,7 @@ describe('addresses', () => {
     )
   })
 
-  test('the lifeline address is read only from the fully suffixed key', () => {
+  test('the lifeline address is read only from the key with both the nameservice and NameNode suffix', () => {
     const key = 'dfs.namenode.lifeline.rpc-address'
     const short = conf({ [key]: 'h:1', [`${key}.c1`]: 'h:2' })
     expect(lifelineRpcAddress(short, 'c1', 'nn1')).toBeUndefined()
@@ -119,7 +119,7 @@ describe('addresses', () => {
     expect(lifelineRpcAddress(full, 'c1', 'nn1')).toEqual({ host: 'h', port: 3 })
   })
 
-  test("a controller has its NameNode's host and the port from the most specific key", () => {
+  test("a controller's address is its NameNode's host with the most specific dfs.ha.zkfc.port setting", () => {
     const port = 'dfs.ha.zkfc.port'
     expect(zkfcAddress(conf(), 'c1', 'nn1')).toEqual({ host: 'host1', port: 8019 })
     const all = conf({ [port]: '1', [`${port}.c1`]: '2', [`${port}.c1.nn1`]: '3' })
@@ -143,7 +143,7 @@ describe('addresses', () => {
     expect(httpAddress(own, 'c1', 'nn1')).toEqual({ host: 'web', port: 99 })
   })
 
-  test('automatic failover is per nameservice, never per NameNode', () => {
+  test('automatic failover can be enabled per nameservice, but not per NameNode', () => {
     const key = 'dfs.ha.automatic-failover.enabled'
     expect(isAutomaticFailoverEnabled(conf(), 'c1')).toBe(false)
     expect(isAutomaticFailoverEnabled(conf({ [key]: 'true' }), 'c1')).toBe(true)
@@ -153,7 +153,7 @@ describe('addresses', () => {
   })
 })
 
-describe('promotion of suffixed keys', () => {
+describe('copying key.<nameservice>.<namenode> to the plain key with promoteKeys', () => {
   const key = 'dfs.ha.fencing.methods'
   test.each<[Entries, string | undefined]>([
     [{}, undefined],
@@ -163,11 +163,14 @@ describe('promotion of suffixed keys', () => {
     [{ [key]: 'all', [`${key}.c1.nn2`]: 'nn' }, 'all'],
     [{ [key]: 'all', [`${key}.nn1`]: 'nn' }, 'all'],
     [{ [key]: 'all', [`${key}.c1.nn1`]: '' }, ''],
-  ])('the entries %j give the plain key the value %s', (entries, expected) => {
-    expect(promoteKeys(conf(entries), 'c1', 'nn1').get(key)).toBe(expected)
-  })
+  ])(
+    'for NameNode nn1 of c1, the settings %j give the key without a suffix the value %s',
+    (entries, expected) => {
+      expect(promoteKeys(conf(entries), 'c1', 'nn1').get(key)).toBe(expected)
+    },
+  )
 
-  test('promotion sets the IDs and fs.defaultFS, and records the source key', () => {
+  test('promoteKeys sets the nameservice ID, NameNode ID and fs.defaultFS, and records each source key', () => {
     const promoted = promoteKeys(conf({ 'ha.zookeeper.quorum.c1': 'z:1' }), 'c1', 'nn1')
     expect(promoted.get('dfs.nameservice.id')).toBe('c1')
     expect(promoted.get('dfs.ha.namenode.id')).toBe('nn1')
@@ -176,7 +179,7 @@ describe('promotion of suffixed keys', () => {
     expect(promoted.sourceOf('ha.zookeeper.quorum')).toBe('-D, from ha.zookeeper.quorum.c1')
   })
 
-  test('a key that is not specific to a NameNode is left alone', () => {
+  test('promoteKeys does not copy a key that Hadoop does not allow to be set per NameNode', () => {
     const entries = { 'ha.health-monitor.rpc-timeout.ms.c1.nn1': '5' }
     const promoted = promoteKeys(conf(entries), 'c1', 'nn1')
     expect(promoted.get('ha.health-monitor.rpc-timeout.ms')).toBe('45000')
@@ -187,12 +190,12 @@ describe('identifying the local NameNode', () => {
   const identity = (entries: Entries, local: readonly string[]): Promise<unknown> =>
     localIdentity(conf(entries), local, resolve)
 
-  test('finds the NameNode by a local IP address', async () => {
+  test('the local NameNode is the one whose RPC address resolves to an IP address of this machine', async () => {
     const found = await identity({}, ['10.0.0.2', '127.0.0.1'])
     expect(found).toEqual({ nameserviceId: 'c1', namenodeId: 'nn2' })
   })
 
-  test('uses dfs.ha.namenode.id without any DNS lookup', async () => {
+  test('if dfs.ha.namenode.id is set, the local NameNode is identified without a DNS lookup', async () => {
     const broken = { 'dfs.ha.namenode.id': 'nn1', 'dfs.namenode.rpc-address.c1.nn1': 'nope:1' }
     expect(await identity(broken, [])).toEqual({ nameserviceId: 'c1', namenodeId: 'nn1' })
   })
@@ -203,7 +206,7 @@ describe('identifying the local NameNode', () => {
     'dfs.namenode.rpc-address.c2.nn1': 'host2:1',
     'dfs.namenode.rpc-address.c2.nn3': 'host2:2',
   }
-  test('with two nameservices, finds the NameNode by address, by ID and address, or by both IDs', async () => {
+  test('with two nameservices, the local NameNode is found by address, by ID and address, or by both IDs', async () => {
     expect(await identity(two, ['10.0.0.1'])).toEqual({ nameserviceId: 'c1', namenodeId: 'nn1' })
     const byId = { ...two, 'dfs.ha.namenode.id': 'nn3' }
     expect(await identity(byId, ['10.0.0.2'])).toEqual({ nameserviceId: 'c2', namenodeId: 'nn3' })
@@ -211,7 +214,7 @@ describe('identifying the local NameNode', () => {
     expect(await identity(both, [])).toEqual({ nameserviceId: 'c2', namenodeId: 'nn3' })
   })
 
-  test('asks for both IDs if several NameNodes have a local address', async () => {
+  test('if several NameNodes are local, the error asks for the nameservice ID and the NameNode ID', async () => {
     const same = { 'dfs.namenode.rpc-address.c1.nn1': 'host2:1' }
     const expected =
       /Configuration has multiple addresses that match local node's address.*dfs\.ha\.namenode\.id/
@@ -223,7 +226,7 @@ describe('identifying the local NameNode', () => {
     await expect(identity(loopback, [])).rejects.toThrow(expected)
   })
 
-  test('points out a nameservice that is spelled differently in two keys', async () => {
+  test('if two keys spell the nameservice ID differently, the error points out the difference', async () => {
     const text =
       'dfs.nameservices names "c11", but the files have dfs.ha.namenodes.c1:' +
       ' one of the two is misspelt'
@@ -234,7 +237,7 @@ describe('identifying the local NameNode', () => {
     expect(() => serviceRpcAddress(conf(misspelt), 'c11', 'nn1')).toThrow(`'nn1'\n${text}`)
   })
 
-  test('reports an RPC address as not set if its key is misspelled', async () => {
+  test('if the key of an RPC address is misspelled, the error reports the address as not set', async () => {
     const { 'dfs.namenode.rpc-address.c1.nn2': address = '', ...rest } = BASE
     const entries = { ...rest, 'dfs.namenode.rpc-adress.c1.nn2': address }
     const misspelt = Configuration.fromEntries(Object.entries(entries))
@@ -243,7 +246,7 @@ describe('identifying the local NameNode', () => {
     )
   })
 
-  test('fails if no address is local, an ID is unknown, HA is off or no nameservice is set', async () => {
+  test('the lookup fails if no address is local, an ID is unknown, HA is off or no nameservice is set', async () => {
     await expect(identity({}, ['10.9.9.9'])).rejects.toThrow(
       /You may run zkfc on the node other than namenode/,
     )
@@ -260,7 +263,7 @@ describe('identifying the local NameNode', () => {
   })
 })
 
-describe('Java host names and address texts', () => {
+describe('host names and addresses formatted as in Java', () => {
   test('an IP literal is replaced by its reverse DNS name, and a host name is kept', async () => {
     expect(await configuredHostName({ host: '127.0.0.1' }, network)).toBe('localhost')
     const keeps = { getBoolean: () => false }
@@ -272,7 +275,7 @@ describe('Java host names and address texts', () => {
   })
 
   test.each(['10.0.0.8', '10.0.0.9'])(
-    '%s stays an IP literal, as in Java, because its name does not resolve back to it',
+    'the address %s is kept as an IP literal if its reverse DNS name does not resolve back to it',
     async host => {
       expect(await configuredHostName({ host }, network)).toBe(host)
       const address = { host, port: 8020 }
@@ -293,7 +296,7 @@ describe('Java host names and address texts', () => {
     expect(javaAddressText(name, ip, 8020)).toBe(expected)
   })
 
-  test('formats an address as Java does before and after the name lookup', async () => {
+  test('an address is formatted as in Java, both with and without a reverse DNS lookup', async () => {
     const text = (host: string, named: boolean): Promise<string> =>
       resolveJavaAddressText({ host, port: 1 }, network, { named })
     expect(await text('127.0.0.1', false)).toBe('/127.0.0.1:1')

@@ -69,11 +69,14 @@ test.each<[Surface, Entries, RegExp]>([
     { 'hadoop.http.filter.initializers': 'org.apache.hadoop.http.lib.X, com.example.Login' },
     /refused.*com\.example\.Login is a Java class/,
   ],
-])('a program of type %s reports the unsupported setting %j', async (surface, entries, message) => {
-  const [said = '', ...more] = await judge([surface], entries)
-  expect(said).toMatch(message)
-  expect(more).toEqual([])
-})
+])(
+  'the security check for "%s" reports the unsupported setting %j',
+  async (surface, entries, message) => {
+    const [said = '', ...more] = await judge([surface], entries)
+    expect(said).toMatch(message)
+    expect(more).toEqual([])
+  },
+)
 
 const ALL: readonly Surface[] = ['standIn', 'rpcServer', 'webServer']
 
@@ -82,21 +85,21 @@ test.each<[Entries]>([
   [{ 'hadoop.security.authentication': ' SIMPLE ', 'hadoop.rpc.protection': 'authentication' }],
   [{ 'hadoop.http.authentication.type': 'simple', 'hadoop.security.authorization': 'false' }],
   [{ 'hadoop.http.filter.initializers': 'org.apache.hadoop.http.lib.StaticUserWebFilter' }],
-])('accepts %j without an error or warning', async entries => {
+])('the check of security settings accepts %j without an error or warning', async entries => {
   expect(await judge(ALL, entries)).toEqual([])
 })
 
-test('accepts Kerberos with RPC privacy and SPNEGO', async () => {
+test('the check of security settings accepts Kerberos with RPC privacy and SPNEGO', async () => {
   const entries = { ...KERBEROS, ...SPNEGO, ...AUTHENTICATED, 'hadoop.rpc.protection': 'privacy' }
   expect(await judge(['rpc', 'rpcServer', 'webServer'], entries)).toEqual([])
 })
 
-test('reports all unsupported settings at once', async () => {
+test('the check of security settings reports all unsupported settings at once', async () => {
   const entries = { 'hadoop.rpc.protection': 'x', 'hadoop.security.authentication': 'kerberos' }
   expect(await judge(ALL, entries)).toHaveLength(2)
 })
 
-test('messages hide built-in secret keys and keys that the operator marks as sensitive', () => {
+test('messages hide the values of well-known secret keys and of keys that the operator marks as sensitive', () => {
   const conf = Configuration.fromEntries([
     ['hadoop.security.sensitive-config-keys', 'secret$, ^my\\.pin'],
     ['my.pin.code', '1234'],

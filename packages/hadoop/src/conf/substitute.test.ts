@@ -52,7 +52,7 @@ describe('substitution as Hadoop does it', () => {
     expect(substitute(expression, source(raw))).toBe(expected)
   })
 
-  test('19 variables are substituted, but 20 exceed the depth limit', () => {
+  test('19 variables in one value are substituted, but 20 exceed the limit on substitutions', () => {
     const one = source({ a: '1' })
     expect(substitute('${a}'.repeat(19), one)).toBe('1'.repeat(19))
     expect(() => substitute('${a}'.repeat(20), one)).toThrow(/too deep/)
@@ -62,7 +62,7 @@ describe('substitution as Hadoop does it', () => {
     expect(() => substitute('${a}', source({ a: '${b}', b: '${a}' }))).toThrow(/too deep/)
   })
 
-  test('rejects a result that exceeds the length limit', () => {
+  test('substitution fails if its result exceeds the length limit', () => {
     const big = 'x'.repeat(600_000)
     expect(() => substitute('${a}${a}', source({ a: big }))).toThrow(/longer than/)
   })
@@ -77,7 +77,7 @@ test('a text without "${" is never changed', () => {
   )
 })
 
-test('any expression yields a string or a RangeError', () => {
+test('substituting any text either returns a string or throws a RangeError', () => {
   const piece = fc.constantFrom('${', '}', 'a', 'b', 'env.', '-', ':', '$', ' ', '{')
   const text = fc.array(piece, { maxLength: 12 }).map(pieces => pieces.join(''))
   fc.assert(
@@ -91,7 +91,7 @@ test('any expression yields a string or a RangeError', () => {
   )
 })
 
-test('a chain of variables resolves to the last value', () => {
+test('a chain of variables that each refer to the next resolves to the value at its end', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 18 }),

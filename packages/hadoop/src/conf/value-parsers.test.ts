@@ -45,7 +45,7 @@ describe('numbers and durations', () => {
   const long = row('k', whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), 7)
 
   test.each(NUMBERS)(
-    'parses "%s" as an int, a long and a duration like Hadoop',
+    'the value "%s" is parsed as an int, a long and a duration with the same results as in Hadoop',
     (text, asInt, asLong, milliseconds) => {
       const conf = Configuration.fromEntries([['k', text]])
       expect(outcome(() => conf.getInt('k', 7))).toBe(asInt)
@@ -59,12 +59,12 @@ describe('numbers and durations', () => {
     expect(() => conf.read(long)).toThrow(/9007199254740991/)
   })
 
-  test('the default is used if the key is not set', () => {
+  test('reading a key that is not set returns the default', () => {
     const conf = Configuration.fromEntries([])
     expect(conf.getInt('k', 7)).toBe(7)
   })
 
-  test('the error names key, file and value', () => {
+  test('the error for an invalid value names the key, the file and the value', () => {
     const conf = Configuration.fromEntries([]).with([['ha.x', '1 apple']], '/etc/c/core-site.xml')
     const expected = 'ha.x = "1 apple" (/etc/c/core-site.xml): expected a whole number'
     expect(() => conf.getInt('ha.x', 1)).toThrow(expected)

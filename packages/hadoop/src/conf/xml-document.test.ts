@@ -30,14 +30,14 @@ describe('the text of an element', () => {
   ]
   test.each(rows)('%s', (_, xml, expected) => expect(textOf(xml)).toBe(expected))
 
-  test('attributes are decoded and names lose their prefix', () => {
+  test('attribute values are decoded, and names lose their namespace prefix', () => {
     const root = parseXml('<xi:include xmlns:xi="u" href="a&amp;b"/>')
     expect(root.name).toBe('include')
     expect(root.attributes.get('href')).toBe('a&b')
   })
 })
 
-describe('malformed documents', () => {
+describe('malformed XML documents', () => {
   const rows: readonly (readonly [string, string, RegExp, number])[] = [
     ['an empty file', '', /root element/, 1],
     ['plain text', 'garbage', /outside of root/, 1],
@@ -62,7 +62,7 @@ describe('malformed documents', () => {
     ['an entity that contains markup', '<!DOCTYPE c [<!ENTITY x "<b/>">]><c>&x;</c>', /markup/, 1],
     ['a recursive entity', '<!DOCTYPE c [<!ENTITY x "&x;">]>\n<c>&x;</c>', /deep/, 2],
   ]
-  test.each(rows)('rejects %s and reports the line', (_, xml, message, line) => {
+  test.each(rows)('the XML parser rejects %s and reports the line', (_, xml, message, line) => {
     const error = errorOf(() => parseXml(xml))
     expect(error.message).toMatch(message)
     expect(error.line).toBe(line)
@@ -75,13 +75,13 @@ describe('malformed documents', () => {
     expect(errorOf(() => parseXml(xml)).message).toMatch(/expanded entities are longer than/)
   })
 
-  test('rejects elements that are nested too deeply', () => {
+  test('the XML parser rejects elements that are nested too deeply', () => {
     const xml = `${'<a>'.repeat(500)}${'</a>'.repeat(500)}`
     expect(() => parseXml(xml)).toThrow(XmlError)
   })
 })
 
-test('any input yields an element or an XmlError', () => {
+test('parsing any input either returns an element or throws an XmlError', () => {
   const piece = fc.constantFrom(
     '<',
     '>',

@@ -47,7 +47,7 @@ const identity = (callId: number): CallIdentity => ({
 const OK = fromHex('08021001')
 
 describe('a client sends what a recorded Java client sent', () => {
-  test('sends the header, the context and the first call in one write', async () => {
+  test('the client sends the connection header, the connection context and the first call in one write', async () => {
     const { link, connection } = connect()
     const first = connection.call(STATUS, {}, NONE)
     await settled()
@@ -74,7 +74,7 @@ describe('a client sends what a recorded Java client sent', () => {
     expect(await second).toEqual({})
   })
 
-  test('encodes cedeActive(-1) with a caller context and a nonzero first call ID', async () => {
+  test('the client sends the same bytes as Java for cedeActive(-1) with a caller context', async () => {
     const clientId = fromHex('7e17f611d3c54a80bee232a990910a58')
     const setup = { protocol: ZKFCProtocol.name, clientId, callerContext: 'CLI', firstCallId: 36 }
     const { link, connection } = connect(setup)
@@ -92,7 +92,7 @@ describe('a client sends what a recorded Java client sent', () => {
     expect(await cede).toEqual({})
   })
 
-  test('sends a ping if no data arrives for the ping interval while a call is pending', async () => {
+  test('the client sends a ping if no data arrives for the ping interval while a call is pending', async () => {
     const { link, clock, connection } = connect({ pingIntervalMs: 1_000 })
     const call = connection.call(STATUS, {}, NONE)
     await settled()
@@ -113,8 +113,8 @@ describe('a client sends what a recorded Java client sent', () => {
   })
 })
 
-describe('responses', () => {
-  test('responses can arrive in any order and be split at any byte', async () => {
+describe('how an RPC client handles responses', () => {
+  test('responses reach their calls even if they arrive out of order or split at any byte', async () => {
     const whole = Buffer.concat([2, 0, 1].map(id => encodeSuccess(identity(id), OK)))
     for (let cut = 0; cut <= whole.length; cut += 1) {
       const { link, connection } = connect()
@@ -156,7 +156,7 @@ describe('responses', () => {
       encodeError(identity(0), 1, { className: 'x', message: 'y', detail: 1 }),
       1,
     ],
-  ])('rejects a response with %s', async (_, frame, extra) => {
+  ])('the client rejects a response with %s', async (_, frame, extra) => {
     const { link, connection } = connect()
     const call = connection.call(STATUS, {}, NONE)
     call.catch(() => {})
@@ -221,7 +221,7 @@ describe('responses', () => {
     expect(await next).toMatchObject({ state: 'standby' })
   })
 
-  test('a malformed response message fails only its own call', async () => {
+  test('a response with a malformed protobuf body fails only the call that it answers', async () => {
     const { link, connection } = connect()
     const call = connection.call(STATUS, {}, NONE)
     await settled()
@@ -230,7 +230,7 @@ describe('responses', () => {
     expect(link.closed).toBeUndefined()
   })
 
-  test('arbitrary bytes from the server settle all calls without an uncaught error', async () => {
+  test('if the server sends arbitrary bytes, every call resolves or rejects and no error is uncaught', async () => {
     const honest = encodeSuccess(identity(0), OK)
     const run = fc.asyncProperty(
       fc.nat(honest.length),
@@ -251,7 +251,7 @@ describe('responses', () => {
 })
 
 describe('timeouts and disconnects', () => {
-  test('a timeout fails only that call, and its late response is dropped', async () => {
+  test('a call that times out does not affect other calls, and its late response is dropped', async () => {
     const { link, clock, connection } = connect()
     const slow = connection.call(STATUS, {}, { rpcTimeoutMs: 500 })
     slow.catch(() => {})

@@ -53,21 +53,24 @@ function answer(link: FakeLink | undefined, callId: number): void {
 
 const code = (error: unknown): unknown => (error as { code?: unknown }).code
 
-describe('connecting', () => {
+describe('how an RPC client connects', () => {
   test.each([
     ['ECONNREFUSED', 'refused'],
     ['ETIMEDOUT', 'connectTimeout'],
     ['ENOTFOUND', 'unknownHost'],
     ['EHOSTUNREACH', 'unreachable'],
-  ] as const)('%s is reported at once as %s, without a retry', async (found, expected) => {
-    const { client, connects, clock } = world([found])
-    const call = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 0 })
-    await expect(call).rejects.toMatchObject({ code: expected, address: ADDRESS })
-    expect(connects.length).toBe(1)
-    expect(clock.timerCount).toBe(0)
-  })
+  ] as const)(
+    'the connection error %s is reported at once with the code %s, without a retry',
+    async (found, expected) => {
+      const { client, connects, clock } = world([found])
+      const call = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 0 })
+      await expect(call).rejects.toMatchObject({ code: expected, address: ADDRESS })
+      expect(connects.length).toBe(1)
+      expect(clock.timerCount).toBe(0)
+    },
+  )
 
-  test('retries after a connect timeout the requested number of times, one second apart', async () => {
+  test('after a connect timeout, the client retries the requested number of times, one second apart', async () => {
     const { client, clock, connects } = world(Array.from({ length: 5 }, () => 'ETIMEDOUT'))
     const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 4, connectTimeoutMs: 77 }
     const call = client.call(ADDRESS, STATUS, {}, options).catch(code)
@@ -83,7 +86,7 @@ describe('connecting', () => {
     expect(connects.map(({ timeoutMs }) => timeoutMs)).toEqual([77, 77, 77, 77, 77])
   })
 
-  test('does not retry if the host is unknown', async () => {
+  test('the client does not retry if the host is unknown', async () => {
     const { client, connects } = world(['ENOTFOUND'])
     const options = { rpcTimeoutMs: 0, connectRetriesOnTimeouts: 5 }
     expect(await client.call(ADDRESS, STATUS, {}, options).catch(code)).toBe('unknownHost')
@@ -126,7 +129,7 @@ function abortable() {
   return { signal: controller.signal, abort: () => controller.abort() }
 }
 
-describe('the pool', () => {
+describe('the connection pool of an RPC client', () => {
   test('calls reuse one connection until it has been idle for too long', async () => {
     const { client, clock, links } = world([], { maxIdleMs: 1_000 })
     for (let callId = 0; callId < 3; callId += 1) {
@@ -185,7 +188,7 @@ describe('the pool', () => {
     expect(links[1]?.closed).toBeUndefined()
   })
 
-  test('a dedicated connection is never closed as idle, and reports a disconnect', async () => {
+  test('a connection from open() is never closed for being idle, and reports a disconnect', async () => {
     const { client, clock, links } = world([], { maxIdleMs: 10 })
     const connection = await client.open(ADDRESS, HAServiceProtocol.name, {
       connectTimeoutMs: 1_000,
@@ -199,7 +202,7 @@ describe('the pool', () => {
     expect(seen).toEqual(['end'])
   })
 
-  test('close ends all connections, pending calls, connection attempts and timers', async () => {
+  test('closing the client ends all connections, pending calls, connection attempts and timers', async () => {
     const { client, clock, links, connects } = world(['link', 'link', 'never'])
     const dedicated = await client.open(ADDRESS, HAServiceProtocol.name, { connectTimeoutMs: 1 })
     const pooled = client.call(ADDRESS, STATUS, {}, { rpcTimeoutMs: 5_000 }).catch(code)

@@ -26,7 +26,7 @@ function errorOf(link: FakeLink) {
 
 describe('a server answers recorded clients byte for byte', () => {
   for (const { name, client, server: expected, serverEnds } of CAPTURED_DIALOGUES) {
-    test(`responds like Hadoop to ${name}`, async () => {
+    test(`the server responds like Hadoop to ${name}`, async () => {
       const { server, link: connect } = await serve()
       registerRecorded(server, BOTH)
       const link = connect()
@@ -36,7 +36,7 @@ describe('a server answers recorded clients byte for byte', () => {
       expect(link.closed !== undefined).toBe(serverEnds)
     })
 
-    test(`responds like Hadoop to ${name}, received byte by byte`, async () => {
+    test(`the server responds like Hadoop to ${name}, received byte by byte`, async () => {
       const { server, link: connect } = await serve()
       registerRecorded(server, BOTH)
       const link = connect()
@@ -49,7 +49,7 @@ describe('a server answers recorded clients byte for byte', () => {
 
 describe('a server returns the same errors as Java', () => {
   for (const refusal of CAPTURED_REFUSALS) {
-    test(`rejects ${refusal.name} with Hadoop's error`, async () => {
+    test(`the server rejects ${refusal.name} with Hadoop's error`, async () => {
       const { server, link: connect } = await serve()
       const ofNameNode = refusal.name.endsWith('NameNode')
       registerRecorded(server, [ofNameNode ? HAServiceProtocol.name : ZKFCProtocol.name])
@@ -67,7 +67,7 @@ describe('a server returns the same errors as Java', () => {
     })
   }
 
-  test('a context before the SASL negotiation ended is refused', async () => {
+  test('the server refuses a connection context that arrives before the SASL negotiation has ended', async () => {
     const { link: connect } = await serve()
     const link = connect()
     const context = dialogue('a second context').subarray(7, 87)
@@ -85,18 +85,21 @@ describe('a server returns the same errors as Java', () => {
   test.each([
     ['an unknown state', '021000', 'Client sent unsupported state SUCCESS'],
     ['INITIATE', '021002', 'Client mechanism is malformed'],
-  ])('rejects a first SASL message with %s, like a Java controller', async (_, body, message) => {
-    const { link: connect } = await serve()
-    const link = connect()
-    link.onData(fromHex('687270630900df'))
-    link.onData(fromHex(`0000000e0a08021000184122002801${body}`))
-    expect(errorOf(link)).toMatchObject({
-      callId: 0xffff_ffdf,
-      errorDetail: 15,
-      exceptionClassName: 'javax.security.sasl.SaslException',
-      errorMsg: message,
-    })
-  })
+  ])(
+    'the server rejects a first SASL message with %s, like a Java controller',
+    async (_, body, message) => {
+      const { link: connect } = await serve()
+      const link = connect()
+      link.onData(fromHex('687270630900df'))
+      link.onData(fromHex(`0000000e0a08021000184122002801${body}`))
+      expect(errorOf(link)).toMatchObject({
+        callId: 0xffff_ffdf,
+        errorDetail: 15,
+        exceptionClassName: 'javax.security.sasl.SaslException',
+        errorMsg: message,
+      })
+    },
+  )
 
   const ANSWERED_13 = { errorDetail: 13, status: 2, callId: 0xffff_ffff }
   test.each([
@@ -121,16 +124,19 @@ describe('a server returns the same errors as Java', () => {
       '0000001b1a08091000180a2210000102030405060708090a0b0c0d0e0f2800',
       { errorDetail: 12, errorMsg: ' IPC Server: No rpc kind in rpcRequestHeader' },
     ],
-  ])('%s gets a FATAL response and closes the connection', async (_, frame, expected) => {
-    const { link: connect } = await serve()
-    const link = connect()
-    link.onData(dialogue('a ping, then a call').subarray(0, 87))
-    link.onData(fromHex(frame))
-    expect(errorOf(link)).toMatchObject(expected)
-    expect(link.closed).toBeDefined()
-  })
+  ])(
+    'the server answers %s with a FATAL response and closes the connection',
+    async (_, frame, expected) => {
+      const { link: connect } = await serve()
+      const link = connect()
+      link.onData(dialogue('a ping, then a call').subarray(0, 87))
+      link.onData(fromHex(frame))
+      expect(errorOf(link)).toMatchObject(expected)
+      expect(link.closed).toBeDefined()
+    },
+  )
 
-  test('IPC versions 2 to 8 get an error in their own format, and older versions get no response', async () => {
+  test('clients of IPC versions 2 to 8 get an error in their own format, and older clients get nothing', async () => {
     const heads = new Map<number, string>()
     for (const version of [8, 3, 2, 1, 0, 0x80]) {
       const { link: connect } = await serve()
@@ -164,7 +170,7 @@ describe('a server enforces its limits', () => {
       request: new Uint8Array(0),
     })
 
-  test('rejects an oversized request based on its length prefix, and closes the connection', async () => {
+  test('the server rejects an oversized request based on its length prefix, and closes the connection', async () => {
     const { link: connect } = await serve({ requestBytesMax: 100 })
     const link = connect()
     link.onData(opening)
@@ -262,7 +268,7 @@ describe('a server enforces its limits', () => {
     expect(ids).toEqual([8, 7])
   })
 
-  test('stops reading from a peer that does not read its responses, and resets it at the limit', async () => {
+  test('if a client does not read its responses, the server stops reading from it and finally resets it', async () => {
     const { server, link: connect } = await serve({ answerBytesMax: 1_000 })
     registerRecorded(server, BOTH)
     const link = connect()
@@ -280,7 +286,7 @@ describe('a server enforces its limits', () => {
     expect(link.closed?.reason).toContain('does not read')
   })
 
-  test('closes a connection without a handshake, and idle connections only above the threshold', async () => {
+  test('the server closes connections whose handshake times out, and idle ones only if it has too many', async () => {
     const options = { maxIdleMs: 20_000, idleThresholdCount: 1, handshakeTimeoutMs: 5_000 }
     const { server, clock, link: connect } = await serve(options)
     const mute = connect()
@@ -302,7 +308,7 @@ describe('a server enforces its limits', () => {
 })
 
 describe('garbage never crashes a server', () => {
-  test('survives arbitrary bytes after any prefix of a valid conversation', async () => {
+  test('the server survives arbitrary bytes after any prefix of a valid conversation', async () => {
     const honest = dialogue('a ping, then a call')
     const { server, link: connect } = await serve({ requestBytesMax: 64 * 1024 })
     registerRecorded(server, BOTH)
@@ -321,7 +327,7 @@ describe('garbage never crashes a server', () => {
     expect(server.connectionCount).toBe(0)
   })
 
-  test('survives a valid conversation with any one byte changed', async () => {
+  test('the server survives a valid conversation with any one byte changed', async () => {
     const honest = dialogue('a ping, then a call')
     for (let at = 0; at < honest.length; at += 1) {
       const { server, link: connect } = await serve()

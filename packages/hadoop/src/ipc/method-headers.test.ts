@@ -9,7 +9,7 @@ function header(methodName: string): Uint8Array {
   return encodeMessage(RequestHeaderSchema, fields)
 }
 
-describe('the method headers of a connection', () => {
+describe('the cache of decoded RPC method headers', () => {
   test('identical headers are decoded only once', () => {
     const headers = new MethodHeaders()
     const first = headers.decode(header('journal'))
@@ -23,7 +23,7 @@ describe('the method headers of a connection', () => {
     expect(names.map(name => headers.decode(header(name)).methodName)).toEqual(names)
   })
 
-  test('the cache is not affected when the caller reuses its buffer', () => {
+  test('a cached header stays correct when the caller overwrites the buffer that it came from', () => {
     const headers = new MethodHeaders()
     const bytes = header('journal')
     headers.decode(bytes)

@@ -39,23 +39,26 @@ const ZNODES = [
 ] as const
 
 describe('ActiveNodeInfo', () => {
-  test.each(ZNODES)('encodes the same bytes as Java for $info.hostname', ({ content, info }) => {
-    expect(hex(encodeActiveNodeInfo(info))).toBe(content)
-    expect(decodeActiveNodeInfo(bytes(content))).toEqual(info)
-  })
+  test.each(ZNODES)(
+    'ActiveNodeInfo for the host $info.hostname is encoded with the same bytes as in Java',
+    ({ content, info }) => {
+      expect(hex(encodeActiveNodeInfo(info))).toBe(content)
+      expect(decodeActiveNodeInfo(bytes(content))).toEqual(info)
+    },
+  )
 
-  test('writes required fields even if they have the default value, as Java does', () => {
+  test('the encoder writes required fields even if they have the default value, as Java does', () => {
     const info = { nameserviceId: '', namenodeId: '', hostname: '', port: 0, zkfcPort: 0 }
     expect(hex(encodeActiveNodeInfo(info))).toBe('0a0012001a0020002800')
   })
 
-  test('ignores unknown fields', () => {
+  test('the decoder ignores unknown fields', () => {
     for (const { content, info } of ZNODES) {
       expect(decodeActiveNodeInfo(bytes(`${content}3203616263`))).toEqual(info)
     }
   })
 
-  test('stores unfenced NameNodes in an extra field that Java ignores', () => {
+  test('NameNodes that still need fencing are stored in an extra field that Java ignores', () => {
     const [{ info, content }] = ZNODES
     const named = { ...info, unfenced: [{ ...info, namenodeId: 'nn2' }] }
     const bytesOfBoth = encodeActiveNodeInfo(named)
@@ -63,7 +66,7 @@ describe('ActiveNodeInfo', () => {
     expect(decodeActiveNodeInfo(bytesOfBoth)).toEqual(named)
   })
 
-  test('names every required field that is missing', () => {
+  test('the decoding error names every required field that is missing', () => {
     expect(() => decodeActiveNodeInfo(bytes('12036e6e31'))).toThrow(
       new ProtocolError('Message missing required fields: nameserviceId, hostname, port, zkfcPort'),
     )
@@ -86,7 +89,7 @@ describe('ActiveNodeInfo', () => {
     )
   })
 
-  test('a name keeps a leading U+FEFF', () => {
+  test('a name that starts with U+FEFF keeps that character when it is decoded', () => {
     const info = { ...ZNODES[0].info, namenodeId: '\ufeffnn1' }
     expect(decodeActiveNodeInfo(encodeActiveNodeInfo(info))).toEqual(info)
   })
@@ -110,16 +113,19 @@ describe('cedeActive carries a Java int in an unsigned field', () => {
     [10_000, '08904e'],
     [0, '0800'],
     [-(2 ** 31), '088080808008'],
-  ])('encodes and decodes millisToCede = %i', (millisToCede, content) => {
-    const { encodeRequest, decodeRequest } = ZKFCProtocol.cedeActive
-    expect(hex(encodeRequest({ millisToCede }))).toBe(content)
-    expect(decodeRequest(bytes(content))).toEqual({ millisToCede })
-  })
+  ])(
+    'a cedeActive request with millisToCede = %i is encoded and decoded correctly',
+    (millisToCede, content) => {
+      const { encodeRequest, decodeRequest } = ZKFCProtocol.cedeActive
+      expect(hex(encodeRequest({ millisToCede }))).toBe(content)
+      expect(decodeRequest(bytes(content))).toEqual({ millisToCede })
+    },
+  )
 })
 
 describe('HAServiceProtocol', () => {
   test.each(REQUEST_SOURCES.map((source, number) => [source, number] as const))(
-    'encodes and decodes a transition requested by %s',
+    'a transition request from the source %s is encoded and decoded correctly',
     (source, number) => {
       const { encodeRequest, decodeRequest } = HAServiceProtocol.transitionToActive
       expect(hex(encodeRequest({ source }))).toBe(`0a02080${number}`)
@@ -127,7 +133,7 @@ describe('HAServiceProtocol', () => {
     },
   )
 
-  test("reports an unknown source or state as a missing field, like Java's parser", () => {
+  test('an unknown request source or HA state is reported as a missing field, as in Java', () => {
     expect(() => HAServiceProtocol.transitionToActive.decodeRequest(bytes('0a020807'))).toThrow(
       'Message missing required fields: reqInfo.reqSource',
     )
@@ -139,7 +145,7 @@ describe('HAServiceProtocol', () => {
     )
   })
 
-  test('encodes and decodes the service status, including the reason for not being ready', () => {
+  test('the service status survives encoding and decoding, including the reason for not being ready', () => {
     const { encodeResponse, decodeResponse } = HAServiceProtocol.getServiceStatus
     expect(decodeResponse(bytes('08021001'))).toEqual({
       state: 'standby',

@@ -28,13 +28,16 @@ function methodOf(name: string): Method<object, object> {
 }
 
 describe('calls recorded between Hadoop NameNodes and JournalNodes', () => {
-  test.each(CAPTURED_CALLS)('$method is decoded and encoded back to the same bytes', call => {
-    const method = methodOf(call.method)
-    const request = method.decodeRequest(bytes(call.request))
-    const response = method.decodeResponse(bytes(call.response))
-    expect(hex(method.encodeRequest(request))).toBe(call.request)
-    expect(hex(method.encodeResponse(response))).toBe(call.response)
-  })
+  test.each(CAPTURED_CALLS)(
+    'a recorded $method call is decoded and encoded back to the same bytes',
+    call => {
+      const method = methodOf(call.method)
+      const request = method.decodeRequest(bytes(call.request))
+      const response = method.decodeResponse(bytes(call.response))
+      expect(hex(method.encodeRequest(request))).toBe(call.request)
+      expect(hex(method.encodeResponse(response))).toBe(call.response)
+    },
+  )
 
   test.each(CAPTURED_CALLS)('decoding $method ignores an unknown field', call => {
     const { decodeRequest } = methodOf(call.method)
@@ -109,11 +112,11 @@ describe('fields have the same values as in Java', () => {
       '0a090a030a016a12021801',
       /epoch has the unexpected wire type 2/,
     ],
-  ])('rejects %s, as Java does', (_, request, why) => {
+  ])('the decoder rejects %s, as Java does', (_, request, why) => {
     expect(() => QJournalProtocol.heartbeat.decodeRequest(bytes(request))).toThrow(why)
   })
 
-  test.each([NaN, 1.5, 1000.5])('refuses to encode %d as a txid', startTxId => {
+  test.each([NaN, 1.5, 1000.5])('the encoder refuses to encode %d as a txid', startTxId => {
     const { encodeRequest } = QJournalProtocol.discardSegments
     expect(() => encodeRequest({ jid: { identifier: 'j' }, startTxId })).toThrow(RangeError)
   })

@@ -26,7 +26,7 @@ const journalRequest = fc.record({
   segmentTxnId: long,
 })
 
-test('encodes like the protobuf library, and decodes every message whose numbers fit in 49 bits', () => {
+test('the fast codec encodes like the protobuf library, and decodes all messages with numbers up to 49 bits', () => {
   fc.assert(
     fc.property(journalRequest, request => {
       const { reqInfo } = request

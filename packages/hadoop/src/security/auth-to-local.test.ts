@@ -24,11 +24,11 @@ test.each([
   ['RULE:[1:$1]s/a/b/g', 'anna@OTHER', 'bnnb'],
   ['RULE:[1:$1]/L', 'Alice@OTHER', 'alice'],
   ['RULE:[1:$1@$0](.*@OTHER)s/@.*///L', 'Alice@OTHER', 'alice'],
-])('the rules %j map %s to %s', (rules, principal, expected) => {
+])('the auth_to_local rules %j map the principal %s to %s', (rules, principal, expected) => {
   expect(shortName(rules, principal)).toBe(expected)
 })
 
-test('a principal that no rule matches is rejected, except with the MIT mechanism', () => {
+test('a principal that matches no auth_to_local rule is rejected, unless the rule mechanism is MIT', () => {
   expect(() => shortName('DEFAULT', 'alice@OTHER')).toThrow('No rules applied to alice@OTHER')
   expect(() => shortName('RULE:[1:$1@$0]', 'alice@OTHER')).toThrow(
     'Non-simple name alice@OTHER after auth_to_local rule RULE:[1:$1@$0]',
@@ -37,7 +37,7 @@ test('a principal that no rule matches is rejected, except with the MIT mechanis
   expect(shortName('RULE:[1:$1@$0]', 'alice@OTHER', 'mit')).toBe('alice@OTHER')
 })
 
-test('the error for an invalid rule names the key', () => {
+test('the error for an invalid auth_to_local rule names the configuration key', () => {
   expect(() => shortName('DEFAULT RULE:[x]', 'a@B')).toThrow(
     /auth_to_local = .*: Invalid rule: +RULE:\[x\]/,
   )

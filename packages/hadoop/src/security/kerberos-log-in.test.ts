@@ -111,7 +111,7 @@ async function upToLayers(mask: number, setup: Setup = {}) {
   return { ...run, chosen: await run.say(offer(mask)) }
 }
 
-describe('protection', () => {
+describe('signing and encryption of RPC (hadoop.rpc.protection)', () => {
   test.each([
     ['privacy', 0x04, '04'],
     ['integrity', 0x02, '02'],
@@ -126,7 +126,7 @@ describe('protection', () => {
     },
   )
 
-  test('the login fails if client and server have no protection in common', async () => {
+  test('the login fails if client and server have no protection level in common', async () => {
     const { failure, link } = await upToLayers(0x01, {
       conf: { 'hadoop.rpc.protection': 'privacy' },
     })
@@ -156,7 +156,7 @@ describe('protection', () => {
     expect([heard.length, run.gssapi.contexts[0]?.isReleased]).toEqual([2, true])
   })
 
-  test('an unprotected response closes a protected connection', async () => {
+  test('the client closes a protected connection if a response is neither signed nor encrypted', async () => {
     const run = await upToLayers(0x02, { conf: { 'hadoop.rpc.protection': 'integrity' } })
     await run.say(frame(SUCCESS))
     const { link } = await run.result
@@ -215,8 +215,8 @@ describe('checking the server principal', () => {
   })
 })
 
-describe('failed logins', () => {
-  test('reports the error text of a server that rejects the login', async () => {
+describe('failed Kerberos logins', () => {
+  test("if the server rejects the login, the client reports the server's error text", async () => {
     const { say, failure } = logIn()
     await say(frame(`1008dfffffff0f1002180922014e2a0142300f`))
     expect(await failure).toBe('B')
@@ -248,7 +248,7 @@ describe('failed logins', () => {
     expect(await failure).toMatch(expected)
   })
 
-  test('rejects SUCCESS before the mechanism has completed', async () => {
+  test("the client rejects the server's SUCCESS if the Kerberos handshake has not completed", async () => {
     const { say, failure } = logIn()
     await say(frame(CONTROLLER))
     await say(frame(SUCCESS))
@@ -264,7 +264,7 @@ describe('failed logins', () => {
       new GssError('Cannot contact any KDC', false),
       /SaslException: GSS initiate failed: Cannot contact any KDC \(while requesting .* nn\/localhost@EXAMPLE\.TEST/,
     ],
-  ])('explains the failure to get a ticket: %s', async (error, expected) => {
+  ])('the login error explains why no ticket could be obtained: %s', async (error, expected) => {
     const gssapi = new PlayedGssapi()
     gssapi.firstStep = () => Promise.reject(error)
     const { say, failure } = logIn({ gssapi })
@@ -273,7 +273,7 @@ describe('failed logins', () => {
     expect(gssapi.contexts[0]?.isReleased).toBe(true)
   })
 
-  test('a timeout says whether the KDC or the server did not respond', async () => {
+  test('the error for a login timeout says whether it was the KDC or the server that did not respond', async () => {
     const silent = logIn()
     silent.clock.advance(20_000)
     expect(await silent.failure).toMatch(/no answer from the server within 20000 ms/)

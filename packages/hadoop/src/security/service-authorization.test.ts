@@ -45,7 +45,7 @@ test('service authorization is off by default', () => {
   expect(serviceAuthorization({ conf } as never)).toBeUndefined()
 })
 
-describe('by ACL, with simple authentication', () => {
+describe('service authorization by ACL, with simple authentication', () => {
   const acl = { 'security.zkfc.protocol.acl': 'hdfs,bob ops' }
   test.each([
     ['hdfs', true],
@@ -53,20 +53,23 @@ describe('by ACL, with simple authentication', () => {
     ['gina', true],
     ['alice', false],
     ['', false],
-  ])('checks the user "%s" against the ACL and audits the result', async (user, isAllowed) => {
-    const { told, audit } = await ask(acl, ZKFC, { user })
-    const who = `${user} (auth:SIMPLE)`
-    if (isAllowed) {
-      const text = `Authorization successful for ${who} for protocol=interface ${ZKFC}`
-      return expect([told, ...audit]).toEqual([undefined, text])
-    }
-    expect(told).toBe(
-      `User ${who} is not authorized for protocol interface ${ZKFC}: denied by configured ACL`,
-    )
-    expect(audit).toEqual([
-      `Authorization failed for ${who} for protocol=interface ${ZKFC}: denied by configured ACL`,
-    ])
-  })
+  ])(
+    'the user "%s" is checked against the ACL, and the result is written to the audit log',
+    async (user, isAllowed) => {
+      const { told, audit } = await ask(acl, ZKFC, { user })
+      const who = `${user} (auth:SIMPLE)`
+      if (isAllowed) {
+        const text = `Authorization successful for ${who} for protocol=interface ${ZKFC}`
+        return expect([told, ...audit]).toEqual([undefined, text])
+      }
+      expect(told).toBe(
+        `User ${who} is not authorized for protocol interface ${ZKFC}: denied by configured ACL`,
+      )
+      expect(audit).toEqual([
+        `Authorization failed for ${who} for protocol=interface ${ZKFC}: denied by configured ACL`,
+      ])
+    },
+  )
 
   test.each([
     [{}, undefined],
@@ -78,7 +81,7 @@ describe('by ACL, with simple authentication', () => {
     [{ 'security.zkfc.protocol.hosts': '10.0.0.2, nn1.example' }, undefined],
     [{ 'security.zkfc.protocol.hosts': '10.0.1.0/24' }, /^Host 10.0.0.1 is not authorized for/],
     [{ 'security.zkfc.protocol.hosts.blocked': '10.0.0.1' }, /^Host 10.0.0.1 is not authorized/],
-  ])('allows or denies a caller according to the policy %j', async (entries, message) => {
+  ])('a caller is allowed or denied according to the policy %j', async (entries, message) => {
     const { told } = await ask(entries, ZKFC, { user: 'alice' })
     if (message === undefined) expect(told).toBeUndefined()
     else expect(told).toMatch(message)

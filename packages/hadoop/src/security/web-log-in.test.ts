@@ -84,7 +84,7 @@ test('a cookie that is set over HTTPS has the Secure attribute', async () => {
   expect(headers['Set-Cookie']).toMatch(/"; Path=\/; Secure; HttpOnly$/)
 })
 
-test('an invalid ticket is rejected without revealing the reason', async () => {
+test('the web server rejects an invalid Kerberos ticket without telling the client the reason', async () => {
   const ask = await guarded()
   expect(await ask('GET', { authorization: 'Negotiate QUJD' })).toMatchObject({
     status: 403,

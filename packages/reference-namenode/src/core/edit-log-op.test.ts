@@ -57,7 +57,7 @@ describe('ops of the edit log', () => {
     fc.assert(fc.property(fc.array(op, { maxLength: 8 }), check))
   })
 
-  test('an op that only a real NameNode writes is rejected with its name', () => {
+  test('decoding an op that only a real NameNode writes fails with an error that names the op', () => {
     const bytes = Uint8Array.from(Buffer.from('090000000c0000000000000005', 'hex'))
     expect(() => decoded(bytes)).toThrow(DamagedEditsError)
     const renamed = encodeEditLogOp({ kind: 'startLogSegment' }, 9)

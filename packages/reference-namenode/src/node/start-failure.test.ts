@@ -25,12 +25,15 @@ test.each([
   [8021, 'EADDRINUSE', /^dfs\.namenode\.servicerpc-address\.c1\.nn1 .*: port 8021 is in use/],
   [8020, 'ENOTFOUND', /the host name "h" does not resolve$/],
   [8020, 'EMFILE', /: too many$/],
-])('a listen failure on port %i with %s names the key and the cause', (port, code, text) => {
-  const error = new NetworkError(code, { host: 'h', port }, 'too many')
-  expect(listenFailure(conf, nn1, error)).toMatch(text)
-})
+])(
+  'if the NameNode cannot listen on port %i (%s), the error names the key and the cause',
+  (port, code, text) => {
+    const error = new NetworkError(code, { host: 'h', port }, 'too many')
+    expect(listenFailure(conf, nn1, error)).toMatch(text)
+  },
+)
 
-test('other errors and addresses that are not configured get no extra explanation', () => {
+test('listenFailure explains only errors from listening on an address that is in the configuration', () => {
   const other = new NetworkError('EADDRINUSE', { host: 'h', port: 1 }, '')
   expect(listenFailure(conf, nn1, other)).toBeUndefined()
   expect(listenFailure(conf, nn1, new Error('x'))).toBeUndefined()

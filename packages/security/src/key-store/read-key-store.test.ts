@@ -21,31 +21,37 @@ test.each([
   ['key.p12', { store: 'secret' }],
   ['java8.p12', { store: 'secret' }],
   ['key.pem', { store: 'secret' }],
-])('reads the private key and its certificate chain from %s', async (name, passwords) => {
-  const { key, chain } = bestKey(await readKeyStore(read(name), passwords))
-  const [own, authority] = chain.map(pem => new X509Certificate(pem))
-  expect(chain).toHaveLength(2)
-  expect(own.checkPrivateKey(createPrivateKey(key))).toBe(true)
-  expect(own.verify(authority.publicKey)).toBe(true)
-  expect(subjectOf(own.raw)).toBe(SUBJECT)
-})
+])(
+  'readKeyStore reads the private key and its certificate chain from %s',
+  async (name, passwords) => {
+    const { key, chain } = bestKey(await readKeyStore(read(name), passwords))
+    const [own, authority] = chain.map(pem => new X509Certificate(pem))
+    expect(chain).toHaveLength(2)
+    expect(own.checkPrivateKey(createPrivateKey(key))).toBe(true)
+    expect(own.verify(authority.publicKey)).toBe(true)
+    expect(subjectOf(own.raw)).toBe(SUBJECT)
+  },
+)
 
-test.each(['trust.jks', 'trust.p12'])('reads the trusted certificate from %s', async name => {
-  const [authority, ...more] = trustedCertificates(
-    await readKeyStore(read(name), { store: 'secret' }),
-  )
-  expect(new X509Certificate(authority).subject).toBe('CN=Test authority')
-  expect(more).toEqual([])
-})
+test.each(['trust.jks', 'trust.p12'])(
+  'readKeyStore reads the trusted certificate from %s',
+  async name => {
+    const [authority, ...more] = trustedCertificates(
+      await readKeyStore(read(name), { store: 'secret' }),
+    )
+    expect(new X509Certificate(authority).subject).toBe('CN=Test authority')
+    expect(more).toEqual([])
+  },
+)
 
-test('reads the secrets of a Hadoop credential store by alias', async () => {
+test('readKeyStore reads the secrets of a Hadoop credential store by alias', async () => {
   const { secrets } = await readKeyStore(read('credentials.jceks'), { store: 'none' })
   expect([...secrets.keys()].sort()).toEqual(['ssl.server.keystore.password', 'zk.pass'])
   expect(secrets.get('zk.pass')().toString()).toBe('digest:hdfs-zkfcs:sécret')
 })
 
 test.each(['key.jks', 'key.jceks', 'key.p12', 'java8.p12', 'key.pem', 'trust.p12'])(
-  'reports a wrong password for %s',
+  'readKeyStore reports a wrong password for %s',
   async name => {
     await expect(readKeyStore(read(name), { store: 'wrong' })).rejects.toThrow(
       /^the password is incorrect/,
@@ -53,7 +59,7 @@ test.each(['key.jks', 'key.jceks', 'key.p12', 'java8.p12', 'key.pem', 'trust.p12
   },
 )
 
-test('reports a truncated store and a file that is not a key store', async () => {
+test('readKeyStore reports a truncated store and a file that is not a key store', async () => {
   const short = read('key.p12').subarray(0, 300)
   await expect(readKeyStore(short, { store: 'secret' })).rejects.toThrow('the file is damaged')
   await expect(readKeyStore(Buffer.from('hello'), { store: '' })).rejects.toThrow('not a key store')

@@ -7,7 +7,7 @@ import { keytabProblem } from './keytab-problem.ts'
 const directory = mkdtempSync(join(tmpdir(), 'baton-keytab-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
-test('explains why a keytab is unusable, and lists the principals that it contains', async () => {
+test('keytabProblem explains why a keytab is unusable, and lists the principals that it contains', async () => {
   const file = (name: string, bytes: Buffer): string => {
     writeFileSync(join(directory, name), bytes)
     return join(directory, name)

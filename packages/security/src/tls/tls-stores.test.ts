@@ -5,7 +5,7 @@ import { readZooKeeperTls } from './zookeeper-tls.ts'
 
 const read = name => readFileSync(new URL(`../../test/key-stores/${name}`, import.meta.url))
 
-test('a changed key store is used after the next check, unless it is unreadable', async () => {
+test('a key store whose file has changed is reloaded, unless the new file is unreadable', async () => {
   const files = new Map([
     ['/k', read('key.jks')],
     ['/pw', Buffer.from('secret\n')],
@@ -43,7 +43,7 @@ test('a changed key store is used after the next check, unless it is unreadable'
   ])
 })
 
-test('warns once a day about a certificate that expires soon, even without connections', async () => {
+test('TlsStores warns once a day about a certificate that expires soon, even without connections', async () => {
   const said = []
   const logger = { info: fields => said.push(fields), warn: (_fields, text) => said.push(text) }
   const day = 86_400_000
@@ -61,7 +61,7 @@ test('warns once a day about a certificate that expires soon, even without conne
   expect(said).toEqual([13, 12].map(days => `the certificate expires in ${days} days: renew it`))
 })
 
-test('reads the ssl.* settings like ZooKeeper', () => {
+test('the ssl.* settings have the same meaning as in ZooKeeper', () => {
   const keys = {
     'ssl.keyStore.location': '/k.jks',
     'ssl.keyStore.password': 'x',
@@ -94,7 +94,7 @@ test.each([
   expect(readZooKeeperTls('servers', keys).settings.versions).toEqual(['TLSv1.3'])
 })
 
-test('enabling quorum host name verification warns that ZooKeeper ignores it in FIPS mode', () => {
+test('ssl.quorum.hostnameVerification=true takes effect, with a warning that ZooKeeper ignores it in FIPS mode', () => {
   const keys = new Map([['ssl.quorum.hostnameVerification', 'true']])
   const { settings, warnings } = readZooKeeperTls('servers', keys)
   expect(settings.checksServerName).toBe(true)
@@ -104,7 +104,7 @@ test('enabling quorum host name verification warns that ZooKeeper ignores it in 
   ).toBe(0)
 })
 
-test('reports unsupported and invalid settings by key', () => {
+test('each unsupported or invalid ssl.* setting is reported under its key', () => {
   const keys = {
     'ssl.quorum.crl': 'true',
     'ssl.quorum.ocsp': 'false',
