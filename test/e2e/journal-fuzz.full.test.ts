@@ -65,7 +65,7 @@ afterEach(async () => {
   const jid = { identifier: LEDGER }
   const state = await client.call(node.rpc, QJournalProtocol.getJournalState, { jid }, CALL)
   expect(state.lastPromisedEpoch).toBe(epoch)
-  expect(await statusOf(get('/jmx'))).toBe(200)
+  expect(await fetchHttpStatus(get('/jmx'))).toBe(200)
   expect(node.files(LEDGER)).toEqual(before)
   expect(node.child.log).not.toContain('an RPC handler failed')
 })
@@ -234,7 +234,7 @@ describe('the RPC port', () => {
 })
 
 /** Sends a raw HTTP request and returns its status, or undefined if the connection was closed. */
-async function statusOf(request: Uint8Array | string): Promise<number | undefined> {
+async function fetchHttpStatus(request: Uint8Array | string): Promise<number | undefined> {
   const socket = await open(node.http.port)
   let answer = ''
   socket.on('data', (bytes: Buffer) => {
@@ -278,7 +278,7 @@ describe('the web port', () => {
     ['a foreign cluster', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=-67:7:0:c2'), 403],
     ['invalid storage info', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=::::'), 403],
   ])('answers %s with an error status', async (_, request, status) => {
-    expect(await statusOf(request)).toBe(status)
+    expect(await fetchHttpStatus(request)).toBe(status)
   })
 
   test('answers any target, and serves no files except segments', async () => {
@@ -320,7 +320,7 @@ describe('the web port', () => {
     )
     for (const socket of sockets) socket.write('GET /getJournal?jid=ledger HTTP/1.1\r\nX: ')
     // This uses a new connection, because an idle keep-alive connection may have been closed.
-    expect(await statusOf(get('/getJournal?jid=ledger&segmentTxId=1'))).toBe(200)
+    expect(await fetchHttpStatus(get('/getJournal?jid=ledger&segmentTxId=1'))).toBe(200)
     for (const socket of sockets) socket.destroy()
   })
 })

@@ -45,7 +45,7 @@ function znodeCall(call: Call, latest: number): ZnodeCall | undefined {
   const { client, session, request, answer, called, returned } = call
   const op = opOf(request, session)
   if (op === undefined || answer.kind === 'notSent') return undefined
-  const outcome = outcomeOf(request, answer)
+  const outcome = toOutcome(request, answer)
   const isKnown = outcome.kind !== 'unknown'
   const returnedMs = isKnown ? returned : latest
   return { client, op, calledMs: called, returnedMs, outcome }
@@ -67,7 +67,7 @@ function opOf(request: Call['request'], session: string): ZnodeOp | undefined {
   }
 }
 
-function outcomeOf(request: Call['request'], answer: Call['answer']): Outcome {
+function toOutcome(request: Call['request'], answer: Call['answer']): Outcome {
   if (answer.kind === 'refused') {
     if (!REFUSALS.has(answer.why)) return { kind: 'unknown' }
     return { kind: 'refused', why: answer.why as Refusal }

@@ -88,12 +88,14 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     await writer.finalizeLogSegment(first, first + 10)
   }
 
-  const filesOf = (node: JournalNodeProcess): readonly string[] =>
+  const listJournalFiles = (node: JournalNodeProcess): readonly string[] =>
     readdirSync(join(node.directoryOf(JOURNAL), 'current'))
 
   async function untilItHas(node: JournalNodeProcess, firstTxid: number): Promise<void> {
     const begin = `edits_${String(firstTxid).padStart(19, '0')}-`
-    await until(`it has ${begin}`, () => filesOf(node).some(name => name.startsWith(begin)))
+    await until(`it has ${begin}`, () =>
+      listJournalFiles(node).some(name => name.startsWith(begin)),
+    )
   }
 
   test('Baton serves the directory of a JournalNode that was restarted in the middle of a segment', async () => {
@@ -109,7 +111,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     await segment(writer)
     // Before Hadoop 3.0, a JournalNode does not fetch the segments that it missed.
     if (!release.startsWith('2.')) await untilItHas(node, 12)
-    expect(filesOf(node)).toContain('edits_inprogress_0000000000000000012')
+    expect(listJournalFiles(node)).toContain('edits_inprogress_0000000000000000012')
     writer.close()
     await node.stop()
     await start(node, 'baton')

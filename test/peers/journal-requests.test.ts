@@ -210,7 +210,7 @@ async function answer(node: JournalNodeProcess, name: string, request: object): 
 }
 
 /** Returns all files of the journal, with the date removed from VERSION. */
-function filesOf(node: JournalNodeProcess): readonly (readonly [string, string])[] {
+function readJournalFiles(node: JournalNodeProcess): readonly (readonly [string, string])[] {
   const version = readFileSync(join(node.directoryOf(JOURNAL), 'current/VERSION'), 'utf8')
   const files = new Map(node.files(JOURNAL))
   files.set('current/VERSION', version.replace(/^#.*$/m, ''))
@@ -225,5 +225,5 @@ test("the calls of writers and readers, from format to purge, give Java's answer
     ours.push(`${name}: ${await answer(baton, name, request)}`)
   }
   expect(ours).toEqual(theirs)
-  expect(filesOf(baton)).toEqual(filesOf(java))
+  expect(readJournalFiles(baton)).toEqual(readJournalFiles(java))
 })

@@ -44,7 +44,7 @@ async function runSeed({ world: name, seed, directed }) {
   }
   const world = open({ ...sampled, seed, random, count })
   const { sim } = world
-  const failure = await failureOf(async () => {
+  const failure = await catchFailure(async () => {
     await world.start()
     const heal = injectFaults({ world, faults, ...sampled, count })
     await sim.runFor(sampled.durationMs)
@@ -60,11 +60,11 @@ async function runSeed({ world: name, seed, directed }) {
 /** Runs a story. The result's `points` lists every step reached that could be made to fail. */
 async function runStory({ world, story, faults = [] }) {
   const told = new WORLDS[world].story(faults)
-  const failure = await failureOf(() => told.tell(story))
+  const failure = await catchFailure(() => told.tell(story))
   return { points: told.points, hitCount: told.hitCount, failure }
 }
 
-async function failureOf(run) {
+async function catchFailure(run) {
   try {
     await run()
   } catch (error) {

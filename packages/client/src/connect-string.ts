@@ -26,10 +26,10 @@ export function parseConnectString(text: string): ConnectString {
   }
   const parts = commaList(hosts)
   if (parts.length === 0) throw new RangeError(`connect string "${text}" names no server`)
-  return { servers: parts.map(part => serverOf(part, text)), chroot }
+  return { servers: parts.map(part => parseServer(part, text)), chroot }
 }
 
-function serverOf(part: string, text: string): Address {
+function parseServer(part: string, text: string): Address {
   try {
     return parseAddress(part, DEFAULT_PORT)
   } catch (cause) {

@@ -15,7 +15,7 @@ export type CreateMode = Modes
 export type CreateModeName = keyof typeof CreateMode
 
 /** Converts a mode's name or number to a `CreateMode`. Returns undefined if it is invalid. */
-export function createModeOf(mode: unknown): CreateMode | undefined {
+export function toCreateMode(mode: unknown): CreateMode | undefined {
   if (typeof mode === 'string' && Object.hasOwn(CreateMode, mode)) {
     return CreateMode[mode as CreateModeName]
   }

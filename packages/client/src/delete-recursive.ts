@@ -66,7 +66,7 @@ async function listSubtree(tree: Tree, root: string): Promise<string[][]> {
     levels.push(level)
     const next: string[] = []
     for (const batch of batches(level, tree.batchMax)) {
-      for (const children of await Promise.all(batch.map(path => childrenOf(tree, path)))) {
+      for (const children of await Promise.all(batch.map(path => listChildren(tree, path)))) {
         for (const child of children) next.push(child)
       }
     }
@@ -75,7 +75,7 @@ async function listSubtree(tree: Tree, root: string): Promise<string[][]> {
   return levels
 }
 
-async function childrenOf(tree: Tree, path: string): Promise<readonly string[]> {
+async function listChildren(tree: Tree, path: string): Promise<readonly string[]> {
   const found = await orAbsent(tree.getChildren(path))
   const prefix = path === '/' ? '/' : `${path}/`
   return (found?.children ?? []).map(name => prefix + name)

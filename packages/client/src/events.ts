@@ -17,7 +17,7 @@ export interface EventsOptions extends CallOptions {
 
 const EVENTS_OPTIONS: OptionNames<EventsOptions> = { ...CALL_OPTIONS, recursive: true }
 
-/** The parts of the client that `eventsOf` uses. */
+/** The parts of the client that `streamEvents` uses. */
 interface Session {
   readonly runtime: { readonly clock: Clock }
   readonly state: SessionState
@@ -30,7 +30,7 @@ interface Session {
 /** If more events are waiting, they are replaced by one `none` event: the reader must reread. */
 const WAITING_MAX = 10_000
 
-export async function* eventsOf(
+export async function* streamEvents(
   zk: Session,
   path: string,
   options: EventsOptions,

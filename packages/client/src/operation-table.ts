@@ -5,7 +5,7 @@
 import * as jute from '@baton/jute'
 import { AddWatchMode, ErrorCode, OpCode, WatcherType } from '@baton/jute'
 import type { MultiRequestOp, MultiResult, Reader, Writer } from '@baton/jute'
-import { CreateMode, createModeOf } from './create-mode.ts'
+import { CreateMode, toCreateMode } from './create-mode.ts'
 import type {
   CreateOptions,
   Kind,
@@ -54,11 +54,11 @@ const ttlModes: ReadonlySet<CreateMode> = new Set([
 type AnyCreate = OperationOf<'create' | 'create2'>
 
 function modeOf(op: AnyCreate): CreateMode {
-  return createModeOf(op.mode) ?? CreateMode.persistent
+  return toCreateMode(op.mode) ?? CreateMode.persistent
 }
 
 function modeProblem(mode: unknown): string | undefined {
-  if (mode === undefined || createModeOf(mode) !== undefined) return undefined
+  if (mode === undefined || toCreateMode(mode) !== undefined) return undefined
   return `there is no mode ${JSON.stringify(mode)}; expected one of: ${Object.keys(CreateMode).join(', ')}`
 }
 
@@ -236,7 +236,7 @@ const rows: { readonly [K in Kind]: Row<K> } = {
     write: (writer, op, chroot) => jute.MultiRequest.write(writer, op.ops.map(wirePart(chroot))),
     read(reader, op, chroot) {
       const results = jute.MultiResponse.read(reader)
-      const codes = results.map(codeOf)
+      const codes = results.map(errorCodeOf)
       if (codes.some(code => code !== ErrorCode.ok)) {
         throw new MultiError(
           codes,
@@ -255,7 +255,10 @@ const rows: { readonly [K in Kind]: Row<K> } = {
       return jute.MultiResponse.read(reader).map((result, index): MultiReadResult => {
         if (result.type === OpCode.getData || result.type === OpCode.getChildren) return result
         const operation = `multiRead, part ${index + 1}`
-        return new ZooKeeperError(codeOf(result), { operation, path: op.ops[index]?.body.path })
+        return new ZooKeeperError(errorCodeOf(result), {
+          operation,
+          path: op.ops[index]?.body.path,
+        })
       })
     },
   },
@@ -334,7 +337,7 @@ function reconfigProblem(op: OperationOf<'reconfig'>): string | undefined {
 }
 
 /** Returns the error code of one operation of a multi, or 0 if it succeeded. */
-function codeOf(result: MultiResult): number {
+function errorCodeOf(result: MultiResult): number {
   return result.type === OpCode.error ? result.body.err : ErrorCode.ok
 }
 
@@ -356,7 +359,7 @@ function partProblem({ type, body }: MultiRequestOp): string | undefined {
   const flags = 'flags' in body ? body.flags : undefined
   const wrongMode = modeProblem(flags)
   if (wrongMode !== undefined) return wrongMode
-  const isSequential = sequentialModes.has(createModeOf(flags) ?? CreateMode.persistent)
+  const isSequential = sequentialModes.has(toCreateMode(flags) ?? CreateMode.persistent)
   const problem = pathProblem(isSequential ? `${body.path}1` : body.path)
   if (problem !== undefined) return `the path ${problem}`
   return 'data' in body ? dataProblem(body.data) : undefined
@@ -366,7 +369,7 @@ function partProblem({ type, body }: MultiRequestOp): string | undefined {
 function wirePart(chroot: Chroot) {
   return (part: MultiRequestOp): MultiRequestOp => {
     const { body } = part
-    const flags = 'flags' in body ? { flags: createModeOf(body.flags) } : {}
+    const flags = 'flags' in body ? { flags: toCreateMode(body.flags) } : {}
     return {
       ...part,
       body: { ...body, ...flags, path: chroot.toServer(body.path) },
@@ -388,30 +391,30 @@ export function callProblem(kind: Kind, options: unknown): string | undefined {
 }
 
 /** Returns the table row for an operation. Pass only that same operation to the row's methods. */
-function rowOf(op: Operation): Row<never> {
+function lookUpRow(op: Operation): Row<never> {
   return rows[op.kind] as unknown as Row<never>
 }
 
 /** Returns the reason why an operation is invalid, or undefined if it may be sent. */
-export function problemOf(op: Operation): string | undefined {
+export function findOperationProblem(op: Operation): string | undefined {
   const watch: unknown = 'watch' in op ? op.watch : undefined
   if (watch !== undefined && typeof watch !== 'function') {
     return `the watch is of type ${typeof watch}; give a function`
   }
-  return rowOf(op).problem?.(op as never)
+  return lookUpRow(op).problem?.(op as never)
 }
 
 export function opCodeOf(op: Operation): OpCode {
-  const { opCode } = rowOf(op)
+  const { opCode } = lookUpRow(op)
   return typeof opCode === 'function' ? opCode(op as never) : opCode
 }
 
 export function writeOperation(writer: Writer, op: Operation, chroot: Chroot): void {
-  rowOf(op).write(writer, op as never, chroot)
+  lookUpRow(op).write(writer, op as never, chroot)
 }
 
 export function readResult(reader: Reader, op: Operation, chroot: Chroot): unknown {
-  return rowOf(op).read(reader, op as never, chroot)
+  return lookUpRow(op).read(reader, op as never, chroot)
 }
 
 export function pathOf(op: Operation): string | undefined {
@@ -419,13 +422,13 @@ export function pathOf(op: Operation): string | undefined {
 }
 
 /** Returns the watch that the server has set, given the reply's error code, if there is one. */
-export function registrationOf(
+export function findWatchRegistration(
   op: Operation,
   code: number,
   chroot: Chroot,
 ): Registration | undefined {
   if (!('watch' in op) || op.watch === undefined) return undefined
-  const table = rowOf(op).watchTable?.(op as never, code)
+  const table = lookUpRow(op).watchTable?.(op as never, code)
   if (table === undefined) return undefined
   const path = op.kind === 'getConfig' ? CONFIG_NODE : chroot.toServer(op.path)
   return { table, path, watch: op.watch }

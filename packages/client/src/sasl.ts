@@ -1,7 +1,7 @@
 /** The two SASL mechanisms that ZooKeeper supports: DIGEST-MD5 and Kerberos. */
 import { preferredIp } from '@baton/runtime'
 import type { Address, Network, Runtime } from '@baton/runtime'
-import { DigestMd5Login, GssapiLogin, inRealmOf, LibGssapi } from '@baton/security'
+import { DigestMd5Login, GssapiLogin, addClientRealm, LibGssapi } from '@baton/security'
 import type { DigestIdentity, Gssapi, InitiatorCredential, SaslLogin } from '@baton/security'
 
 /** Starts a login at a server. It is called for every new connection. */
@@ -86,7 +86,7 @@ export async function saslServerPrincipal(
     `${serviceName ?? 'zookeeper'}/${
       canonicalizeHostName === false ? host : await canonicalName(host, network)
     }`
-  return inRealmOf(name, credential ?? 'ticketCache')
+  return addClientRealm(name, credential ?? 'ticketCache')
 }
 
 /**

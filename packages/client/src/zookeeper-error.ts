@@ -53,7 +53,7 @@ export class ZooKeeperError extends Error {
   readonly mayHaveHappened: boolean
 
   constructor(code: number, context: ErrorContext = {}) {
-    super(messageOf(code, context), context.cause === undefined ? {} : { cause: context.cause })
+    super(formatMessage(code, context), context.cause === undefined ? {} : { cause: context.cause })
     this.code = code
     this.codeName = knownErrorName(code) ?? 'systemError'
     this.path = context.path
@@ -108,7 +108,7 @@ export async function wasCreated(asked: Promise<unknown>): Promise<boolean> {
   }
 }
 
-function messageOf(code: number, context: ErrorContext): string {
+function formatMessage(code: number, context: ErrorContext): string {
   const known = knownErrorName(code)
   const text = context.detail ?? (known === undefined ? undefined : texts[known])
   const subject = [context.operation, context.path].filter(part => part !== undefined).join(' ')

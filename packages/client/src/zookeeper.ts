@@ -5,7 +5,7 @@ import { parseConnectString } from './connect-string.ts'
 import type { CreateMode, CreateModeName } from './create-mode.ts'
 import { deleteRecursive, type DeleteRecursiveOptions } from './delete-recursive.ts'
 import type { Cancel, TlsOptions, TlsSource } from '@baton/runtime'
-import { eventsOf } from './events.ts'
+import { streamEvents } from './events.ts'
 import type { EventsOptions } from './events.ts'
 import type {
   AuthInfo,
@@ -364,7 +364,7 @@ export class ZooKeeper {
    * later.
    */
   events(path: string, options: EventsOptions = {}): AsyncGenerator<WatchedEvent, void, undefined> {
-    return eventsOf(this, path, options)
+    return streamEvents(this, path, options)
   }
 
   /** Lists this session's ephemeral znodes whose path starts with `prefix`. */

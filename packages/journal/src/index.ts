@@ -3,7 +3,7 @@ export { JournalError, type JournalErrorKind } from './core/journal-node/journal
 export { FetchError, httpFetch, type FetchLimits, type SegmentFetch } from './edit-log/http-get.ts'
 export { JNStorage, type JNStorageOptions } from './journal-node/storage/jn-storage.ts'
 export {
-  editsDirectoriesOf,
+  readEditsDirectories,
   moveLiteralDirectories,
   readJournalNodeConfig,
   type JournalNodeConfig,
@@ -28,7 +28,7 @@ export { segmentUrl } from './core/edit-log/segment-url.ts'
 export { askPeer, wholeManifest } from './journal-node/sync/journal-peers.ts'
 export type { PeerJournal, PeerTools, SilentPeer } from './journal-node/sync/journal-peers.ts'
 export {
-  membersOf,
+  resolveJournalNodes,
   parseQuorumUri,
   peersOf,
   type JournalPeers,

@@ -4,7 +4,7 @@
  */
 const view = new DataView(new ArrayBuffer(8))
 
-export function bigIntOf(high: number, low: number): bigint {
+export function joinToBigInt(high: number, low: number): bigint {
   view.setInt32(0, high)
   view.setInt32(4, low)
   return view.getBigInt64(0)

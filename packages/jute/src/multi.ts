@@ -76,7 +76,7 @@ function list<T extends Tagged>(
     },
     write(writer: Writer, ops: readonly T[]) {
       for (const op of ops) {
-        const err = requestHeaders ? -1 : errOf(op)
+        const err = requestHeaders ? -1 : errorCodeOf(op)
         records.MultiHeader.write(writer, { type: op.type, done: false, err })
         bodyOf(op.type).write(writer, op.body)
       }
@@ -85,7 +85,7 @@ function list<T extends Tagged>(
   }
 }
 
-function errOf(op: Tagged): number {
+function errorCodeOf(op: Tagged): number {
   return op.type === OpCode.error ? (op.body as records.ErrorResponse).err : 0
 }
 

@@ -1,4 +1,4 @@
-import { bigIntOf } from './long64.ts'
+import { joinToBigInt } from './long64.ts'
 
 /** The bytes are not a valid encoding of the expected type. The message names the type. */
 export class JuteError extends Error {
@@ -56,7 +56,7 @@ export class Reader {
 
   long64(): bigint {
     const at = this.take(8, 'long64')
-    return bigIntOf(intAt(this.buffer, at), intAt(this.buffer, at + 4))
+    return joinToBigInt(intAt(this.buffer, at), intAt(this.buffer, at + 4))
   }
 
   boolean(): boolean {

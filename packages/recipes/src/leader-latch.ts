@@ -76,7 +76,7 @@ export class LeaderLatch {
 
   /** Lists the participants in the order in which they will lead. */
   participants(options: CallOptions = {}): Promise<readonly Participant[]> {
-    return participantsOf(this.#zk, this.#queue, options)
+    return fetchParticipants(this.#zk, this.#queue, options)
   }
 
   /** Leaves the election, and gives up the leadership if this latch has it. */
@@ -96,7 +96,7 @@ export class LeaderLatch {
 }
 
 /** Lists the participants in an election queue, with the IDs that are stored in their znodes. */
-export async function participantsOf(
+export async function fetchParticipants(
   zk: ZooKeeper,
   queue: WaitQueue,
   options: CallOptions,

@@ -7,7 +7,7 @@
  */
 import { checkOptions } from '@baton/client'
 import type { CallOptions, ZooKeeper } from '@baton/client'
-import { participantsOf } from './leader-latch.ts'
+import { fetchParticipants } from './leader-latch.ts'
 import type { Participant } from './leader-latch.ts'
 import type { Lease } from './lease.ts'
 import { untilAnyAborts } from './call-options.ts'
@@ -69,7 +69,7 @@ export class LeaderSelector {
   }
 
   participants(options: CallOptions = {}): Promise<readonly Participant[]> {
-    return participantsOf(this.#zk, this.#queue, options)
+    return fetchParticipants(this.#zk, this.#queue, options)
   }
 
   /**

@@ -9,7 +9,7 @@ export class SharedCount {
   readonly #value: SharedValue
 
   constructor(zk: ZooKeeper, path: string, seed: number, onChange?: Listener<[number]>) {
-    this.#value = new SharedValue(zk, path, bytesOf(seed))
+    this.#value = new SharedValue(zk, path, encodeCount(seed))
     if (onChange !== undefined) this.onChange(onChange)
   }
 
@@ -24,11 +24,11 @@ export class SharedCount {
   /** The count together with its version, to pass to `trySetCount`. */
   get versioned(): VersionedValue<number> {
     const { value, version } = this.#value.versioned
-    return { value: countOf(value), version }
+    return { value: decodeCount(value), version }
   }
 
   setCount(count: number, options?: CallOptions): Promise<void> {
-    return this.#value.setValue(bytesOf(count), options)
+    return this.#value.setValue(encodeCount(count), options)
   }
 
   /**
@@ -40,13 +40,13 @@ export class SharedCount {
     count: number,
     options?: CallOptions,
   ): Promise<boolean> {
-    return this.#value.trySetValue(seen, bytesOf(count), options)
+    return this.#value.trySetValue(seen, encodeCount(count), options)
   }
 
   /** Calls `listener` with each later count. Returns a function that removes the listener. */
   onChange(listener: Listener<[number]>): () => void {
     checkListener(listener)
-    return this.#value.onChange(value => listener(countOf(value)))
+    return this.#value.onChange(value => listener(decodeCount(value)))
   }
 
   close(): void {
@@ -54,12 +54,12 @@ export class SharedCount {
   }
 }
 
-function bytesOf(count: number): Buffer {
+function encodeCount(count: number): Buffer {
   const bytes = Buffer.alloc(4)
   bytes.writeInt32BE(count)
   return bytes
 }
 
-function countOf(data: Data): number {
+function decodeCount(data: Data): number {
   return Buffer.from(data ?? []).readInt32BE()
 }

@@ -90,7 +90,7 @@ export async function requestHttp<T>(
   read: (reply: HttpReply) => Promise<T>,
 ): Promise<T> {
   const { clock } = access
-  const { address, target, network, login } = placeOf(access, url)
+  const { address, target, network, login } = parseTarget(access, url)
   const ticket = { ...login, ...(await access.ticketFor?.(address.host)) }
   const { withinMs, signal } = question
   const timeoutMs = Math.min(withinMs ?? CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS)
@@ -111,8 +111,8 @@ export async function requestHttp<T>(
         )
   connection.send(requestBytes(address, target, question, ticket))
   try {
-    const head = headOf(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
-    return await read({ ...head, body: bodyOf(incoming, head, question) })
+    const head = parseHead(await incoming.textUntil('\r\n\r\n', HEAD_BYTES_MAX), ticket.problem)
+    return await read({ ...head, body: readBody(incoming, head, question) })
   } finally {
     cancelLimit?.()
     incoming.close()
@@ -147,7 +147,7 @@ interface Place {
   readonly login: WebTicket
 }
 
-function placeOf({ network, httpsNetwork }: HttpAccess, url: string): Place {
+function parseTarget({ network, httpsNetwork }: HttpAccess, url: string): Place {
   const parsed = URL.canParse(url) ? new URL(url) : undefined
   const defaultPort = PORTS[parsed?.protocol ?? '']
   if (parsed === undefined || defaultPort === undefined) throw new HttpError('not an http URL')
@@ -194,7 +194,7 @@ function requestBytes(
   return joinBytes([head, body])
 }
 
-function headOf(text: string, ticketProblem: string | undefined): HttpHead {
+function parseHead(text: string, ticketProblem: string | undefined): HttpHead {
   const [first = '', ...lines] = text.split('\r\n')
   const [, statusText = '', status] = /^HTTP\/1\.[01] ((\d{3})(?: .*)?)$/.exec(first) ?? []
   if (status === undefined) throw new HttpError('the response is not HTTP')
@@ -209,25 +209,25 @@ function headOf(text: string, ticketProblem: string | undefined): HttpHead {
 }
 
 /** Returns the response body, delimited as in RFC 9112, section 6.3. */
-function bodyOf(
+function readBody(
   incoming: Incoming,
   { status, header }: HttpHead,
   { method }: HttpQuestion,
 ): AsyncIterable<Uint8Array> {
   if (method === 'HEAD' || status === 204 || status === 304) return incoming.bytes(0)
-  if (header('transfer-encoding') !== undefined) return chunksOf(incoming)
+  if (header('transfer-encoding') !== undefined) return readChunkedBody(incoming)
   const length = header('content-length')
-  return length === undefined ? incoming.bytesToEnd() : wholeOf(incoming, length)
+  return length === undefined ? incoming.bytesToEnd() : readFixedLengthBody(incoming, length)
 }
 
-async function* wholeOf(incoming: Incoming, length: string): AsyncIterable<Uint8Array> {
+async function* readFixedLengthBody(incoming: Incoming, length: string): AsyncIterable<Uint8Array> {
   if (!/^\d{1,15}$/.test(length))
     throw new HttpError(`the response has an invalid Content-Length: "${length}"`)
   yield* incoming.bytes(Number(length))
   if (incoming.hasMore) throw new HttpError('the response is longer than its Content-Length')
 }
 
-async function* chunksOf(incoming: Incoming): AsyncIterable<Uint8Array> {
+async function* readChunkedBody(incoming: Incoming): AsyncIterable<Uint8Array> {
   for (;;) {
     const head = await incoming.textUntil('\r\n', CHUNK_HEAD_BYTES_MAX)
     const length = Number.parseInt(/^[\da-f]{1,12}/i.exec(head)?.[0] ?? '', 16)

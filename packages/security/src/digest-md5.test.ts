@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { DigestMd5Acceptance, DigestMd5Login, digestOf } from './digest-md5.ts'
+import { DigestMd5Acceptance, DigestMd5Login, computeResponseDigest } from './digest-md5.ts'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const options = {
@@ -17,8 +17,10 @@ test('DIGEST-MD5 computes the digests of the example in RFC 2831', () => {
     uri: 'imap/elwood.innosoft.com',
     authzid: undefined,
   }
-  expect(digestOf(said, 'secret', 'AUTHENTICATE')).toBe('d388dad90d4bbd760a152321f2143af7')
-  expect(digestOf(said, 'secret', '')).toBe('ea40f60335c427b5527b84dbabcdfffd')
+  expect(computeResponseDigest(said, 'secret', 'AUTHENTICATE')).toBe(
+    'd388dad90d4bbd760a152321f2143af7',
+  )
+  expect(computeResponseDigest(said, 'secret', '')).toBe('ea40f60335c427b5527b84dbabcdfffd')
 })
 
 async function logIn(username: string, password: string): Promise<string | undefined> {
@@ -63,7 +65,7 @@ test('a client whose SASL authorization ID names another user is logged in under
     ...{ username: 'bob', realm: options.server, nonce, cnonce: 'c', authzid: 'super' },
     uri: 'zookeeper/zk-sasl-md5',
   }
-  const response = digestOf(said, 'hunter2', 'AUTHENTICATE')
+  const response = computeResponseDigest(said, 'hunter2', 'AUTHENTICATE')
   const names = `username="bob",realm="${said.realm}",digest-uri="${said.uri}",authzid="super"`
   await acceptance.evaluate(
     bytes(`${names},nonce="${nonce}",cnonce="c",nc=00000001,qop=auth,response=${response}`),

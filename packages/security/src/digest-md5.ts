@@ -68,8 +68,8 @@ export class DigestMd5Login implements SaslLogin {
       uri: `${service}/${server}`,
       authzid: username,
     }
-    this.#expected = digestOf(fields, password, '')
-    const response = digestOf(fields, password, 'AUTHENTICATE')
+    this.#expected = computeResponseDigest(fields, password, '')
+    const response = computeResponseDigest(fields, password, 'AUTHENTICATE')
     const text = [
       'charset=utf-8',
       `username=${quoted(username)}`,
@@ -134,12 +134,13 @@ export class DigestMd5Acceptance implements SaslAcceptance {
       (given.get('qop') ?? 'auth') === 'auth'
     const password = this.#passwords.get(username)
     // Compute the digest for an unknown user too, so that timing does not reveal which users exist.
-    const isProven = of('response') === digestOf(fields, password ?? '', 'AUTHENTICATE')
+    const isProven =
+      of('response') === computeResponseDigest(fields, password ?? '', 'AUTHENTICATE')
     if (!isForUs || password === undefined || !isProven) {
       throw saslFailure('DIGEST-MD5: digest response format violation. Mismatched response.')
     }
     this.#user = username
-    return Buffer.from(`rspauth=${digestOf(fields, password, '')}`)
+    return Buffer.from(`rspauth=${computeResponseDigest(fields, password, '')}`)
   }
 
   release(): void {}
@@ -159,7 +160,11 @@ interface DigestFields {
 }
 
 /** Computes a response digest. `method` is AUTHENTICATE for the client and empty for the server. */
-export function digestOf(fields: DigestFields, password: string, method: string): string {
+export function computeResponseDigest(
+  fields: DigestFields,
+  password: string,
+  method: string,
+): string {
   const { username, realm, nonce, cnonce, uri, authzid } = fields
   const secret = md5(
     encodeForDigest(username),

@@ -89,7 +89,7 @@ export class Calls {
 
   importName(name: string): Pointer {
     const imported: [Pointer] = [null]
-    const given = bufferOf(text.encode.encode(name))
+    const given = toGssBuffer(text.encode.encode(name))
     this.run(this.native.import_name, given, KRB5_PRINCIPAL_NAME, imported)
     return imported[0]
   }
@@ -201,7 +201,7 @@ export async function initiatorStep(
   { credential, context, target, token }: InitiatorStep,
 ): Promise<{ readonly isDone: boolean; readonly answer: Uint8Array; readonly lifeMs: number }> {
   const answer: GssBuffer = {}
-  const given = token === undefined ? null : bufferOf(token)
+  const given = token === undefined ? null : toGssBuffer(token)
   const lifeSeconds: [number] = [0]
   const major = await calls.runOnThread(
     calls.native.init_sec_context,
@@ -216,7 +216,7 @@ export function isKerberos(mechanism: Uint8Array): boolean {
   return Buffer.compare(mechanism, KRB5_MECHANISM.elements) === 0
 }
 
-export function bufferOf(bytes: Uint8Array): GssBuffer {
+export function toGssBuffer(bytes: Uint8Array): GssBuffer {
   return { length: bytes.length, value: bytes }
 }
 

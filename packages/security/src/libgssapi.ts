@@ -15,7 +15,7 @@ import { KeytabTickets } from './keytab-tickets.ts'
 import { Semaphore } from './lanes.ts'
 import {
   acquireCredential,
-  bufferOf,
+  toGssBuffer,
   Calls,
   COMPLETE,
   initiatorStep,
@@ -160,7 +160,7 @@ class LibContext implements SecurityContext {
       context,
       Number(encrypted),
       0,
-      bufferOf(bytes),
+      toGssBuffer(bytes),
       isEncrypted,
       wrapped,
     )
@@ -173,7 +173,7 @@ class LibContext implements SecurityContext {
     const { native } = this.#calls
     const plain: GssBuffer = {}
     const isEncrypted = [0]
-    this.#calls.run(native.unwrap, this.#handle(), bufferOf(token), plain, isEncrypted, null)
+    this.#calls.run(native.unwrap, this.#handle(), toGssBuffer(token), plain, isEncrypted, null)
     return { bytes: this.#calls.take(plain), encrypted: isEncrypted[0] !== 0 }
   }
 
@@ -301,7 +301,7 @@ class Accepting implements Side {
     const mechanism: [Pointer] = [null]
     const major = await calls.runOnThread(
       calls.native.accept_sec_context,
-      ...[context, this.#credential, bufferOf(token ?? new Uint8Array(0)), null, initiator],
+      ...[context, this.#credential, toGssBuffer(token ?? new Uint8Array(0)), null, initiator],
       ...[mechanism, answer, null, null, null],
     )
     this.#initiator = initiator[0]

@@ -61,7 +61,7 @@ export class PeerNetwork implements Network {
     const listener = new MovableListener<readonly Address[]>(places =>
       this.#listenAtAll(places, onConnection),
     )
-    await listener.move(this.#placesOf(port)).catch((error: unknown) => {
+    await listener.move(this.#listenAddressesOf(port)).catch((error: unknown) => {
       if (!isAddressUnusable(error) || this.#ownLine === undefined) throw error
       this.#warnAboutAddress(port, error)
       return listener.move([address])
@@ -71,7 +71,7 @@ export class PeerNetwork implements Network {
   }
 
   /** Moves the ports if the new quorum configuration has changed this server's addresses. */
-  async onListChanged(): Promise<void> {
+  async onMembershipChanged(): Promise<void> {
     const places = this.#placesText
     if (places === this.#places) return
     this.#places = places
@@ -79,7 +79,7 @@ export class PeerNetwork implements Network {
     logger.info({ places }, 'a reconfiguration has changed the peer addresses of this server')
     for (const [port, listener] of this.#ports) {
       try {
-        await listener.move(this.#placesOf(port))
+        await listener.move(this.#listenAddressesOf(port))
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error
         this.#warnAboutAddress(port, error)
@@ -95,11 +95,11 @@ export class PeerNetwork implements Network {
   }
 
   get #placesText(): string {
-    const both = [...this.#placesOf('quorum'), ...this.#placesOf('election')]
+    const both = [...this.#listenAddressesOf('quorum'), ...this.#listenAddressesOf('election')]
     return both.map(formatAddress).join(' ')
   }
 
-  #placesOf(port: Port): readonly Address[] {
+  #listenAddressesOf(port: Port): readonly Address[] {
     const { quorum } = this.#options
     const configured = quorum.verifier.servers.get(quorum.myId)
     const own = this.#ownLine ?? configured

@@ -71,7 +71,7 @@ function leaderCore(voters: number, observers = 0): Leader {
   const verifier = ensemble(voters, observers)
   const limits = { tickMs: 1_000, initLimitMs: 10_000, syncLimitMs: 5_000 }
   const history = { acceptedEpoch: 1, currentEpoch: 1, lastLoggedZxid: zxidOf(1, 4) }
-  return Leader.begin({ sid: 1, verifier, historyLists: [verifier], ...limits }, history, 0)
+  return Leader.begin({ sid: 1, verifier, historyMemberships: [verifier], ...limits }, history, 0)
 }
 
 test('a follower whose acceptedEpoch is the highest possible epoch is disconnected', () => {

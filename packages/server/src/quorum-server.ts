@@ -11,9 +11,9 @@ import { DynamicConfig } from './config/dynamic-config.ts'
 import { PeerWarnings } from './election/peer-warnings.ts'
 import { EpochFiles } from './storage/epoch-file.ts'
 import { FoundingFile } from './storage/founding-file.ts'
-import { ChangedListFile } from './membership/changed-list-file.ts'
+import { ChangedMembershipFile } from './membership/changed-list-file.ts'
 import type { FullDisk } from './storage/full-disk.ts'
-import { ServedListsFile } from './membership/served-lists-file.ts'
+import { ServedMembershipsFile } from './membership/served-lists-file.ts'
 import type { Recovered } from './storage/file-txn-snap-log.ts'
 import type { QuorumConfig } from './config/quorum-config.ts'
 import { READ_ONLY_ROLE } from './core/requests/serving-role.ts'
@@ -36,8 +36,8 @@ import { QuorumPeer } from './zab/quorum-peer.ts'
 import { QuorumWatch } from './zab/quorum-watch.ts'
 import { clientPlace, samePlace } from './core/membership/client-place.ts'
 import type { ClientPlace } from './core/membership/client-place.ts'
-import { reportedList } from './core/membership/reconfiguration.ts'
-import { ServerLists, type ServerListsOptions } from './core/membership/server-lists.ts'
+import { reportedMembership } from './core/membership/reconfiguration.ts'
+import { MembershipTracker, type MembershipTrackerOptions } from './core/membership/server-lists.ts'
 import { TreeComparison } from './zab/tree-comparison.ts'
 
 interface QuorumOptions extends OpenedOptions {
@@ -52,8 +52,8 @@ interface Parts extends QuorumOptions {
   /** The quorum configuration that each `reconfig` txn in the log has set. */
   readonly reconfigs: readonly (Uint8Array | null)[]
   readonly epochs: EpochFiles
-  readonly served: ServedListsFile
-  readonly changed: ChangedListFile
+  readonly served: ServedMembershipsFile
+  readonly changed: ChangedMembershipFile
   readonly founding: FoundingFile
 }
 
@@ -68,7 +68,7 @@ export class EnsembleMember {
   readonly #driver: ServerDriver
   readonly #serving: ZooKeeperServer
   readonly #peer: QuorumPeer
-  readonly #lists: ServerLists
+  readonly #lists: MembershipTracker
   #wasServing = false
   #watch: QuorumWatch | undefined
   #turnEnds = false
@@ -97,8 +97,8 @@ export class EnsembleMember {
       // The operator's file `initialize` marks the history as valid, even if the first
       // synchronization with a leader was interrupted.
       if (epochs.blank && initialize) await epochs.found()
-      const served = await ServedListsFile.open(runtime.disk, config.dataDir)
-      const changed = await ChangedListFile.open(
+      const served = await ServedMembershipsFile.open(runtime.disk, config.dataDir)
+      const changed = await ChangedMembershipFile.open(
         runtime.disk,
         config.dataDir,
         quorum.verifier,
@@ -155,12 +155,12 @@ export class EnsembleMember {
     })
     this.#serving = this.#driver.serving
     const { changed } = parts
-    const keep: ServerListsOptions['keep'] = (list, as) =>
+    const keep: MembershipTrackerOptions['keep'] = (list, as) =>
       void changed.save(list, as).catch((error: Error) => this.#driver.fail(error))
     const { clock, random } = runtime
     const { reconfigEnabled } = config
     const options = { quorum, reconfigEnabled, served, changed, keep, random }
-    const lists = new ServerLists(options, clock.now())
+    const lists = new MembershipTracker(options, clock.now())
     this.#lists = lists
     this.#clientPlace = clientPlace(config, lists.own, quorum.myId)
     for (const data of parts.reconfigs) lists.onLogged(data)
@@ -186,9 +186,9 @@ export class EnsembleMember {
       served,
       founding: parts.founding,
       lists,
-      onListChanged: () => {
-        this.#peer.onListChanged()
-        void network.onListChanged()
+      onMembershipChanged: () => {
+        this.#peer.onMembershipChanged()
+        void network.onMembershipChanged()
         void this.#moveClients()
         void dynamicConfig.rewrite(lists.own)
       },
@@ -226,7 +226,7 @@ export class EnsembleMember {
   /** The ensemble's settings, with the current quorum configuration. */
   get #quorum(): QuorumConfig {
     const { own, isObserver } = this.#lists
-    const verifier = reportedList(own, this.#parts.config)
+    const verifier = reportedMembership(own, this.#parts.config)
     return { ...this.#parts.quorum, verifier, observer: isObserver }
   }
 
@@ -269,7 +269,7 @@ export class EnsembleMember {
       absent: () => this.#peer.absent(),
       abstaining: () => this.#peer.abstaining(),
       knowsHistory: () => this.#peer.knowsHistory,
-      advice: () => this.#peer.listAdvice(),
+      advice: () => this.#peer.membershipAdvice(),
     })
   }
 
@@ -341,7 +341,7 @@ export class EnsembleMember {
     this.#peer.onRoleServing()
     const { role, leader } = this.#peer
     if (role === undefined || leader === undefined) return
-    const advice = this.#peer.listAdvice()
+    const advice = this.#peer.membershipAdvice()
     this.#watch?.onServing({ role: role.name, epoch: role.epoch, leader }, advice)
   }
 

@@ -8,7 +8,7 @@
  * server waits for space.
  */
 import { CommittedLog } from './core/zab/committed-log.ts'
-import { ServedListsFile } from './membership/served-lists-file.ts'
+import { ServedMembershipsFile } from './membership/served-lists-file.ts'
 import { ServerDriver } from './server-driver.ts'
 import type { OpenedOptions, RunningServer } from './server.ts'
 import { openServerStore, type ServerStore } from './storage/server-store.ts'
@@ -22,7 +22,7 @@ export async function startStandalone(options: OpenedOptions): Promise<RunningSe
   const begunMs = clock.now()
   const opened = await openServerStore(options)
   try {
-    await ServedListsFile.forget(disk, options.config.dataDir)
+    await ServedMembershipsFile.forget(disk, options.config.dataDir)
     return await serve(options, opened, clock.now() - begunMs)
   } catch (error) {
     await opened.close()

@@ -121,7 +121,7 @@ export class SimDisk {
 
   /** Creates a file and its parent directories, all of which are immediately durable. */
   put(path: string, bytes: Uint8Array): void {
-    const parts = partsOf(path)
+    const parts = splitIntoParts(path)
     const name = parts.pop() as string
     let directory = this.#root
     for (const part of parts) {
@@ -164,12 +164,12 @@ export class SimDisk {
   /** Throws a `DiskError` if an injected fault applies to this operation. */
   admit(kind: DiskOperationKind, path: string, shown: string, host: Machine): void {
     const index = this.operationCount++
-    const code = this.onOperation?.({ kind, path, host, index }) ?? this.#faultOf(kind, path)
+    const code = this.onOperation?.({ kind, path, host, index }) ?? this.#findFault(kind, path)
     if (code !== undefined) throw new DiskError(code, shown, `${code}: ${kind} ${shown}`)
     if (this.readOnly && WRITING.has(kind)) throw readOnlyError(shown)
   }
 
-  #faultOf(kind: DiskOperationKind, path: string): string | undefined {
+  #findFault(kind: DiskOperationKind, path: string): string | undefined {
     const fault = this.#faults.find(
       entry =>
         entry.left > 0 &&
@@ -248,7 +248,7 @@ export class SimDisk {
 
   makeDirectory(path: string, shown: string, by: Machine): void {
     let directory = this.#root
-    for (const name of partsOf(path)) {
+    for (const name of splitIntoParts(path)) {
       let node = directory.entries.get(name)
       if (node instanceof SimInode) throw new DiskError('EEXIST', shown)
       if (node === undefined) {
@@ -268,7 +268,7 @@ export class SimDisk {
   }
 
   stat(path: string, shown: string): { size: number; isDirectory: boolean } | undefined {
-    if (partsOf(path).length === 0) return { size: 0, isDirectory: true }
+    if (splitIntoParts(path).length === 0) return { size: 0, isDirectory: true }
     try {
       const { node } = this.#find(path, shown)
       if (node === undefined) return undefined
@@ -335,7 +335,7 @@ export class SimDisk {
   }
 
   #find(path: string, shown: string): Place {
-    const parts = partsOf(path)
+    const parts = splitIntoParts(path)
     const name = parts.pop()
     if (name === undefined) return { directory: this.#root, name: '', node: this.#root }
     const directory = this.#walk(parts, shown)
@@ -343,7 +343,7 @@ export class SimDisk {
   }
 
   #directory(path: string, shown: string): SimDirectory {
-    return this.#walk(partsOf(path), shown)
+    return this.#walk(splitIntoParts(path), shown)
   }
 
   #walk(parts: readonly string[], shown: string): SimDirectory {
@@ -391,7 +391,7 @@ function readOnlyError(shown: string): DiskError {
   return new DiskError('EROFS', shown, `EROFS: ${shown} is on a read-only file system`)
 }
 
-export function partsOf(path: string): string[] {
+export function splitIntoParts(path: string): string[] {
   const parts: string[] = []
   for (const part of path.split('/')) {
     if (part === '' || part === '.') continue

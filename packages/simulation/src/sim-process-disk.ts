@@ -3,7 +3,7 @@
  * operations that are still in flight when the process dies.
  */
 import { type Disk, DiskError, type DiskFile, type DiskLock, type OpenMode } from '@baton/runtime'
-import { partsOf, type DiskOperationKind, type SimDisk } from './sim-disk.ts'
+import { splitIntoParts, type DiskOperationKind, type SimDisk } from './sim-disk.ts'
 import type { SimEvent } from './event-queue.ts'
 import { sampleSurvivors, type SimInode } from './sim-inode.ts'
 import type { Owner } from './world.ts'
@@ -198,9 +198,9 @@ export class SimProcessDisk implements Disk {
   }
 
   #locate(path: string): Located {
-    const parts = partsOf(path)
+    const parts = splitIntoParts(path)
     for (const { at, disk } of this.#mounts()) {
-      const prefix = partsOf(at)
+      const prefix = splitIntoParts(at)
       if (prefix.every((part, index) => parts[index] === part)) {
         return { disk, path: `/${parts.slice(prefix.length).join('/')}`, shown: path }
       }

@@ -1,6 +1,6 @@
 import {
   getNameNodeIds,
-  haTargetOf,
+  readHaTarget,
   nameNodeHostName,
   resolveJavaAddressText,
   webUrl,
@@ -37,7 +37,7 @@ export async function createTarget(
   network: Pick<Network, 'resolve' | 'reverse'>,
 ): Promise<HaServiceTarget> {
   const { nameserviceId, namenodeId } = identity
-  const target = haTargetOf(conf, identity)
+  const target = readHaTarget(conf, identity)
   const { address, healthAddress, zkfcAddress } = target
   const host = await nameNodeHostName(conf, address, network)
   return {

@@ -1,7 +1,7 @@
 export { readZkfcConfig, stateDirectories, zooKeeperAccess } from './config.ts'
 export type { ZkfcConfig, ZooKeeperAccess } from './config.ts'
 export * from './control/pause-requests.ts'
-export { contextOf } from './control/reason.ts'
+export { formatCallerContext } from './control/reason.ts'
 export { ControlClient, type ControllerAnswer } from './control/control-client.ts'
 export type { Effect, Input, ProcessIdentity } from './core/inputs-and-effects.ts'
 export type { FailoverSettings } from './core/settings.ts'

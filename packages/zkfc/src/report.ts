@@ -1,7 +1,7 @@
 import type { Identity } from '@baton/hadoop'
 import { formatAddress } from '@baton/runtime'
 import type { Pause } from './control/pause-requests.ts'
-import { pauseOf } from './core/pauses.ts'
+import { toPause } from './core/pauses.ts'
 import type { TransitionWatch } from './core/transition-watch.ts'
 import type { ZkFailoverController } from './core/zk-failover-controller.ts'
 import { describeSilence, HANG_PROOFS } from './events.ts'
@@ -192,13 +192,13 @@ export class Reporter {
       const nodes = this.#sources.targets.map(({ ref }) => ref.namenodeId)
       this.#view.holder = holderOf(event, { [event.nameserviceId]: nodes })
     }
-    if (event.kind === 'failoverEnded') this.#lastFailover = lastFailoverOf(event)
+    if (event.kind === 'failoverEnded') this.#lastFailover = reportLastFailover(event)
   }
 
   /** Restores the last failover from the events of earlier runs, which are ordered by time. */
   remember(events: readonly ControllerEvent[]): void {
     const last = events.findLast(event => event.kind === 'failoverEnded')
-    if (last !== undefined) this.#lastFailover ??= lastFailoverOf(last)
+    if (last !== undefined) this.#lastFailover ??= reportLastFailover(last)
   }
 
   report(): ControllerReport {
@@ -231,12 +231,12 @@ export class Reporter {
       ...(names.length < 2
         ? {}
         : { breadcrumb: { names: names.map(node => node.namenodeId), readers: found } }),
-      pauses: core.pauses.state.holding.map(pauseOf),
+      pauses: core.pauses.state.holding.map(toPause),
       retryAtMs: WAITS.has(elector.phase) ? (this.#view?.failure?.nextTryAt ?? null) : null,
-      failure: failureOf(this.#view),
-      fencing: fencingOf(this.#view),
-      silence: silenceOf(this.#view),
-      transition: transitionOf(nameNode.watch, this.#sources.now()),
+      failure: reportFailure(this.#view),
+      fencing: reportFencing(this.#view),
+      silence: reportSilence(this.#view),
+      transition: reportTransition(nameNode.watch, this.#sources.now()),
       places: this.#sources.targets.map(({ ref, address, zkfcAddress }) => ({
         namenodeId: ref.namenodeId,
         address: formatAddress(address),
@@ -270,19 +270,19 @@ export class Reporter {
 /** The tasks in which the elector waits after a failed activation. */
 const WAITS: ReadonlySet<string> = new Set(['backoff', 'fenceAgain'])
 
-function failureOf(view: ControllerView | undefined): FailureReport | null {
+function reportFailure(view: ControllerView | undefined): FailureReport | null {
   if (view?.failure === undefined) return null
   const { since: sinceMs, triedCount, reason, unfenced = null, output } = view.failure
   return { sinceMs, triedCount, reason, unfenced, output }
 }
 
-function fencingOf(view: ControllerView | undefined): FencingReport | null {
+function reportFencing(view: ControllerView | undefined): FencingReport | null {
   if (view?.fencing === undefined) return null
   const { namenodeId, at: sinceMs } = view.fencing
   return { namenodeId, sinceMs }
 }
 
-function transitionOf(watch: TransitionWatch, now: number): TransitionReport | null {
+function reportTransition(watch: TransitionWatch, now: number): TransitionReport | null {
   const { transition } = watch.state
   if (transition === null) return null
   return {
@@ -296,14 +296,14 @@ function transitionOf(watch: TransitionWatch, now: number): TransitionReport | n
   }
 }
 
-function silenceOf(view: ControllerView | undefined): SilenceReport | null {
+function reportSilence(view: ControllerView | undefined): SilenceReport | null {
   if (view?.silence === undefined) return null
   const { at, silentMs, pid, verdict } = view.silence
   const isProven = Object.hasOwn(HANG_PROOFS, verdict)
   return { sinceMs: at - silentMs, text: describeSilence(view.silence), pid, isProven }
 }
 
-function lastFailoverOf(event: EventOf<'failoverEnded'>): LastFailover {
+function reportLastFailover(event: EventOf<'failoverEnded'>): LastFailover {
   const { at, ok, from, cause = '', steps } = event
   const durationMs = steps.reduce((sum, step) => sum + step.durationMs, 0)
   return { atMs: at, ok, from: from?.namenodeId ?? null, cause, durationMs, steps }

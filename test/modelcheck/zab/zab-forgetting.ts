@@ -32,7 +32,7 @@ export function forget(server: ZabServer, votesIn: (list: number) => boolean): v
   if (server.role === 'leading') {
     const core = server.core as LeaderState
     forgetAsLeader(core)
-    if (core.phase === 'broadcast') server.historyLists = []
+    if (core.phase === 'broadcast') server.historyMemberships = []
   }
   if (server.role === 'following') forgetAsFollower(server.core as FollowerState)
   const { served, log } = server

@@ -1,15 +1,15 @@
 /*
  * Numbers the quorum configurations of the Zab model. The configurations of zoo.cfg come first,
  * followed by those that a `reconfig` creates, with its zxid as their version. The real
- * `ServerLists` decides which ones count for a server.
+ * `MembershipTracker` decides which ones count for a server.
  */
 import {
   majority,
   sameQuorums,
 } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
 import type { QuorumVerifier } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
-import { jointLists } from '../../../packages/server/src/core/membership/served-lists.ts'
-import { ServerLists } from '../../../packages/server/src/core/membership/server-lists.ts'
+import { jointMemberships } from '../../../packages/server/src/core/membership/served-lists.ts'
+import { MembershipTracker } from '../../../packages/server/src/core/membership/server-lists.ts'
 import type { LeaderState } from '../../../packages/server/src/core/zab/leader-state.ts'
 import { lastZxidOf } from './entries.ts'
 import { ZabProblem } from './zab-state.ts'
@@ -24,12 +24,12 @@ export interface CountedLists {
   /** The configuration that it leads with, or would lead with. */
   readonly current: number
   /** The configurations that its history was written under. */
-  readonly historyLists: Numbers
+  readonly historyMemberships: Numbers
   /** The configurations in which it needs a quorum now. */
   readonly counted: Numbers
 }
 
-const FIRST: CountedLists = { own: 0, current: 0, historyLists: [0], counted: [0] }
+const FIRST: CountedLists = { own: 0, current: 0, historyMemberships: [0], counted: [0] }
 
 export class ZabLists {
   readonly #known: QuorumVerifier[] = []
@@ -98,23 +98,30 @@ export class ZabLists {
     const own = this.numberOf(lists.own)
     if (server.role !== 'leading') {
       const current = this.numberOf(lists.current)
-      const historyLists = this.numbersOf(lists.historyLists)
-      return { own, current, historyLists, counted: this.#toLead(current, historyLists) }
+      const historyMemberships = this.numbersOf(lists.historyMemberships)
+      return {
+        own,
+        current,
+        historyMemberships,
+        counted: this.#toLead(current, historyMemberships),
+      }
     }
-    const { historyLists, leaderList } = server
+    const { historyMemberships, leaderMembership } = server
     const { phase, list, change } = server.core as LeaderState
-    const current = list === null ? leaderList : this.numberOf(list)
+    const current = list === null ? leaderMembership : this.numberOf(list)
     const next = change === null ? [] : [this.numberOf(change.list)]
-    const counted = phase === 'broadcast' ? [current] : this.#toLead(current, historyLists)
-    return { own, current, historyLists, counted: [...counted, ...next] }
+    const counted = phase === 'broadcast' ? [current] : this.#toLead(current, historyMemberships)
+    return { own, current, historyMemberships, counted: [...counted, ...next] }
   }
 
   #toLead(own: number, before: Numbers): Numbers {
-    return this.numbersOf(jointLists(this.at(own), this.of(before)))
+    return this.numbersOf(jointMemberships(this.at(own), this.of(before)))
   }
 
-  /** Rebuilds the real `ServerLists` from the server's state. Its disk writes go to `server`. */
-  knownTo(server: ZabServer, sid: number): ServerLists {
+  /**
+   * Rebuilds the real `MembershipTracker` from the server's state. Its disk writes go to `server`.
+   */
+  knownTo(server: ZabServer, sid: number): MembershipTracker {
     const { served, current, log, unsynced } = server
     const kept = (list: number | null): QuorumVerifier | undefined =>
       list === null ? undefined : this.at(list)
@@ -139,7 +146,7 @@ export class ZabLists {
         server.changed = this.numberOf(list)
       },
     }
-    const lists = new ServerLists(options, 0)
+    const lists = new MembershipTracker(options, 0)
     for (const list of server.logged) lists.onLogged(Buffer.from(this.at(list).text))
     lists.recount({ lastLoggedZxid: lastZxidOf([...log, ...unsynced]), currentEpoch: current })
     return lists

@@ -326,8 +326,8 @@ export class ZabModel extends ZabWorld implements Model {
    */
   #isNoHindrance(row: Row, sid: number, leader: Facts): boolean {
     if (isAtMost(this.facts(row, sid), leader)) return true
-    const { historyLists, current } = leader.lists
-    return !this.#isIn(historyLists.length === 0 ? [current] : historyLists, sid)
+    const { historyMemberships, current } = leader.lists
+    return !this.#isIn(historyMemberships.length === 0 ? [current] : historyMemberships, sid)
   }
 
   /** A server that may have lost its disk abstains if any looking server has a history. */

@@ -17,7 +17,7 @@ import type {
   LeaderEffect,
   LeaderInput,
   OutgoingPacket,
-  SaveLists,
+  SaveMemberships,
 } from '../../../packages/server/src/core/zab/inputs-and-effects.ts'
 import { Leader } from '../../../packages/server/src/core/zab/leader.ts'
 import type { LeaderState } from '../../../packages/server/src/core/zab/leader-state.ts'
@@ -25,11 +25,11 @@ import { planSync } from '../../../packages/server/src/core/zab/learner-sync.ts'
 import { readQuorumText } from '../../../packages/server/src/core/membership/quorum-text.ts'
 import type { QuorumVerifier } from '../../../packages/server/src/core/membership/quorum-verifier.ts'
 import {
-  jointLists,
-  formatLists,
+  jointMemberships,
+  formatMemberships,
 } from '../../../packages/server/src/core/membership/served-lists.ts'
 import { epochOf } from '../../../packages/server/src/core/tree/zxid.ts'
-import type { ServerLists } from '../../../packages/server/src/core/membership/server-lists.ts'
+import type { MembershipTracker } from '../../../packages/server/src/core/membership/server-lists.ts'
 import { lastZxidOf, upTo } from './entries.ts'
 import { newServer, ZabProblem } from './zab-state.ts'
 import type { OnWay, ZabEvent, ZabInput, ZabOptions, ZabOutcome, ZabServer } from './zab-state.ts'
@@ -97,15 +97,15 @@ class Driver implements ZabOutcome {
   }
 
   /** Undefined if the model has only one fixed configuration. */
-  get #lists(): ServerLists | undefined {
+  get #lists(): MembershipTracker | undefined {
     const { lists, sid } = this.#options
     return lists.isOne ? undefined : (this.#known ??= lists.knownTo(this.#server, sid))
   }
-  #known: ServerLists | undefined
+  #known: MembershipTracker | undefined
 
   keepLists(): void {
     if (this.#known === undefined) return
-    this.#server.logged = this.#options.lists.numbersOf(this.#known.loggedLists)
+    this.#server.logged = this.#options.lists.numbersOf(this.#known.loggedMemberships)
   }
 
   get #wholeLog(): readonly number[] {
@@ -153,15 +153,28 @@ class Driver implements ZabOutcome {
   // Roles
 
   #lead(founding: boolean): void {
-    const { current, historyLists } = this.#options.lists.countedBy(this.#server, this.#options.sid)
-    Object.assign(this.#server, { founding, role: 'leading', leaderList: current, historyLists })
+    const { current, historyMemberships } = this.#options.lists.countedBy(
+      this.#server,
+      this.#options.sid,
+    )
+    Object.assign(this.#server, {
+      founding,
+      role: 'leading',
+      leaderMembership: current,
+      historyMemberships,
+    })
     this.#server.core = Leader.begin(this.#leaderOptions(), this.#history(), NOW).state
   }
 
   #leaderOptions(): ConstructorParameters<typeof Leader>[0] {
     const { sid, lists } = this.#options
-    const { leaderList, historyLists } = this.#server
-    return { sid, verifier: lists.at(leaderList), historyLists: lists.of(historyLists), ...LIMITS }
+    const { leaderMembership, historyMemberships } = this.#server
+    return {
+      sid,
+      verifier: lists.at(leaderMembership),
+      historyMemberships: lists.of(historyMemberships),
+      ...LIMITS,
+    }
   }
 
   #follow(leader: number, founding: boolean): void {
@@ -177,9 +190,18 @@ class Driver implements ZabOutcome {
     const { blank, current } = this.#server
     const { sid } = this.#options
     const isFounded = !blank && current === 0
-    // `historyLists` matters to a follower only under a Java leader, which the model leaves out.
+    // `historyMemberships` matters to a follower only under a Java leader, which the model leaves
+    // out.
     const { leader } = this.#server
-    return { sid, observer: false, isFounded, baseZxid: 0, historyLists: [], leader, ...LIMITS }
+    return {
+      sid,
+      observer: false,
+      isFounded,
+      baseZxid: 0,
+      historyMemberships: [],
+      leader,
+      ...LIMITS,
+    }
   }
 
   #accept(from: number): void {
@@ -203,7 +225,7 @@ class Driver implements ZabOutcome {
     if (packet.type === PacketType.newLeader && !lists.isOne) {
       const list = readQuorumText(String(packet.data))
       if (list === undefined) throw new ZabProblem('NEWLEADER has no list of servers')
-      this.#server.leaderList = lists.numberOf(list)
+      this.#server.leaderMembership = lists.numberOf(list)
     }
     this.#step({ kind: 'packet', packet })
   }
@@ -264,13 +286,13 @@ class Driver implements ZabOutcome {
         done.add(effect.kind)
       }
     }
-    if (done.has('saveLists')) this.#step({ kind: 'listsSaved' })
+    if (done.has('saveMemberships')) this.#step({ kind: 'membershipsSaved' })
   }
 
   /** A leader that counted several configurations first proposes a no-op (see served-lists.ts). */
   #establishList(): void {
-    const { verifier, historyLists } = this.#leaderOptions()
-    if (jointLists(verifier, historyLists).length > 1) this.#propose()
+    const { verifier, historyMemberships } = this.#leaderOptions()
+    if (jointMemberships(verifier, historyMemberships).length > 1) this.#propose()
   }
 
   #carryOutLeader(effect: LeaderEffect): void {
@@ -278,8 +300,8 @@ class Driver implements ZabOutcome {
     switch (effect.kind) {
       case 'saveEpoch':
         return this.#save(effect)
-      case 'saveLists':
-        return this.#saveLists(effect)
+      case 'saveMemberships':
+        return this.#saveMemberships(effect)
       case 'send':
         for (const id of effect.to) this.#sendToLearner(id, effect.packet)
         return
@@ -307,8 +329,8 @@ class Driver implements ZabOutcome {
     switch (effect.kind) {
       case 'saveEpoch':
         return this.#save(effect)
-      case 'saveLists':
-        return this.#saveLists(effect)
+      case 'saveMemberships':
+        return this.#saveMemberships(effect)
       case 'send':
         return void this.out.push({ to: server.leader, on: { packet: packetOf(effect.packet) } })
       case 'append':
@@ -341,7 +363,7 @@ class Driver implements ZabOutcome {
 
   #onServes(epoch: number, zxid: number): void {
     const { lists } = this.#options
-    this.#lists?.onLeaderServes(lists.at(this.#server.leaderList), { epoch, zxid })
+    this.#lists?.onLeaderServes(lists.at(this.#server.leaderMembership), { epoch, zxid })
   }
 
   #sendToLearner(id: number, packet: OutgoingPacket, snapshot?: Omit<OnWay, 'packet'>): void {
@@ -366,7 +388,7 @@ class Driver implements ZabOutcome {
   /** Mirrors synchronize-learner.ts. */
   #synchronize(effect: LeaderEffect & { kind: 'synchronize' }): void {
     const { learner, peerZxid, peerBaseZxid, upToZxid } = effect
-    const data = Buffer.from(formatLists(effect.lists))
+    const data = Buffer.from(formatMemberships(effect.lists))
     const log = this.#wholeLog
     const recent = log.slice(-this.#options.recentCount)
     const plan = planSync(peerZxid, {
@@ -398,7 +420,7 @@ class Driver implements ZabOutcome {
     }
   }
 
-  #saveLists({ epoch, lists }: SaveLists): void {
+  #saveMemberships({ epoch, lists }: SaveMemberships): void {
     const known = this.#options.lists
     if (!known.isOne) this.#server.served = { epoch, lists: known.numbersOf(lists) }
   }
@@ -467,8 +489,8 @@ class Driver implements ZabOutcome {
     const server = this.#server
     server.role = 'closing'
     server.core = null
-    server.historyLists = []
-    server.leaderList = 0
+    server.historyMemberships = []
+    server.leaderMembership = 0
     server.learners = new Set()
     const isBusy = server.unsynced.length > 0 || server.saving !== null
     if (!isBusy && server.replacing === null) this.#settle()

@@ -41,9 +41,9 @@ export interface ZabServer {
   /** The entries of `reconfigs` that it does not know to be committed. */
   logged: readonly number[]
   /** On a leader, the configurations that its history was written under when it was elected. */
-  historyLists: readonly number[]
+  historyMemberships: readonly number[]
   /** On a leader, its configuration when it was elected. On a follower, the one in NEWLEADER. */
-  leaderList: number
+  leaderMembership: number
   /**
    * On a leader, the learners with an open link. A learner's number is its server id, which is safe
    * because a server reconnects only after both sides have closed its last link.
@@ -122,8 +122,8 @@ export function newServer(some: Partial<ZabServer> = {}): ZabServer {
     previous: null,
     served: { epoch: 0, lists: [] },
     logged: [],
-    historyLists: [],
-    leaderList: 0,
+    historyMemberships: [],
+    leaderMembership: 0,
     unsynced: [],
     saving: null,
     replacing: null,

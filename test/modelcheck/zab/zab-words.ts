@@ -46,10 +46,10 @@ export function zabWords(model: ZabModel) {
     gets: (a, b, row) => `server ${a} gets from ${who(row, a, b)} ${of(row, a, b)}`,
     loses: (a, b, row) => `server ${a} loses what ${who(row, a, b)} sent last on the broken link`,
     proposes: a => `leader ${a} proposes`,
-    proposesList: (a, b) => `leader ${a} proposes the list ${votersOf(model, b)}`,
+    proposesList: (a, b) => `leader ${a} proposes the list ${joinVoters(model, b)}`,
     stepsDown: a => `leader ${a} steps down for one that is in the list`,
     hears: (a, b, row) => {
-      return `server ${a} hears from ${b} of the list ${votersOf(model, model.facts(row, b).lists.own)}`
+      return `server ${a} hears from ${b} of the list ${joinVoters(model, model.facts(row, b).lists.own)}`
     },
     givesUp: a => `server ${a} gives up: no quorum came`,
     isElected: a => `server ${a} is elected`,
@@ -63,6 +63,6 @@ export function zabWords(model: ZabModel) {
   } satisfies Readonly<Record<string, Words>>
 }
 
-function votersOf({ tables }: ZabModel, list: number): string {
+function joinVoters({ tables }: ZabModel, list: number): string {
   return [...tables.lists.at(list).voters].join()
 }

@@ -17,7 +17,7 @@ const textOf = path => (existsSync(path) ? readFileSync(path, 'utf8') : '')
  * Returns the values of each setting in order. An empty value clears the earlier ones, as in
  * systemd.
  */
-function settingsOf(unit) {
+function readUnitSettings(unit) {
   const folder = FOLDERS.find(each => existsSync(`${each}/${unit}`))
   if (folder === undefined) return undefined
   const dropIns = `/etc/systemd/system/${unit}.d`
@@ -99,6 +99,6 @@ const names = words
 const answers = []
 for (const name of names) {
   const unit = `${name}.service`
-  answers.push((await act(unit, settingsOf(unit))) ?? '')
+  answers.push((await act(unit, readUnitSettings(unit))) ?? '')
 }
 process.stdout.write(answers.join('\n'))

@@ -61,7 +61,7 @@ export class Narrator {
     if (state === 'leading') {
       const by = step?.supporters ?? [sid]
       const what = founding ? ', founding an ensemble' : ''
-      return this.#tell(sid, `is elected by ${listOf(by)}${what}: ${this.#why(sid, by)}`)
+      return this.#tell(sid, `is elected by ${joinSids(by)}${what}: ${this.#why(sid, by)}`)
     }
     const message = step?.input.kind === 'notification' ? step.input.message : undefined
     const joins = state === 'observing' || (message !== undefined && message.state !== 'looking')
@@ -214,7 +214,7 @@ function syncText(kind, from, upTo, reason) {
   return `${what}${whence}, from ${shortZxid(from)} to ${shortZxid(upTo)}`
 }
 
-function listOf(sids) {
+function joinSids(sids) {
   return sids.join(' ')
 }
 

@@ -29,7 +29,7 @@ const PORTS = [2888, 3888]
 const MOVED_PORTS = [2889, 3889]
 
 /** Creates a configuration from its voters, its observers, and the servers with changed ports. */
-const listOf = (voters, observers, moved = []) => {
+const membershipOf = (voters, observers, moved = []) => {
   const [first, second] = [voters, observers].map(sids => [...sids].sort((a, b) => a - b))
   return {
     voters: first,
@@ -64,7 +64,7 @@ export class ListOperator {
   constructor(world, { voters, observers, spare }) {
     this.#world = world
     this.#random = world.sim.random.fork('operator')
-    this.#target = listOf(voters, observers)
+    this.#target = membershipOf(voters, observers)
     this.#spare = spare
     for (const sid of this.#target.all) this.#lists.set(sid, this.#target)
   }
@@ -104,7 +104,7 @@ export class ListOperator {
     // A change adds at most two servers.
     if (this.#spare.length + this.#stopped.length < 2) return undefined
     const [what, voters, observers = this.#target.observers] = this.#sample(byReconfig)
-    const target = listOf(voters, observers)
+    const target = membershipOf(voters, observers)
     // Restarts cannot restore a configuration that zoo.cfg already has; only `reconfig` can.
     const isOld = target.all.some(sid => this.#lists.get(sid)?.text === target.text)
     if (isOld && !byReconfig) return undefined
@@ -115,7 +115,7 @@ export class ListOperator {
 
   reconfigureTo({ voters, observers, moved, joinersObserve = false }) {
     this.#joinersObserve = joinersObserve
-    this.#begins(listOf(voters, observers, moved), true)
+    this.#begins(membershipOf(voters, observers, moved), true)
   }
 
   #begins(target, byReconfig) {
@@ -274,7 +274,10 @@ export class ListOperator {
     if (isNew) this.#world.host(sid).disk.put('/data/initialize', new Uint8Array(0))
     this.#spare = this.#spare.filter(other => other !== sid)
     this.#stopped = this.#stopped.filter(other => other !== sid)
-    this.#lists.set(sid, this.#joinersObserve ? listOf(this.#before.voters, [sid]) : this.#target)
+    this.#lists.set(
+      sid,
+      this.#joinersObserve ? membershipOf(this.#before.voters, [sid]) : this.#target,
+    )
     this.#world.addServer(sid).start()
   }
 

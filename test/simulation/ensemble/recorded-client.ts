@@ -97,7 +97,7 @@ export class RecordedClient {
   call(request, done = () => {}) {
     const open = this.#begin(request)
     this.zk.submit(this.#operationOf(request), (error, value) => {
-      const answer = error === undefined ? answerOf(request, value) : failureOf(error)
+      const answer = error === undefined ? answerOf(request, value) : classifyFailure(error)
       this.#recorder.end(open, answer)
       done(answer)
     })
@@ -168,7 +168,7 @@ export class RecordedClient {
   }
 }
 
-function failureOf(error) {
+function classifyFailure(error) {
   if (error.message.includes('was not sent')) return { kind: 'notSent' }
   const name = error.codeName
   const isOpen = name === 'connectionLoss' || name === 'sessionExpired' || name === 'sessionMoved'

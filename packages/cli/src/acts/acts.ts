@@ -109,7 +109,7 @@ async function pause(io: CliIo, controllers: Controllers, given: Asked): Promise
         ...(isNoneActive(answered) ? [NONE_ACTIVE] : []),
       ]
     : []
-  return show(io, given, { head, answered, foot, problemOf: whyNotPaused })
+  return show(io, given, { head, answered, foot, describeProblem: whyNotPaused })
 }
 
 const NONE_ACTIVE =
@@ -136,7 +136,7 @@ async function resume(io: CliIo, controllers: Controllers, given: Asked): Promis
       : `${whom} was not paused${given.namenodeId === undefined ? '' : ' individually'}: nothing has changed`
   const others = new Set(left.map(({ namenodeId }) => namenodeId ?? 'the whole nameservice'))
   const foot = others.size === 0 ? [] : [`Still paused: ${[...others].join(', ')}`]
-  return show(io, given, { head, answered, foot, problemOf: whyNotResumed })
+  return show(io, given, { head, answered, foot, describeProblem: whyNotResumed })
 }
 
 function isEndedBy({ namenodeId }: Asked): (pause: ControllerReport['pauses'][number]) => boolean {
@@ -152,10 +152,14 @@ interface Shown {
   readonly answered: readonly Answered[]
   readonly foot: readonly string[]
   /** Describes the consequence for a controller that did not accept the request. */
-  readonly problemOf: (answered: Answered) => string
+  readonly describeProblem: (answered: Answered) => string
 }
 
-function show(io: CliIo, { json }: Asked, { head, answered, foot, problemOf }: Shown): number {
+function show(
+  io: CliIo,
+  { json }: Asked,
+  { head, answered, foot, describeProblem }: Shown,
+): number {
   const isComplete = answered.every(({ answer }) => answer.kind === 'told')
   if (json) {
     const controllers = answered.map(({ namenodeId, answer }) =>
@@ -168,7 +172,7 @@ function show(io: CliIo, { json }: Asked, { head, answered, foot, problemOf }: S
     const lines = answered.map(one => {
       const { namenodeId, answer } = one
       if (answer.kind !== 'told')
-        return `  ${namenodeId}: NOT CONFIRMED, ${answer.why}. ${problemOf(one)}`
+        return `  ${namenodeId}: NOT CONFIRMED, ${answer.why}. ${describeProblem(one)}`
       const problems = answer.value.problems.map(text => `; ${text}`).join('')
       return `  ${namenodeId}: confirmed${problems}`
     })

@@ -6,7 +6,7 @@ import { keytabProblem } from '@baton/security'
 import type { CliIo } from '../cli-io.ts'
 import type { Site } from '../core/check/facts.ts'
 import type { Finding } from '../core/check/findings.ts'
-import { filesOf, nameNodesOf } from '../core/check/name-nodes.ts'
+import { findFilesThatSet, nameNodesOf } from '../core/check/name-nodes.ts'
 
 const NAMENODE_KEYTAB = 'dfs.namenode.keytab.file'
 const JOURNALNODE_LOGIN_KEYS = {
@@ -42,7 +42,7 @@ export async function keytabFindings(io: CliIo, { conf }: Site): Promise<readonl
     if (problem === undefined) continue
     const why = `${path} has no key for ${principal}: ${problem}`
     const remedy = `write a keytab for ${principal}, or correct ${keys.keytab} or ${keys.principal}`
-    const files = filesOf(view, keys.keytab, keys.principal)
+    const files = findFilesThatSet(view, keys.keytab, keys.principal)
     found.push({ rule: 'keytab-unfit', severity: 'error', key: keys.keytab, files, why, remedy })
   }
   return found

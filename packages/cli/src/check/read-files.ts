@@ -1,7 +1,7 @@
 /** Finds and reads the configuration files of this host and of the hosts on the command line. */
 import { ConfigurationError } from '@baton/hadoop'
 import { DiskError, parentDirectory, readFile, type Disk } from '@baton/runtime'
-import { ChangedListFile, ConfigError, PersistenceError, readZooCfg } from '@baton/server'
+import { ChangedMembershipFile, ConfigError, PersistenceError, readZooCfg } from '@baton/server'
 import type { ServerConfig } from '@baton/server'
 import { textOfFile } from '@baton/security'
 import type { CliIo } from '../cli-io.ts'
@@ -128,18 +128,18 @@ async function readServers(draft: Draft, places: readonly NamedPath[]): Promise<
     const isOnly = directories.filter(one => one === config.dataDir).length === 1
     // If several copies of zoo.cfg name the same dataDir, we cannot tell whose the local one is.
     const places = [parentDirectory(config.file), ...(isOnly ? [config.dataDir] : [])]
-    const changedList = isOnly ? await readChangedList(draft.disk, config) : undefined
-    draft.servers.push({ ...server, changedList, myId: await readMyId(draft, places) })
+    const changedMembership = isOnly ? await readChangedMembership(draft.disk, config) : undefined
+    draft.servers.push({ ...server, changedMembership, myId: await readMyId(draft, places) })
   }
 }
 
-async function readChangedList(
+async function readChangedMembership(
   disk: Disk,
   { dataDir, quorum }: ServerConfig,
-): Promise<Server['changedList']> {
+): Promise<Server['changedMembership']> {
   if (quorum === undefined) return undefined
   try {
-    const file = await ChangedListFile.open(disk, dataDir, quorum.verifier)
+    const file = await ChangedMembershipFile.open(disk, dataDir, quorum.verifier)
     return file.isInForce ? file.list : undefined
   } catch (error) {
     // Only the server's user may read its data, and the server reports any damage itself.

@@ -44,7 +44,7 @@ export async function findSensitiveFiles({
       .filter(({ path }) => path.startsWith('/'))
       .map(async one => ({
         ...one,
-        mode: await modeOf(one.path),
+        mode: await readFileMode(one.path),
         isReadable: await access(one.path, constants.R_OK).then(
           () => true,
           () => false,
@@ -115,7 +115,7 @@ function serverSecrets({ file, tls }: ServerConfig): readonly Named[] {
   })
 }
 
-async function modeOf(path: string): Promise<number | undefined> {
+async function readFileMode(path: string): Promise<number | undefined> {
   try {
     return (await stat(path)).mode & 0o777
   } catch (error) {

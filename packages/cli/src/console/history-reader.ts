@@ -1,6 +1,6 @@
 import type { SharedEventReader } from '@baton/console'
 import { atMostEvery, type NameserviceWatch } from '@baton/console/status'
-import { EventTail, historyOf, type ConsoleHistory } from '@baton/console/web'
+import { EventTail, buildConsoleHistory, type ConsoleHistory } from '@baton/console/web'
 import { REDIS_URL } from '@baton/console/settings'
 import type { Configuration } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
@@ -65,7 +65,7 @@ export class HistoryReader {
     const fingerprint = JSON.stringify([lists.map(list => [list.length, list.at(-1)]), problems])
     if (fingerprint === this.#fingerprint) return undefined
     this.#fingerprint = fingerprint
-    return historyOf(mergeEvents(lists), kept.nodes, problems)
+    return buildConsoleHistory(mergeEvents(lists), kept.nodes, problems)
   }
 
   close(): void {

@@ -311,7 +311,7 @@ export class DemoCluster {
   #start(name: string, argv: readonly string[]): OwnProcess {
     const { over, program, onEvent } = this.#options
     over.throwIfAborted()
-    const log = this.#logOf(name)
+    const log = this.#logPathOf(name)
     appendFileSync(log, '')
     const started = this.#processes.start([...program, ...argv], line => {
       appendFileSync(log, `${line}\n`)
@@ -324,13 +324,16 @@ export class DemoCluster {
     return started
   }
 
-  #logOf(name: string): string {
+  #logPathOf(name: string): string {
     return join(this.directory, 'logs', `${name}.log`)
   }
 
   /** Builds an error that includes the last lines of the process's log as plain text. */
   #startFailure(name: string): RunFailure {
-    const lines = readFileSync(this.#logOf(name), 'utf8').trimEnd().split('\n').slice(-LAST_LINES)
+    const lines = readFileSync(this.#logPathOf(name), 'utf8')
+      .trimEnd()
+      .split('\n')
+      .slice(-LAST_LINES)
     return new RunFailure([`${name} did not start:`, ...lines.map(logLineText)].join('\n  '))
   }
 

@@ -65,7 +65,7 @@ export class StateWatch<Id extends string> {
     this.#asking = true
     const before = this.active
     const answers = await Promise.all(
-      this.#ids.map(async id => [id, await this.#stateOf(id)] as const),
+      this.#ids.map(async id => [id, await this.#fetchState(id)] as const),
     )
     if (this.#closed) return
     this.#states = new Map(answers)
@@ -91,12 +91,12 @@ export class StateWatch<Id extends string> {
    */
   async #areAllActive(ids: readonly Id[]): Promise<boolean> {
     for (const id of [...ids, ...ids.slice(0, 1)]) {
-      if ((await this.#stateOf(id)) !== 'active') return false
+      if ((await this.#fetchState(id)) !== 'active') return false
     }
     return true
   }
 
-  async #stateOf(id: Id): Promise<ServiceState | 'down'> {
+  async #fetchState(id: Id): Promise<ServiceState | 'down'> {
     const { client, nameNodes } = this.#options
     const address = nameNodes.get(id)
     if (address === undefined) return 'down'

@@ -105,7 +105,7 @@ export class FailoverController {
     try {
       status = await calls.getStatus(to, calls.newActiveTimeoutMs)
     } catch (error) {
-      logger.error({}, `Unable to get service state for ${text}: ${messageOf(error)}`)
+      logger.error({}, `Unable to get service state for ${text}: ${messageWithoutStack(error)}`)
       throw new FailoverFailedError(`Unable to get service state for ${text}`)
     }
     if (status.state !== 'standby') {
@@ -126,7 +126,7 @@ export class FailoverController {
     try {
       await calls.monitorHealth(to, calls.newActiveTimeoutMs)
     } catch (error) {
-      logger.error({}, messageOf(error))
+      logger.error({}, messageWithoutStack(error))
       const unhealthy = isRemote(error, HEALTH_CHECK_FAILED)
       throw new FailoverFailedError(
         unhealthy ? "Can't failover to an unhealthy service" : 'Got an IO exception',
@@ -145,7 +145,7 @@ export class FailoverController {
       return true
     } catch (error) {
       const text = await this.#text(from)
-      logger.warn({}, `Unable to gracefully make ${text} standby (${messageOf(error)})`)
+      logger.warn({}, `Unable to gracefully make ${text} standby (${messageWithoutStack(error)})`)
       return false
     }
   }
@@ -170,7 +170,7 @@ export class FailoverController {
       if (state === 'active') return undefined
       throw new Error(`it accepted the transition and then said that it is ${state}`)
     } catch (error) {
-      const cause = messageOf(error)
+      const cause = messageWithoutStack(error)
       const next = signal.aborted ? '' : ' Failing back.'
       logger.error({}, `Unable to make ${await this.#text(to)} active (${cause}).${next}`)
       return cause
@@ -185,7 +185,7 @@ export class FailoverController {
       await this.failover(to, from, { forceFence: true, forceActive: true })
       return ''
     } catch (error) {
-      const text = `. Failback to ${await this.#text(from)} failed (${messageOf(error)})`
+      const text = `. Failback to ${await this.#text(from)} failed (${messageWithoutStack(error)})`
       this.#options.logger.error({}, `Unable to failover to ${await this.#text(to)}${text}`)
       return text
     }
@@ -205,7 +205,7 @@ export class FailoverController {
 }
 
 /** Returns the error's message, without the stack trace that a Java server appends. */
-function messageOf(error: unknown): string {
+function messageWithoutStack(error: unknown): string {
   if (error instanceof RemoteException) return error.shortMessage
   return error instanceof Error ? error.message : String(error)
 }

@@ -1,5 +1,5 @@
 import {
-  haTargetOf,
+  readHaTarget,
   onlyNameServiceId,
   resolveJavaAddressText,
   type Configuration,
@@ -13,7 +13,7 @@ export function resolveTarget(
   nameserviceId: string | undefined,
   namenodeId: string,
 ): HaTarget {
-  return haTargetOf(conf, { nameserviceId: nameserviceId ?? onlyNameServiceId(conf), namenodeId })
+  return readHaTarget(conf, { nameserviceId: nameserviceId ?? onlyNameServiceId(conf), namenodeId })
 }
 
 /**

@@ -99,7 +99,7 @@ export function usageOf(command: string): string {
 }
 
 /** The text of `-help <command>`. */
-export function helpOf(command: string): string | undefined {
+export function formatCommandHelp(command: string): string | undefined {
   const usage = COMMANDS[command]
   if (usage === undefined) return undefined
   const args = usage.args === undefined ? '' : ` [${usage.args}]`

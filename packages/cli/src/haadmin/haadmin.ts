@@ -20,7 +20,13 @@ import { missingConfigurationHint, loadConfiguration } from '../load-configurati
 import { HaCalls } from './ha-calls.ts'
 import { HA_COMMANDS } from './ha-commands.ts'
 import { EXIT_FAILED, HaAdminError, Stop, type HaAdminRun } from './haadmin-run.ts'
-import { COMMANDS, FORCE_MANUAL_QUESTION, fullUsage, helpOf, usageOf } from './haadmin-usage.ts'
+import {
+  COMMANDS,
+  FORCE_MANUAL_QUESTION,
+  fullUsage,
+  formatCommandHelp,
+  usageOf,
+} from './haadmin-usage.ts'
 import { parseOptions } from './parse-options.ts'
 
 /** Runs haadmin and resolves with the exit code. */
@@ -121,7 +127,7 @@ function helpText([arg, ...more]: readonly string[]): string {
   if (arg === undefined) return fullUsage()
   if (more.length > 0) throw new Stop(usageOf('-help'))
   const command = arg.startsWith('-') ? arg : `-${arg}`
-  const text = helpOf(command)
+  const text = formatCommandHelp(command)
   if (text === undefined) throw new Stop(`${command}: Unknown command\n${fullUsage()}`)
   return text
 }

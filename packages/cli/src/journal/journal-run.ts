@@ -3,7 +3,7 @@
  */
 import { openKerberosLogIn, openWebAccess, requireOffered } from '@baton/hadoop'
 import type { Configuration, LogIn } from '@baton/hadoop'
-import { askPeer, httpFetch, membersOf, peersOf } from '@baton/journal'
+import { askPeer, httpFetch, resolveJournalNodes, peersOf } from '@baton/journal'
 import type { JournalPeers, PeerJournal, PeerTools, SegmentFetch, SilentPeer } from '@baton/journal'
 import { NetworkError } from '@baton/runtime'
 import type { Runtime } from '@baton/runtime'
@@ -57,7 +57,7 @@ export async function selectJournal(run: JournalRun): Promise<JournalPeers> {
 
 async function resolved({ runtime }: JournalRun, peers: JournalPeers): Promise<JournalPeers> {
   try {
-    return await membersOf(runtime.network, peers)
+    return await resolveJournalNodes(runtime.network, peers)
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
     const key = 'dfs.namenode.edits.qjournals.resolution-enabled'

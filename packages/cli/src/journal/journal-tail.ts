@@ -30,7 +30,7 @@ export async function tail(run: JournalRun): Promise<number> {
     journalNodes: peers.all,
     journalId: peers.journalId,
     ...(peers.nameServiceId === undefined ? {} : { nameServiceId: peers.nameServiceId }),
-    namespace: namespaceOf(first),
+    namespace: toNamespaceInfo(first),
     user: userName(io),
     transfer: fetch,
     opBytesMax: qjournalOptions(run.conf).opBytesMax,
@@ -80,7 +80,7 @@ async function printEdits(
   }
 }
 
-function namespaceOf({
+function toNamespaceInfo({
   info,
 }: PeerJournal): ConstructorParameters<typeof QuorumJournal>[0]['namespace'] {
   const unknown = { buildVersion: '', unused: 0, blockPoolID: '', softwareVersion: '' }

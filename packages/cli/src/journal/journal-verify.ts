@@ -1,5 +1,5 @@
 import type { Configuration } from '@baton/hadoop'
-import { editsDirectoriesOf, verifyJournal } from '@baton/journal'
+import { readEditsDirectories, verifyJournal } from '@baton/journal'
 import type { VerifiedJournal } from '@baton/journal'
 import { parentDirectory } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
@@ -50,7 +50,7 @@ async function journalDirectories({
 
 /** Returns all configured edits directories. A nameservice may have its own. */
 function editsDirectories(conf: Configuration): readonly string[] {
-  const { common, own } = editsDirectoriesOf(conf)
+  const { common, own } = readEditsDirectories(conf)
   return [...new Set([common, ...own.values()])]
 }
 

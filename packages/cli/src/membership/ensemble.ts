@@ -2,7 +2,7 @@
 import { parseConnectString, ZooKeeperError } from '@baton/client'
 import type { ZooKeeper } from '@baton/client'
 import { sleep } from '@baton/runtime'
-import { changedList, readQuorumText } from '@baton/server'
+import { changedMembership, readQuorumText } from '@baton/server'
 import type { QuorumVerifier, QuorumServer } from '@baton/server'
 import { printJson, table } from '../print.ts'
 import { loadNearest } from '../load-nearest.ts'
@@ -108,13 +108,13 @@ ${CHANGE_HELP}`,
   run: run => change(run, { joining: run.args[1], leaving: run.args[0] }),
 })
 
-const runOneOf = oneOf('ensemble', { show: SHOW, add: ADD, remove: REMOVE, replace: REPLACE })
+const runSubcommand = oneOf('ensemble', { show: SHOW, add: ADD, remove: REMOVE, replace: REPLACE })
 
 export const runEnsembleCommand: Run = (io, generic, showHelp) => {
   const [first] = generic.rest
   const isShow = first === undefined || (first.startsWith('-') && !/^--?h(elp)?$/.test(first))
   const rest = isShow ? ['show', ...generic.rest] : generic.rest
-  return runOneOf(io, { ...generic, rest }, showHelp)
+  return runSubcommand(io, { ...generic, rest }, showHelp)
 }
 
 // Showing the membership
@@ -168,7 +168,7 @@ async function change(run: Given<Options>, { joining, leaving }: Asked): Promise
       )
     }
     const asked = { joining, leaving, members: undefined }
-    const after = changedList(before.list, asked, { version: 0, standaloneEnabled: false })
+    const after = changedMembership(before.list, asked, { version: 0, standaloneEnabled: false })
     if (typeof after === 'string')
       throw new InputError(`the new membership would be invalid: ${after}`)
     const joined = joining && readQuorumText(joining)?.servers.values().next().value

@@ -26,7 +26,7 @@ export async function withWatches<T>(
   const common = { runtime, conf, logIn, webTicket, user: userName(io), environment: io.env }
   const here = { localAddresses: io.localAddresses(), startCommand: startInDemo(conf) }
   const watches = await Promise.all(
-    nameservicesOf(conf, named).map(nameservice =>
+    selectNameservices(conf, named).map(nameservice =>
       NameserviceWatch.create({ ...common, ...here, nameservice }),
     ),
   )
@@ -60,7 +60,7 @@ export async function queryStatusOnce(
   }
 }
 
-function nameservicesOf(conf: Configuration, named: string | undefined): readonly string[] {
+function selectNameservices(conf: Configuration, named: string | undefined): readonly string[] {
   const known = getNameServiceIds(conf)
   const unknown = problemOfNameservice(conf, named)
   if (unknown !== undefined) throw unknown

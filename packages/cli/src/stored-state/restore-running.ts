@@ -57,7 +57,7 @@ export async function restoreZnodes(
       const there = found[index]
       if (there === undefined) {
         counts.created++
-        return zk.create(path, node.data, { acl: node.acl.list, ...modeOf(node) })
+        return zk.create(path, node.data, { acl: node.acl.list, ...toCreateOptions(node) })
       }
       const isSame = Buffer.compare(there.data ?? Buffer.of(), node.data ?? Buffer.of()) === 0
       // An ancestor of `top` is created if it is missing, but is never changed.
@@ -80,7 +80,7 @@ function above(tree: DataTree, top: string): Entry[] {
   })
 }
 
-function modeOf({ kind, ephemeralOwner }: Znode) {
+function toCreateOptions({ kind, ephemeralOwner }: Znode) {
   if (kind === 'container') return { mode: CreateMode.container }
   if (kind !== 'ttl') return {}
   const ttlMs = Number(BigInt.asUintN(TTL_BITS, ephemeralOwner))

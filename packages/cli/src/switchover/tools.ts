@@ -2,7 +2,7 @@
 import type { NameserviceStatus, NameserviceWatch } from '@baton/console/status'
 import { requireOffered, zkfcAddress, type Configuration, type IpcClient } from '@baton/hadoop'
 import { assert, type Runtime } from '@baton/runtime'
-import { contextOf, ControlClient, type ControllerEvent } from '@baton/zkfc'
+import { formatCallerContext, ControlClient, type ControllerEvent } from '@baton/zkfc'
 import type { CliIo } from '../cli-io.ts'
 import type { GenericOptions } from '../generic-options.ts'
 import { collectEvents } from '../history/collect-events.ts'
@@ -40,7 +40,7 @@ export async function withTools<T>(
   const nameservice = oneNameservice(conf, ns)
   return withWatches(io, conf, nameservice, async ([watch]) => {
     assert(watch !== undefined, 'a nameservice that is named has its watch')
-    const openClient = await ipcClients(io, conf, contextOf(reason))
+    const openClient = await ipcClients(io, conf, formatCallerContext(reason))
     const client = openClient()
     try {
       return await task({ io, runtime, conf, nameservice, watch, client, openClient })

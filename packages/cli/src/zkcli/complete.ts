@@ -35,12 +35,12 @@ function among(argv: readonly string[], end: string): Completion {
 
 async function znodes(zk: ZooKeeper, end: string): Promise<Completion> {
   const parent = end.slice(0, end.lastIndexOf('/') + 1)
-  const found = await childrenOf(zk, parent === '/' ? '/' : parent.slice(0, -1))
+  const found = await listChildrenOrNone(zk, parent === '/' ? '/' : parent.slice(0, -1))
   const paths = found.map(name => parent + name).filter(path => path.startsWith(end))
   const [only, ...others] = paths.sort()
   if (only === undefined) return NONE
   if (others.length === 0) {
-    const isParent = (await childrenOf(zk, only)).length > 0
+    const isParent = (await listChildrenOrNone(zk, only)).length > 0
     return [[`${only}${isParent ? '/' : ' '}`], end]
   }
   const shared = sharedStart(only, others.at(-1) ?? '')
@@ -50,7 +50,7 @@ async function znodes(zk: ZooKeeper, end: string): Promise<Completion> {
 }
 
 /** Lists the children, or none on an error: pressing Tab should not print an error. */
-async function childrenOf(zk: ZooKeeper, path: string): Promise<readonly string[]> {
+async function listChildrenOrNone(zk: ZooKeeper, path: string): Promise<readonly string[]> {
   try {
     return (await zk.getChildren(path, { timeoutMs: ANSWER_WITHIN_MS })).children
   } catch (error) {

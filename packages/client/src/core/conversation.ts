@@ -13,8 +13,8 @@ import type { EventType } from '@baton/jute'
 import { Fifo } from '@baton/runtime'
 import type { Effects } from '@baton/runtime'
 import type { AuthInfo, Effect, GiveUp } from './inputs-and-effects.ts'
-import { opCodeOf, pathOf, problemOf } from '../operation-table.ts'
-import { readResult, registrationOf, writeOperation } from '../operation-table.ts'
+import { opCodeOf, pathOf, findOperationProblem } from '../operation-table.ts'
+import { readResult, findWatchRegistration, writeOperation } from '../operation-table.ts'
 import type { Operation, Reply, WatchMode } from '../operation.ts'
 import type { Chroot } from '../paths.ts'
 import { requestFrame, RequestQueue } from './request-queue.ts'
@@ -124,14 +124,14 @@ export class Conversation {
   submit(operation: Operation, reply: Reply<unknown>, link: Link, live: boolean): void {
     const refused = this.#refusal(operation)
     if (refused !== undefined) return answer(reply, refused, link)
-    const packet = this.#packetOf(operation, reply)
+    const packet = this.#buildPacket(operation, reply)
     const full = this.#sizeRefusal(operation, packet.bytes.length)
     if (full !== undefined) return answer(reply, full, link)
     if (live) this.#send(packet, link)
     else this.#queue.wait(packet)
   }
 
-  #packetOf(operation: Operation, reply: Reply<unknown> | undefined): Packet {
+  #buildPacket(operation: Operation, reply: Reply<unknown> | undefined): Packet {
     const xid = this.#queue.nextXid()
     const bytes = requestFrame(xid, opCodeOf(operation), writer => {
       writeOperation(writer, operation, this.#options.chroot)
@@ -140,12 +140,12 @@ export class Conversation {
   }
 
   #refusal(operation: Operation): ZooKeeperError | undefined {
-    const problem = problemOf(operation)
-    if (problem !== undefined) return errorOf(ErrorCode.badArguments, operation, problem)
+    const problem = findOperationProblem(operation)
+    if (problem !== undefined) return buildError(ErrorCode.badArguments, operation, problem)
     if (operation.kind !== 'removeWatches') return undefined
     const path = this.#options.chroot.toServer(operation.path)
     if (this.watches.has(WatcherType[operation.type], path)) return undefined
-    return errorOf(ErrorCode.noWatcher, operation, 'this client has no such watch')
+    return buildError(ErrorCode.noWatcher, operation, 'this client has no such watch')
   }
 
   /** Refuses a request if the queue is full or if its size would make the server disconnect. */
@@ -153,10 +153,10 @@ export class Conversation {
     const most = this.#options.requestBytesMax
     if (bytes - 4 > most) {
       const detail = `the request has ${bytes - 4} bytes; the option requestBytesMax allows ${most}`
-      return errorOf(ErrorCode.marshallingError, operation, detail)
+      return buildError(ErrorCode.marshallingError, operation, detail)
     }
     const full = this.#queue.refusal(bytes)
-    return full === undefined ? undefined : errorOf(ErrorCode.throttledOp, operation, full)
+    return full === undefined ? undefined : buildError(ErrorCode.throttledOp, operation, full)
   }
 
   /**
@@ -194,7 +194,7 @@ export class Conversation {
       }
       // While disconnected there is nothing to remove: the watch will just not be restored.
       if (!live || this.#queue.findSent(isWanted) !== undefined) continue
-      this.#send(this.#packetOf({ kind: 'removeWatches', path, type: mode }, undefined), link)
+      this.#send(this.#buildPacket({ kind: 'removeWatches', path, type: mode }, undefined), link)
     }
   }
 
@@ -380,7 +380,7 @@ export class Conversation {
     if (header.err !== ErrorCode.ok) {
       const absent = operation.kind === 'exists' && header.err === ErrorCode.noNode
       if (absent) return NOTHING
-      return { error: errorOf(header.err, operation, undefined, link.server), value: undefined }
+      return { error: buildError(header.err, operation, undefined, link.server), value: undefined }
     }
     try {
       return { error: undefined, value: readResult(reader, operation, this.#options.chroot) }
@@ -396,7 +396,7 @@ export class Conversation {
    */
   #afterReply(operation: Operation, code: number, link: Link, isAwaited: boolean): void {
     const { chroot } = this.#options
-    const left = isAwaited ? registrationOf(operation, code, chroot) : undefined
+    const left = isAwaited ? findWatchRegistration(operation, code, chroot) : undefined
     if (left !== undefined) this.watches.add(left.table, left.path, left.watch)
     if (operation.kind !== 'removeWatches' || code !== ErrorCode.ok) return
     const { path } = operation
@@ -423,7 +423,7 @@ export class Conversation {
       if (isClosedByServer) this.#failTooLong(link)
       else this.failSuspect(code, link)
     }
-    if (isClosedByServer) this.#suspect ??= longestOf(sent)
+    if (isClosedByServer) this.#suspect ??= findOversizedPacket(sent)
     for (const packet of sent) if (packet !== this.#suspect) failPacket(packet, code, link, true)
     for (const { reply } of this.#pings.takeAll()) failPing(reply, code, link)
     for (const entry of this.#authSent.takeAll()) failAuth(entry, code, link, true)
@@ -461,7 +461,7 @@ const NOTHING: Answer = { error: undefined, value: undefined }
 /** Smaller requests are never suspected of exceeding the server's limit. */
 const TOO_LONG_BYTES_MIN = 4096
 
-function longestOf(sent: readonly Packet[]): Packet | undefined {
+function findOversizedPacket(sent: readonly Packet[]): Packet | undefined {
   const isAsked = ({ operation, reply, bytes }: Packet): boolean =>
     typeof operation !== 'string' && reply !== undefined && bytes.length >= TOO_LONG_BYTES_MIN
   const [longest] = sent.filter(isAsked).toSorted((a, b) => b.bytes.length - a.bytes.length)
@@ -505,7 +505,7 @@ function givenUp(why: GiveUp, context: ErrorContext): ZooKeeperError {
   return new AbortError(code, { ...context, detail: 'it was aborted', cause: why.reason })
 }
 
-function errorOf(
+function buildError(
   code: number,
   operation: Operation,
   detail?: string,
@@ -525,7 +525,7 @@ function failPacket(
 ): void {
   const { operation, reply } = packet
   if (reply === undefined || typeof operation === 'string') return
-  answer(reply, errorOf(code, operation, detail, link.server, wasSent), link)
+  answer(reply, buildError(code, operation, detail, link.server, wasSent), link)
 }
 
 function failPing(

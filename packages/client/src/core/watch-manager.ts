@@ -146,7 +146,7 @@ export class WatchManager {
       for (const path of this.#tables[kind].keys()) {
         const length = 4 + Buffer.byteLength(path)
         if (bytes > 0 && bytes + length > bytesMax) {
-          requests.push(requestOf(batch, relativeZxid, second))
+          requests.push(buildRearmRequest(batch, relativeZxid, second))
           batch = emptyBatch()
           bytes = 0
         }
@@ -154,7 +154,7 @@ export class WatchManager {
         bytes += length
       }
     }
-    if (bytes > 0) requests.push(requestOf(batch, relativeZxid, second))
+    if (bytes > 0) requests.push(buildRearmRequest(batch, relativeZxid, second))
     return requests
   }
 }
@@ -166,7 +166,7 @@ function emptyBatch(): Batch {
 }
 
 /** Uses `setWatches2` only if there are persistent watches, because servers before 3.6 lack it. */
-function requestOf(batch: Batch, relativeZxid: number, second: boolean): RearmRequest {
+function buildRearmRequest(batch: Batch, relativeZxid: number, second: boolean): RearmRequest {
   const first = {
     relativeZxid,
     dataWatches: batch.data,

@@ -1,7 +1,7 @@
 import { ConfigurationError, ProblemCollector } from '@baton/hadoop'
 import type { Runtime } from '@baton/runtime'
 import { readSetting, readSettings, type ValuesOf } from '@baton/runtime/settings'
-import { eventOf } from '@baton/zkfc'
+import { parseEventLine } from '@baton/zkfc'
 import type { ControllerEvent } from '@baton/zkfc'
 import { REDIS_KEYS, REDIS_URL } from './event-settings.ts'
 import { RedisEventSink } from './redis-event-sink.ts'
@@ -35,7 +35,7 @@ export async function readSharedEvents(
 ): Promise<readonly ControllerEvent[] | undefined> {
   const configured = readSinkConfiguration(conf)
   const lines = await configured?.store.read(configured.keyPrefix + nameserviceId, 'event')
-  return lines?.flatMap(line => eventOf(line) ?? [])
+  return lines?.flatMap(line => parseEventLine(line) ?? [])
 }
 
 /** Creates a reader that connects on first use. Undefined if no Redis URL is configured. */

@@ -23,7 +23,7 @@ export class RedisStreamStore implements StreamStore {
 
   /** Throws `RangeError` for an invalid URL. The message does not contain the URL. */
   constructor(options: RedisStreamOptions) {
-    this.name = nameOf(options.url)
+    this.name = formatStoreName(options.url)
     this.#options = options
   }
 
@@ -40,7 +40,7 @@ export class RedisStreamStore implements StreamStore {
     const redis = await this.open()
     try {
       const rows = await redis.xrange(key, '-', '+')
-      return rows.flatMap(([, words]) => fieldOf(words, field) ?? [])
+      return rows.flatMap(([, words]) => findStreamField(words, field) ?? [])
     } catch (error) {
       throw plainError(error)
     } finally {
@@ -99,7 +99,7 @@ async function addAll(
 }
 
 /** Finds a field's value in `words`, in which names and values alternate. */
-export function fieldOf(words: readonly string[], field: string): string | undefined {
+export function findStreamField(words: readonly string[], field: string): string | undefined {
   const at = words.findIndex((word, index) => index % 2 === 0 && word === field)
   return at < 0 ? undefined : words[at + 1]
 }
@@ -109,7 +109,7 @@ export function plainError(error: unknown): Error {
   return new Error(error instanceof Error ? error.message : 'the connection failed')
 }
 
-function nameOf(url: string): string {
+function formatStoreName(url: string): string {
   if (!URL.canParse(url)) throw new RangeError('expected redis://[user:password@]host[:port][/db]')
   const { protocol, hostname, port } = new URL(url)
   if (!['redis:', 'rediss:'].includes(protocol) || hostname === '') {

@@ -1,8 +1,8 @@
-import { eventOf } from '@baton/zkfc'
+import { parseEventLine } from '@baton/zkfc'
 import type { Clock } from '@baton/runtime'
 import type { ControllerEvent } from '@baton/zkfc'
 import type { Redis } from 'ioredis'
-import { fieldOf, plainError, type RedisStreamStore } from './redis-stream-store.ts'
+import { findStreamField, plainError, type RedisStreamStore } from './redis-stream-store.ts'
 
 /** How many events are kept per nameservice: enough for many failovers, or hours of retries. */
 const EVENTS_MAX = 5_000
@@ -88,7 +88,9 @@ export class SharedEventReader {
   #take(key: string, rows: readonly [id: string, words: readonly string[]][]): void {
     const stream = this.#streams.get(key)
     if (stream === undefined) return
-    const events = rows.flatMap(([, words]) => eventOf(fieldOf(words, 'event') ?? '') ?? [])
+    const events = rows.flatMap(
+      ([, words]) => parseEventLine(findStreamField(words, 'event') ?? '') ?? [],
+    )
     stream.id = rows.at(-1)?.[0] ?? stream.id
     if (events.length > 0) stream.events = [...stream.events, ...events].slice(-EVENTS_MAX)
   }

@@ -24,9 +24,12 @@ export async function changedEnsemble(
 ): Promise<ChangedEnsemble> {
   const [first] = configured
   if (first === undefined || members.length === 0) return { removed: [], added: [] }
-  const placesOf = (all: readonly Address[]): Promise<readonly Place[]> =>
-    Promise.all(all.map(async one => ({ ...one, names: await namesOf(network, one.host) })))
-  const [ours, theirs] = await Promise.all([placesOf(configured), placesOf(members)])
+  const resolveAddresses = (all: readonly Address[]): Promise<readonly Place[]> =>
+    Promise.all(all.map(async one => ({ ...one, names: await resolveAliases(network, one.host) })))
+  const [ours, theirs] = await Promise.all([
+    resolveAddresses(configured),
+    resolveAddresses(members),
+  ])
   const added = theirs
     .filter(member => !ours.some(one => isSame(one, member)))
     .map(({ host, port }) => ({ host, port: port === ANY_PORT ? first.port : port }))
@@ -41,7 +44,7 @@ function isSame(configured: Place, member: Place): boolean {
   return isPort && member.names.some(name => configured.names.includes(name))
 }
 
-async function namesOf(
+async function resolveAliases(
   network: Pick<Network, 'resolve'>,
   host: string,
 ): Promise<readonly string[]> {

@@ -12,7 +12,7 @@ import {
   type Configuration,
   type LogIn,
 } from '@baton/hadoop'
-import { membersOf, peersOf, type JournalPeers } from '@baton/journal'
+import { resolveJournalNodes, peersOf, type JournalPeers } from '@baton/journal'
 import { assert, formatAddress, NetworkError } from '@baton/runtime'
 import type { Address, GetWebTicket, Network, Runtime, TlsSource } from '@baton/runtime'
 import {
@@ -354,7 +354,7 @@ async function findJournalPeers({
   const journal = own ?? all.find(({ nameServiceId }) => nameServiceId === undefined)
   if (journal === undefined) return undefined
   try {
-    return await membersOf(runtime.network, journal)
+    return await resolveJournalNodes(runtime.network, journal)
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
     return journal

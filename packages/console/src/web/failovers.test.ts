@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { historyOf } from './failovers.ts'
+import { buildConsoleHistory } from './failovers.ts'
 
 const NN1 = { namenodeId: 'nn1', address: 'nn1:8020' }
-const eventsOf = rows =>
+const buildEvents = rows =>
   rows.map(([at, namenodeId, kind, more]) => ({
     at,
     nameserviceId: 'ns',
@@ -10,7 +10,7 @@ const eventsOf = rows =>
     kind,
     ...more,
   }))
-const historyFrom = rows => historyOf(eventsOf(rows), { ns: ['nn1', 'nn2'] }, [])
+const historyFrom = rows => buildConsoleHistory(buildEvents(rows), { ns: ['nn1', 'nn2'] }, [])
 
 const NN1_ACTIVE = [
   [0, 'nn1', 'lockAcquired'],

@@ -96,7 +96,7 @@ export interface Step {
  * Builds the history that the page shows. `nodes` lists the NameNodes of the nameservices that the
  * console queries directly. Events of other nameservices go into `heard`.
  */
-export function historyOf(
+export function buildConsoleHistory(
   events: readonly ControllerEvent[],
   nodes: NameNodeIds,
   problems: readonly string[],

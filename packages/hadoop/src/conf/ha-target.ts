@@ -20,7 +20,10 @@ export interface HaTarget extends Identity {
 }
 
 /** Looks up the addresses of a NameNode. Throws `ConfigurationError`. */
-export function haTargetOf(conf: Configuration, { nameserviceId, namenodeId }: Identity): HaTarget {
+export function readHaTarget(
+  conf: Configuration,
+  { nameserviceId, namenodeId }: Identity,
+): HaTarget {
   const address = serviceRpcAddress(conf, nameserviceId, namenodeId)
   return {
     ...{ nameserviceId, namenodeId, address },

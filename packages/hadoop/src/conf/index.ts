@@ -2,7 +2,7 @@ export * from './configuration-error.ts'
 export * from './configuration.ts'
 export { getPassword } from './credentials.ts'
 export { hadoopDefault, keysWithDefault } from './defaults.ts'
-export { haTargetOf, type HaTarget } from './ha-target.ts'
+export { readHaTarget, type HaTarget } from './ha-target.ts'
 export * from './ha-util.ts'
 export {
   COMMON_KEYS,

@@ -104,11 +104,11 @@ class ConfigurationLoader {
   }
 
   isAuthorizationOn(): boolean {
-    return this.#valueOf('hadoop.security.authorization').toLowerCase() === 'true'
+    return this.#lookUpValue('hadoop.security.authorization').toLowerCase() === 'true'
   }
 
   isHttpsOn(): boolean {
-    return /HTTPS/i.test(this.#valueOf('dfs.http.policy'))
+    return /HTTPS/i.test(this.#lookUpValue('dfs.http.policy'))
   }
 
   /**
@@ -117,12 +117,12 @@ class ConfigurationLoader {
    */
   tlsFiles(): readonly string[] {
     return [
-      this.#valueOf('dfs.https.server.keystore.resource') || 'ssl-server.xml',
-      this.#valueOf('hadoop.ssl.client.conf') || 'ssl-client.xml',
+      this.#lookUpValue('dfs.https.server.keystore.resource') || 'ssl-server.xml',
+      this.#lookUpValue('hadoop.ssl.client.conf') || 'ssl-client.xml',
     ]
   }
 
-  #valueOf(key: string): string {
+  #lookUpValue(key: string): string {
     const [, overriding] = this.#request.overrides?.findLast(([name]) => name === key) ?? []
     return (overriding ?? this.entries.get(key)?.value ?? '').trim()
   }

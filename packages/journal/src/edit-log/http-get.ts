@@ -40,7 +40,7 @@ export function httpFetch(access: HttpAccess): SegmentFetch {
     }
     try {
       await requestHttp(access, url, { silenceMs, signal }, async reply => {
-        if (reply.status !== 200) return fail(await refusalOf(reply), reply.status)
+        if (reply.status !== 200) return fail(await describeErrorResponse(reply), reply.status)
         const length = Number(reply.header('content-length') ?? Number.NaN)
         if (Number.isNaN(length) && limits.mayEndWithConnection !== true) {
           return fail('the response has no Content-Length', 200)
@@ -62,7 +62,11 @@ export function httpFetch(access: HttpAccess): SegmentFetch {
 }
 
 /** Describes an error response. Hadoop's error pages have the reason in their title. */
-async function refusalOf({ statusText, ticketProblem, body }: HttpReply): Promise<string> {
+async function describeErrorResponse({
+  statusText,
+  ticketProblem,
+  body,
+}: HttpReply): Promise<string> {
   let page = ''
   for await (const bytes of body) {
     page = new TextDecoder('latin1').decode(bytes.subarray(0, 2_048))

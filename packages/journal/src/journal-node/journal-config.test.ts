@@ -5,7 +5,7 @@ import { Configuration } from '@baton/hadoop'
 import { NodeDisk } from '@baton/runtime/node'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import {
-  editsDirectoriesOf,
+  readEditsDirectories,
   moveLiteralDirectories,
   readJournalNodeConfig,
 } from './journal-config.ts'
@@ -23,12 +23,12 @@ test('accepts file: URIs as directories, and rejects one with another host', () 
     [EDITS_DIR, 'file:/srv/jn/'],
     [`${EDITS_DIR}.ns1`, 'file:///srv/a%20b'],
   ])
-  expect(editsDirectoriesOf(conf)).toEqual({
+  expect(readEditsDirectories(conf)).toEqual({
     common: '/srv/jn',
     own: new Map([['ns1', '/srv/a b']]),
   })
   const wrong = conf.with([[EDITS_DIR, 'file://srv/jn']])
-  expect(() => editsDirectoriesOf(wrong)).toThrow(
+  expect(() => readEditsDirectories(wrong)).toThrow(
     /edits\.dir = "file:\/\/srv\/jn" \(-D\): names the host/,
   )
 })

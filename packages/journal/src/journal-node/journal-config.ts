@@ -80,7 +80,7 @@ export function readJournalNodeConfig(
     httpAddress: policy.http ? bound(http, values.httpBindHost) : httpsAddress,
     httpHost: policy.http ? http.host : https.host,
     httpsAddress: policy.http && policy.https ? httpsAddress : undefined,
-    editsDirectories: editsDirectoriesOf(conf),
+    editsDirectories: readEditsDirectories(conf),
     editsModes: { directoryMode, fileMode: directoryMode & READ_AND_WRITE },
     cacheBytesMax: isTailed ? cacheBytes : 0,
     idleTimeoutMs: values.idleTimeoutMs,
@@ -99,11 +99,11 @@ function bound({ host, port }: Address, bindHost = host): Address {
 }
 
 /** Reads the edits directories of all nameservices, even those not in `dfs.nameservices` here. */
-export function editsDirectoriesOf(conf: Configuration): EditsDirectories {
+export function readEditsDirectories(conf: Configuration): EditsDirectories {
   const own = editsDirectoryKeys(conf).map(key => {
-    return [key.slice(EDITS_DIR.length + 1), editsDirectoryOf(conf, key)] as const
+    return [key.slice(EDITS_DIR.length + 1), readEditsDirectory(conf, key)] as const
   })
-  return { common: editsDirectoryOf(conf, EDITS_DIR), own: new Map(own) }
+  return { common: readEditsDirectory(conf, EDITS_DIR), own: new Map(own) }
 }
 
 /** Returns the keys that set the edits directory of a single nameservice. */
@@ -124,7 +124,7 @@ export async function moveLiteralDirectories(
   const moved: string[] = []
   for (const key of [EDITS_DIR, ...editsDirectoryKeys(conf)]) {
     const literal = (conf.getTrimmed(key) ?? '').replace(/^file:\/\//, '').replace(/\/+$/, '')
-    const directory = editsDirectoryOf(conf, key)
+    const directory = readEditsDirectory(conf, key)
     if (literal === directory || !literal.startsWith('/')) continue
     const isThere = [await disk.stat(literal), await disk.stat(directory)]
     if (isThere[0] === undefined || isThere[1] !== undefined) continue
@@ -136,7 +136,7 @@ export async function moveLiteralDirectories(
   return moved
 }
 
-function editsDirectoryOf(conf: Configuration, key: string): string {
+function readEditsDirectory(conf: Configuration, key: string): string {
   const directory = (conf.getPath(key) ?? '').replace(/\/+$/, '')
   if (directory.startsWith('/')) return directory
   throw conf.problem(key, 'expected an absolute path')

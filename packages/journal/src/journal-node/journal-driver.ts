@@ -69,13 +69,13 @@ export class JournalDriver {
   constructor(opened: OpenedJournal, parts: JournalParts) {
     this.#opened = opened
     this.#parts = parts
-    this.#run = this.#runnerOf(opened)
+    this.#run = this.#createRunner(opened)
     this.#openedMs = parts.clock.now()
     this.restoration = new RestorationProgress(parts.clock)
     this.#scheduleCheck()
   }
 
-  #runnerOf({ core }: OpenedJournal): CoreRunner<JournalInput, JournalEffect> {
+  #createRunner({ core }: OpenedJournal): CoreRunner<JournalInput, JournalEffect> {
     const { clock } = this.#parts
     const carryOut = (effect: JournalEffect): void => this.#carryOut(effect)
     return new CoreRunner({ core, clock, carryOut, wake: () => {} })
@@ -184,7 +184,7 @@ export class JournalDriver {
         const opened = await open()
         if (this.#isClosed) return await opened.storage.close()
         this.#opened = opened
-        this.#run = this.#runnerOf(opened)
+        this.#run = this.#createRunner(opened)
         this.#openedMs = clock.now()
         this.#isReopening = false
         logger.info({ directory: opened.storage.directory }, 'opened the journal again')

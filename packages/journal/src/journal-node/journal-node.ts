@@ -150,8 +150,8 @@ export class JournalNode {
       directory,
     }
     const text =
-      `the JournalNode serves NameNodes at ${placeOf(this.rpcAddress)} (dfs.journalnode.rpc-address),` +
-      ` the web at ${placeOf(this.httpAddress)} (dfs.journalnode.${config.httpScheme}-address), and keeps journals in` +
+      `the JournalNode serves NameNodes at ${describeListenAddress(this.rpcAddress)} (dfs.journalnode.rpc-address),` +
+      ` the web at ${describeListenAddress(this.httpAddress)} (dfs.journalnode.${config.httpScheme}-address), and keeps journals in` +
       ` ${directory} (dfs.journalnode.edits.dir)`
     runtime.logger.info(fields, text)
   }
@@ -170,7 +170,7 @@ export class JournalNode {
   }
 }
 
-function placeOf(address: Address): string {
+function describeListenAddress(address: Address): string {
   const isEverywhere = address.host === '0.0.0.0' || address.host === '::'
   return isEverywhere ? `port ${address.port} of every interface` : formatAddress(address)
 }

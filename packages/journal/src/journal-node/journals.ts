@@ -118,7 +118,9 @@ export class Journals {
     if (opened !== undefined) return opened
     const { common, own } = this.#options.config.editsDirectories
     const isNamed = nameServiceId !== undefined
-    const parent = isNamed ? (own.get(nameServiceId) ?? common) : await this.#holderOf(id)
+    const parent = isNamed
+      ? (own.get(nameServiceId) ?? common)
+      : await this.#findParentDirectory(id)
     const directory = `${parent}/${id}`
     const known = this.#journals.get(directory)
     if (known !== undefined) return known
@@ -135,7 +137,7 @@ export class Journals {
   }
 
   /** Finds a journal's parent directory for requests that give no nameservice. */
-  async #holderOf(id: string): Promise<string> {
+  async #findParentDirectory(id: string): Promise<string> {
     const { common, own } = this.#options.config.editsDirectories
     const { disk } = this.#options.runtime
     for (const parent of own.values()) {

@@ -6,7 +6,7 @@ import { IpcError, QJournalProtocol, RemoteException } from '@baton/hadoop'
 import type { CallOptions, Configuration, IpcClient, NamespaceInfo } from '@baton/hadoop'
 import { assert, formatAddress } from '@baton/runtime'
 import type { Address, Network } from '@baton/runtime'
-import { membersOf, peersOf } from '../journal-node/sync/quorum-members.ts'
+import { resolveJournalNodes, peersOf } from '../journal-node/sync/quorum-members.ts'
 import type { JournalPeers } from '../journal-node/sync/quorum-members.ts'
 import { majorityOf } from '../core/writer/quorum-call.ts'
 
@@ -36,7 +36,7 @@ export class JournalEpochs {
   ): Promise<JournalEpochs | undefined> {
     const all = peersOf(conf, () => {})
     const peers = all.find(({ nameServiceId = nameserviceId }) => nameServiceId === nameserviceId)
-    return peers && new JournalEpochs(await membersOf(network, peers))
+    return peers && new JournalEpochs(await resolveJournalNodes(network, peers))
   }
 
   get journalNodes(): readonly Address[] {

@@ -39,10 +39,10 @@ export class JournalNodeLink {
       const connection = await this.#connected(timeoutMs)
       isSent = true
       // The core enforces the timeout, because it allows for pauses of this process.
-      const response = await connection.call(methodOf(method), request, { rpcTimeoutMs: 0 })
+      const response = await connection.call(lookUpMethod(method), request, { rpcTimeoutMs: 0 })
       return { kind: 'ok', response }
     } catch (error) {
-      return { kind: 'failed', failure: this.#failureOf(error, isSent) }
+      return { kind: 'failed', failure: this.#classifyError(error, isSent) }
     }
   }
 
@@ -64,7 +64,7 @@ export class JournalNodeLink {
     const { timeoutMs, signal } = options
     const connectTimeoutMs = Math.min(timeoutMs, CONNECT_TIMEOUT_MS)
     const limits = { rpcTimeoutMs: timeoutMs, connectTimeoutMs, signal }
-    return this.#client.call(this.address, methodOf<M>(method), request, limits)
+    return this.#client.call(this.address, lookUpMethod<M>(method), request, limits)
   }
 
   close(): void {
@@ -96,15 +96,15 @@ export class JournalNodeLink {
     }
   }
 
-  #failureOf(error: unknown, isSent: boolean): NodeFailure {
+  #classifyError(error: unknown, isSent: boolean): NodeFailure {
     const reason = isSent ? 'unknown' : 'unreachable'
     if (this.#whyAbandoned !== undefined) return { reason, message: this.#whyAbandoned }
-    return failureOf(error, reason)
+    return toNodeFailure(error, reason)
   }
 }
 
 /** Converts an RPC error to a `NodeFailure` and rethrows any other error. */
-export function failureOf(error: unknown, reason: 'unknown' | 'unreachable'): NodeFailure {
+export function toNodeFailure(error: unknown, reason: 'unknown' | 'unreachable'): NodeFailure {
   if (error instanceof RemoteException) {
     const { className, shortMessage: message } = error
     return { reason: 'remote', className, message }
@@ -113,6 +113,6 @@ export function failureOf(error: unknown, reason: 'unknown' | 'unreachable'): No
   throw error
 }
 
-function methodOf<M extends NodeMethod>(name: M): Method<RequestTo<M>, ResponseOf<M>> {
+function lookUpMethod<M extends NodeMethod>(name: M): Method<RequestTo<M>, ResponseOf<M>> {
   return QJournalProtocol[name] as unknown as Method<RequestTo<M>, ResponseOf<M>>
 }

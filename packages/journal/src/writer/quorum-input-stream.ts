@@ -7,7 +7,7 @@
  * checksum and txid of every edit are checked, and no edit is delivered twice.
  */
 import type { Runtime } from '@baton/runtime'
-import { failureOf } from './journal-node-link.ts'
+import { toNodeFailure } from './journal-node-link.ts'
 import type { JournalNodeLink } from './journal-node-link.ts'
 import { EditLogError, EditLogReader } from '../core/edit-log/edit-log-reader.ts'
 import type { EditsChunk } from '../core/edit-log/edit-log-reader.ts'
@@ -150,9 +150,9 @@ export class QuorumInputStream {
     { inProgressOk, onlyDurable }: ReadOptions,
   ): Promise<Manifests> {
     const ask = { ...this.#journal, sinceTxId: sinceTxid, inProgressOk }
-    const first = manifestsOf(await this.#ask('getEditLogManifest', ask))
+    const first = collectManifests(await this.#ask('getEditLogManifest', ask))
     if (!onlyDurable || !takesInProgress(first.manifests, sinceTxid)) return first
-    const again = manifestsOf(await this.#ask('getEditLogManifest', ask))
+    const again = collectManifests(await this.#ask('getEditLogManifest', ask))
     const manifests = asKnownBefore(again.manifests, committedIn(first.manifests))
     return { ...again, manifests }
   }
@@ -266,7 +266,7 @@ export class QuorumInputStream {
           .then(
             response => call.add(node, { kind: 'ok', response }),
             (error: unknown) => {
-              call.add(node, { kind: 'failed', failure: failureOf(error, 'unknown') })
+              call.add(node, { kind: 'failed', failure: toNodeFailure(error, 'unknown') })
             },
           )
           .then(settle, reject)
@@ -277,7 +277,9 @@ export class QuorumInputStream {
   }
 }
 
-function manifestsOf(answers: ReadonlyMap<number, ResponseOf<'getEditLogManifest'>>): Manifests {
+function collectManifests(
+  answers: ReadonlyMap<number, ResponseOf<'getEditLogManifest'>>,
+): Manifests {
   const manifests = [...answers].map(([node, { manifest }]) => ({ node, manifest }))
   return { manifests, endpoints: answers }
 }

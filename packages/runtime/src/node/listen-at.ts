@@ -37,7 +37,7 @@ export interface Bound {
 
 /** Listens on `address`. Rejects with a `NetworkError` if the address cannot be bound. */
 export async function listenAt(address: Address, options: Options): Promise<Bound> {
-  const hosts = await hostsOf(address.host, options)
+  const hosts = await resolveBindHosts(address.host, options)
   const accept = acceptor(address, options)
   for (let triesLeft = FREE_PORT_TRIES; ; triesLeft--) {
     const servers: Server[] = []
@@ -71,7 +71,7 @@ function acceptor(address: Address, { logger, onConnection }: Options): (socket:
 }
 
 /** Returns the hosts to bind. Undefined makes Node bind `::`, or `0.0.0.0` without IPv6. */
-async function hostsOf(
+async function resolveBindHosts(
   host: string,
   { resolve }: Options,
 ): Promise<readonly (string | undefined)[]> {

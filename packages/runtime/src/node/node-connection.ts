@@ -11,7 +11,7 @@ import { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { Address } from '../address.ts'
 import type { CloseCause, Connection } from '../network.ts'
-import { plainAddress, tlsFaultOf } from './node-tls.ts'
+import { plainAddress, describeTlsError } from './node-tls.ts'
 import { SEND_MARK_BYTES, SEND_QUEUE_BYTES_MAX, SEND_QUEUE_REASON } from '../send-limits.ts'
 
 /** Batches up to this size are copied into one buffer; larger ones use a vectored write. */
@@ -47,7 +47,7 @@ export class NodeConnection implements Connection {
     socket.pause()
     socket.on('end', () => this.#onEnd())
     socket.on('error', error => {
-      const fault = tlsFaultOf(error)
+      const fault = describeTlsError(error)
       this.#settle({ kind: 'reset', reason: fault ?? error.message, fault })
     })
     socket.on('close', () => this.#settle({ kind: 'reset', reason: 'the link broke' }))
@@ -161,7 +161,7 @@ export class NodeConnection implements Connection {
     // While a FIN is being sent, a reset fails and Node leaks the handle. The descriptor would stay
     // open forever and keep the process from exiting.
     if (this.#socket.writableEnded) this.#socket.destroy()
-    else tcpOf(this.#socket).resetAndDestroy()
+    else tcpSocketOf(this.#socket).resetAndDestroy()
   }
 
   #linger(): void {
@@ -198,7 +198,7 @@ function local(reason: string | undefined): CloseCause {
 }
 
 /** Returns the TCP socket underneath a TLS socket, because only TCP can be reset. */
-function tcpOf(socket: Socket): Socket {
+function tcpSocketOf(socket: Socket): Socket {
   const { _parent: below } = socket as { readonly _parent?: unknown }
   return below instanceof Socket ? below : socket
 }

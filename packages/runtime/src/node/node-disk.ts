@@ -156,7 +156,7 @@ export class NodeDisk implements Disk {
         await promisify(close)(fd)
         throw error
       }
-      return lockOf(path, fd)
+      return createDiskLock(path, fd)
     })
   }
 }
@@ -186,7 +186,7 @@ async function loadNative(path: string): Promise<FsNative> {
   }
 }
 
-function lockOf(path: string, fd: number): DiskLock {
+function createDiskLock(path: string, fd: number): DiskLock {
   let released = false
   return {
     release: () =>

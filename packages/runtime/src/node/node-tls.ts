@@ -16,7 +16,7 @@ const TLS_HANDSHAKE = 0x16
 
 const contexts = new WeakMap<TlsOptions, SecureContext>()
 
-function contextOf(options: TlsOptions): SecureContext {
+function getSecureContext(options: TlsOptions): SecureContext {
   const known = contexts.get(options)
   if (known !== undefined) return known
   const { key, certificates: cert, trusted, minVersion, maxVersion, ciphers } = options
@@ -35,7 +35,7 @@ function contextOf(options: TlsOptions): SecureContext {
 /** Throws if the key does not match its certificate or if no cipher suite is supported. */
 export function checkTls(options: TlsOptions): void {
   try {
-    contextOf(options)
+    getSecureContext(options)
   } catch (error) {
     throw new Error(`TLS is not possible: ${tlsFault(error)}`, { cause: error })
   }
@@ -45,7 +45,7 @@ export function checkTls(options: TlsOptions): void {
 export function connectSecurely(socket: Socket, host: string, options: TlsOptions): TLSSocket {
   return connect({
     ...{ socket, host, servername: isIP(host) === 0 ? host : '' },
-    secureContext: contextOf(options),
+    secureContext: getSecureContext(options),
     checkServerIdentity: (_name: string, certificate: PeerCertificate) =>
       options.checksServerName === false ? undefined : checkServerIdentity(host, certificate),
   })
@@ -88,7 +88,7 @@ export class TlsAcceptor {
 
   #secure(socket: Socket, options: TlsOptions): void {
     try {
-      this.#serverOf(options).emit('connection', socket)
+      this.#getServer(options).emit('connection', socket)
     } catch (error) {
       this.#host.onRefused(socket.remoteAddress ?? '', tlsFault(error))
       socket.destroy()
@@ -96,7 +96,7 @@ export class TlsAcceptor {
   }
 
   /** Returns the TLS server. New keys get a new server, so that old sessions are not resumed. */
-  #serverOf(options: TlsOptions): Server {
+  #getServer(options: TlsOptions): Server {
     if (this.#server?.of === options) return this.#server.server
     const clientAuth = options.clientAuth ?? 'none'
     const server = createServer({
@@ -105,7 +105,7 @@ export class TlsAcceptor {
       handshakeTimeout: HANDSHAKE_MS,
     })
     // `createServer` has no option for an existing context or for partial chains.
-    Object.assign(server, { _sharedCreds: contextOf(options) })
+    Object.assign(server, { _sharedCreds: getSecureContext(options) })
     server.on('secureConnection', socket => void this.#onSecured(socket, options))
     server.on('tlsClientError', (error, socket) => {
       this.#host.onRefused(socket.remoteAddress ?? '', tlsFault(error))
@@ -118,14 +118,14 @@ export class TlsAcceptor {
   async #onSecured(socket: TLSSocket, options: TlsOptions): Promise<void> {
     socket.on('error', () => {})
     const remote = socket.remoteAddress ?? ''
-    const fault = await this.#faultOf(socket, options)
+    const fault = await this.#findFault(socket, options)
     if (socket.destroyed) return
     if (fault === undefined) return this.#host.onAccepted(socket)
     this.#host.onRefused(remote, fault)
     socket.destroy()
   }
 
-  async #faultOf(socket: TLSSocket, options: TlsOptions): Promise<string | undefined> {
+  async #findFault(socket: TLSSocket, options: TlsOptions): Promise<string | undefined> {
     const { clientAuth = 'none', checksClientName, asksClientName } = options
     if (clientAuth === 'none') return undefined
     const certificate = socket.getPeerCertificate()
@@ -173,7 +173,7 @@ const FAULTS: Readonly<Record<string, string>> = {
 }
 
 /** Describes a TLS error in plain words. Returns undefined for other errors. */
-export function tlsFaultOf(error: unknown): string | undefined {
+export function describeTlsError(error: unknown): string | undefined {
   const { code = '', reason } = error as { readonly code?: string; readonly reason?: string }
   // Node's reason lists the names in the certificate.
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
@@ -185,7 +185,7 @@ export function tlsFaultOf(error: unknown): string | undefined {
 export function tlsFault(error: unknown): string {
   const { code, message } = error as { readonly code?: string; readonly message?: string }
   if (code === 'ECONNRESET') return 'it closed the connection during the TLS handshake'
-  return tlsFaultOf(error) ?? message ?? `its certificate is not valid: ${code}`
+  return describeTlsError(error) ?? message ?? `its certificate is not valid: ${code}`
 }
 
 /** Removes the `::ffff:` prefix that a dual-stack socket adds to the address of an IPv4 peer. */

@@ -167,12 +167,12 @@ export class ServerMetrics {
   /** Records in the metrics how many watchers received the most recent watch event. */
   endEvent(): void {
     if (this.#event === undefined) return
-    this.#watchersOf(this.#event.type)?.add(this.#eventWatchers)
+    this.#watchSummaryOf(this.#event.type)?.add(this.#eventWatchers)
     this.#event = undefined
     this.#eventWatchers = 0
   }
 
-  #watchersOf(type: EventType): Summary | undefined {
+  #watchSummaryOf(type: EventType): Summary | undefined {
     const { created, deleted, changed, children } = this.watchersNotified
     if (type === EventType.nodeCreated) return created
     if (type === EventType.nodeDeleted) return deleted

@@ -47,10 +47,10 @@ export class NamespaceTraffic {
     const pathBytes = readPathLength(payload)
     // Do not count a read of "/". A namespace is a path's first component, and the root has none.
     if (pathBytes < 2) return
-    this.#readsOf(payload, pathBytes)?.add(pathBytes + Math.max(0, bodyBytes - around))
+    this.#findReadDistribution(payload, pathBytes)?.add(pathBytes + Math.max(0, bodyBytes - around))
   }
 
-  #readsOf(payload: Uint8Array, pathBytes: number): Distribution | undefined {
+  #findReadDistribution(payload: Uint8Array, pathBytes: number): Distribution | undefined {
     const start = PATH_AT + 1
     const pathEnd = Math.min(payload.length, PATH_AT + pathBytes)
     const name = this.#name

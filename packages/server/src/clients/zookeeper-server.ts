@@ -491,7 +491,7 @@ export class ZooKeeperServer implements Deliveries {
     if (this.#stopped) return
     if (!this.#takesClients) return cnxn.reject('this server is not currently serving clients')
     this.metrics.connectionTokenDeficit.add(this.#connectionThrottle.deficit)
-    if (!this.#connectionThrottle.admits(this.#kindOf(payload), this.#time().nowMs)) {
+    if (!this.#connectionThrottle.admits(this.#classifySession(payload), this.#time().nowMs)) {
       this.metrics.connectionRejectedCount++
       return cnxn.reject('too many clients are connecting at once (connection_throttle_tokens)')
     }
@@ -500,7 +500,7 @@ export class ZooKeeperServer implements Deliveries {
   }
 
   /** Returns the kind of session that a connect request asks for. */
-  #kindOf(payload: Buffer): SessionKind {
+  #classifySession(payload: Buffer): SessionKind {
     const end = SESSION_ID_OFFSET + 8
     const isNew = payload.length < end || payload.readBigInt64BE(SESSION_ID_OFFSET) === 0n
     if (!isNew) return 'renewed'

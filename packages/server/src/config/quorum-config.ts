@@ -3,7 +3,7 @@
  * single voter means a standalone server, unless `standaloneEnabled=false`.
  */
 import type { Address } from '@baton/runtime'
-import { listOf, surplusWeights } from '../core/membership/server-lines.ts'
+import { membershipOf, surplusWeights } from '../core/membership/server-lines.ts'
 import type { Report, ServerLines } from '../core/membership/server-lines.ts'
 import type { QuorumValues } from './server-settings.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
@@ -98,7 +98,7 @@ export function buildQuorumConfig(draft: QuorumDraft): QuorumConfig | undefined 
     if (otherAddresses === undefined || values.multiAddressEnabled) continue
     report(lines.lines.get(sid) ?? 0, `server.${sid}: ${SEVERAL_ADDRESSES}`)
   }
-  const verifier = listOf(lines, version, text => report(0, text))
+  const verifier = membershipOf(lines, version, text => report(0, text))
   if (verifier === undefined) return undefined
   draft.warnings.push(...surplusWeights(lines, verifier))
   return {

@@ -13,7 +13,7 @@ interface List {
   readonly config: string
 }
 
-function listOf(first: Address, second: Address): List {
+function membershipOf(first: Address, second: Address): List {
   const line = (sid: number, { host, port }: Address): string =>
     `server.${sid}=${host}:2888:${port}:participant`
   const config = [line(1, first), line(2, second), 'version=0'].join('\n')
@@ -70,8 +70,11 @@ class Pair {
 }
 
 test('two servers with different server.N lines each warn once, even if they reconnect', async () => {
-  const wrong = { ...listOf(at(1), at(2)), config: 'server.1=s1:2888:3888\nserver.2=s2:2889:3888' }
-  const world = new Pair(listOf(at(1), at(2)), wrong)
+  const wrong = {
+    ...membershipOf(at(1), at(2)),
+    config: 'server.1=s1:2888:3888\nserver.2=s2:2889:3888',
+  }
+  const world = new Pair(membershipOf(at(1), at(2)), wrong)
   await world.start(1)
   for (let times = 0; times < 3; times++) {
     const second = await world.start(2)
@@ -92,7 +95,7 @@ test('two servers with different server.N lines each warn once, even if they rec
 })
 
 test('a peer that connects from another address than the configured one causes one warning', async () => {
-  const world = new Pair(listOf(at(1, 3999), at(2)), listOf(at(1), at(2)))
+  const world = new Pair(membershipOf(at(1, 3999), at(2)), membershipOf(at(1), at(2)))
   await world.start(2)
   await world.start(1)
   await world.sim.runFor(100_000)
@@ -106,10 +109,10 @@ test('a peer that connects from another address than the configured one causes o
 
 test('equal configurations cause no warning, even if a server lists itself with a wildcard', async () => {
   const own = {
-    ...listOf(at(1), at(2)),
+    ...membershipOf(at(1), at(2)),
     config: 'server.1=s1:2888:3888\nserver.2=0.0.0.0:2888:3888',
   }
-  const world = new Pair(listOf(at(1), at(2)), own)
+  const world = new Pair(membershipOf(at(1), at(2)), own)
   await world.start(1)
   await world.start(2)
   await world.sim.runFor(10_000)

@@ -21,7 +21,7 @@ import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
 import { configDifference } from '../core/membership/list-difference.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
-import { readLists, formatLists } from '../core/membership/served-lists.ts'
+import { parseMemberships, formatMemberships } from '../core/membership/served-lists.ts'
 import { VERSION_DIRECTORY } from '../storage/data-files.ts'
 import type { FullDisk } from '../storage/full-disk.ts'
 import { DamageError } from '../storage/persistence-error.ts'
@@ -29,7 +29,7 @@ import { DamageError } from '../storage/persistence-error.ts'
 const NAME = 'changedServers'
 const TEXT_BYTES_MAX = 1024 * 1024
 
-export class ChangedListFile {
+export class ChangedMembershipFile {
   readonly path: string
   readonly #disk: Disk
   readonly #fullDisk: FullDisk | undefined
@@ -56,12 +56,12 @@ export class ChangedListFile {
     dataDir: string,
     configured: QuorumVerifier,
     fullDisk?: FullDisk,
-  ): Promise<ChangedListFile> {
+  ): Promise<ChangedMembershipFile> {
     const path = `${dataDir}/${VERSION_DIRECTORY}/${NAME}`
-    const file = new ChangedListFile(disk, path, configured, fullDisk)
+    const file = new ChangedMembershipFile(disk, path, configured, fullDisk)
     const bytes = await readFile(disk, file.path, TEXT_BYTES_MAX)
     if (bytes === undefined) return file
-    const lists = readLists(Buffer.from(bytes).toString().trimEnd())
+    const lists = parseMemberships(Buffer.from(bytes).toString().trimEnd())
     if (lists?.length !== 2 && lists?.length !== 3) {
       throw new DamageError(
         file.path,
@@ -103,7 +103,7 @@ export class ChangedListFile {
     this.#before = before
     this.#list = list
     const lists = [before, list, this.#previous].filter(one => one !== undefined)
-    const text = `${formatLists(lists)}\n`
+    const text = `${formatMemberships(lists)}\n`
     const write = (): Promise<void> => replaceFile(this.#disk, this.path, Buffer.from(text))
     // Retry while the disk is full. Until then the `reconfig` txn in the log preserves the change.
     this.#written = this.#written.then(

@@ -2,20 +2,20 @@ import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../test/storage/memory-disk.ts'
 import { DIRECTORY } from '../../test/storage/store.ts'
 import { ensemble } from '../../test/zab/packets.ts'
-import { ServedListsFile } from './served-lists-file.ts'
+import { ServedMembershipsFile } from './served-lists-file.ts'
 
 const PATH = `${DIRECTORY}/lastServers`
 
 test('without the file lastServers, a server knows no earlier quorum configuration', async () => {
-  const { lists } = await ServedListsFile.open(new MemoryDisk(), '/data')
+  const { lists } = await ServedMembershipsFile.open(new MemoryDisk(), '/data')
   expect(lists).toEqual({ epoch: 0, lists: [] })
 })
 
 test('quorum configurations that were saved in lastServers are read back after reopening', async () => {
   const disk = new MemoryDisk()
-  const file = await ServedListsFile.open(disk, '/data')
+  const file = await ServedMembershipsFile.open(disk, '/data')
   await file.save({ epoch: 7, lists: [ensemble(3), ensemble(5, 1)] })
-  const { epoch, lists } = (await ServedListsFile.open(disk, '/data')).lists
+  const { epoch, lists } = (await ServedMembershipsFile.open(disk, '/data')).lists
   expect(epoch).toBe(7)
   expect(lists.map(({ text }) => text)).toEqual([ensemble(3).text, ensemble(5, 1).text])
 })
@@ -25,7 +25,7 @@ test.each(['', 'epoch=7\n', 'epoch=7\nserver.1', 'server.1=a:1:2\nversion=0'])(
   async text => {
     const disk = new MemoryDisk()
     disk.files.set(PATH, Buffer.from(text))
-    await expect(ServedListsFile.open(disk, '/data')).rejects.toThrow(
+    await expect(ServedMembershipsFile.open(disk, '/data')).rejects.toThrow(
       /lastServers: .*remove this file$/,
     )
   },
@@ -33,8 +33,8 @@ test.each(['', 'epoch=7\n', 'epoch=7\nserver.1', 'server.1=a:1:2\nversion=0'])(
 
 test('a standalone server deletes the file lastServers', async () => {
   const disk = new MemoryDisk()
-  await ServedListsFile.forget(disk, '/data')
-  await (await ServedListsFile.open(disk, '/data')).save({ epoch: 7, lists: [ensemble(3)] })
-  await ServedListsFile.forget(disk, '/data')
-  expect((await ServedListsFile.open(disk, '/data')).lists).toEqual({ epoch: 0, lists: [] })
+  await ServedMembershipsFile.forget(disk, '/data')
+  await (await ServedMembershipsFile.open(disk, '/data')).save({ epoch: 7, lists: [ensemble(3)] })
+  await ServedMembershipsFile.forget(disk, '/data')
+  expect((await ServedMembershipsFile.open(disk, '/data')).lists).toEqual({ epoch: 0, lists: [] })
 })

@@ -15,8 +15,12 @@
  */
 import { readFile, replaceFile } from '@baton/runtime'
 import type { Disk } from '@baton/runtime'
-import { NO_LISTS, readLists, formatLists } from '../core/membership/served-lists.ts'
-import type { ServedLists } from '../core/membership/served-lists.ts'
+import {
+  NO_MEMBERSHIPS,
+  parseMemberships,
+  formatMemberships,
+} from '../core/membership/served-lists.ts'
+import type { ServedMemberships } from '../core/membership/served-lists.ts'
 import { removeDurably, VERSION_DIRECTORY } from '../storage/data-files.ts'
 import { DamageError } from '../storage/persistence-error.ts'
 
@@ -24,49 +28,53 @@ const NAME = 'lastServers'
 const TEXT_BYTES_MAX = 1024 * 1024
 const TEXT = /^epoch=(\d{1,7})\n(.+)$/s
 
-function servedListsPath(dataDir: string): string {
+function servedMembershipsPath(dataDir: string): string {
   return `${dataDir}/${VERSION_DIRECTORY}/${NAME}`
 }
 
-export class ServedListsFile {
+export class ServedMembershipsFile {
   readonly path: string
   readonly #disk: Disk
-  #lists: ServedLists
+  #lists: ServedMemberships
 
-  private constructor(disk: Disk, path: string, lists: ServedLists) {
+  private constructor(disk: Disk, path: string, lists: ServedMemberships) {
     this.#disk = disk
     this.path = path
     this.#lists = lists
   }
 
   /** Rejects with `DamageError` if the file exists but is invalid. */
-  static async open(disk: Disk, dataDir: string): Promise<ServedListsFile> {
-    const path = servedListsPath(dataDir)
+  static async open(disk: Disk, dataDir: string): Promise<ServedMembershipsFile> {
+    const path = servedMembershipsPath(dataDir)
     const bytes = await readFile(disk, path, TEXT_BYTES_MAX)
-    return new ServedListsFile(disk, path, bytes === undefined ? NO_LISTS : parseFile(path, bytes))
+    return new ServedMembershipsFile(
+      disk,
+      path,
+      bytes === undefined ? NO_MEMBERSHIPS : parseFile(path, bytes),
+    )
   }
 
   /** Deletes the file. A standalone server does this, because no quorum confirms its writes. */
   static async forget(disk: Disk, dataDir: string): Promise<void> {
-    const path = servedListsPath(dataDir)
+    const path = servedMembershipsPath(dataDir)
     if ((await disk.stat(path)) !== undefined) await removeDurably(disk, path)
   }
 
-  get lists(): ServedLists {
+  get lists(): ServedMemberships {
     return this.#lists
   }
 
   /** Replaces the file. The new content is durable when this resolves. */
-  async save(lists: ServedLists): Promise<void> {
-    const text = `epoch=${lists.epoch}\n${formatLists(lists.lists)}\n`
+  async save(lists: ServedMemberships): Promise<void> {
+    const text = `epoch=${lists.epoch}\n${formatMemberships(lists.lists)}\n`
     await replaceFile(this.#disk, this.path, Buffer.from(text))
     this.#lists = lists
   }
 }
 
-function parseFile(path: string, bytes: Uint8Array): ServedLists {
+function parseFile(path: string, bytes: Uint8Array): ServedMemberships {
   const [, epoch, text = ''] = TEXT.exec(Buffer.from(bytes).toString()) ?? []
-  const lists = readLists(text.trimEnd())
+  const lists = parseMemberships(text.trimEnd())
   if (epoch !== undefined && lists !== undefined) return { epoch: Number(epoch), lists }
   throw new DamageError(
     path,

@@ -119,7 +119,7 @@ export class AuthenticatedNetwork implements Network {
   async #admitted(connection: Connection): Promise<Connection | undefined> {
     const { auth, warnings } = this.#options
     const link = new ReadAhead(connection)
-    const greeting = await this.#greetingOf(link)
+    const greeting = await this.#readGreeting(link)
     if (greeting === undefined) return link.handOn()
     const login = auth.accept()
     try {
@@ -141,7 +141,7 @@ export class AuthenticatedNetwork implements Network {
    * empty. Returns undefined if the header is malformed or cut off, which the port's handler
    * reports.
    */
-  async #greetingOf(link: ReadAhead): Promise<Uint8Array | undefined> {
+  async #readGreeting(link: ReadAhead): Promise<Uint8Array | undefined> {
     const { greeting } = this.#options
     try {
       let length = greeting === undefined ? 0 : greeting.lengthIn(link.bytes)

@@ -6,7 +6,7 @@ import {
   GssapiLogin,
   KerberosAcceptance,
 } from '@baton/security'
-import { inRealmOf, LibGssapi, TicketKeeper } from '@baton/security'
+import { addClientRealm, LibGssapi, TicketKeeper } from '@baton/security'
 import type { Gssapi, SaslAcceptance, SaslLogin } from '@baton/security'
 import type { ServerConfig } from '../config/config.ts'
 
@@ -56,7 +56,7 @@ export async function openQuorumAuth(options: Options): Promise<QuorumAuth | und
   /** Returns a peer's principal. `_HOST` is replaced by the host in its `server.N` line. */
   const principalAt = (host: string): string => {
     const name = config.auth.quorumServicePrincipal.replace(/\/_HOST(?=@|$)/, `/${host}`)
-    return inRealmOf(name, credential)
+    return addClientRealm(name, credential)
   }
   const keeper = gssapi && (await keepTickets(options, gssapi, [...hosts].map(principalAt)))
   return {

@@ -36,7 +36,7 @@ import type { HistoryState } from './history-reader.ts'
 import { keepAside } from './keep-aside.ts'
 import { rewrite } from './log-rewrite.ts'
 import { PersistenceError } from './persistence-error.ts'
-import { ServedListsFile } from '../membership/served-lists-file.ts'
+import { ServedMembershipsFile } from '../membership/served-lists-file.ts'
 import type { SnapshotCompression } from './snapshot-compression.ts'
 
 /** A restore raises the epoch by this much, more than the elections since any backup could. */
@@ -136,7 +136,7 @@ export async function restore(
     })
     await epochs.saveAccepted(epoch)
     await rewrite(disk, directories, { kind: 'install', zxid })
-    await ServedListsFile.forget(disk, dataDir)
+    await ServedMembershipsFile.forget(disk, dataDir)
     await epochs.saveCurrent(epoch)
     await epochs.settle()
     return { zxid, nodeCount, endedSessionsCount, kept }

@@ -27,11 +27,15 @@ import { decodeTxn } from '../core/tree/txn.ts'
 import { JAVA_LEADER } from '../core/zab/follower-state.ts'
 import { Follower } from '../core/zab/follower.ts'
 import { hasOlderThan, haveCommonZnode, isEmpty } from '../core/zab/founding.ts'
-import type { FollowerEffect, FollowerInput, SaveLists } from '../core/zab/inputs-and-effects.ts'
+import type {
+  FollowerEffect,
+  FollowerInput,
+  SaveMemberships,
+} from '../core/zab/inputs-and-effects.ts'
 import { readQuorumText } from '../core/membership/quorum-text.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import { formatZxid, NO_ZXID } from '../core/tree/zxid.ts'
-import { initConfig, limitsOf } from './peer-context.ts'
+import { initConfig, computeLimitsMs } from './peer-context.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
 import { RoleDisk } from './role-disk.ts'
 import { SnapshotReceiver } from './snapshot-receiver.ts'
@@ -63,7 +67,7 @@ export class Following implements PeerRole {
   readonly #deadlineMs: number
   readonly #disk: RoleDisk
   /** The leader's quorum configuration, from NEWLEADER. */
-  #leaderList = ''
+  #leaderMembership = ''
   #hasWarnedOfClosedPort = false
   #connectedMs = 0
   #needsSnapshot = false
@@ -94,12 +98,12 @@ export class Following implements PeerRole {
     const options = {
       sid: quorum.myId,
       observer: isObserver,
-      ...limitsOf(context),
+      ...computeLimitsMs(context),
       // This tells the leader that the history is empty because the ensemble is new, and not
       // because the disk was wiped.
       isFounded: !epochs.blank && epochs.current === 0,
       baseZxid: log.store.baseZxid,
-      historyLists: begin.historyLists,
+      historyMemberships: begin.historyMemberships,
       founding: {
         atMs: founding.atMs,
         hasOlderThan: (atMs: number) => {
@@ -109,7 +113,7 @@ export class Following implements PeerRole {
       },
       snapshotRequestEpoch: begin.snapshotRequestEpoch,
       leader: leader.sid,
-      leaderList: leader.list,
+      leaderMembership: leader.list,
     }
     this.#core = Follower.begin(options, begin.history, nowMs)
     this.#run = new CoreRunner({
@@ -224,7 +228,8 @@ export class Following implements PeerRole {
       queuedBytesMax: QUEUED_BYTES_MAX,
       onPacket: packet => {
         if (KEEPS_OWN_HISTORY.has(packet.type)) this.#context.ownHistory.catchUp()
-        if (packet.type === PacketType.newLeader) this.#leaderList = packet.data?.toString() ?? ''
+        if (packet.type === PacketType.newLeader)
+          this.#leaderMembership = packet.data?.toString() ?? ''
         this.#run.step({ kind: 'packet', packet })
         if (packet.type === PacketType.ping && this.isServing) {
           this.#context.comparison.compare(packet.data)
@@ -268,8 +273,8 @@ export class Following implements PeerRole {
         return this.#onRevalidated(effect.data)
       case 'saveEpoch':
         return void this.#disk.saveEpoch(effect)
-      case 'saveLists':
-        return void this.#saveLists(effect)
+      case 'saveMemberships':
+        return void this.#saveMemberships(effect)
       case 'truncate':
         return this.#replace(this.#truncate(effect.zxid))
       case 'receiveSnapshot':
@@ -308,7 +313,7 @@ export class Following implements PeerRole {
 
   /** Called when all txns up to `zxid` are committed. */
   #onCommitted(zxid: number): void {
-    if (this.#context.lists.onCommitted(zxid)) this.#context.onListChanged()
+    if (this.#context.lists.onCommitted(zxid)) this.#context.onMembershipChanged()
     this.#reconnectIfTypeChanged()
   }
 
@@ -327,9 +332,9 @@ export class Following implements PeerRole {
     void this.#disk.run(work.finally(() => (this.#replacing = false)))
   }
 
-  async #saveLists(effect: SaveLists): Promise<void> {
+  async #saveMemberships(effect: SaveMemberships): Promise<void> {
     this.#cnxn?.pause()
-    await this.#disk.saveLists(effect)
+    await this.#disk.saveMemberships(effect)
     // Resume reading only for a DIFF. After TRUNC or SNAP, it resumes once the history is replaced.
     if (this.#core.state.phase === 'synchronizing') this.#cnxn?.resume()
   }
@@ -439,10 +444,10 @@ export class Following implements PeerRole {
       },
     })
     serving.serve(this.#proposer)
-    const { lists, onListChanged } = this.#context
-    const list = readQuorumText(this.#leaderList) ?? lists.own
+    const { lists, onMembershipChanged } = this.#context
+    const list = readQuorumText(this.#leaderMembership) ?? lists.own
     const { sid: leader } = this.#leader
-    if (lists.onLeaderServes(list, { epoch, zxid: committedZxid, leader })) onListChanged()
+    if (lists.onLeaderServes(list, { epoch, zxid: committedZxid, leader })) onMembershipChanged()
     this.#reconnectIfTypeChanged()
   }
 

@@ -26,9 +26,9 @@ import type { LearnerState } from '../core/zab/leader-state.ts'
 import { Leader } from '../core/zab/leader.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import type { Ensemble } from '../core/membership/reconfiguration.ts'
-import { jointLists } from '../core/membership/served-lists.ts'
+import { jointMemberships } from '../core/membership/served-lists.ts'
 import { counterOf, epochOf, NO_ZXID, zxidOf } from '../core/tree/zxid.ts'
-import { limitsOf } from './peer-context.ts'
+import { computeLimitsMs } from './peer-context.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
 import { RoleDisk } from './role-disk.ts'
 import { synchronizeLearner } from './synchronize-learner.ts'
@@ -48,7 +48,7 @@ const QUEUED_BYTES_MAX = 256 * 1024 * 1024
 const UNIDENTIFIED_MAX = 64
 /** For the ACK latency metric, the creation times of this many recent proposals are kept. */
 const TIMED_PROPOSALS_MAX = 4096
-const LIST_OF_OTHER_DATA =
+const MEMBERSHIP_OF_OTHER_DATA =
   'the list of servers has a newer version than the data, so reconfig is refused. On every server, ' +
   'remove the version from the name of the file that dynamicConfigFile names, and restart the server'
 
@@ -60,7 +60,7 @@ export class Leading implements PeerRole {
   /** The quorum configuration that elected this leader. */
   readonly #list: QuorumVerifier
   /** True if the leader's txns were written under another quorum configuration than its own. */
-  readonly #changesList: boolean
+  readonly #changesMembership: boolean
   readonly #onEnd: (reason: string) => void
   readonly #learners = new Map<number, Learner>()
   readonly #disk: RoleDisk
@@ -72,17 +72,17 @@ export class Leading implements PeerRole {
   constructor(context: PeerContext, begin: RoleBegin, onEnd: (reason: string) => void) {
     this.#context = context
     const verifier = (this.#list = context.lists.current)
-    this.#changesList = jointLists(verifier, begin.historyLists).length > 1
+    this.#changesMembership = jointMemberships(verifier, begin.historyMemberships).length > 1
     this.#onEnd = onEnd
     const { quorum, config, runtime } = context
     const options = {
       sid: quorum.myId,
       verifier,
-      historyLists: begin.historyLists,
+      historyMemberships: begin.historyMemberships,
       foundedAtMs: foundedAtMs(context, begin.history),
       reconfigEnabled: config.reconfigEnabled,
       tickMs: config.tickTimeMs,
-      ...limitsOf(context),
+      ...computeLimitsMs(context),
     }
     this.#core = Leader.begin(options, begin.history, runtime.clock.now())
     this.#run = new CoreRunner({
@@ -151,7 +151,7 @@ export class Leading implements PeerRole {
    */
   get #isBehindWithFullDisk(): boolean {
     const { fullDisk, log, serving } = this.#context
-    const { syncLimitMs } = limitsOf(this.#context)
+    const { syncLimitMs } = computeLimitsMs(this.#context)
     const isCommittedElsewhere = serving.tree.lastProcessedZxid > log.store.syncedZxid
     return fullDisk.waitingMs > syncLimitMs && isCommittedElsewhere
   }
@@ -288,8 +288,8 @@ export class Leading implements PeerRole {
         return this.#onLearnerPacket(effect.learner, effect.packet)
       case 'saveEpoch':
         return void this.#disk.saveEpoch(effect)
-      case 'saveLists':
-        return void this.#disk.saveLists(effect)
+      case 'saveMemberships':
+        return void this.#disk.saveMemberships(effect)
       case 'synchronize':
         return this.#synchronize(effect)
       case 'serve':
@@ -322,7 +322,7 @@ export class Leading implements PeerRole {
 
   /** Applies the rest of the history, which is now committed, and starts to accept requests. */
   #serve(epoch: number): void {
-    const { config, log, logger, serving, lists, onListChanged } = this.#context
+    const { config, log, logger, serving, lists, onMembershipChanged } = this.#context
     for (const { header, txn } of log.deliverUpTo(log.lastLoggedZxid)) serving.deliver(header, txn)
     this.#proposer = serving.makeProposer(zxidOf(epoch, 0), {
       name: 'leader',
@@ -332,10 +332,10 @@ export class Leading implements PeerRole {
       onZxidsUsedUp: () => this.#onEnd('the epoch has no zxid left'),
     })
     serving.serve(this.#proposer)
-    if (lists.onLeaderServes(this.#list, { epoch, zxid: log.lastLoggedZxid })) onListChanged()
-    if (this.#changesList) this.#proposer.proposeNoOp()
+    if (lists.onLeaderServes(this.#list, { epoch, zxid: log.lastLoggedZxid })) onMembershipChanged()
+    if (this.#changesMembership) this.#proposer.proposeNoOp()
     if (config.reconfigEnabled && epochOf(lists.own.version) > epoch) {
-      logger.warn({ dynamicConfigFile: config.dynamicConfigFile }, LIST_OF_OTHER_DATA)
+      logger.warn({ dynamicConfigFile: config.dynamicConfigFile }, MEMBERSHIP_OF_OTHER_DATA)
     }
   }
 
@@ -357,7 +357,7 @@ export class Leading implements PeerRole {
   }
 
   #onCommitted(zxid: number): void {
-    if (this.#context.lists.onCommitted(zxid)) this.#context.onListChanged()
+    if (this.#context.lists.onCommitted(zxid)) this.#context.onMembershipChanged()
   }
 
   #propose(request: Request): void {

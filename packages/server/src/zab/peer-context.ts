@@ -4,7 +4,7 @@ import type { ServerConfig } from '../config/config.ts'
 import type { EpochFiles } from '../storage/epoch-file.ts'
 import type { FoundingFile } from '../storage/founding-file.ts'
 import type { FullDisk } from '../storage/full-disk.ts'
-import type { ServedListsFile } from '../membership/served-lists-file.ts'
+import type { ServedMembershipsFile } from '../membership/served-lists-file.ts'
 import type { PeerWarnings } from '../election/peer-warnings.ts'
 import type { QuorumConfig } from '../config/quorum-config.ts'
 import type { QuorumAuth } from '../quorum-auth/quorum-auth.ts'
@@ -15,9 +15,9 @@ import type { DataTree } from '../core/tree/data-tree.ts'
 import type { History } from '../core/zab/inputs-and-effects.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
 import { readQuorumText } from '../core/membership/quorum-text.ts'
-import { INITIAL_VERSION, reportedList } from '../core/membership/reconfiguration.ts'
+import { INITIAL_VERSION, reportedMembership } from '../core/membership/reconfiguration.ts'
 import type { ReplicatedLog } from '../storage/replicated-log.ts'
-import type { ServerLists } from '../core/membership/server-lists.ts'
+import type { MembershipTracker } from '../core/membership/server-lists.ts'
 import type { TreeComparison } from './tree-comparison.ts'
 
 export interface PeerContext {
@@ -33,11 +33,11 @@ export interface PeerContext {
   readonly log: ReplicatedLog
   readonly fullDisk: FullDisk
   readonly epochs: EpochFiles
-  readonly served: ServedListsFile
+  readonly served: ServedMembershipsFile
   readonly founding: FoundingFile
-  readonly lists: ServerLists
+  readonly lists: MembershipTracker
   /** Called after this server has adopted another quorum configuration. */
-  readonly onListChanged: () => void
+  readonly onMembershipChanged: () => void
   readonly serving: ZooKeeperServer
   readonly comparison: TreeComparison
   readonly ownHistory: OwnHistory
@@ -66,7 +66,7 @@ export interface OwnHistory {
 export interface RoleBegin {
   readonly history: History
   /** The quorum configurations under which this server's txns were written. */
-  readonly historyLists: readonly QuorumVerifier[]
+  readonly historyMemberships: readonly QuorumVerifier[]
   /** True if neither this server nor the quorum that elected the leader has any data. */
   readonly founding: boolean
   /** The learner asks for a snapshot if the leader still has this epoch (see `founding.ts`). */
@@ -98,13 +98,13 @@ export function initConfig(
   // The initial configuration comes from no `reconfig`, so it is skipped.
   if (readQuorumText(stored)?.version !== INITIAL_VERSION) lists.onLogged(data)
   lists.recount({ lastLoggedZxid: lastZxid, currentEpoch: epochs.current })
-  const { text, version } = reportedList(lists.current, config)
+  const { text, version } = reportedMembership(lists.current, config)
   if (stored === text) return
   tree.initConfig(text, version, runtime.clock.wallTime())
 }
 
 /** Returns `initLimit` and `syncLimit` in ms. `baton.server.syncLimitMs` overrides the latter. */
-export function limitsOf({ config, quorum }: PeerContext): {
+export function computeLimitsMs({ config, quorum }: PeerContext): {
   readonly initLimitMs: number
   readonly syncLimitMs: number
 } {

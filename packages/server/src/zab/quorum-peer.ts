@@ -51,7 +51,7 @@ import { Following } from './following.ts'
 import { Leading } from './leading.ts'
 import type { Advice } from '../core/membership/list-advice.ts'
 import type { PeerContext, PeerRole, RoleBegin } from './peer-context.ts'
-import type { ServerLists } from '../core/membership/server-lists.ts'
+import type { MembershipTracker } from '../core/membership/server-lists.ts'
 
 export interface QuorumPeerOptions {
   readonly context: PeerContext
@@ -73,7 +73,7 @@ export class QuorumPeer {
   readonly #context: PeerContext
   readonly #election: FastLeaderElection
   readonly #run: CoreRunner<ElectionInput, ElectionEffect>
-  readonly #lists: ServerLists
+  readonly #lists: MembershipTracker
   readonly #manager: QuorumCnxnManager
   readonly #earlyLearners = new Set<Connection>()
   readonly #abstaining = new Set<number>()
@@ -127,7 +127,8 @@ export class QuorumPeer {
         if (abstains) this.#abstaining.add(from)
         else this.#abstaining.delete(from)
         const isSettled = message.state !== 'looking' && this.#role === undefined
-        if (isSettled && this.#lists.adoptFrom(from, message.config)) this.#context.onListChanged()
+        if (isSettled && this.#lists.adoptFrom(from, message.config))
+          this.#context.onMembershipChanged()
         const heard = { isLooking: message.state === 'looking', hasHistory: hasHistory(message) }
         this.#lists.onNotification(from, { ...message, ...heard })
         this.#hasHeardOfHistory ||= heard.hasHistory
@@ -143,35 +144,35 @@ export class QuorumPeer {
     const { quorum } = this.#context
     return new FastLeaderElection({
       sid: quorum.myId,
-      ...this.#countedLists(),
+      ...this.#countedMemberships(),
       finalizeWaitMs: quorum.finalizeWaitMs,
       minNotificationIntervalMs: quorum.minNotificationIntervalMs,
       maxNotificationIntervalMs: quorum.maxNotificationIntervalMs,
     })
   }
 
-  #countedLists(): Parameters<FastLeaderElection['count']>[0] {
-    const { all: verifier, historyLists, own } = this.#lists
+  #countedMemberships(): Parameters<FastLeaderElection['count']>[0] {
+    const { all: verifier, historyMemberships, own } = this.#lists
     const observer = !verifier.voters.has(this.#context.quorum.myId)
     const lendsVote = this.#lists.lendsVote && !this.#context.epochs.blank
     // Send only the committed configuration, because other servers adopt the one that they receive.
-    return { verifier, historyLists, observer, lendsVote, configText: own.text }
+    return { verifier, historyMemberships, observer, lendsVote, configText: own.text }
   }
 
   /** Recomputes the configurations in which a quorum is needed, and passes them to the election. */
-  #countLists(): void {
+  #countMemberships(): void {
     const { epochs, log } = this.#context
     this.#lists.recount({ lastLoggedZxid: log.lastLoggedZxid, currentEpoch: epochs.current })
-    this.#election.count(this.#countedLists())
+    this.#election.count(this.#countedMemberships())
     this.#manager.setPeers(electionAddresses(this.#lists.all))
   }
 
   /** Called after this server has adopted another quorum configuration. */
-  onListChanged(): void {
+  onMembershipChanged(): void {
     const { logger } = this.#context
     const { own } = this.#lists
     logger.info({ servers: own.text }, 'the list of servers was changed by reconfig')
-    this.#countLists()
+    this.#countMemberships()
     this.#manager.connectAll()
     if (this.#role === undefined) this.#startElection()
   }
@@ -205,7 +206,7 @@ export class QuorumPeer {
   }
 
   /** Returns advice for the operator if the servers' configurations differ. */
-  listAdvice(): Advice | undefined {
+  membershipAdvice(): Advice | undefined {
     return this.#lists.advice(this.#leader)
   }
 
@@ -249,7 +250,7 @@ export class QuorumPeer {
     // Forget which servers abstained, because they may have received data since. Those that still
     // abstain will say so again.
     this.#abstaining.clear()
-    this.#countLists()
+    this.#countMemberships()
     const own = this.#ownVote()
     const fields = { lastLoggedZxid: formatZxid(own.zxid), currentEpoch: own.peerEpoch }
     logger.info(fields, 'looking')
@@ -328,8 +329,14 @@ export class QuorumPeer {
     const delayMs = this.#reconnectDelayMs(vote.leader)
     const snapshotRequestEpoch =
       this.#snapshotRequest?.leader === vote.leader ? this.#snapshotRequest.epoch : undefined
-    const { historyLists } = this.#lists
-    const begin: RoleBegin = { history, historyLists, founding, delayMs, snapshotRequestEpoch }
+    const { historyMemberships } = this.#lists
+    const begin: RoleBegin = {
+      history,
+      historyMemberships,
+      founding,
+      delayMs,
+      snapshotRequestEpoch,
+    }
     logger.info({ state, leader: vote.leader, founding }, 'elected')
     if (state === 'leading') {
       const role = new Leading(this.#context, begin, reason => this.#endRole(reason, role))
@@ -347,7 +354,7 @@ export class QuorumPeer {
     const leader = this.#lists.all.servers.get(vote.leader)
     if (leader === undefined)
       throw new Error(`server ${vote.leader} was elected, but is not in the quorum configuration`)
-    const list = this.#lists.listOf(vote.leader)
+    const list = this.#lists.membershipOf(vote.leader)
     const mayHaveMoved = config.reconfigEnabled && list.version !== this.#lists.all.version
     const address = mayHaveMoved ? quorumAddressBy(list, leader) : leader.quorumAddress
     const role = new Following(

@@ -4,7 +4,7 @@
  * If the disk is full, the role ends at once, so that the other servers do not wait for this one.
  * The next election begins only after the epochs and configurations have been written.
  */
-import type { DiskCompletion, SaveEpoch, SaveLists } from '../core/zab/inputs-and-effects.ts'
+import type { DiskCompletion, SaveEpoch, SaveMemberships } from '../core/zab/inputs-and-effects.ts'
 import { isDiskFull } from '../storage/full-disk.ts'
 import type { PeerContext } from './peer-context.ts'
 
@@ -55,9 +55,9 @@ export class RoleDisk {
   }
 
   /** Saves the leader's quorum configurations, and the time at which its ensemble was formed. */
-  saveLists({ epoch, lists, foundedAtMs }: SaveLists): Promise<void> {
+  saveMemberships({ epoch, lists, foundedAtMs }: SaveMemberships): Promise<void> {
     const { served, founding } = this.#context
-    return this.#save({ kind: 'listsSaved' }, async () => {
+    return this.#save({ kind: 'membershipsSaved' }, async () => {
       await founding.save(foundedAtMs)
       await served.save({ epoch, lists })
     })

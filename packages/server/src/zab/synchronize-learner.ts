@@ -8,7 +8,7 @@ import { formatAddress } from '@baton/runtime'
 import type { LearnerCnxn } from './learner-cnxn.ts'
 import { writeSnapshotStream } from '../storage/snapshot-stream.ts'
 import type { QuorumVerifier } from '../core/membership/quorum-verifier.ts'
-import { formatLists } from '../core/membership/served-lists.ts'
+import { formatMemberships } from '../core/membership/served-lists.ts'
 import { needsLog, planSync, type SyncPlan, type SyncView } from '../core/zab/learner-sync.ts'
 import { formatZxid } from '../core/tree/zxid.ts'
 import type { PeerContext } from './peer-context.ts'
@@ -32,7 +32,7 @@ const NO_DATA = null
 
 export function synchronizeLearner(context: PeerContext, learner: Synchronized): void {
   const { cnxn, peerZxid, peerBaseZxid, upToZxid } = learner
-  const lists = Buffer.from(formatLists(learner.lists))
+  const lists = Buffer.from(formatMemberships(learner.lists))
   const { log, quorum } = context
   const view: SyncView = {
     upToZxid,

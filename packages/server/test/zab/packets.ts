@@ -51,18 +51,19 @@ export function words(effects: readonly (LeaderEffect | FollowerEffect)[]): stri
       const to = 'to' in effect ? `${effect.to.join(',')} ` : ''
       return `send ${to}${names.get(effect.packet.type)} ${short(effect.packet.zxid)}`
     }
-    if (effect.kind === 'saveLists') return `saveLists ${effect.epoch} ${votersOf(effect.lists)}`
+    if (effect.kind === 'saveMemberships')
+      return `saveMemberships ${effect.epoch} ${formatVoterSets(effect.lists)}`
     const several = 'lists' in effect && effect.lists.length > 1
     return Object.entries(effect)
       .filter(([key]) => key !== 'data' && key !== 'packet' && key !== 'lists')
       .map(([key, value]) => (/zxid/i.test(key) ? short(value as number) : String(value)))
-      .concat(several ? [votersOf(effect.lists)] : [])
+      .concat(several ? [formatVoterSets(effect.lists)] : [])
       .join(' ')
   })
 }
 
 /** Formats the voters of each configuration, such as `123 and 12345`. */
-function votersOf(lists: readonly QuorumVerifier[]): string {
+function formatVoterSets(lists: readonly QuorumVerifier[]): string {
   return lists.map(({ voters }) => [...voters].join('')).join(' and ')
 }
 

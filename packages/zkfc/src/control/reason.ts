@@ -6,7 +6,7 @@ const CLI = 'CLI'
 const BEGIN = `${CLI}: `
 const REASON_CHARS_MAX = 200
 
-export function contextOf(reason = ''): string {
+export function formatCallerContext(reason = ''): string {
   const text = reason.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
   return text === '' ? CLI : BEGIN + text.slice(0, REASON_CHARS_MAX)
 }

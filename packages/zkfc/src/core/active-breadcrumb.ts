@@ -85,14 +85,29 @@ function addressesToFence(
  * `unfenced` is only for the breadcrumb: it lists other NameNodes that may still be active.
  */
 export function znodeData(node: NodeRef, unfenced: readonly NodeRef[] = []): Uint8Array {
-  return encodeActiveNodeInfo({ ...infoOf(node), unfenced: unfenced.map(infoOf) })
+  return encodeActiveNodeInfo({
+    ...toActiveNodeInfo(node),
+    unfenced: unfenced.map(toActiveNodeInfo),
+  })
 }
 
-function infoOf({ host, nameserviceId, namenodeId, port, zkfcPort }: NodeRef): ActiveNodeInfo {
+function toActiveNodeInfo({
+  host,
+  nameserviceId,
+  namenodeId,
+  port,
+  zkfcPort,
+}: NodeRef): ActiveNodeInfo {
   return { nameserviceId, namenodeId, hostname: host, port, zkfcPort }
 }
 
-function nodeOf({ hostname, nameserviceId, namenodeId, port, zkfcPort }: ActiveNodeInfo): NodeRef {
+function toNodeRef({
+  hostname,
+  nameserviceId,
+  namenodeId,
+  port,
+  zkfcPort,
+}: ActiveNodeInfo): NodeRef {
   return { nameserviceId, namenodeId, host: hostname, port, zkfcPort }
 }
 
@@ -106,7 +121,7 @@ export function decodeBreadcrumb(data: Uint8Array): NodeRef | string {
 export function namedIn(data: Uint8Array): readonly [NodeRef, ...NodeRef[]] | string {
   try {
     const info = decodeActiveNodeInfo(data)
-    return [nodeOf(info), ...(info.unfenced ?? []).map(nodeOf)]
+    return [toNodeRef(info), ...(info.unfenced ?? []).map(toNodeRef)]
   } catch (error) {
     if (error instanceof ProtocolError) return error.message
     throw error

@@ -60,13 +60,13 @@ export class BreadcrumbReaders {
     const answers = this.inquiry.onCalled(input)
     if (answers === undefined) return
     const before = JSON.stringify(s.found)
-    s.found = answers.flatMap(answer => this.#readerOf(answer))
+    s.found = answers.flatMap(answer => this.#toReaders(answer))
     if (s.found.length === 0 || JSON.stringify(s.found) === before) return
     const names = s.names.map(({ namenodeId }) => namenodeId)
     this.#context.event({ kind: 'breadcrumbMisread', names, readers: s.found })
   }
 
-  #readerOf({ node, outcome }: StateAnswer): readonly BreadcrumbReader[] {
+  #toReaders({ node, outcome }: StateAnswer): readonly BreadcrumbReader[] {
     if (outcome.ok) return []
     const [, ...unfenced] = this.state.names
     const misses = unfenced

@@ -157,7 +157,7 @@ export class Pauses {
     for (const pause of holding) {
       const known = before.find(other => other.namenodeId === pause.namenodeId)
       if (known?.untilMs === pause.untilMs && known.reason === pause.reason) continue
-      this.#context.event({ kind: 'paused', pause: pauseOf(pause) })
+      this.#context.event({ kind: 'paused', pause: toPause(pause) })
     }
     for (const { namenodeId } of before) {
       if (holding.some(pause => pause.namenodeId === namenodeId)) continue
@@ -174,7 +174,7 @@ function isCovered(pauses: readonly PauseRecord[], by: readonly PauseRecord[]): 
 }
 
 /** Returns the fields of a record that events and reports show. */
-export function pauseOf({ namenodeId, reason, owner, sinceMs, untilMs }: PauseRecord): Pause {
+export function toPause({ namenodeId, reason, owner, sinceMs, untilMs }: PauseRecord): Pause {
   const scope = namenodeId === undefined ? {} : { namenodeId }
   return { ...scope, reason, owner, sinceMs, untilMs }
 }

@@ -303,7 +303,7 @@ export class RoleKeeper implements SessionUser {
     if (!this.#isFailoverOurs) return elector.keepLock()
     if (others.length === 0) return elector.lend(activation)
     this.#fail(
-      `${HELD_BY_PAUSE}: ${idsOf(others)} may still be active, and fencing is not allowed during a pause`,
+      `${HELD_BY_PAUSE}: ${formatNameNodeIds(others)} may still be active, and fencing is not allowed during a pause`,
     )
   }
 
@@ -315,7 +315,7 @@ export class RoleKeeper implements SessionUser {
     }
     this.state.isFailoverOpen = false
     if (others.length > 0) {
-      const text = `${idsOf(others)} may be active, too: the next failover, or the end of the pause, fences it`
+      const text = `${formatNameNodeIds(others)} may be active, too: the next failover, or the end of the pause, fences it`
       context.event({ kind: 'decision', text })
     }
     nameNode.expect('active')
@@ -372,6 +372,6 @@ export class RoleKeeper implements SessionUser {
   }
 }
 
-function idsOf(nodes: readonly NodeRef[]): string {
+function formatNameNodeIds(nodes: readonly NodeRef[]): string {
   return nodes.map(({ namenodeId }) => namenodeId).join(', ')
 }

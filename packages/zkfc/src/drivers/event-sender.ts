@@ -62,7 +62,7 @@ export class EventSender {
     const { nameserviceId, namenodeId } = this.#identity
     const at = this.#runtime.clock.wallTime()
     const event: ControllerEvent = { at, nameserviceId, namenodeId, ...details }
-    this.#logger[levelOf(event)]({ event }, describeEvent(event))
+    this.#logger[logLevelOf(event)]({ event }, describeEvent(event))
     notifyAll(this.#listeners, event, error => {
       const text = messageOf(error)
       this.#logger.error({ kind: event.kind, error: text }, 'an event listener threw')
@@ -70,7 +70,7 @@ export class EventSender {
   }
 }
 
-function levelOf(event: ControllerEvent): Level {
+function logLevelOf(event: ControllerEvent): Level {
   if ('ok' in event && event.ok === false) return 'warn'
   if (event.kind === 'fencingRehearsed' && event.outcome === 'failed') return 'warn'
   if (event.kind === 'activationEnded' && event.outcome !== 'active') return 'error'

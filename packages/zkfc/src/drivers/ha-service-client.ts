@@ -49,7 +49,7 @@ export class HaServiceClient {
       (error: unknown) => {
         if (this.#connecting !== connecting) return
         const how = connectHow(error)
-        this.#step({ kind: 'healthConnectFailed', id, how, text: textOf(error) })
+        this.#step({ kind: 'healthConnectFailed', id, how, text: describeError(error) })
       },
     )
   }
@@ -114,7 +114,7 @@ export class HaServiceClient {
     if (error instanceof IpcError && ENDED.has(error.code)) return
     const unhealthy = error instanceof RemoteException && error.className === HEALTH_CHECK_FAILED
     const how = unhealthy ? 'unhealthy' : 'error'
-    this.#step({ kind: 'healthCallFailed', id, how, text: textOf(error) })
+    this.#step({ kind: 'healthCallFailed', id, how, text: describeError(error) })
   }
 
   closeHealth(): void {
@@ -183,7 +183,7 @@ export class HaServiceClient {
   }
 
   #finish(id: number, done: Promise<CallOutcome>): void {
-    void done.catch(outcomeOf).then(outcome => this.#step({ kind: 'called', id, outcome }))
+    void done.catch(classifyCallError).then(outcome => this.#step({ kind: 'called', id, outcome }))
   }
 }
 
@@ -197,7 +197,7 @@ const NOT_SENT: ReadonlySet<string> = new Set([
 ])
 
 /** Returns a NameNode's status, or undefined after an error or after `limitMs`. */
-export function statusOf(
+export function fetchServiceStatus(
   ipc: IpcClient,
   address: Address,
   limitMs: number,
@@ -219,8 +219,8 @@ function unlessOfPeer(error: unknown): undefined {
 }
 
 /** Classifies a failed call by what the server may have done. Rethrows programming errors. */
-export function outcomeOf(error: unknown): CallOutcome {
-  const text = textOf(error)
+export function classifyCallError(error: unknown): CallOutcome {
+  const text = describeError(error)
   if (!(error instanceof IpcError)) return { ok: false, how: 'remote', text }
   const how =
     error.code === 'refused' ? 'refused' : NOT_SENT.has(error.code) ? 'notConnected' : 'noAnswer'
@@ -247,7 +247,7 @@ function endHow(cause: CloseCause): 'end' | 'reset' | 'other' {
   return cause.kind === 'local' ? 'other' : cause.kind
 }
 
-function textOf(error: unknown): string {
+function describeError(error: unknown): string {
   if (error instanceof RemoteException) return `${error.className}: ${error.shortMessage}`
   if (error instanceof IpcError) return error.message
   throw error

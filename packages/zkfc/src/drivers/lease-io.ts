@@ -15,7 +15,7 @@ import type {
 } from '../core/lease-messages.ts'
 import type { LeaseReport } from '../report.ts'
 import type { EventSender } from './event-sender.ts'
-import { outcomeOf } from './ha-service-client.ts'
+import { classifyCallError } from './ha-service-client.ts'
 import { LeaseFile } from './lease-file.ts'
 import type { LeaseOffer, LeaseZnode } from './lease-znode.ts'
 import type { LocalProcesses } from './local-processes.ts'
@@ -308,7 +308,7 @@ export class LeaseIo {
     const limits = { rpcTimeoutMs, connectTimeoutMs: leaseMs / 2 }
     const outcome = await ipc
       .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
-      .then(({ state }) => ({ ok: true, state }) as const, outcomeOf)
+      .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
     if (!outcome.ok) return 'unknown'
     return outcome.state === 'active' ? 'active' : 'inactive'
   }

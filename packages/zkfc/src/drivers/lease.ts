@@ -53,7 +53,7 @@ export function createLease(surroundings: LeaseSurroundings): Lease {
   const fence = new LeaseFence({
     clock: runtime.clock,
     readLease: id => znode.read(id),
-    namespace: () => namespaceOf(targets.local, ipc),
+    namespace: () => fetchNamespace(targets.local, ipc),
     quorumName: quorum.name,
     raise: (namespace, signal) =>
       quorum.raise(ipc, namespace, {
@@ -70,7 +70,7 @@ const OWN_NAMENODE_MS_MAX = 5000
 /**
  * Returns the namespace of our NameNode, or a message saying why that NameNode cannot take over.
  */
-async function namespaceOf(
+async function fetchNamespace(
   { address }: HaServiceTarget,
   ipc: IpcClient,
 ): Promise<NamespaceInfo | string> {

@@ -5,7 +5,7 @@ import type { Runtime } from '@baton/runtime'
 import { decodeJson, encodeJson } from '../stored-json.ts'
 import type { Pause, PauseRecord } from '../control/pause-requests.ts'
 import type { InputBody } from '../core/inputs-and-effects.ts'
-import { mergeRecords, pauseOf, sameRecords } from '../core/pauses.ts'
+import { mergeRecords, toPause, sameRecords } from '../core/pauses.ts'
 import { replaceExclusively } from './session-store.ts'
 
 /*
@@ -170,7 +170,7 @@ export const PAUSES_ZNODE = 'BatonPauses'
 
 /** Decodes the data of the pause znode and returns the pauses in effect at `nowMs`. */
 export function pausesHolding(data: Uint8Array, nowMs: number): readonly Pause[] {
-  return (decodePauses(data) ?? []).filter(({ untilMs }) => untilMs > nowMs).map(pauseOf)
+  return (decodePauses(data) ?? []).filter(({ untilMs }) => untilMs > nowMs).map(toPause)
 }
 
 /** Returns undefined if the data is not a list of pauses. */

@@ -7,7 +7,7 @@ import type { CallOutcome, Effect, InputBody } from '../core/inputs-and-effects.
 import { addressOf } from '../ha-service-target.ts'
 import type { HaServiceTarget } from '../ha-service-target.ts'
 import type { ControllerReport } from '../report.ts'
-import { isReadyStandby, outcomeOf, statusOf } from './ha-service-client.ts'
+import { isReadyStandby, classifyCallError, fetchServiceStatus } from './ha-service-client.ts'
 
 const READY_LIMIT_MS = 1000
 
@@ -36,7 +36,7 @@ export class RemoteNodes {
     const control = new ControlClient(this.#ipc, { ...this.#limits(limitMs), callerContext })
     this.#callController(id, namenodeId, async address => {
       const answer = await control.cedeActive(address, { millisToCede: periodMs })
-      return answer.kind === 'told' ? { ok: true } : outcomeOf(answer.error)
+      return answer.kind === 'told' ? { ok: true } : classifyCallError(answer.error)
     })
   }
 
@@ -45,7 +45,7 @@ export class RemoteNodes {
     const address = addressOf(node, this.#targets)
     const outcome = this.#ipc
       .call(address, HAServiceProtocol.getServiceStatus, {}, this.#limits(limitMs))
-      .then(({ state }) => ({ ok: true, state }) as const, outcomeOf)
+      .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
     this.#report(id, outcome)
   }
 
@@ -73,7 +73,7 @@ export class RemoteNodes {
   async #isReady({ address, zkfcAddress }: HaServiceTarget): Promise<boolean> {
     const control = new ControlClient(this.#ipc, this.#limits(READY_LIMIT_MS))
     const [status, controller] = await Promise.all([
-      statusOf(this.#ipc, address, READY_LIMIT_MS),
+      fetchServiceStatus(this.#ipc, address, READY_LIMIT_MS),
       control.getControllerStatus(zkfcAddress),
     ])
     if (!isReadyStandby(status) || controller.kind === 'silent') return false
@@ -126,6 +126,6 @@ function whoseController(answer: ControllerAnswer<unknown>): CallOutcome {
     case 'refused':
       return { ok: false, how: 'noAnswer', text: answer.why }
     case 'silent':
-      return outcomeOf(answer.error)
+      return classifyCallError(answer.error)
   }
 }

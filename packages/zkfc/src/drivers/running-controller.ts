@@ -4,7 +4,7 @@ import { needsBreadcrumb } from '../core/held-role.ts'
 import type { Effect, Input, InputBody } from '../core/inputs-and-effects.ts'
 import { ZkFailoverController } from '../core/zk-failover-controller.ts'
 import { carryOut } from './effects.ts'
-import { settingsOf, zooKeeperUnreachable } from './start-checks.ts'
+import { buildFailoverSettings, zooKeeperUnreachable } from './start-checks.ts'
 import { createParts } from './zkfc-parts.ts'
 import type { CoreOwner, StartedWith, ZkfcOptions, ZkfcParts } from './zkfc-parts.ts'
 
@@ -27,7 +27,7 @@ export class RunningController implements CoreOwner {
   ) {
     this.onFatal = onFatal
     this.onEnded = onEnded
-    this.core = new ZkFailoverController(settingsOf(start.config, start.targets))
+    this.core = new ZkFailoverController(buildFailoverSettings(start.config, start.targets))
     this.parts = createParts(options, start, this)
     this.#runner = new CoreRunner({
       core: this.core,

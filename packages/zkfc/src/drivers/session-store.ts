@@ -209,14 +209,14 @@ export class SessionStore {
 function isSameService(stored: string, own: string): boolean {
   const [, list = '', place] = SERVICE.exec(stored) ?? []
   const [, ownList = '', ownPlace] = SERVICE.exec(own) ?? []
-  const hosts = hostsOf(list)
-  return place === ownPlace && hostsOf(ownList).some(host => hosts.includes(host))
+  const hosts = parseHosts(list)
+  return place === ownPlace && parseHosts(ownList).some(host => hosts.includes(host))
 }
 
 /** Splits a quorum into the list of servers and the rest: the chroot and the parent znode. */
 const SERVICE = /^([^/]*)(.*)$/
 
-function hostsOf(list: string): readonly string[] {
+function parseHosts(list: string): readonly string[] {
   const hosts = list.split(',').map(server => server.trim().replace(/:\d+$/, '').toLowerCase())
   return hosts.filter(host => host !== '')
 }

@@ -163,7 +163,7 @@ const HADOOP_HEALTH_TIMEOUT_MS = 45_000
  */
 const PROOF_SHARE = 0.8
 
-export function settingsOf(config: ZkfcConfig, targets: Targets): FailoverSettings {
+export function buildFailoverSettings(config: ZkfcConfig, targets: Targets): FailoverSettings {
   const { local, others } = targets
   return {
     ...config,

@@ -36,7 +36,7 @@ export class WebPort {
   /** Starts listening in the background. A second call does nothing. */
   open(): void {
     const { address, answer } = this.#options
-    this.#server ??= startOf(this.#options)
+    this.#server ??= guardIfRequired(this.#options)
       .then(start => start(address, async target => answer(target)))
       .then(
         server => this.#onOpen(server),
@@ -64,7 +64,11 @@ export class WebPort {
 }
 
 /** Requires a Kerberos ticket if the NameNode's web port does, according to the same keys. */
-async function startOf({ runtime, startHttp, nameNode }: WebPortOptions): Promise<StartHttp> {
+async function guardIfRequired({
+  runtime,
+  startHttp,
+  nameNode,
+}: WebPortOptions): Promise<StartHttp> {
   const { conf } = nameNode
   if (!asksForWebTicket(conf)) return startHttp
   const hostName = await canonicalHostName(nameNodeIdentity(conf).host, runtime.network)

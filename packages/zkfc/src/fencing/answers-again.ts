@@ -2,7 +2,7 @@ import { HAServiceProtocol } from '@baton/hadoop'
 import type { IpcClient } from '@baton/hadoop'
 import { sleep } from '@baton/runtime'
 import type { Address, Clock } from '@baton/runtime'
-import { outcomeOf } from '../drivers/ha-service-client.ts'
+import { classifyCallError } from '../drivers/ha-service-client.ts'
 
 export interface AnswerWatch {
   readonly clock: Pick<Clock, 'now' | 'after'>
@@ -41,7 +41,7 @@ async function poll({
     if (signal.aborted) return false
     const outcome = await ipc
       .call(address, HAServiceProtocol.getServiceStatus, {}, limits)
-      .then(({ state }) => ({ ok: true, state }) as const, outcomeOf)
+      .then(({ state }) => ({ ok: true, state }) as const, classifyCallError)
     if (outcome.ok && (wasUnreachable || outcome.state !== 'active')) return true
   }
 }

@@ -93,7 +93,7 @@ describe('a rehearsal (dry run) of shell fencing', () => {
     fi
     ${FENCES}`
   const EXECS = new NodeExec()
-  const outcomeOf = async command => {
+  const rehearseCommand = async command => {
     const found = await rehearse({ [METHODS]: `shell(${command})` }, EXECS, process.env)
     return found[0]
   }
@@ -104,8 +104,11 @@ describe('a rehearsal (dry run) of shell fencing', () => {
 
   test('a script that uses BATON_FENCING_REHEARSAL is run, and its result is reported', async () => {
     const aware = script('aware.sh', AWARE)
-    expect(await outcomeOf(aware)).toMatchObject({ outcome: 'proven', text: 'looks at host1' })
-    expect(await outcomeOf(`${aware} 3`)).toMatchObject({
+    expect(await rehearseCommand(aware)).toMatchObject({
+      outcome: 'proven',
+      text: 'looks at host1',
+    })
+    expect(await rehearseCommand(`${aware} 3`)).toMatchObject({
       outcome: 'failed',
       text: 'looks at host1 (the command ended with exit code 3)',
     })
@@ -115,7 +118,7 @@ describe('a rehearsal (dry run) of shell fencing', () => {
     const quick = script('quick.sh', 'BATON_FENCING_LIMIT_SECONDS=25')
     const slow = script('slow.sh', 'BATON_FENCING_LIMIT_SECONDS=900')
     const commands = [quick, slow, script('own.sh', AWARE), `${quick}; sleep 60`]
-    const found = await Promise.all(commands.map(outcomeOf))
+    const found = await Promise.all(commands.map(rehearseCommand))
     expect(found.map(({ limitMs }) => limitMs)).toEqual([25_000, 300_000, 300_000, 300_000])
   })
 
@@ -137,19 +140,19 @@ describe('a rehearsal (dry run) of shell fencing', () => {
       `BATON_FENCING_REHEARSAL= ${aware}`,
     ]
     for (const command of commands) {
-      expect(await outcomeOf(command), command).toMatchObject({ outcome: 'partly' })
+      expect(await rehearseCommand(command), command).toMatchObject({ outcome: 'partly' })
     }
     expect(() => rmSync(join(directory, 'fenced'))).toThrow(/ENOENT/)
   })
 
   test('the dry run fails if the program is missing or not executable', async () => {
     const plain = script('plain.txt', '', 0o644)
-    expect(await outcomeOf(`${directory}/gone.sh nn1`)).toMatchObject({
+    expect(await rehearseCommand(`${directory}/gone.sh nn1`)).toMatchObject({
       outcome: 'failed',
       text: `${directory}/gone.sh does not exist`,
     })
     // A controller runs the second of two commands.
-    expect(await outcomeOf(`/bin/true, ${plain}; exit 0`)).toMatchObject({
+    expect(await rehearseCommand(`/bin/true, ${plain}; exit 0`)).toMatchObject({
       outcome: 'failed',
       text: `${plain} is not a file that this account may execute`,
     })

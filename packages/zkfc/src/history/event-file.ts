@@ -44,7 +44,7 @@ export class EventFile {
   #take(event: ControllerEvent): void {
     // The text of a thread dump is not stored, because it is long and is already in the log.
     const kept = event.kind === 'threadDump' ? { ...event, text: '' } : event
-    this.#queue.push(lineOf(kept))
+    this.#queue.push(formatEventLine(kept))
     this.#last = kept
     const excess = Math.max(0, this.#queue.length - QUEUE_LENGTH_MAX)
     this.#queue.splice(0, excess)
@@ -93,7 +93,7 @@ export class EventFile {
     if (this.#droppedCount === 0 || this.#last === undefined) return ''
     const { at, nameserviceId, namenodeId } = this.#last
     const count = this.#droppedCount
-    return lineOf({ at, nameserviceId, namenodeId, kind: 'eventsDropped', count })
+    return formatEventLine({ at, nameserviceId, namenodeId, kind: 'eventsDropped', count })
   }
 
   #worked(): void {
@@ -116,7 +116,7 @@ export class EventFile {
   }
 }
 
-function lineOf(event: ControllerEvent): string {
+function formatEventLine(event: ControllerEvent): string {
   return `${JSON.stringify(event)}\n`
 }
 
@@ -139,7 +139,7 @@ export async function readEventFiles(
   const found = names.filter(name => name.endsWith(ENDING) || name.endsWith(ENDING + OLDER))
   const texts = await Promise.all(found.map(name => readText(disk, `${directory}/${name}`)))
   const lines = new Set(texts.flatMap(text => text.split('\n')))
-  const events = [...lines].flatMap(line => eventOf(line) ?? [])
+  const events = [...lines].flatMap(line => parseEventLine(line) ?? [])
   return events.sort((a, b) => a.at - b.at)
 }
 
@@ -149,7 +149,7 @@ async function readText(disk: Pick<Disk, 'open'>, path: string): Promise<string>
 }
 
 /** Parses one line. Returns undefined if it is torn or is not an event. */
-export function eventOf(line: string): ControllerEvent | undefined {
+export function parseEventLine(line: string): ControllerEvent | undefined {
   const parsed = decodeJson<ControllerEvent>(line)
   const isEvent = typeof parsed?.at === 'number' && typeof parsed.kind === 'string'
   return isEvent ? (parsed as ControllerEvent) : undefined

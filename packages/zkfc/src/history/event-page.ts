@@ -1,7 +1,7 @@
 import { unlessMissing } from '@baton/runtime'
 import type { Disk, DiskFile } from '@baton/runtime'
 import type { ControllerEvent } from '../events.ts'
-import { eventOf, OLDER } from './event-file.ts'
+import { parseEventLine, OLDER } from './event-file.ts'
 
 /*
  * Reads the event file in pages for remote clients, so that a request costs one short read however
@@ -83,7 +83,7 @@ async function readFrom(parts: readonly Part[], request: EventsRequest): Promise
     const readBytes = end === 0 && bytes.length === PAGE_BYTES ? PAGE_BYTES : end
     const next = place.offset + readBytes
     return {
-      events: lines.flatMap(line => eventOf(line) ?? []).filter(({ at }) => at >= sinceMs),
+      events: lines.flatMap(line => parseEventLine(line) ?? []).filter(({ at }) => at >= sinceMs),
       next: `${part.id}:${next}`,
       hasMore: !isLast || (readBytes > 0 && next < part.size),
       hasGap,

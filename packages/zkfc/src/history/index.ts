@@ -1,7 +1,7 @@
 export { ControllerStory } from '../core/history/controller-story.ts'
 export * from '../core/history/describe-change.ts'
 export { mergeEvents } from '../core/history/merge-events.ts'
-export { EventFile, eventOf, readEventFiles } from './event-file.ts'
+export { EventFile, parseEventLine, readEventFiles } from './event-file.ts'
 export { readHeartbeats } from './heartbeat.ts'
 export type { HeartbeatRecord } from './heartbeat.ts'
 export type { EventsPage, EventsRequest } from './event-page.ts'

@@ -86,12 +86,12 @@ export function withZooKeeperLogin(
   kerberos: KerberosService | undefined,
   runtime: Pick<Runtime, 'logger'>,
 ): ZkfcConfig {
-  const begin = loginOf(config, kerberos)
+  const begin = chooseLogin(config, kerberos)
   if (begin === undefined) return config
   return { ...config, sasl: (server, own) => new PatientLogin(begin(server, own), runtime) }
 }
 
-function loginOf(
+function chooseLogin(
   config: ZkfcConfig,
   kerberos: KerberosService | undefined,
 ): BeginSaslLogin | undefined {
@@ -109,7 +109,7 @@ export async function keepTickets(
   kerberos: KerberosService | undefined,
   runtime: Pick<Runtime, 'clock' | 'network' | 'logger'>,
 ): Promise<Cancel> {
-  const login = loginOf(config, kerberos)?.kerberos
+  const login = chooseLogin(config, kerberos)?.kerberos
   const credential = login?.credential ?? 'ticketCache'
   if (login === undefined || credential === 'ticketCache') return () => {}
   const services: string[] = []

@@ -14,7 +14,7 @@ export async function openZooKeeperTls(
   // If `hadoop.zk.ssl.enabled` is set, it overrides the controller's own key.
   if (!(isOn(conf, ENABLED) ?? isOn(conf, ENABLED_HERE) ?? false)) return undefined
   const [keyStore, trustStore] = await Promise.all(
-    ['keystore', 'truststore'].map(kind => storeOf(conf, kind, runtime.disk)),
+    ['keystore', 'truststore'].map(kind => readStoreSettings(conf, kind, runtime.disk)),
   )
   if (trustStore === undefined) {
     throw conf.problem('hadoop.zk.ssl.truststore.location', `${ENABLED} needs this file`)
@@ -30,7 +30,7 @@ function isOn(conf: Configuration, key: string): boolean | undefined {
   throw conf.problem(key, 'expected true or false')
 }
 
-async function storeOf(
+async function readStoreSettings(
   conf: Configuration,
   kind: string,
   disk: Runtime['disk'],

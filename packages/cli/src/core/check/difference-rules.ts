@@ -2,7 +2,7 @@
 import { effectiveKey, isSecretKey } from '@baton/hadoop'
 import type { Files, Site } from './facts.ts'
 import type { Finding, Severity } from './findings.ts'
-import { filesOf, nameNodesOf, type NameNode } from './name-nodes.ts'
+import { findFilesThatSet, nameNodesOf, type NameNode } from './name-nodes.ts'
 
 interface Row {
   readonly key: string
@@ -148,12 +148,14 @@ const ROWS: readonly Row[] = [
 export function differences({ sites }: Files): readonly Finding[] {
   const known = sites.map(site => ({ site, nodes: nameNodesOf(site.conf) }))
   const withNodes = known.filter(({ nodes }) => nodes.length > 0)
-  const ids = new Map(withNodes.flatMap(({ nodes }) => nodes).map(node => [nameOf(node), node]))
+  const ids = new Map(
+    withNodes.flatMap(({ nodes }) => nodes).map(node => [formatNameNode(node), node]),
+  )
   return [
     ...differentNodes(withNodes),
     ...[...ids.values()].flatMap(node => {
       const views = withNodes.flatMap(({ site, nodes }): readonly View[] => {
-        const own = nodes.find(one => nameOf(one) === nameOf(node))
+        const own = nodes.find(one => formatNameNode(one) === formatNameNode(node))
         return own === undefined ? [] : [{ site, node: own }]
       })
       return ROWS.flatMap(row => differenceIn(row, views))
@@ -171,14 +173,14 @@ interface View {
   readonly node: NameNode
 }
 
-function nameOf({ nameserviceId, namenodeId }: NameNode): string {
+function formatNameNode({ nameserviceId, namenodeId }: NameNode): string {
   return `${nameserviceId}.${namenodeId}`
 }
 
 function differentNodes(known: readonly Known[]): readonly Finding[] {
   const values = known.map(({ site, nodes }) => {
-    const files = filesOf(site.conf, 'dfs.nameservices', ...nodes.map(keyOfList))
-    return { name: site.name, value: nodes.map(nameOf).sort().join(', '), files }
+    const files = findFilesThatSet(site.conf, 'dfs.nameservices', ...nodes.map(keyOfList))
+    return { name: site.name, value: nodes.map(formatNameNode).sort().join(', '), files }
   })
   if (new Set(values.map(({ value }) => value)).size < 2) return []
   return [
@@ -203,7 +205,7 @@ function differenceIn(row: Row, views: readonly View[]): readonly Finding[] {
     const { nameserviceId, namenodeId } = node
     const own = effectiveKey(site.conf, key, nameserviceId, namenodeId)
     const value = node.conf.getTrimmed(key) ?? ''
-    return { name: site.name, key: own, value, files: filesOf(site.conf, own), site }
+    return { name: site.name, key: own, value, files: findFilesThatSet(site.conf, own), site }
   })
   const normalized = values.map(({ value }) => (value === '' ? '' : plain(value)))
   if (new Set(normalized).size < 2) return []

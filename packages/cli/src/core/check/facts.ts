@@ -19,7 +19,7 @@ export interface Server {
   readonly config: ServerConfig
   readonly myId: number | undefined
   /** The membership that is in effect, if `reconfig` has changed it from the one in zoo.cfg. */
-  readonly changedList: QuorumVerifier | undefined
+  readonly changedMembership: QuorumVerifier | undefined
 }
 
 export interface Files {

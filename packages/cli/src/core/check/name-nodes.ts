@@ -37,12 +37,15 @@ export function isSet(conf: Configuration, key: string): boolean {
 }
 
 /** Returns the files that set these keys. Keys that are unset or have their default add nothing. */
-export function filesOf(conf: Configuration, ...keys: readonly string[]): readonly string[] {
+export function findFilesThatSet(
+  conf: Configuration,
+  ...keys: readonly string[]
+): readonly string[] {
   const found = keys.filter(key => isSet(conf, key)).map(key => conf.sourceOf(key))
   return [...new Set(found.map(source => source.replace(/, from .*$/, '')))]
 }
 
 /** Builds a finding about a key, with the files that set it. */
 export function about(conf: Configuration, key: string, why: string, remedy: string): Found {
-  return { key, files: filesOf(conf, key), why, remedy }
+  return { key, files: findFilesThatSet(conf, key), why, remedy }
 }

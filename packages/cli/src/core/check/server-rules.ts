@@ -7,7 +7,7 @@ import { configDifference, serverText } from '@baton/server'
 import type { QuorumVerifier } from '@baton/server'
 import type { Files, Server } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
-import { filesOf, nameNodesOf } from './name-nodes.ts'
+import { findFilesThatSet, nameNodesOf } from './name-nodes.ts'
 import { describeWeakness } from './site-rules.ts'
 
 export const SERVER_RULES: readonly Rule<Files>[] = [
@@ -49,13 +49,13 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     name: 'list-changed',
     severity: 'warning',
     find: ({ servers }) =>
-      members(servers).flatMap(({ config: { file, quorum }, changedList: list }) => {
+      members(servers).flatMap(({ config: { file, quorum }, changedMembership: list }) => {
         const own = quorum?.verifier
         if (list === undefined || own === undefined) return []
         if (configDifference(own.text, list.text) === undefined) return []
         const why =
-          `the list of servers was changed without a restart: it is now ${idsOf(list)}, and this file has ` +
-          `${idsOf(own)}. ZooKeeper's own server would start with the list in this file`
+          `the list of servers was changed without a restart: it is now ${formatServerIds(list)}, and this file has ` +
+          `${formatServerIds(own)}. ZooKeeper's own server would start with the list in this file`
         const lines = [...list.servers.values()].map(one => `server.${one.sid}=${serverText(one)}`)
         return [{ key: 'server.N', files: [file], why, remedy: `write ${lines.join(', ')}` }]
       }),
@@ -135,7 +135,7 @@ export const SERVER_RULES: readonly Rule<Files>[] = [
     severity: 'error',
     find: files =>
       quorums(files).flatMap(({ found, all }) => {
-        const known = new Set(members(files.servers).flatMap(hostsOf))
+        const known = new Set(members(files.servers).flatMap(listEnsembleHosts))
         const unlisted = all.filter(({ host }) => !known.has(host.toLowerCase()))
         if (known.size === 0 || unlisted.length === 0) return []
         const list = unlisted.map(formatAddress).join(', ')
@@ -220,7 +220,7 @@ function members(servers: readonly Server[]): readonly Server[] {
   return servers.filter(({ config }) => config.quorum !== undefined)
 }
 
-function hostsOf({ config }: Server): readonly string[] {
+function listEnsembleHosts({ config }: Server): readonly string[] {
   const all = [...(config.quorum?.verifier.servers.values() ?? [])]
   return all
     .flatMap(({ quorumAddress, clientAddress }) => [quorumAddress, clientAddress ?? quorumAddress])
@@ -243,7 +243,7 @@ function quorums({ sites }: Files): readonly Quorum[] {
     if (value === '') return []
     try {
       const all = parseConnectString(value).servers
-      return [{ found: { key: QUORUM, files: filesOf(conf, QUORUM) }, all }]
+      return [{ found: { key: QUORUM, files: findFilesThatSet(conf, QUORUM) }, all }]
     } catch (error) {
       // The site rules already report the invalid value.
       if (error instanceof RangeError) return []
@@ -256,11 +256,11 @@ function sessions({ sites }: Files): readonly { readonly found: Place; readonly 
   return sites.flatMap(({ conf }) => {
     const own = nameNodesOf(conf)[0]?.conf
     if (own === undefined) return []
-    const found = { key: SESSION.key, files: filesOf(conf, SESSION.key) }
+    const found = { key: SESSION.key, files: findFilesThatSet(conf, SESSION.key) }
     return [{ found, ms: own.read(SESSION) }]
   })
 }
 
-function idsOf({ servers }: QuorumVerifier): string {
+function formatServerIds({ servers }: QuorumVerifier): string {
   return [...servers.keys()].sort((one, other) => one - other).join(', ')
 }

@@ -26,7 +26,14 @@ import { ZKFC_KEYS } from '@baton/zkfc/settings'
 import { SITE_SETTINGS } from '../../known-keys.ts'
 import type { Site } from './facts.ts'
 import type { Found, Rule } from './findings.ts'
-import { about, filesOf, isSet, nameNodesOf, nameservicesOf, type NameNode } from './name-nodes.ts'
+import {
+  about,
+  findFilesThatSet,
+  isSet,
+  nameNodesOf,
+  nameservicesOf,
+  type NameNode,
+} from './name-nodes.ts'
 
 const RPC_ADDRESS = 'dfs.namenode.rpc-address'
 const QUORUM = 'ha.zookeeper.quorum'
@@ -87,7 +94,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
         const listed = suffixed('dfs.ha.namenodes', nameserviceId)
         const why = `is not set, and ${listed} names ${namenodeId}`
         const remedy = `set it to host:port, or remove ${namenodeId} from the list`
-        return [{ key, files: filesOf(conf, listed), why, remedy }]
+        return [{ key, files: findFilesThatSet(conf, listed), why, remedy }]
       }),
   },
   {
@@ -120,7 +127,7 @@ export const SITE_RULES: readonly Rule<Site>[] = [
           return []
         }
         const why = `${text} is both ${listener.what} and ${other.what} (${other.key})`
-        const files = filesOf(conf, listener.key, other.key)
+        const files = findFilesThatSet(conf, listener.key, other.key)
         return [{ key: listener.key, files, why, remedy: 'give them different ports or hosts' }]
       })
     },
@@ -301,7 +308,7 @@ const TIME_OUTS: readonly {
 
 /** Returns the files that list the NameNode, where a missing key should be added. */
 function filesListing(conf: Configuration, { nameserviceId }: NameNode): readonly string[] {
-  return filesOf(conf, suffixed('dfs.ha.namenodes', nameserviceId))
+  return findFilesThatSet(conf, suffixed('dfs.ha.namenodes', nameserviceId))
 }
 
 interface Methods {
@@ -322,7 +329,7 @@ function checkFencing(
   return [...keys].flatMap(([key, node]) => {
     const found = judgeMethods(readMethods(node.conf))
     if (found === undefined) return []
-    const files = isSet(conf, key) ? filesOf(conf, key) : filesListing(conf, node)
+    const files = isSet(conf, key) ? findFilesThatSet(conf, key) : filesListing(conf, node)
     return [{ key, files, ...found }]
   })
 }

@@ -14,7 +14,7 @@ const HELP: CommandTable = {
     help: 'show every command, or one with its options',
     usage: '[command]',
     run: (_, { args: [name] }) => {
-      const text = name === undefined ? helpText() : usageOf(name, findCommand(name))
+      const text = name === undefined ? helpText() : formatUsage(name, findCommand(name))
       return { text, data: { help: text } }
     },
   },
@@ -76,7 +76,7 @@ function usageLine(name: string, { options = {}, usage }: CommandRow): string {
   return [name, ...shown, usage].filter(arg => arg !== undefined).join(' ')
 }
 
-function usageOf(name: string, row: CommandRow): string {
+function formatUsage(name: string, row: CommandRow): string {
   const rows = Object.entries(optionsOf(row)).map(([option, help]) =>
     typeof help === 'string' ? [`-${option}`, help] : [`-${option} ${help[0]}`, help[1]],
   )

@@ -171,7 +171,9 @@ export async function pathsBelow(
   const unasked = [root]
   while (unasked.length > 0) {
     const asked = unasked.splice(-BATCH_MAX)
-    const found = await Promise.all(asked.map(path => childrenOf(zk, path, path === root, options)))
+    const found = await Promise.all(
+      asked.map(path => listChildPaths(zk, path, path === root, options)),
+    )
     for (const [at, path] of asked.entries()) {
       const children = found[at]
       if (children === undefined) continue
@@ -193,7 +195,7 @@ export async function pathsBelow(
 /**
  * Returns the children's full paths, or undefined if the znode is gone and `mustBeThere` is false.
  */
-async function childrenOf(
+async function listChildPaths(
   zk: ZooKeeper,
   path: string,
   mustBeThere: boolean,

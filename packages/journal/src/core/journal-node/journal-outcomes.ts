@@ -7,7 +7,7 @@ import type { JournalContext } from './journal-context.ts'
 import type { StorageOperation, StorageOutcome } from './inputs-and-effects.ts'
 import { scanIfNeeded } from './journal-plan.ts'
 import type { Plan } from './journal-plan.ts'
-import { dropSegment, journalStateOf, putSegment, segmentAt } from './journal-state.ts'
+import { dropSegment, toJournalState, putSegment, segmentAt } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
 
 type Failure = Extract<StorageOutcome, { kind: 'failed' }>
@@ -75,7 +75,7 @@ export function onOutcome(
       return
     default:
       assert(outcome.kind === 'stored', 'what changes the directory reads it again')
-      j.state = { ...journalStateOf(outcome.stored), ipcSerial: state.ipcSerial }
+      j.state = { ...toJournalState(outcome.stored), ipcSerial: state.ipcSerial }
       return j.effects.emit({ kind: 'emptyCache' })
   }
 }

@@ -67,7 +67,7 @@ function answerSegmentState(j: JournalContext, txid: number): Plan {
     ...(committedTxid === INVALID_TXID ? {} : { lastCommittedTxId: committedTxid }),
   }
   if (accepted === undefined || segment?.isInProgress === false) {
-    const part = segment === undefined ? {} : { segmentState: stateOf(segment) }
+    const part = segment === undefined ? {} : { segmentState: toSegmentState(segment) }
     return [{ kind: 'answer', response: { ...known, ...part } }]
   }
   const { segmentState, acceptedInEpoch } = accepted
@@ -123,7 +123,11 @@ function checkShortening(
   throw j.error('assertion', `${text} an already-finalized segment ${inWords(segment)}`)
 }
 
-function stateOf({ firstTxid, lastTxid = firstTxid - 1, isInProgress }: Segment): SegmentState {
+function toSegmentState({
+  firstTxid,
+  lastTxid = firstTxid - 1,
+  isInProgress,
+}: Segment): SegmentState {
   return { startTxId: firstTxid, endTxId: lastTxid, isInProgress }
 }
 

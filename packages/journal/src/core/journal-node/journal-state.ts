@@ -38,7 +38,7 @@ export interface JournalCounts {
   batchesWrittenWhileLagging: number
 }
 
-export function journalStateOf(stored: StoredJournal): JournalState {
+export function toJournalState(stored: StoredJournal): JournalState {
   const newest = stored.segments.at(-1)
   return {
     info: stored.info,

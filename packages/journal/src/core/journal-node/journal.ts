@@ -27,7 +27,7 @@ import { onOutcome } from './journal-outcomes.ts'
 import { DONE } from './journal-plan.ts'
 import type { Calls, Decision, Method, Plan, RequestOf, Step } from './journal-plan.ts'
 import { finishHalfDone, RECOVERY_CALLS } from './journal-recovery.ts'
-import { journalStateOf } from './journal-state.ts'
+import { toJournalState } from './journal-state.ts'
 import type { JournalState } from './journal-state.ts'
 import { WRITING_CALLS } from './journal-writing.ts'
 
@@ -54,7 +54,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
   readonly #waiting: Waiting[] = []
 
   constructor(id: string, directory: string, stored: StoredJournal) {
-    this.#context = new JournalContext(id, directory, journalStateOf(stored))
+    this.#context = new JournalContext(id, directory, toJournalState(stored))
   }
 
   get id(): string {
@@ -118,7 +118,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
       const { ticket, call, client } = next
       this.#context.client = client
       // Complete a half-done recovery before any other change to the journal.
-      const steps = [finishHalfDone, (j: JournalContext) => planOf(j, call)]
+      const steps = [finishHalfDone, (j: JournalContext) => planCall(j, call)]
       this.#running = { ticket, epoch: epochOf(call), steps, operation: undefined }
       this.#proceed(this.#running)
     }
@@ -164,7 +164,7 @@ export class Journal implements Core<JournalInput, JournalEffect> {
   }
 }
 
-function planOf<M extends Method>(
+function planCall<M extends Method>(
   j: JournalContext,
   { method, request }: { readonly method: M; readonly request: RequestOf<M> },
 ): Plan {

@@ -123,8 +123,8 @@ export class JournaledEditsCache {
       if (chunk.lastTxid < sinceTxid) continue
       if (chunk.firstTxid > lastTxid) break
       const piece = chunk.bytes.subarray(
-        chunk.firstTxid < sinceTxid ? startOf(chunk, sinceTxid) : 0,
-        chunk.lastTxid > lastTxid ? startOf(chunk, lastTxid + 1) : chunk.usedBytes,
+        chunk.firstTxid < sinceTxid ? findEditOffset(chunk, sinceTxid) : 0,
+        chunk.lastTxid > lastTxid ? findEditOffset(chunk, lastTxid + 1) : chunk.usedBytes,
       )
       pieces.push(piece)
     }
@@ -155,7 +155,7 @@ export class JournaledEditsCache {
 }
 
 /** Returns the offset of an edit within its chunk. */
-function startOf({ bytes, usedBytes }: Chunk, txid: number): number {
+function findEditOffset({ bytes, usedBytes }: Chunk, txid: number): number {
   const used = bytes.subarray(0, usedBytes)
   for (let at = 0; ;) {
     const op = readOp(used, at)

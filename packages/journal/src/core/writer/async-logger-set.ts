@@ -10,7 +10,7 @@ import type { Deadline } from './deadline.ts'
 import { LoggerChannel } from './logger-channel.ts'
 import type { ChannelRequests, Edits } from './logger-channel.ts'
 import { majorityOf, QuorumCall } from './quorum-call.ts'
-import { newerEpochOf, QuorumError } from './quorum-error.ts'
+import { parseNewerEpoch, QuorumError } from './quorum-error.ts'
 import type {
   NodeCall,
   NodeMethod,
@@ -215,7 +215,7 @@ export class AsyncLoggerSet implements ChannelRequests {
 
   tick(): void {
     for (const asked of this.#asked) {
-      if (hasExpired(asked.deadline, this.now)) this.#fail(asked, this.#timeoutOf(asked))
+      if (hasExpired(asked.deadline, this.now)) this.#fail(asked, this.#buildTimeoutError(asked))
       else if (this.now >= asked.warnDueMs) this.#warn(asked)
     }
   }
@@ -228,7 +228,7 @@ export class AsyncLoggerSet implements ChannelRequests {
   #decide(asked: Asked): void {
     const { call } = asked
     if (call.verdict === 'open') return
-    if (call.verdict === 'lost') return this.#fail(asked, this.#lossOf(call))
+    if (call.verdict === 'lost') return this.#fail(asked, this.#buildQuorumLostError(call))
     this.#asked.delete(asked)
     try {
       asked.onAnswers(call.responses as Answers<NodeMethod>)
@@ -243,8 +243,8 @@ export class AsyncLoggerSet implements ChannelRequests {
     asked.onFailed(error)
   }
 
-  #lossOf(call: QuorumCall): QuorumError {
-    const epochs = call.failures.flatMap(failure => newerEpochOf(failure) ?? [])
+  #buildQuorumLostError(call: QuorumCall): QuorumError {
+    const epochs = call.failures.flatMap(failure => parseNewerEpoch(failure) ?? [])
     const words = call.words(this.names)
     if (epochs.length > 0) {
       const what = `${call.name}: a newer writer was promised epoch ${Math.max(...epochs)}`
@@ -254,7 +254,7 @@ export class AsyncLoggerSet implements ChannelRequests {
     return new QuorumError('noQuorum', what, words)
   }
 
-  #timeoutOf({ call, deadline }: Asked): QuorumError {
+  #buildTimeoutError({ call, deadline }: Asked): QuorumError {
     const what = `${call.name}: ${call.size} did not answer within ${deadline.timeoutMs} ms`
     return new QuorumError('timeout', what, call.words(this.names))
   }

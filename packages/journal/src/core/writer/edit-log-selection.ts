@@ -60,14 +60,14 @@ export function selectSegments(
   onlyDurable: boolean,
 ): Selection {
   const byStart = new Map<number, Copy[]>()
-  const copies = manifests.flatMap(manifest => copiesOf(manifest, onlyDurable))
+  const copies = manifests.flatMap(manifest => listCopies(manifest, onlyDurable))
   for (const copy of copies.map(one => withoutGivenUp(one, copies))) {
     byStart.set(copy.startTxid, [...(byStart.get(copy.startTxid) ?? []), copy])
   }
   const segments: SourcedSegment[] = []
   let nextTxid = sinceTxid
   for (const startTxid of [...byStart.keys()].sort((a, b) => a - b)) {
-    const segment = segmentOf(startTxid, byStart.get(startTxid) ?? [])
+    const segment = selectSegment(startTxid, byStart.get(startTxid) ?? [])
     if (segment === undefined || segment.endTxid < nextTxid) continue
     if (startTxid > nextTxid) return { segments, missingTxid: nextTxid }
     segments.push(segment)
@@ -76,7 +76,7 @@ export function selectSegments(
   return { segments, missingTxid: undefined }
 }
 
-function copiesOf({ node, manifest }: NodeManifest, onlyDurable: boolean): readonly Copy[] {
+function listCopies({ node, manifest }: NodeManifest, onlyDurable: boolean): readonly Copy[] {
   const committedTxid = manifest.committedTxnId ?? -1
   return manifest.logs.map(({ startTxId: startTxid, endTxId, isInProgress = false }) => {
     const isBound = isInProgress && onlyDurable
@@ -100,7 +100,7 @@ export function committedIn(manifests: readonly NodeManifest[]): number {
 /** Returns true if reading from `sinceTxid` on would use an in-progress copy. */
 export function takesInProgress(manifests: readonly NodeManifest[], sinceTxid: number): boolean {
   return manifests
-    .flatMap(manifest => copiesOf(manifest, true))
+    .flatMap(manifest => listCopies(manifest, true))
     .some(({ isInProgress, endTxid }) => isInProgress && endTxid >= sinceTxid)
 }
 
@@ -116,7 +116,7 @@ export function asKnownBefore(
   })
 }
 
-function segmentOf(startTxid: number, copies: readonly Copy[]): SourcedSegment | undefined {
+function selectSegment(startTxid: number, copies: readonly Copy[]): SourcedSegment | undefined {
   const finalized = copies.filter(({ isInProgress }) => !isInProgress)
   const isInProgress = finalized.length === 0
   const sources = (isInProgress ? copies : finalized)

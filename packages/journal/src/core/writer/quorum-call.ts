@@ -79,12 +79,12 @@ export class QuorumCall {
   words(names: readonly string[]): readonly NodeWord[] {
     return this.#nodes.map(node => {
       const outcome = this.#outcomes.get(node)
-      return { node: names[node] ?? `JournalNode ${node}`, word: wordOf(outcome) }
+      return { node: names[node] ?? `JournalNode ${node}`, word: describeOutcome(outcome) }
     })
   }
 }
 
-function wordOf(outcome: NodeOutcome | undefined): string {
+function describeOutcome(outcome: NodeOutcome | undefined): string {
   if (outcome === undefined) return 'no answer yet'
   return outcome.kind === 'ok' ? 'done' : failureInWords(outcome.failure)
 }

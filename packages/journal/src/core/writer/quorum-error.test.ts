@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { newerEpochOf } from './quorum-error.ts'
+import { parseNewerEpoch } from './quorum-error.ts'
 
 const CASES: readonly (readonly [string, number | undefined])[] = [
   ["IPC's epoch 1 is less than the last promised epoch 6 ; journal id: j", 6],
@@ -12,11 +12,11 @@ const CASES: readonly (readonly [string, number | undefined])[] = [
 test.each(CASES)(
   'extracts the newer epoch, if there is one, from the error: %s',
   (message, epoch) => {
-    expect(newerEpochOf({ reason: 'remote', message })).toBe(epoch)
+    expect(parseNewerEpoch({ reason: 'remote', message })).toBe(epoch)
   },
 )
 
 test('finds no newer epoch in an error that did not come from a JournalNode', () => {
   const message = 'Proposed epoch 5 <= last promise 7'
-  expect(newerEpochOf({ reason: 'unknown', message })).toBeUndefined()
+  expect(parseNewerEpoch({ reason: 'unknown', message })).toBeUndefined()
 })

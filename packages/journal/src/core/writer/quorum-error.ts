@@ -64,7 +64,7 @@ const NEWER_EPOCHS = [
  * Returns the newer writer's epoch if a JournalNode refused a call because of it. Hadoop has no
  * exception class for this case, so the message is parsed.
  */
-export function newerEpochOf({ reason, message }: NodeFailure): number | undefined {
+export function parseNewerEpoch({ reason, message }: NodeFailure): number | undefined {
   if (reason !== 'remote') return undefined
   const epochs = NEWER_EPOCHS.flatMap(text => text.exec(message)?.[1] ?? [])
   return epochs[0] === undefined ? undefined : Number(epochs[0])

@@ -17,7 +17,7 @@ import { deadlineIn } from './deadline.ts'
 import type { LoggerChannel } from './logger-channel.ts'
 import { OpenSegment } from './open-segment.ts'
 import { txidOfMajority } from './quorum-call.ts'
-import { failureInWords, newerEpochOf, QuorumError } from './quorum-error.ts'
+import { failureInWords, parseNewerEpoch, QuorumError } from './quorum-error.ts'
 import type { NodeWord, QuorumErrorKind } from './quorum-error.ts'
 import type { NodeMethod, QuorumEffect, QuorumInput, WriterOptions } from './inputs-and-effects.ts'
 import { QuorumRecovery } from './quorum-recovery.ts'
@@ -301,7 +301,7 @@ export class QuorumJournalManager implements Core<QuorumInput, QuorumEffect> {
     const { majority, nodes } = this.#loggers
     if (candidates.length >= majority) return
     const epochs = this.#loggers.channels.flatMap(({ lossReason }) =>
-      lossReason === undefined ? [] : (newerEpochOf(lossReason) ?? []),
+      lossReason === undefined ? [] : (parseNewerEpoch(lossReason) ?? []),
     )
     const edits = `edits up to txid ${lastTxid}`
     if (epochs.length > 0) {

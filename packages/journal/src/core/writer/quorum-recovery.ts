@@ -86,7 +86,7 @@ export class QuorumRecovery {
   #onParts(txid: number, parts: Answers<'prepareRecovery'>): void {
     const words = [...parts].map(([node, part]) => ({
       node: this.#q.nameOf(node),
-      word: wordOf(part),
+      word: describeResponse(part),
     }))
     const inWords = words.map(({ node, word }) => `${node}: ${word}`).join('; ')
     const choice = chooseSegment([...parts].map(([node, answer]) => ({ node, answer })))
@@ -101,7 +101,7 @@ export class QuorumRecovery {
       return this.#onDone()
     }
     const { segment, holders } = choice
-    const range = rangeOf(segment)
+    const range = formatRange(segment)
     if (segment.startTxId !== txid) {
       const what = `asked for segment ${txid}, JournalNodes answered for ${range}`
       throw new QuorumError('inconsistent', what, words)
@@ -136,7 +136,7 @@ export class QuorumRecovery {
     this.#ask(
       {
         method: 'acceptRecovery',
-        name: `acceptRecovery(${rangeOf(segment)})`,
+        name: `acceptRecovery(${formatRange(segment)})`,
         request: node => ({ reqInfo: this.#q.reqInfo(node), stateToAccept: segment, fromURL }),
         onAnswers: () => this.#finalize(segment),
       },
@@ -152,7 +152,7 @@ export class QuorumRecovery {
     const { startTxId, endTxId } = segment
     this.#ask({
       method: 'finalizeLogSegment',
-      name: `finalizeLogSegment(${rangeOf(segment)})`,
+      name: `finalizeLogSegment(${formatRange(segment)})`,
       request: node => ({ reqInfo: this.#q.reqInfo(node), startTxId, endTxId }),
       onAnswers: () => {
         this.#q.endTxid = endTxId
@@ -162,15 +162,15 @@ export class QuorumRecovery {
   }
 }
 
-function rangeOf({ startTxId, endTxId }: SegmentState): string {
+function formatRange({ startTxId, endTxId }: SegmentState): string {
   return `${startTxId}-${endTxId}`
 }
 
-function wordOf(answer: PrepareRecoveryResponse): string {
+function describeResponse(answer: PrepareRecoveryResponse): string {
   const { segmentState, acceptedInEpoch, lastWriterEpoch, lastCommittedTxId } = answer
   const kind = segmentState?.isInProgress === true ? 'in progress' : 'finalized'
   return [
-    segmentState === undefined ? 'has no copy' : `has ${rangeOf(segmentState)} ${kind}`,
+    segmentState === undefined ? 'has no copy' : `has ${formatRange(segmentState)} ${kind}`,
     ...(acceptedInEpoch === undefined ? [] : [`accepted in epoch ${acceptedInEpoch}`]),
     `writer's epoch ${lastWriterEpoch}`,
     ...(lastCommittedTxId === undefined ? [] : [`committed ${lastCommittedTxId}`]),

@@ -204,7 +204,7 @@ export class JNStorage {
       if (mayBeGone && !WHOLE_DIRECTORY.has(operation.kind) && (await this.#isMissing())) {
         return failed(new JournalError('io', this.#lose()))
       }
-      const outcome = this.#outcomeOf(operation, error)
+      const outcome = this.#classifyError(operation, error)
       if (this.#failure !== undefined) await this.#doubt.tryMake()
       return outcome
     } finally {
@@ -213,7 +213,7 @@ export class JNStorage {
     }
   }
 
-  #outcomeOf(operation: StorageOperation, error: unknown): StorageOutcome {
+  #classifyError(operation: StorageOperation, error: unknown): StorageOutcome {
     if (error instanceof JournalError) return failed(error)
     if (!(error instanceof DiskError)) throw error
     const isDoubt = error instanceof DiskDoubt

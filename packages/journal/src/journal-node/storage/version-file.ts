@@ -43,16 +43,16 @@ export function decodeVersion(bytes: Uint8Array): StorageInfo | string {
   const wanted = ['storageType', 'namespaceID', 'clusterID', 'cTime', 'layoutVersion']
   const missing = wanted.filter(key => !properties.has(key))
   if (missing.length > 0) return `lacks ${missing.join(', ')}`
-  const textOf = (key: string): string => properties.get(key) ?? ''
+  const readProperty = (key: string): string => properties.get(key) ?? ''
   const wrong = [
-    ...['namespaceID', 'layoutVersion'].filter(key => !INT.test(textOf(key))),
-    ...['cTime'].filter(key => !LONG.test(textOf(key))),
+    ...['namespaceID', 'layoutVersion'].filter(key => !INT.test(readProperty(key))),
+    ...['cTime'].filter(key => !LONG.test(readProperty(key))),
   ]
   if (wrong.length > 0) return `has a non-numeric value for ${wrong.join(', ')}`
   return {
-    layoutVersion: Number(textOf('layoutVersion')),
-    namespceID: Number(textOf('namespaceID')),
-    clusterID: textOf('clusterID'),
-    cTime: Number(textOf('cTime')),
+    layoutVersion: Number(readProperty('layoutVersion')),
+    namespceID: Number(readProperty('namespaceID')),
+    clusterID: readProperty('clusterID'),
+    cTime: Number(readProperty('cTime')),
   }
 }

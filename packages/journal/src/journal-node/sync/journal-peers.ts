@@ -80,14 +80,15 @@ export async function askPeer(
       client.call(address, list, { ...request, sinceTxId, inProgressOk }, options)
     const web = state ?? (await ask(0, false))
     const url = urlOf(address, web)
-    const told = await storageInfoOf(tools, address, request, url)
-    const epochs = await epochsOf(tools, url, journalId)
+    const told = await fetchStorageInfo(tools, address, request, url)
+    const epochs = await fetchEpochs(tools, url, journalId)
     const manifest = await wholeManifest(ask)
     const { committedTxnId: committedTxid = 0, logs } = manifest
     const { writerEpoch } = epochs
     const promisedEpoch = state?.lastPromisedEpoch ?? epochs.promisedEpoch
     if (promisedEpoch === undefined) throw new PeerAnswerError('did not report its promised epoch')
-    const layoutVersion = told.layoutVersion ?? (await layoutOf(tools, url, journalId, logs))
+    const layoutVersion =
+      told.layoutVersion ?? (await fetchLayoutVersion(tools, url, journalId, logs))
     const info = { ...told, layoutVersion }
     return { address, info, promisedEpoch, writerEpoch, committedTxid, logs, web }
   } catch (error) {
@@ -188,7 +189,7 @@ function urlOf({ host }: Address, { httpPort: port, fromURL = '' }: HttpEndpoint
  * Reads a peer's storage info. Hadoop before 3.5 lacks the call (HDFS-16690), so the ids are taken
  * from its error for a wrong namespace, which omits the layout version.
  */
-async function storageInfoOf(
+async function fetchStorageInfo(
   tools: PeerTools,
   address: Address,
   request: { readonly jid: { readonly identifier: string } },
@@ -205,7 +206,10 @@ async function storageInfoOf(
     }
   }
   const journalUrl = `${url}/getJournal?jid=${encodeURIComponent(request.jid.identifier)}`
-  const refusal = await refusalOf(tools, `${journalUrl}&segmentTxId=1&storageInfo=0%3A0%3A0%3A-`)
+  const refusal = await fetchRefusalText(
+    tools,
+    `${journalUrl}&segmentTxId=1&storageInfo=0%3A0%3A0%3A-`,
+  )
   const plain = refusal.replace(/&apos;|&#39;/g, "'")
   const found = /namespaceId '(-?\d+) and clusterId '(.+?)' but/.exec(plain)
   if (found?.[2] === undefined) {
@@ -214,13 +218,17 @@ async function storageInfoOf(
   const [, namespaceId = '', clusterID = ''] = found
   const { getJournalCTime } = QJournalProtocol
   const made = await client.call(address, getJournalCTime, request, options).catch(unlessLacking)
-  const cTime = made?.resultCTime ?? (await creationTimeOf(tools, url, namespaceId))
+  const cTime = made?.resultCTime ?? (await fetchCreationTime(tools, url, namespaceId))
   return { namespceID: Number(namespaceId), clusterID, cTime }
 }
 
 /** Reads the namespace's creation time from the peer's metrics (HDFS-16461). */
-async function creationTimeOf(tools: PeerTools, url: string, namespaceId: string): Promise<number> {
-  const text = await beanOf(tools, url, 'JournalNodeInfo')
+async function fetchCreationTime(
+  tools: PeerTools,
+  url: string,
+  namespaceId: string,
+): Promise<number> {
+  const text = await fetchBean(tools, url, 'JournalNodeInfo')
   const found = new RegExp(`CreationTime=(\\d+), NamespaceId=${namespaceId}\\b`).exec(text)
   if (found !== null) return Number(found[1])
   throw new PeerAnswerError('its metrics do not include the creation time of the namespace')
@@ -230,7 +238,7 @@ async function creationTimeOf(tools: PeerTools, url: string, namespaceId: string
  * Reads the layout version from the header of the newest segment, because a NameNode refuses to
  * roll back over a VERSION with a newer layout than its own. Without segments, any will do.
  */
-async function layoutOf(
+async function fetchLayoutVersion(
   tools: PeerTools,
   url: string,
   journalId: string,
@@ -239,7 +247,7 @@ async function layoutOf(
   for (const { startTxId } of logs.toReversed()) {
     const segment = `${url}/getJournal?jid=${encodeURIComponent(journalId)}&segmentTxId=${startTxId}`
     try {
-      const head = await headOf(tools, segment)
+      const head = await fetchFirstBytes(tools, segment)
       return new DataView(head.buffer, head.byteOffset, head.length).getInt32(0)
     } catch (error) {
       // Hadoop refuses to serve a segment that it has twice, and a segment may have been purged.
@@ -250,7 +258,7 @@ async function layoutOf(
   return OLD_LAYOUT
 }
 
-async function headOf({ fetch, signal }: PeerTools, url: string): Promise<Uint8Array> {
+async function fetchFirstBytes({ fetch, signal }: PeerTools, url: string): Promise<Uint8Array> {
   let head: Uint8Array = new Uint8Array(0)
   const enough = new AbortController()
   const limits = {
@@ -271,7 +279,7 @@ async function headOf({ fetch, signal }: PeerTools, url: string): Promise<Uint8A
   throw new PeerAnswerError(`${url} gave ${head.length} bytes, too few for a segment header`)
 }
 
-async function refusalOf({ fetch, signal }: PeerTools, url: string): Promise<string> {
+async function fetchRefusalText({ fetch, signal }: PeerTools, url: string): Promise<string> {
   const limits = { timeoutMs: RPC_TIMEOUT_MS, bytesMax: JMX_BYTES_MAX, signal }
   try {
     await fetch(url, limits, () => Promise.resolve())
@@ -283,12 +291,12 @@ async function refusalOf({ fetch, signal }: PeerTools, url: string): Promise<str
 }
 
 /** Reads a peer's epochs from its metrics, the only place that reports the writer epoch. */
-async function epochsOf(
+async function fetchEpochs(
   tools: PeerTools,
   url: string,
   journalId: string,
 ): Promise<{ readonly writerEpoch: number; readonly promisedEpoch: number | undefined }> {
-  const text = await beanOf(tools, url, `Journal-${journalId}`)
+  const text = await fetchBean(tools, url, `Journal-${journalId}`)
   const [writerEpoch, promisedEpoch] = ['LastWriterEpoch', 'LastPromisedEpoch'].map(name => {
     const value = new RegExp(`"${name}" *: *(\\d+)`).exec(text)?.[1]
     return value === undefined ? undefined : Number(value)
@@ -297,7 +305,7 @@ async function epochsOf(
   throw new PeerAnswerError(`its metrics (${url}/jmx) do not include LastWriterEpoch`)
 }
 
-async function beanOf({ fetch, signal }: PeerTools, url: string, name: string): Promise<string> {
+async function fetchBean({ fetch, signal }: PeerTools, url: string, name: string): Promise<string> {
   const parts: string[] = []
   const decoder = new TextDecoder()
   const limits = { timeoutMs: RPC_TIMEOUT_MS, bytesMax: JMX_BYTES_MAX, signal }

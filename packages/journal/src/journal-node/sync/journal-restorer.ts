@@ -152,29 +152,29 @@ export function wantedSegments(told: readonly PeerJournal[]): readonly WantedSeg
   const chosen = new Map<number, WantedSegment>()
   for (const from of told) {
     for (const log of from.logs) {
-      const wanted = wantedOf(from, log)
+      const wanted = toWantedSegment(from, log)
       const other = chosen.get(wanted.firstTxid)
-      const conflict = other === undefined ? undefined : conflictOf(other, wanted)
+      const conflict = other === undefined ? undefined : describeConflict(other, wanted)
       if (conflict !== undefined) return conflict
-      chosen.set(wanted.firstTxid, other === undefined ? wanted : bestOf(other, wanted))
+      chosen.set(wanted.firstTxid, other === undefined ? wanted : chooseBetterCopy(other, wanted))
     }
   }
   return withoutOverlaps([...chosen.values()].sort((a, b) => a.firstTxid - b.firstTxid))
 }
 
-function wantedOf(from: PeerJournal, log: RemoteEditLog): WantedSegment {
+function toWantedSegment(from: PeerJournal, log: RemoteEditLog): WantedSegment {
   const { startTxId: firstTxid, endTxId: lastTxid, isInProgress = false } = log
   return { from, orFrom: [], firstTxid, lastTxid, isInProgress }
 }
 
-function conflictOf(one: WantedSegment, other: WantedSegment): string | undefined {
+function describeConflict(one: WantedSegment, other: WantedSegment): string | undefined {
   if (one.isInProgress || other.isInProgress || one.lastTxid === other.lastTxid) return undefined
   const say = ({ from, firstTxid, lastTxid }: WantedSegment): string =>
     `${formatAddress(from.address)} has finalized ${firstTxid}-${lastTxid}`
   return `${say(one)}, ${say(other)}: the journal is not restored because these copies conflict`
 }
 
-function bestOf(one: WantedSegment, other: WantedSegment): WantedSegment {
+function chooseBetterCopy(one: WantedSegment, other: WantedSegment): WantedSegment {
   if (!one.isInProgress && !other.isInProgress) {
     return { ...one, orFrom: [...one.orFrom, other.from] }
   }

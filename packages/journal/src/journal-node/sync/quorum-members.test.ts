@@ -1,7 +1,13 @@
 import { Configuration } from '@baton/hadoop'
 import { NetworkError, silentLogger } from '@baton/runtime'
 import { describe, expect, test } from 'vitest'
-import { findQuorum, membersOf, parseQuorumUri, peersOf, QuorumSearch } from './quorum-members.ts'
+import {
+  findQuorum,
+  resolveJournalNodes,
+  parseQuorumUri,
+  peersOf,
+  QuorumSearch,
+} from './quorum-members.ts'
 import type { JournalPeers, Quorum } from './quorum-members.ts'
 
 const SHARED = 'dfs.namenode.shared.edits.dir'
@@ -152,7 +158,7 @@ describe('one DNS name for all JournalNodes', () => {
   test('expands to the host name of each address that it resolves to', async () => {
     const conf = Configuration.fromEntries([RESOLVED, [SHARED, 'qjournal://all:1/ns1']])
     const [named] = peersOf(conf, () => {})
-    const { all } = await membersOf(network, named ?? peers(URI))
+    const { all } = await resolveJournalNodes(network, named ?? peers(URI))
     expect(all).toEqual(['jn1', 'jn2', 'jn3'].map(host => ({ host, port: 1 })))
     const own = { bound: { host: '10.0.0.3', port: 1 }, toldHost: '0.0.0.0', local: [] }
     expect(othersIn(await findQuorum(network, named ?? peers(URI), own))).toBe('jn1, jn2')
@@ -160,7 +166,7 @@ describe('one DNS name for all JournalNodes', () => {
 
   test('counts as one host unless resolution is enabled', async () => {
     const [named] = peersOf(Configuration.fromEntries([[SHARED, 'qjournal://all/ns1']]), () => {})
-    expect((await membersOf(network, named ?? peers(URI))).all).toHaveLength(1)
+    expect((await resolveJournalNodes(network, named ?? peers(URI))).all).toHaveLength(1)
   })
 
   test('is resolved by DNS, with a warning if a custom resolver is configured', () => {

@@ -15,7 +15,10 @@ export interface JournalPeers {
   readonly nameServiceId: string | undefined
   /** All JournalNodes of the quorum, including this one. */
   readonly all: readonly Address[]
-  /** True if each name in `all` stands for every host that it resolves to. See `membersOf`. */
+  /**
+   * True if each name in `all` stands for every host that it resolves to. See
+   * `resolveJournalNodes`.
+   */
   readonly isResolved?: boolean
 }
 
@@ -83,7 +86,7 @@ export function parseQuorumUri(uri: string): {
  * Expands DNS names that stand for several JournalNodes into one address for each (Java
  * `Util.getAddressesList`). Rejects with a `NetworkError`.
  */
-export async function membersOf(
+export async function resolveJournalNodes(
   network: Pick<Network, 'resolve' | 'reverse'>,
   peers: JournalPeers,
 ): Promise<JournalPeers> {
@@ -134,7 +137,7 @@ export async function findQuorum(
       return []
     }
   }
-  const peers = await membersOf({ reverse: ip => network.reverse(ip), resolve }, named)
+  const peers = await resolveJournalNodes({ reverse: ip => network.reverse(ip), resolve }, named)
   const others: Address[] = []
   for (const address of peers.all) {
     const isHere = address.port === own.bound.port && (await isOwn(address.host, own, resolve))

@@ -4,20 +4,20 @@
 const DOUBLES = /(?:AvgTime|AvgTxns|^Mem\w+M)$/
 
 export function jmxText(value: unknown): string {
-  return textOf(value, '', '')
+  return formatValue(value, '', '')
 }
 
-function textOf(value: unknown, name: string, indent: string): string {
+function formatValue(value: unknown, name: string, indent: string): string {
   if (Array.isArray(value)) {
     if (value.length === 0) return '[ ]'
-    return `[ ${value.map(one => textOf(one, name, indent)).join(', ')} ]`
+    return `[ ${value.map(one => formatValue(one, name, indent)).join(', ')} ]`
   }
   if (typeof value === 'object' && value !== null) {
     const fields = Object.entries(value).filter(([, field]) => field !== undefined)
     if (fields.length === 0) return '{ }'
     const inner = `${indent}  `
     const lines = fields.map(
-      ([field, one]) => `${inner}${JSON.stringify(field)} : ${textOf(one, field, inner)}`,
+      ([field, one]) => `${inner}${JSON.stringify(field)} : ${formatValue(one, field, inner)}`,
     )
     return `{\n${lines.join(',\n')}\n${indent}}`
   }

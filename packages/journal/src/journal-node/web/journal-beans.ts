@@ -28,15 +28,15 @@ export function journalBeans(node: JournalNodeView, query: string | undefined): 
  */
 function matches(name: string, query: string): boolean {
   if (isLike(name, query)) return true
-  const [domain, properties] = partsOf(name)
-  const [wantedDomain, wanted] = partsOf(query)
+  const [domain, properties] = splitBeanName(name)
+  const [wantedDomain, wanted] = splitBeanName(query)
   const others = wanted.filter(one => one !== '*')
   if (!isLike(domain, wantedDomain)) return false
   if (others.length === wanted.length && wanted.length !== properties.length) return false
   return others.every(one => properties.some(property => isLike(property, one)))
 }
 
-function partsOf(name: string): readonly [string, readonly string[]] {
+function splitBeanName(name: string): readonly [string, readonly string[]] {
   const at = name.indexOf(':')
   return [name.slice(0, at), name.slice(at + 1).split(',')]
 }

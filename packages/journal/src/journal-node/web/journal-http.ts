@@ -37,7 +37,7 @@ export class JournalHttp {
       case '/health/ready':
         return this.#readiness()
       case '/getJournal':
-        return this.#refusalOf(caller) ?? this.#getJournal(searchParams)
+        return this.#refuseIfUnauthorized(caller) ?? this.#getJournal(searchParams)
       case '/jmx':
         return this.#jmx(searchParams)
       case '/prom':
@@ -82,7 +82,7 @@ export class JournalHttp {
   /**
    * Returns an error if the caller may not fetch edits (`GetJournalEditServlet.isValidRequestor`).
    */
-  #refusalOf(caller: HttpCaller | undefined): HttpAnswer | undefined {
+  #refuseIfUnauthorized(caller: HttpCaller | undefined): HttpAnswer | undefined {
     const { mayFetch } = this.#node.options
     if (mayFetch === undefined) return undefined
     if (caller === undefined) {

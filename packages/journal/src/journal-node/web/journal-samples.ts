@@ -16,7 +16,7 @@ const TAG = 'tag.'
 export function journalSamples(node: JournalNodeView): string {
   const metrics = new Map<string, Metric & { readonly samples: Sample[] }>()
   for (const bean of journalBeans(node, undefined)) {
-    const prefix = prefixOf(bean)
+    const prefix = metricPrefixOf(bean)
     if (prefix === undefined) continue
     const labels = labelsOf(bean)
     for (const [attribute, value] of Object.entries(bean)) {
@@ -31,7 +31,7 @@ export function journalSamples(node: JournalNodeView): string {
 }
 
 /** Returns undefined for a bean without tags, which appears only in `/jmx`. */
-function prefixOf(bean: Bean): string | undefined {
+function metricPrefixOf(bean: Bean): string | undefined {
   if (!(`${TAG}Context` in bean)) return undefined
   const type = String(bean['modelerType'])
   return Object.entries(PREFIXES).find(([begin]) => type.startsWith(begin))?.[1]

@@ -14,7 +14,7 @@ export interface ElectionOptions {
    * The quorum configurations under which this server's txns were written. A new leader needs a
    * quorum in each of them too.
    */
-  readonly historyLists?: readonly QuorumVerifier[]
+  readonly historyMemberships?: readonly QuorumVerifier[]
   /** How long to wait for a better vote after a quorum agrees (`fastleader.finalizeWait`). */
   readonly finalizeWaitMs: number
   /** An unchanged vote is repeated after this interval, which doubles up to the maximum. */

@@ -51,7 +51,7 @@ import {
   isLaterVote,
   NO_VOTE,
   sameVote,
-  sidsOf,
+  selectSids,
   supports,
   copyVote,
 } from './vote.ts'
@@ -91,7 +91,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   count(
     lists: Pick<
       ElectionOptions,
-      'observer' | 'lendsVote' | 'verifier' | 'historyLists' | 'configText'
+      'observer' | 'lendsVote' | 'verifier' | 'historyMemberships' | 'configText'
     >,
   ): void {
     this.#options = { ...this.#options, ...lists }
@@ -353,7 +353,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   #names(ballots: ReadonlyMap<number, Ballot>, ballot: Ballot): boolean {
     const { verifier, sid } = this.#options
     const { own, blank, lists } = this.state
-    const sids = sidsOf(ballots, one => supports(one, ballot))
+    const sids = selectSids(ballots, one => supports(one, ballot))
     const list = readQuorumText(lists.get(ballot.leader) ?? '')
     if (list === undefined) return verifier.containsQuorum(sids)
     // This server needs no quorum if it has no data and is no voter in the leader's configuration.
@@ -385,7 +385,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
     const follows = (one: Ballot): boolean => one.leader === sid && isAppointed(one)
     if (!follows(ballot) || !this.#mayLead(sid)) return false
     if (abstaining || blank || !sameVote(proposal, own)) return false
-    return verifier.containsQuorum(new Set([sid, ...sidsOf(established, follows)]))
+    return verifier.containsQuorum(new Set([sid, ...selectSids(established, follows)]))
   }
 
   /** Shortens the retry interval, because an election is under way or a leader exists. */
@@ -445,7 +445,7 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
   #decideIfDue(): void {
     const { state } = this
     const { verifier, finalizeWaitMs } = this.#options
-    const sids = sidsOf(state.ballots, ballot => sameVote(ballot, state.proposal))
+    const sids = selectSids(state.ballots, ballot => sameVote(ballot, state.proposal))
     // Never found a new ensemble when another one is known to exist.
     const founds = !hasHistory(state.proposal)
     const { isBesideEnsemble, established } = state
@@ -471,11 +471,11 @@ export class FastLeaderElection implements Core<ElectionInput, ElectionEffect> {
    * know. If a smaller quorum elected that leader, its followers would wait in vain.
    */
   #countedBy(leader: number): QuorumVerifier {
-    const { sid, verifier, historyLists = [] } = this.#options
+    const { sid, verifier, historyMemberships = [] } = this.#options
     const text = this.state.lists.get(leader)
     if (leader === sid || text === undefined || text === verifier.text) return verifier
     const list = readQuorumText(text)
-    return list === undefined ? verifier : jointly(list, historyLists)
+    return list === undefined ? verifier : jointly(list, historyMemberships)
   }
 
   #decide(vote: Vote, founding: boolean): void {

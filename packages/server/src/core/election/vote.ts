@@ -89,7 +89,7 @@ export function supports(other: Ballot, ballot: Ballot): boolean {
 }
 
 /** Returns the ids of the servers whose ballots pass `test`. */
-export function sidsOf(
+export function selectSids(
   ballots: ReadonlyMap<number, Ballot>,
   test: (ballot: Ballot) => boolean,
 ): ReadonlySet<number> {

@@ -4,14 +4,14 @@
  */
 import { sameQuorums } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
-import { jointLists } from './served-lists.ts'
+import { jointMemberships } from './served-lists.ts'
 
-export interface ListView {
+export interface MembershipView {
   readonly sid: number
   /** This server's quorum configuration. */
   readonly own: QuorumVerifier
   /** The quorum configurations under which this server's txns were written. */
-  readonly historyLists: readonly QuorumVerifier[]
+  readonly historyMemberships: readonly QuorumVerifier[]
   /** The quorum configuration of each connected server. */
   readonly others: ReadonlyMap<number, QuorumVerifier>
   /** Servers that have no data and no leader. */
@@ -27,35 +27,35 @@ export interface Advice {
 }
 
 /** Returns what a new leader logs for the operator while the quorum configuration changes. */
-export function adviceToLeader(view: ListView): Advice | undefined {
-  const { own, historyLists } = view
-  if (jointLists(own, historyLists).length === 1) return undefined
-  const text = `the list of servers is ${votersOf(own)} from now on`
+export function adviceToLeader(view: MembershipView): Advice | undefined {
+  const { own, historyMemberships } = view
+  if (jointMemberships(own, historyMemberships).length === 1) return undefined
+  const text = `the list of servers is ${formatVoters(own)} from now on`
   const next = describeRemainingSteps(view)
   return next === '' ? { text, isDue: false } : { text: `${text}: ${next}`, isDue: true }
 }
 
 /** Returns what a new learner of `leader` logs for the operator during a membership change. */
-export function adviceToLearner(view: ListView, leader: number): Advice | undefined {
-  const { sid, own, historyLists, others } = view
+export function adviceToLearner(view: MembershipView, leader: number): Advice | undefined {
+  const { sid, own, historyMemberships, others } = view
   const list = others.get(leader)
   if (list === undefined || sameQuorums(list, own)) return undefined
-  const now = `server ${leader} leads with the list of servers ${votersOf(list)}`
-  if (historyLists.some(before => sameQuorums(before, own))) {
+  const now = `server ${leader} leads with the list of servers ${formatVoters(list)}`
+  if (historyMemberships.some(before => sameQuorums(before, own))) {
     const next = list.servers.has(sid)
       ? "restart this server with the leader's list"
       : "this server is not in the leader's list, so stop it"
-    return { text: `${now}; this server still has ${votersOf(own)}: ${next}`, isDue: true }
+    return { text: `${now}; this server still has ${formatVoters(own)}: ${next}`, isDue: true }
   }
   const obstacle = own.servers.has(leader) ? undefined : describeObstacle(view, list)
   if (obstacle !== undefined) {
-    const both = votersOf({ voters: new Set([...list.voters, ...own.voters]) })
+    const both = formatVoters({ voters: new Set([...list.voters, ...own.voters]) })
     const next =
       `restart all servers with the list ${both}, and once that list has a leader, with ` +
-      `${votersOf(own)}`
+      `${formatVoters(own)}`
     return { text: `${now}; ${obstacle}${next}`, isDue: true }
   }
-  const next = `to change the list to ${votersOf(own)}, ${describeRemainingSteps(view, leader)}`
+  const next = `to change the list to ${formatVoters(own)}, ${describeRemainingSteps(view, leader)}`
   const voteless = list.voters.has(sid) ? '' : '; until then this server follows without a vote'
   return { text: `${now}; ${next}${voteless}`, isDue: true }
 }
@@ -65,7 +65,7 @@ export function adviceToLearner(view: ListView, leader: number): Advice | undefi
  * configuration `list`. The caller appends the remedy. Returns undefined if there is no obstacle.
  */
 function describeObstacle(
-  { sid, own, others, blank }: ListView,
+  { sid, own, others, blank }: MembershipView,
   list: QuorumVerifier,
 ): string | undefined {
   const lost = [...own.voters].filter(voter => blank.has(voter))
@@ -79,7 +79,7 @@ function describeObstacle(
   const inBoth = [...own.voters].filter(voter => list.voters.has(voter))
   if (inBoth.some(voter => voter === sid || others.has(voter))) return undefined
   if (inBoth.length === 0) return 'no server is in both lists: '
-  const who = votersOf({ voters: new Set(inBoth) })
+  const who = formatVoters({ voters: new Set(inBoth) })
   return (
     `none of the servers in both lists (${who}) is reachable from here: start one of them, ` +
     'or repair the network. If that is not possible, '
@@ -93,7 +93,7 @@ const ONCE_SERVED = ' once a server logs that the new list applies from now on'
  * Describes the restarts and stops that remain until all servers have our quorum configuration. The
  * leader is listed last.
  */
-function describeRemainingSteps({ own, others }: ListView, leader = -1): string {
+function describeRemainingSteps({ own, others }: MembershipView, leader = -1): string {
   const old = [...others]
     .filter(([, list]) => !sameQuorums(list, own))
     .map(([sid]) => sid)
@@ -113,7 +113,7 @@ function describeRemainingSteps({ own, others }: ListView, leader = -1): string 
  * that stores the old configurations.
  */
 export function adviceWithoutLeader(
-  { sid, own, historyLists, others, unknownLeader }: ListView,
+  { sid, own, historyMemberships, others, unknownLeader }: MembershipView,
   file: string,
 ): Advice | undefined {
   if (unknownLeader !== undefined) {
@@ -124,13 +124,13 @@ export function adviceWithoutLeader(
     return { text, isDue: true }
   }
   const heard = new Set([sid, ...others.keys()])
-  const lacking = jointLists(own, historyLists)
+  const lacking = jointMemberships(own, historyMemberships)
     .slice(0, -1)
     .find(list => !list.containsQuorum(heard))
   if (lacking === undefined) return undefined
   const missing = [...lacking.voters].filter(voter => !heard.has(voter))
   const text =
-    `this data was last served with the list of servers ${votersOf(lacking)}: until the new ` +
+    `this data was last served with the list of servers ${formatVoters(lacking)}: until the new ` +
     'list has had a leader, a majority of both lists is needed. Start ' +
     `${serversText(missing)}. Only if too many of them are lost for good, remove ${file} on ` +
     'every remaining server and restart those servers. Writes that only the lost servers had ' +
@@ -144,12 +144,12 @@ export function adviceWithoutLeader(
  * server's own leader, or undefined if it has none because the other servers are all foreign.
  */
 export function adviceBesideOtherEnsemble(
-  { own, historyLists }: ListView,
+  { own, historyMemberships }: MembershipView,
   { stranger, leader }: { readonly stranger: number; readonly leader: number | undefined },
 ): Advice {
   const giveUp = 'empty its data directory except for myid, and start it'
-  const isListChanged = historyLists.some(list => !sameQuorums(list, own))
-  if (isListChanged) {
+  const isMembershipChanged = historyMemberships.some(list => !sameQuorums(list, own))
+  if (isMembershipChanged) {
     const text =
       `server ${stranger} belongs to an ensemble that was formed without this server's data. ` +
       `This server keeps its data. To continue with that data: stop server ${stranger} and its ` +
@@ -175,14 +175,14 @@ export function adviceBesideOtherEnsemble(
 }
 
 /** Returns advice for a server that a `reconfig` has removed. */
-export function adviceToRemoved({ own }: ListView): Advice {
+export function adviceToRemoved({ own }: MembershipView): Advice {
   const text =
-    `the list of servers was changed by reconfig to ${votersOf(own)}. This server is no ` +
+    `the list of servers was changed by reconfig to ${formatVoters(own)}. This server is no ` +
     'longer in the list and has no vote: stop it, or add it again'
   return { text, isDue: true }
 }
 
-export function votersOf({ voters }: Pick<QuorumVerifier, 'voters'>): string {
+export function formatVoters({ voters }: Pick<QuorumVerifier, 'voters'>): string {
   return [...voters].sort((one, other) => one - other).join(', ')
 }
 

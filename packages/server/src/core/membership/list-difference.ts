@@ -9,8 +9,8 @@
  * `;` is ignored.
  */
 import type { Address } from '@baton/runtime'
-import { parseListText } from './quorum-text.ts'
-import type { ListText } from './quorum-text.ts'
+import { parseMembershipText } from './quorum-text.ts'
+import type { MembershipText } from './quorum-text.ts'
 import { addressesOf } from './quorum-verifier.ts'
 import type { QuorumServer, QuorumVerifier } from './quorum-verifier.ts'
 import type { PeerAddresses } from './server-line.ts'
@@ -21,7 +21,7 @@ const REPORTED_LINES_MAX = 3
 /** Describes how the other server's configuration differs from ours. Undefined if it does not. */
 export function configDifference(ours: string, theirs: string): string | undefined {
   if (ours === theirs) return undefined
-  const [here, there] = [parseListText(ours), parseListText(theirs)]
+  const [here, there] = [parseMembershipText(ours), parseMembershipText(theirs)]
   if (here === undefined || there === undefined)
     return 'sent a list of servers that cannot be parsed'
   if (describe(here) !== describe(there)) {
@@ -51,7 +51,7 @@ function isSameHost(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase() || WILDCARDS.has(one) || WILDCARDS.has(other)
 }
 
-function lineDifference(here: ListText, there: ListText): string | undefined {
+function lineDifference(here: MembershipText, there: MembershipText): string | undefined {
   const found: string[] = []
   let isOfPorts = false
   for (const server of here.servers) {
@@ -97,7 +97,7 @@ function formatAddresses(places: readonly PeerAddresses[]): string {
 }
 
 /** Formats groups and weights in a canonical form, so that they can be compared. */
-function formatWeights({ groups, weights }: ListText): string {
+function formatWeights({ groups, weights }: MembershipText): string {
   const lines = [
     ...[...groups].map(([group, sids]) => `group.${group}=${sids.join(':')}`),
     ...[...weights].map(([sid, weight]) => `weight.${sid}=${weight}`),
@@ -105,7 +105,7 @@ function formatWeights({ groups, weights }: ListText): string {
   return lines.sort().join(', ')
 }
 
-function describe({ servers }: ListText): string {
+function describe({ servers }: MembershipText): string {
   const [voters, observers] = [false, true].map(isObserver =>
     servers
       .filter(({ observer }) => observer === isObserver)

@@ -9,7 +9,7 @@ import { readServerLine } from './server-line.ts'
 
 const LINE = /^(server|group|weight|version)(?:\.(\d{1,19}))?\s*=\s*(\S+)$/
 
-export interface ListText extends QuorumGroups {
+export interface MembershipText extends QuorumGroups {
   readonly servers: readonly QuorumServer[]
   readonly version: number
 }
@@ -18,7 +18,7 @@ export interface ListText extends QuorumGroups {
  * Parses the lines of a quorum configuration without checking that they are consistent. Returns
  * undefined if a `server.N` line is invalid.
  */
-export function parseListText(text: string): ListText | undefined {
+export function parseMembershipText(text: string): MembershipText | undefined {
   const servers: QuorumServer[] = []
   const groups = new Map<number, readonly number[]>()
   const weights = new Map<number, number>()
@@ -40,7 +40,7 @@ export function parseListText(text: string): ListText | undefined {
 
 /** Parses a quorum configuration. Returns undefined if the text is invalid or has no voter. */
 export function readQuorumText(text: string): QuorumVerifier | undefined {
-  const read = parseListText(text)
+  const read = parseMembershipText(text)
   if (read === undefined) return undefined
   const { servers, groups, version } = read
   const voters = servers.filter(({ observer }) => !observer).map(({ sid }) => sid)

@@ -91,7 +91,7 @@ export function jointly(own: QuorumVerifier, others: readonly QuorumVerifier[]):
 /** Creates a verifier that needs more than half of the voters (Java's `QuorumMaj`). */
 export function majority(servers: Iterable<QuorumServer>, version: number): QuorumVerifier {
   const members = byId(servers)
-  const voters = votersOf(members)
+  const voters = selectVoterIds(members)
   return {
     servers: members,
     voters,
@@ -113,7 +113,7 @@ export function hierarchical(
   version: number,
 ): QuorumVerifier {
   const members = byId(servers)
-  const voters = votersOf(members)
+  const voters = selectVoterIds(members)
   const groupOf = groupsBySid(groups, voters)
   const weightOf = (sid: number): number => (voters.has(sid) ? (weights.get(sid) ?? 1) : 0)
   const groupWeights = new Map<number, number>()
@@ -155,7 +155,7 @@ function byId(servers: Iterable<QuorumServer>): ReadonlyMap<number, QuorumServer
   return members
 }
 
-function votersOf(members: ReadonlyMap<number, QuorumServer>): ReadonlySet<number> {
+function selectVoterIds(members: ReadonlyMap<number, QuorumServer>): ReadonlySet<number> {
   const voters = [...members.values()].filter(server => !server.observer).map(one => one.sid)
   return new Set(inHashMapOrder(voters))
 }

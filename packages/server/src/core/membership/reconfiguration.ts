@@ -7,7 +7,7 @@ import { parseProperties } from '@baton/runtime'
 import { zxidOf } from '../tree/zxid.ts'
 import { serverText, withVersion } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
-import { isServerKey, listOf, readServerLines } from './server-lines.ts'
+import { isServerKey, membershipOf, readServerLines } from './server-lines.ts'
 
 /**
  * The version that clients see until the first `reconfig`: the zxid at which epoch 1 begins.
@@ -18,7 +18,7 @@ import { isServerKey, listOf, readServerLines } from './server-lines.ts'
 export const INITIAL_VERSION = zxidOf(1, 0)
 
 /** Returns the configuration as `/zookeeper/config` and the `conf` command show it. */
-export function reportedList(
+export function reportedMembership(
   list: QuorumVerifier,
   { reconfigEnabled }: { readonly reconfigEnabled: boolean },
 ): QuorumVerifier {
@@ -42,17 +42,17 @@ export interface Ensemble {
   isChanging(): boolean
   /** True if a quorum of the configuration `list` is connected and has all committed txns. */
   isInSync(list: QuorumVerifier): boolean
-  readonly rules: ListRules
+  readonly rules: MembershipRules
 }
 
 /** The settings of zoo.cfg that limit a new configuration. */
-export interface ListRules {
+export interface MembershipRules {
   readonly standaloneEnabled: boolean
   /** Whether a server may have several addresses. If undefined, this is not checked. */
   readonly multiAddressEnabled?: boolean | undefined
 }
 
-export interface ListChangeAsked {
+export interface MembershipChangeRequest {
   /** `server.N=…` or `N=…`, separated by commas. */
   readonly joining: string | undefined
   /** Server ids, separated by commas. */
@@ -65,10 +65,10 @@ export interface ListChangeAsked {
  * Returns the new configuration, or a string that says why the request is invalid. `version` is the
  * zxid of the txn, or 0 for a dry run.
  */
-export function changedList(
+export function changedMembership(
   present: QuorumVerifier,
-  { joining, leaving, members }: ListChangeAsked,
-  { version, ...rules }: { readonly version: number } & ListRules,
+  { joining, leaving, members }: MembershipChangeRequest,
+  { version, ...rules }: { readonly version: number } & MembershipRules,
 ): QuorumVerifier | string {
   // The version must grow. Otherwise the leader would use the new configuration, but the other
   // servers would ignore it.
@@ -112,7 +112,8 @@ export function changedList(
     const texts = [...new Map([...staying, ...joined.servers]).values()]
     lines = read(texts.map(server => `server.${server.sid}=${serverText(server)}`).join('\n'))
   }
-  const made = problems.length > 0 ? undefined : listOf(lines, version, text => problems.push(text))
+  const made =
+    problems.length > 0 ? undefined : membershipOf(lines, version, text => problems.push(text))
   if (made === undefined) return problems.join('; ')
   const several = [...made.servers.values()].some(server => server.otherAddresses !== undefined)
   if (several && rules.multiAddressEnabled === false)

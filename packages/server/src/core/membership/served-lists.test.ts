@@ -2,28 +2,33 @@ import { expect, test } from 'vitest'
 import { zxidOf } from '../tree/zxid.ts'
 import { ensemble } from '../../../test/zab/packets.ts'
 import { jointly, sameQuorums } from './quorum-verifier.ts'
-import { listsThatCount, jointLists, readLists, formatLists } from './served-lists.ts'
+import {
+  membershipsThatCount,
+  jointMemberships,
+  parseMemberships,
+  formatMemberships,
+} from './served-lists.ts'
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 
 test('the old and the new configuration both need a quorum until the log has a txn that was written under the new one', () => {
   const kept = { epoch: 4, lists: [THREE, FIVE] }
   const after = (lastLoggedZxid: number) =>
-    listsThatCount(kept, { lastLoggedZxid, currentEpoch: 4 })
+    membershipsThatCount(kept, { lastLoggedZxid, currentEpoch: 4 })
   expect(after(zxidOf(3, 9))).toEqual([THREE, FIVE])
   expect(after(zxidOf(4, 1))).toEqual([FIVE])
 })
 
 test('stored quorum configurations are ignored once the server has a later epoch than the one stored with them', () => {
   const kept = { epoch: 4, lists: [THREE] }
-  expect(listsThatCount(kept, { lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })).toEqual([])
-  expect(listsThatCount(kept, { lastLoggedZxid: zxidOf(4, 1), currentEpoch: 5 })).toEqual([])
+  expect(membershipsThatCount(kept, { lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })).toEqual([])
+  expect(membershipsThatCount(kept, { lastLoggedZxid: zxidOf(4, 1), currentEpoch: 5 })).toEqual([])
 })
 
 test('among the configurations in which a leader needs a quorum, its own appears only once and comes last', () => {
-  expect(jointLists(FIVE, [])).toEqual([FIVE])
-  expect(jointLists(FIVE, [FIVE])).toEqual([FIVE])
-  expect(jointLists(FIVE, [FIVE, THREE])).toEqual([THREE, FIVE])
+  expect(jointMemberships(FIVE, [])).toEqual([FIVE])
+  expect(jointMemberships(FIVE, [FIVE])).toEqual([FIVE])
+  expect(jointMemberships(FIVE, [FIVE, THREE])).toEqual([THREE, FIVE])
 })
 
 test('a joint quorum needs a quorum of each configuration', () => {
@@ -33,7 +38,7 @@ test('a joint quorum needs a quorum of each configuration', () => {
 })
 
 test('quorum configurations are unchanged after formatting and parsing', () => {
-  const read = readLists(formatLists([THREE, FIVE])) ?? []
+  const read = parseMemberships(formatMemberships([THREE, FIVE])) ?? []
   expect(read.map(({ text }) => text)).toEqual([THREE.text, FIVE.text])
   expect(read.every((list, at) => sameQuorums(list, [THREE, FIVE][at] ?? THREE))).toBe(true)
 })

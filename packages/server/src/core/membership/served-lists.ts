@@ -4,8 +4,8 @@
  *
  * Operators edit zoo.cfg on some servers while others still run with the old configuration, and the
  * majorities of two configurations need not overlap. So every server stores on disk the
- * configurations that its latest leader counted (`ServedLists`). A new leader needs a quorum of
- * each of them AND of its own configuration for every step until it serves: the epoch proposal,
+ * configurations that its latest leader counted (`ServedMemberships`). A new leader needs a quorum
+ * of each of them AND of its own configuration for every step until it serves: the epoch proposal,
  * ACKEPOCH, and the ACK of NEWLEADER. From then on its configuration is established, and only that
  * one counts.
  *
@@ -62,7 +62,7 @@ import { readQuorumText } from './quorum-text.ts'
 import { sameQuorums, withVersion } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
 
-export interface ServedLists {
+export interface ServedMemberships {
   /** The epoch of the leader that needed a quorum in each configuration of `lists`. */
   readonly epoch: number
   /**
@@ -78,15 +78,15 @@ export interface HistoryEnd {
   readonly currentEpoch: number
 }
 
-export const NO_LISTS: ServedLists = { epoch: 0, lists: [] }
+export const NO_MEMBERSHIPS: ServedMemberships = { epoch: 0, lists: [] }
 
 /**
  * Returns the stored quorum configurations in which a new leader still needs a quorum. They are
  * stored before each new epoch. If the server's epoch is later than the stored one, its leader was
  * a Java server or Baton 0.1, which store none. The result is then empty.
  */
-export function listsThatCount(
-  { epoch, lists }: ServedLists,
+export function membershipsThatCount(
+  { epoch, lists }: ServedMemberships,
   { lastLoggedZxid, currentEpoch }: HistoryEnd,
 ): readonly QuorumVerifier[] {
   const loggedEpoch = epochOf(lastLoggedZxid)
@@ -103,7 +103,7 @@ export function withoutVersion(list: QuorumVerifier): QuorumVerifier {
  * Returns the quorum configurations in which a new leader needs a quorum until it serves: the
  * earlier ones, followed by its own.
  */
-export function jointLists(
+export function jointMemberships(
   own: QuorumVerifier,
   before: readonly QuorumVerifier[],
 ): readonly QuorumVerifier[] {
@@ -128,12 +128,12 @@ export function findSuccessor(
 
 const BETWEEN = '\n\n'
 
-export function formatLists(lists: readonly QuorumVerifier[]): string {
+export function formatMemberships(lists: readonly QuorumVerifier[]): string {
   return lists.map(({ text }) => text).join(BETWEEN)
 }
 
-/** Parses the output of `formatLists`. Returns undefined if any configuration is invalid. */
-export function readLists(text: string): readonly QuorumVerifier[] | undefined {
+/** Parses the output of `formatMemberships`. Returns undefined if any configuration is invalid. */
+export function parseMemberships(text: string): readonly QuorumVerifier[] | undefined {
   const lists = text.split(BETWEEN).map(readQuorumText)
   return lists.every(list => list !== undefined) ? lists : undefined
 }

@@ -101,7 +101,7 @@ const READERS: Readonly<Record<string, (draft: Draft, id: number, line: Property
 }
 
 /** Builds the quorum verifier for these lines. Returns undefined after reporting a problem. */
-export function listOf(
+export function membershipOf(
   { servers, groups }: Pick<ServerLines, 'servers' | 'groups'>,
   version: number,
   report: (text: string) => void,

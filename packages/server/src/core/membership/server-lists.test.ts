@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../../test/storage/memory-disk.ts'
 import { ensemble } from '../../../test/zab/packets.ts'
-import { ChangedListFile } from '../../membership/changed-list-file.ts'
-import { ServedListsFile } from '../../membership/served-lists-file.ts'
+import { ChangedMembershipFile } from '../../membership/changed-list-file.ts'
+import { ServedMembershipsFile } from '../../membership/served-lists-file.ts'
 import { zxidOf } from '../tree/zxid.ts'
 import { readQuorumText } from './quorum-text.ts'
-import { ServerLists } from './server-lists.ts'
+import { MembershipTracker } from './server-lists.ts'
 
 const CHANGED_AT = zxidOf(4, 7)
 
@@ -18,15 +18,15 @@ function changed(voters, version = CHANGED_AT) {
  * Creates server 2 with `voters` servers in its zoo.cfg. The leader of `epoch` had `led` servers.
  */
 async function listsOf(voters, { disk = new MemoryDisk(), epoch = 4, led = 3 } = {}) {
-  const served = await ServedListsFile.open(disk, '/data')
+  const served = await ServedMembershipsFile.open(disk, '/data')
   await served.save({ epoch, lists: [ensemble(led)] })
   const quorum = { myId: 2, verifier: ensemble(voters) }
-  const file = await ChangedListFile.open(disk, '/data', quorum.verifier)
+  const file = await ChangedMembershipFile.open(disk, '/data', quorum.verifier)
   const keep = (list, as) => void file.save(list, as)
-  return new ServerLists({ quorum, served, changed: file, keep }, 0)
+  return new MembershipTracker({ quorum, served, changed: file, keep }, 0)
 }
 
-const votersOf = list => [...list.voters]
+const listVoters = list => [...list.voters]
 
 test('a server also needs a quorum of the previous configuration until it knows that a reconfig is committed', async () => {
   const lists = await listsOf(3)
@@ -34,7 +34,7 @@ test('a server also needs a quorum of the previous configuration until it knows 
   lists.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 4 })
   expect(lists.all.containsQuorum(new Set([3, 4, 5]))).toBe(false)
   expect(lists.all.containsQuorum(new Set([2, 3, 4]))).toBe(true)
-  expect(votersOf(lists.own)).toEqual([1, 2, 3])
+  expect(listVoters(lists.own)).toEqual([1, 2, 3])
   expect(lists.onCommitted(CHANGED_AT)).toBe(true)
   lists.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 4 })
   expect(lists.all.containsQuorum(new Set([3, 4, 5]))).toBe(true)
@@ -46,11 +46,11 @@ test('a removed server votes in the old configuration until a leader has served 
   lists.onLogged(Buffer.from(without))
   lists.onCommitted(CHANGED_AT)
   lists.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 4 })
-  expect(votersOf(lists.own)).toEqual([1])
-  expect(votersOf(lists.all)).toEqual([1, 2, 3])
+  expect(listVoters(lists.own)).toEqual([1])
+  expect(listVoters(lists.all)).toEqual([1, 2, 3])
   const later = await listsOf(3, { epoch: 5, led: 1 })
   later.recount({ lastLoggedZxid: CHANGED_AT, currentEpoch: 5 })
-  expect(later.historyLists.map(votersOf)).toEqual([[1]])
+  expect(later.historyMemberships.map(listVoters)).toEqual([[1]])
 })
 
 test('a server that was added and removed in one epoch still votes after a restart', async () => {
@@ -64,7 +64,7 @@ test('a server that was added and removed in one epoch still votes after a resta
   await expect.poll(file).toContain(`version=${(CHANGED_AT + 1).toString(16)}`)
   const lists = await listsOf(3, { disk, led: 1 })
   lists.recount({ lastLoggedZxid: CHANGED_AT + 1, currentEpoch: 4 })
-  expect(lists.historyLists.map(votersOf)).toEqual([[1, 2, 3, 4], [1]])
+  expect(lists.historyMemberships.map(listVoters)).toEqual([[1, 2, 3, 4], [1]])
 })
 
 test('a server forgets the configuration of a reconfig that is truncated from its log', async () => {
@@ -72,7 +72,7 @@ test('a server forgets the configuration of a reconfig that is truncated from it
   lists.onLogged(changed(5))
   lists.onTruncated(CHANGED_AT - 1)
   lists.recount({ lastLoggedZxid: CHANGED_AT - 1, currentEpoch: 4 })
-  expect(votersOf(lists.all)).toEqual([1, 2, 3])
+  expect(listVoters(lists.all)).toEqual([1, 2, 3])
 })
 
 test('a restarted server uses the result of a reconfig until its zoo.cfg is edited', async () => {
@@ -81,26 +81,26 @@ test('a restarted server uses the result of a reconfig until its zoo.cfg is edit
   before.onLogged(changed(4))
   before.onCommitted(CHANGED_AT)
   await expect.poll(() => disk.files.has('/data/version-2/changedServers')).toBe(true)
-  expect(votersOf((await listsOf(3, { disk })).own)).toEqual([1, 2, 3, 4])
-  expect(votersOf((await listsOf(5, { disk })).own)).toEqual([1, 2, 3, 4, 5])
+  expect(listVoters((await listsOf(3, { disk })).own)).toEqual([1, 2, 3, 4])
+  expect(listVoters((await listsOf(5, { disk })).own)).toEqual([1, 2, 3, 4, 5])
 })
 
 test('a zoo.cfg that names the dynamic file of an earlier reconfig does not override the latest reconfig', async () => {
   const disk = new MemoryDisk()
-  const file = await ChangedListFile.open(disk, '/data', ensemble(3))
+  const file = await ChangedMembershipFile.open(disk, '/data', ensemble(3))
   const [first, second] = [changed(4), changed(5, CHANGED_AT + 1)].map(String).map(readQuorumText)
   await file.save(first, 'inForce')
   await file.save(second, 'inForce')
-  expect((await ChangedListFile.open(disk, '/data', first)).isInForce).toBe(true)
+  expect((await ChangedMembershipFile.open(disk, '/data', first)).isInForce).toBe(true)
   const edited = readQuorumText(String(changed(2, CHANGED_AT + 1)))
-  expect((await ChangedListFile.open(disk, '/data', edited)).isInForce).toBe(false)
+  expect((await ChangedMembershipFile.open(disk, '/data', edited)).isInForce).toBe(false)
 })
 
 test('a logged reconfig is discarded if a later leader used another configuration', async () => {
   const lists = await listsOf(3, { epoch: 5 })
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: zxidOf(5, 1), currentEpoch: 5 })
-  expect(votersOf(lists.all)).toEqual([1, 2, 3])
+  expect(listVoters(lists.all)).toEqual([1, 2, 3])
 })
 
 test('a server adopts the configuration in a notification only from a known member at its known address', async () => {
@@ -110,14 +110,14 @@ test('a server adopts the configuration in a notification only from a known memb
   expect(lists.adoptFrom(1, foreign)).toBe(false)
   expect(lists.adoptFrom(1, ensemble(4).text)).toBe(false)
   expect(lists.adoptFrom(1, changed(4).toString())).toBe(true)
-  expect(votersOf(lists.own)).toEqual([1, 2, 3, 4])
+  expect(listVoters(lists.own)).toEqual([1, 2, 3, 4])
 })
 
 test('a logged reconfig applies if the last leader used its configuration, even before changedServers is written', async () => {
   const lists = await listsOf(3, { epoch: 6, led: 5 })
   lists.onLogged(changed(5))
   lists.recount({ lastLoggedZxid: zxidOf(6, 1), currentEpoch: 6 })
-  expect(votersOf(lists.current)).toEqual([1, 2, 3, 4, 5])
+  expect(listVoters(lists.current)).toEqual([1, 2, 3, 4, 5])
 })
 
 test('a reconfig of an earlier epoch is discarded when the leader serves with another configuration', async () => {
@@ -125,7 +125,7 @@ test('a reconfig of an earlier epoch is discarded when the leader serves with an
   lists.onLogged(changed(5))
   expect(lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: CHANGED_AT })).toBe(false)
   expect(lists.onCommitted(zxidOf(5, 1))).toBe(false)
-  expect(votersOf(lists.own)).toEqual([1, 2, 3])
+  expect(listVoters(lists.own)).toEqual([1, 2, 3])
 })
 
 test('a configuration that a Java leader has only proposed is not adopted', async () => {
@@ -140,9 +140,9 @@ test('a joining server keeps the configuration of its zoo.cfg if the leader does
   const led = readQuorumText(changed(1).toString())
   const lists = await listsOf(3, { disk, led: 1 })
   expect(lists.onLeaderServes(led, { epoch: 4, zxid: CHANGED_AT })).toBe(false)
-  expect(votersOf(lists.own)).toEqual([1, 2, 3])
+  expect(listVoters(lists.own)).toEqual([1, 2, 3])
   await expect.poll(() => disk.files.has('/data/version-2/changedServers')).toBe(true)
-  expect(votersOf((await listsOf(3, { disk })).own)).toEqual([1, 2, 3])
+  expect(listVoters((await listsOf(3, { disk })).own)).toEqual([1, 2, 3])
 })
 
 test('a server returns to the configuration in its zoo.cfg once the other servers were restarted with it', async () => {
@@ -150,5 +150,5 @@ test('a server returns to the configuration in its zoo.cfg once the other server
   const before = readQuorumText(changed(4).toString())
   expect(lists.onLeaderServes(before, { epoch: 4, zxid: CHANGED_AT })).toBe(true)
   expect(lists.onLeaderServes(ensemble(3), { epoch: 5, zxid: zxidOf(4, 9) })).toBe(true)
-  expect(votersOf(lists.own)).toEqual([1, 2, 3])
+  expect(listVoters(lists.own)).toEqual([1, 2, 3])
 })

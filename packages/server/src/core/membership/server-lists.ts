@@ -32,8 +32,8 @@ import { isSamePlace } from './list-difference.ts'
 import { readQuorumText } from './quorum-text.ts'
 import { jointly, sameQuorums } from './quorum-verifier.ts'
 import type { QuorumVerifier } from './quorum-verifier.ts'
-import { jointLists, listsThatCount, findSuccessor } from './served-lists.ts'
-import type { HistoryEnd, ServedLists } from './served-lists.ts'
+import { jointMemberships, membershipsThatCount, findSuccessor } from './served-lists.ts'
+import type { HistoryEnd, ServedMemberships } from './served-lists.ts'
 import {
   adviceBesideOtherEnsemble,
   adviceToLeader,
@@ -41,20 +41,20 @@ import {
   adviceWithoutLeader,
   adviceToRemoved,
 } from './list-advice.ts'
-import type { Advice, ListView } from './list-advice.ts'
+import type { Advice, MembershipView } from './list-advice.ts'
 
 const CANDIDATES_MS = 1_000
 const STEP_DOWN_AGAIN_MS = 60_000
 
-export interface ServerListsOptions {
+export interface MembershipTrackerOptions {
   readonly quorum: {
     readonly myId: number
     readonly verifier: QuorumVerifier
   }
   readonly reconfigEnabled: boolean
-  /** The quorum configurations that the last leader used, as stored by `ServedListsFile`. */
-  readonly served: { readonly lists: ServedLists; readonly path: string }
-  /** The quorum configuration from the last `reconfig`, as stored by `ChangedListFile`. */
+  /** The quorum configurations that the last leader used, as stored by `ServedMembershipsFile`. */
+  readonly served: { readonly lists: ServedMemberships; readonly path: string }
+  /** The quorum configuration from the last `reconfig`, as stored by `ChangedMembershipFile`. */
   readonly changed: {
     readonly list: QuorumVerifier | undefined
     readonly previous: QuorumVerifier | undefined
@@ -68,7 +68,7 @@ export interface ServerListsOptions {
   readonly random: Random
 }
 
-/** The fields of an election notification that `ServerLists` uses. */
+/** The fields of an election notification that `MembershipTracker` uses. */
 interface Heard {
   readonly isLooking: boolean
   readonly hasHistory: boolean
@@ -78,38 +78,38 @@ interface Heard {
   readonly config: string | undefined
 }
 
-export class ServerLists {
-  readonly #options: ServerListsOptions
+export class MembershipTracker {
+  readonly #options: MembershipTrackerOptions
   /** The configuration in each server's latest notification, as text. */
-  readonly #listTexts = new Map<number, string>()
+  readonly #membershipTexts = new Map<number, string>()
   readonly #connected = new Set<number>()
   /** Servers that have no data and are looking for a leader. */
   readonly #blank = new Set<number>()
-  #unknownLeader: ListView['unknownLeader']
+  #unknownLeader: MembershipView['unknownLeader']
   /** Leaders of foreign ensembles, which do not share our history, with their last known epoch. */
   readonly #otherEnsembles = new Map<number, number>()
   /** The committed configuration of this server. */
   #own: QuorumVerifier
   /** The leader's newest known configuration. It differs from `#own` while a server joins. */
-  #leaderList: QuorumVerifier | undefined
-  #loggedLists: readonly QuorumVerifier[] = []
+  #leaderMembership: QuorumVerifier | undefined
+  #loggedMemberships: readonly QuorumVerifier[] = []
   /** The newest logged configuration that no later leader has discarded. */
-  #pendingList: QuorumVerifier | undefined
+  #pendingMembership: QuorumVerifier | undefined
   /**
    * True if zoo.cfg has a quorum configuration that no leader has used yet. That configuration then
    * takes precedence over the result of any `reconfig`.
    */
   #isNewlyConfigured: boolean
-  #historyLists: readonly QuorumVerifier[] = []
+  #historyMemberships: readonly QuorumVerifier[] = []
   /** The earlier quorum configurations under which this server's txns were written. */
-  #olderLists: readonly QuorumVerifier[] = []
+  #olderMemberships: readonly QuorumVerifier[] = []
   #all: QuorumVerifier
   #serves = false
   #unservedSinceMs: number
   #mayStepDownAtMs = Number.NEGATIVE_INFINITY
   #stepDownAgainMs = STEP_DOWN_AGAIN_MS
 
-  constructor(options: ServerListsOptions, nowMs: number) {
+  constructor(options: MembershipTrackerOptions, nowMs: number) {
     this.#options = options
     const { changed, quorum } = options
     this.#own = (changed.isInForce ? changed.list : undefined) ?? quorum.verifier
@@ -130,14 +130,14 @@ export class ServerLists {
 
   /** The configuration that this server would lead with. It may be logged but not yet committed. */
   get current(): QuorumVerifier {
-    return this.#pendingList ?? this.#own
+    return this.#pendingMembership ?? this.#own
   }
 
   /** True if this server connects to the leader as an observer, and false if as a follower. */
   get isObserver(): boolean {
     const { reconfigEnabled } = this.#options
     if (!this.#observesIn(this.#own)) return false
-    return !reconfigEnabled || this.#observesIn(this.#leaderList ?? this.#own)
+    return !reconfigEnabled || this.#observesIn(this.#leaderMembership ?? this.#own)
   }
 
   /** True if this server repeats the best vote that it hears when it has no vote of its own. */
@@ -150,8 +150,8 @@ export class ServerLists {
   }
 
   /** The quorum configurations under which this server's txns were written. */
-  get historyLists(): readonly QuorumVerifier[] {
-    return this.#historyLists
+  get historyMemberships(): readonly QuorumVerifier[] {
+    return this.#historyMemberships
   }
 
   /** A verifier that requires a quorum in the current configuration and in each older one. */
@@ -161,7 +161,7 @@ export class ServerLists {
 
   onNotification(sid: number, message: Heard): void {
     this.#connected.add(sid)
-    this.#listTexts.set(sid, message.config ?? '')
+    this.#membershipTexts.set(sid, message.config ?? '')
     // Stop treating the sender as a member of a foreign ensemble once it reports a later epoch. It
     // may have been wiped and have joined our ensemble.
     const isLater = !message.isLooking && message.peerEpoch > (this.#otherEnsembles.get(sid) ?? 0)
@@ -190,36 +190,37 @@ export class ServerLists {
   /**
    * Returns the configuration of another server, or ours if it sends none (before ZooKeeper 3.5).
    */
-  listOf(sid: number): QuorumVerifier {
-    return readQuorumText(this.#listTexts.get(sid) ?? '') ?? this.#own
+  membershipOf(sid: number): QuorumVerifier {
+    return readQuorumText(this.#membershipTexts.get(sid) ?? '') ?? this.#own
   }
 
   // `reconfig`
 
   /** Logged configurations that may not be committed yet, oldest first. */
-  get loggedLists(): readonly QuorumVerifier[] {
-    return this.#loggedLists
+  get loggedMemberships(): readonly QuorumVerifier[] {
+    return this.#loggedMemberships
   }
 
   /** Records the data of a `reconfig` txn that was logged, and returns its configuration. */
   onLogged(data: Uint8Array | null | undefined): QuorumVerifier | undefined {
     const list = readQuorumText(Buffer.from(data ?? []).toString())
-    const last = this.#loggedLists.at(-1)?.version ?? this.#newestVersion
-    if (list !== undefined && list.version > last) this.#loggedLists = [...this.#loggedLists, list]
+    const last = this.#loggedMemberships.at(-1)?.version ?? this.#newestVersion
+    if (list !== undefined && list.version > last)
+      this.#loggedMemberships = [...this.#loggedMemberships, list]
     return list
   }
 
   /** Forgets the configurations that were logged after `zxid`. */
   onTruncated(zxid: number): void {
-    this.#loggedLists = this.#loggedLists.filter(({ version }) => version <= zxid)
+    this.#loggedMemberships = this.#loggedMemberships.filter(({ version }) => version <= zxid)
   }
 
   /**
    * Records that all txns up to `zxid` are committed. Returns true if the configuration changed.
    */
   onCommitted(zxid: number): boolean {
-    if (this.#loggedLists.length === 0) return false
-    const list = this.#loggedLists.findLast(({ version }) => version <= zxid)
+    if (this.#loggedMemberships.length === 0) return false
+    const list = this.#loggedMemberships.findLast(({ version }) => version <= zxid)
     return list !== undefined && this.#adopt(list)
   }
 
@@ -234,10 +235,10 @@ export class ServerLists {
     list: QuorumVerifier,
     { epoch, zxid, leader }: { epoch: number; zxid: number; leader?: number },
   ): boolean {
-    if (leader !== undefined && list.version <= zxid) this.#listTexts.set(leader, list.text)
-    this.#leaderList = list
+    if (leader !== undefined && list.version <= zxid) this.#membershipTexts.set(leader, list.text)
+    this.#leaderMembership = list
     const isOver = ({ version }: QuorumVerifier): boolean => epochOf(version) < epoch
-    this.#loggedLists = this.#loggedLists.filter(one => !isOver(one))
+    this.#loggedMemberships = this.#loggedMemberships.filter(one => !isOver(one))
     // Adopt the configuration only if it is committed. A Java leader may send a proposed one.
     const isAdopted = list.version <= zxid && this.#adopt(list)
     return this.onCommitted(zxid) || isAdopted || this.#returnToConfigured(list)
@@ -247,8 +248,10 @@ export class ServerLists {
   #adopt(list: QuorumVerifier): boolean {
     if (list.version <= this.#newestVersion) return false
     const { keep, quorum } = this.#options
-    this.#leaderList = list
-    this.#loggedLists = this.#loggedLists.filter(({ version }) => version > list.version)
+    this.#leaderMembership = list
+    this.#loggedMemberships = this.#loggedMemberships.filter(
+      ({ version }) => version > list.version,
+    )
     if (this.#isNewlyConfigured && !list.servers.has(quorum.myId)) {
       // This server is joining, so it keeps the configuration of its zoo.cfg.
       keep(list, 'superseded')
@@ -275,8 +278,8 @@ export class ServerLists {
   }
 
   #replaceOwn(list: QuorumVerifier): void {
-    for (const [sid, text] of this.#listTexts) {
-      if (text === this.#own.text) this.#listTexts.set(sid, list.text)
+    for (const [sid, text] of this.#membershipTexts) {
+      if (text === this.#own.text) this.#membershipTexts.set(sid, list.text)
     }
     this.#own = list
   }
@@ -308,7 +311,7 @@ export class ServerLists {
     const isLater = ({ version }: QuorumVerifier): boolean => epochOf(version) >= epoch
     const { list, previous } = changed
     const isNewest = last !== undefined && list !== undefined && isLater(list)
-    const established = isNewest ? [list] : listsThatCount(served.lists, history)
+    const established = isNewest ? [list] : membershipsThatCount(served.lists, history)
     const votesIn = (one: QuorumVerifier): boolean => one.weightOf(quorum.myId) > 0
     // A server that became a voter in this epoch is in no configuration that the epoch began with.
     const votedInPrevious = previous !== undefined && isLater(previous) && votesIn(previous)
@@ -317,14 +320,14 @@ export class ServerLists {
     const before = isOut ? [...former, ...(isNewest ? [list] : [])] : established
     // Keep a logged change of an earlier epoch only if the last leader adopted it. Keep no change
     // at all if the operator has removed the file `lastServers`.
-    const logged = this.#loggedLists.filter(
+    const logged = this.#loggedMemberships.filter(
       one => last !== undefined && (isLater(one) || sameQuorums(one, last)),
     )
-    this.#pendingList = logged.at(-1)
+    this.#pendingMembership = logged.at(-1)
     const known = logged.length > 0 && before.length === 0 ? [this.#own] : before
-    this.#historyLists = [...known, ...logged]
-    this.#olderLists = jointLists(this.current, this.#historyLists).slice(0, -1)
-    this.#all = jointly(this.current, this.#olderLists)
+    this.#historyMemberships = [...known, ...logged]
+    this.#olderMemberships = jointMemberships(this.current, this.#historyMemberships).slice(0, -1)
+    this.#all = jointly(this.current, this.#olderMemberships)
   }
 
   // Candidates
@@ -347,7 +350,7 @@ export class ServerLists {
     if (!this.isChanging) return true
     const period = this.#periodAt(nowMs)
     if (period > 1) return random.int(2) === 0
-    const lists = [...this.#olderLists, this.current]
+    const lists = [...this.#olderMemberships, this.current]
     const votesInAll = lists.every(list => list.weightOf(quorum.myId) > 0)
     const isFirst = votesInAll && this.successor === undefined
     return isFirst === (period === 0)
@@ -368,7 +371,7 @@ export class ServerLists {
    * one is replacing ours. Different groups of servers are then candidates at different times.
    */
   get isChanging(): boolean {
-    return this.#olderLists.length > 0 || this.successor !== undefined
+    return this.#olderMemberships.length > 0 || this.successor !== undefined
   }
 
   /**
@@ -394,12 +397,12 @@ export class ServerLists {
   get successor(): QuorumVerifier | undefined {
     const { myId: sid } = this.#options.quorum
     const own = this.#own
-    if ([...this.#listTexts.values()].every(text => text === own.text)) return undefined
+    if ([...this.#membershipTexts.values()].every(text => text === own.text)) return undefined
     return findSuccessor({ sid, own }, this.#heard)
   }
 
   get #heard(): ReadonlyMap<number, QuorumVerifier> {
-    return new Map([...this.#connected].map(sid => [sid, this.listOf(sid)]))
+    return new Map([...this.#connected].map(sid => [sid, this.membershipOf(sid)]))
   }
 
   /** Returns advice for the operator if the servers' configurations differ. */
@@ -409,7 +412,7 @@ export class ServerLists {
     const view = {
       sid,
       own: this.#own,
-      historyLists: this.#historyLists,
+      historyMemberships: this.#historyMemberships,
       others: this.#heard,
       blank: this.#blank,
       unknownLeader: this.#unknownLeader,

@@ -93,7 +93,7 @@ export class Auditor {
   ): void {
     write(this.#log, {
       session: cnxn === undefined ? undefined : toHexString(cnxn.sessionId),
-      user: cnxn === undefined ? this.#serverUser : usersOf(ids),
+      user: cnxn === undefined ? this.#serverUser : formatUsers(ids),
       ip: ids.find(({ scheme }) => scheme === 'ip')?.id,
       operation,
       znode,
@@ -125,7 +125,7 @@ function isList(asked: Asked | MultiRequest | undefined): asked is MultiRequest 
   return Array.isArray(asked)
 }
 
-function usersOf(ids: readonly Id[]): string | undefined {
+function formatUsers(ids: readonly Id[]): string | undefined {
   const users = whoAmI(ids).map(({ user }) => user)
   return users.filter(user => user.trim() !== '').join(',') || undefined
 }

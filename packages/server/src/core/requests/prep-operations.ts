@@ -19,7 +19,7 @@ import type {
   SetACLRequest,
   SetDataRequest,
 } from '@baton/jute'
-import { changedList, hasVersion } from '../membership/reconfiguration.ts'
+import { changedMembership, hasVersion } from '../membership/reconfiguration.ts'
 import type { Ensemble } from '../membership/reconfiguration.ts'
 import { fixupAcl } from '../tree/acl.ts'
 import { CONFIG_PATH } from '../tree/data-tree.ts'
@@ -351,7 +351,7 @@ export function reconfig(
   }
   const { standaloneEnabled, multiAddressEnabled } = ensemble.rules
   const rules = { version: context.zxid, standaloneEnabled, multiAddressEnabled }
-  const list = changedList(ensemble.list(), asked, rules)
+  const list = changedMembership(ensemble.list(), asked, rules)
   if (typeof list === 'string') return ErrorCode.badArguments
   if (!ensemble.isInSync(list)) return ErrorCode.newConfigNoQuorum
   const node = prep.changes.get(CONFIG_PATH)

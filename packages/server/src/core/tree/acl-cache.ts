@@ -26,7 +26,7 @@ function entry(id: number, list: readonly ACL[]): AclEntry {
   return { id, list, worldPerms, uses: 0 }
 }
 
-function keyOf(list: readonly ACL[]): string {
+function toCacheKey(list: readonly ACL[]): string {
   return JSON.stringify(list.map(({ perms, id }) => [perms, id.scheme, id.id]))
 }
 
@@ -65,7 +65,7 @@ export class AclCache {
     if (used.uses > 0 || used.id === OPEN_ACL_ID) return
     assert(used.uses === 0, 'an ACL is released as often as it was acquired')
     this.#byId.delete(used.id)
-    const key = keyOf(used.list)
+    const key = toCacheKey(used.list)
     if (this.#byKey.get(key) === used) this.#byKey.delete(key)
     this.#lastList = undefined
     this.#lastEntry = undefined
@@ -92,7 +92,7 @@ export class AclCache {
     const restored = entry(id, list)
     this.#lastEntry = undefined
     this.#byId.set(id, restored)
-    this.#byKey.set(keyOf(list), restored)
+    this.#byKey.set(toCacheKey(list), restored)
     this.#lastId = Math.max(this.#lastId, id)
   }
 
@@ -112,7 +112,7 @@ export class AclCache {
     // Most writes use the same ACL as the previous write, so try that before building a map key.
     const last = this.#lastEntry
     if (last !== undefined && (list === this.#lastList || isSame(list, last.list))) return last
-    const key = keyOf(list)
+    const key = toCacheKey(list)
     let found = this.#byKey.get(key)
     if (found === undefined) {
       found = entry(++this.#lastId, list)

@@ -7,22 +7,22 @@ import { hasForeignHistory } from './follower-state.ts'
 import type { FollowerOptions, FollowerState } from './follower-state.ts'
 import { Follower } from './follower.ts'
 import type { FollowerInput } from './inputs-and-effects.ts'
-import { formatLists } from '../membership/served-lists.ts'
+import { formatMemberships } from '../membership/served-lists.ts'
 
 const [THREE, FIVE] = [ensemble(3), ensemble(5)]
 const E4 = zxidOf(4, 7)
 
 /** A learner from epoch 4 with servers 1 to 3, which has accepted epoch 5 from its new leader. */
-function agreed(leaderList = THREE, observer = false): (input: FollowerInput) => string[] {
+function agreed(leaderMembership = THREE, observer = false): (input: FollowerInput) => string[] {
   const follower = Follower.begin(
     {
       sid: 2,
       observer,
       isFounded: false,
       baseZxid: 0,
-      historyLists: [THREE],
+      historyMemberships: [THREE],
       leader: 1,
-      leaderList,
+      leaderMembership,
       initLimitMs: 1_000,
       syncLimitMs: 500,
     },
@@ -43,16 +43,18 @@ test.each([
   ['DIFF', PacketType.diff, []],
 ])('a learner saves a new quorum configuration before it carries out %s', (_, type, next) => {
   const step = agreed()
-  const data = Buffer.from(formatLists([THREE, FIVE]))
+  const data = Buffer.from(formatMemberships([THREE, FIVE]))
   expect(step({ kind: 'packet', packet: packet(type, E4, data) })).toEqual([
-    'saveLists 5 123 and 12345',
+    'saveMemberships 5 123 and 12345',
   ])
-  expect(step({ kind: 'listsSaved' })).toEqual(next)
+  expect(step({ kind: 'membershipsSaved' })).toEqual(next)
 })
 
 test("under a Java leader, a learner stores the old quorum configuration together with the one from the leader's notifications", () => {
   const snap = packet(PacketType.snap, E4)
-  expect(agreed(FIVE)({ kind: 'packet', packet: snap })).toEqual(['saveLists 5 123 and 12345'])
+  expect(agreed(FIVE)({ kind: 'packet', packet: snap })).toEqual([
+    'saveMemberships 5 123 and 12345',
+  ])
 })
 
 test('a learner disconnects from a leader that sends an invalid quorum configuration', () => {
@@ -74,7 +76,7 @@ test.each([
       const from = (type: number, zxid: number, data: Buffer | null = null): string[] =>
         step({ kind: 'packet', packet: packet(type, zxid, data) })
       from(PacketType.diff, E4)
-      step({ kind: 'listsSaved' })
+      step({ kind: 'membershipsSaved' })
       from(PacketType.newLeader, zxidOf(5, 0))
       step({ kind: 'epochSaved', which: 'current', epoch: 5 })
       from(PacketType.upToDate, -1)
@@ -92,9 +94,11 @@ test.each([
 test('a learner takes a leader with the same epoch but another configuration for a foreign ensemble, unless a reconfig explains it', () => {
   const history = { lastLoggedZxid: E4, newEpoch: 4, leaderHistoryEpoch: 3 }
   const isBeside = (before: typeof THREE, now: typeof THREE): boolean =>
-    hasForeignHistory(history as FollowerState, { historyLists: [before] } as FollowerOptions, [
-      now,
-    ])
+    hasForeignHistory(
+      history as FollowerState,
+      { historyMemberships: [before] } as FollowerOptions,
+      [now],
+    )
   const changed = { ...FIVE, version: zxidOf(4, 6) }
   expect(isBeside(THREE, FIVE)).toBe(true)
   expect(isBeside(THREE, changed)).toBe(false)

@@ -22,7 +22,7 @@ export interface FollowerOptions {
   /** The lowest zxid that the log can be truncated to (see `AckEpoch`). */
   readonly baseZxid: number
   /** The quorum configurations under which this server's txns were written (`served-lists.ts`). */
-  readonly historyLists: readonly QuorumVerifier[]
+  readonly historyMemberships: readonly QuorumVerifier[]
   /**
    * When this server's ensemble was first formed. If absent, it is not compared with the leader's.
    */
@@ -31,7 +31,7 @@ export interface FollowerOptions {
   readonly snapshotRequestEpoch?: number | undefined
   readonly leader: number
   /** The leader's quorum configuration, for a Java leader, which sends none with its history. */
-  readonly leaderList?: QuorumVerifier | undefined
+  readonly leaderMembership?: QuorumVerifier | undefined
 }
 
 /**
@@ -46,9 +46,9 @@ export const FOLLOWER_PHASES = {
   /** ACKEPOCH was sent. The learner waits for DIFF, TRUNC or SNAP. */
   agreed: {
     takes: 'no proposal',
-    next: ['savingLists', 'synchronizing', 'truncating', 'installing'],
+    next: ['savingMemberships', 'synchronizing', 'truncating', 'installing'],
   },
-  savingLists: { takes: 'nothing', next: ['synchronizing', 'truncating', 'installing'] },
+  savingMemberships: { takes: 'nothing', next: ['synchronizing', 'truncating', 'installing'] },
   truncating: { takes: 'nothing', next: ['synchronizing'] },
   installing: { takes: 'nothing', next: ['synchronizing'] },
   /** The learner receives the txns that it missed, followed by NEWLEADER. */
@@ -154,13 +154,13 @@ export function losesOwnWrites(
  */
 export function hasForeignHistory(
   { lastLoggedZxid, newEpoch, leaderHistoryEpoch }: FollowerState,
-  { historyLists }: FollowerOptions,
+  { historyMemberships }: FollowerOptions,
   lists: readonly QuorumVerifier[],
 ): boolean {
   const epoch = epochOf(lastLoggedZxid)
   if (epoch === 0 || leaderHistoryEpoch === JAVA_LEADER) return false
   if (epoch !== newEpoch) return epoch > leaderHistoryEpoch
-  const [before, now] = [historyLists.at(-1), lists.at(-1)]
+  const [before, now] = [historyMemberships.at(-1), lists.at(-1)]
   if (before === undefined || now === undefined) return false
   // The configurations may rightly differ if this epoch has a `reconfig`. It may be uncommitted, or
   // may not have reached this server yet.

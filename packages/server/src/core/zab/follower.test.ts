@@ -21,7 +21,7 @@ class FollowerWorld {
       syncLimitMs: 5 * TICK_MS,
       isFounded: false,
       baseZxid: zxidOf(3, 5),
-      historyLists: [ensemble(3)],
+      historyMemberships: [ensemble(3)],
       leader: 1,
     }
     const history = { acceptedEpoch, currentEpoch: 4, lastLoggedZxid: E4 }

@@ -38,7 +38,7 @@ import type { FollowerOptions, FollowerPhase, FollowerState } from './follower-s
 import { foundingToKeep, hasForeignFounding } from './founding.ts'
 import type { FollowerEffect, FollowerInput, History } from './inputs-and-effects.ts'
 import { enterPhase } from './phases.ts'
-import { jointLists, readLists } from '../membership/served-lists.ts'
+import { jointMemberships, parseMemberships } from '../membership/served-lists.ts'
 import { counterOf, epochOf, formatZxid, zxidOf } from '../tree/zxid.ts'
 
 export type { FollowerOptions, FollowerState } from './follower-state.ts'
@@ -96,8 +96,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
       case 'epochSaved':
         this.#onEpochSaved(input.which, input.epoch)
         break
-      case 'listsSaved':
-        if (state.phase === 'savingLists') this.#beginSync()
+      case 'membershipsSaved':
+        if (state.phase === 'savingMemberships') this.#beginSync()
         break
       case 'logSynced':
         state.syncedZxid = Math.max(state.syncedZxid, input.zxid)
@@ -226,7 +226,7 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
 
   #onSyncPacket({ type, zxid, data }: QuorumPacket): void {
     const { state } = this
-    const { historyLists, leaderList } = this.#options
+    const { historyMemberships, leaderMembership } = this.#options
     if (state.phase !== 'agreed') return this.#end(`${packetTypeName(type)} out of order`)
     if (type === PacketType.diff && state.hasRequestedSnapshot) {
       return this.#end('the leader sent DIFF, although a snapshot was requested')
@@ -240,8 +240,8 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     // the earlier configurations too, because they apply until the new epoch has a txn.
     const lists =
       data === null
-        ? leaderList && jointLists(leaderList, historyLists)
-        : readLists(data.toString())
+        ? leaderMembership && jointMemberships(leaderMembership, historyMemberships)
+        : parseMemberships(data.toString())
     if (data !== null && lists === undefined) {
       return this.#end(`${packetTypeName(type)} with a list of servers that cannot be read`)
     }
@@ -252,9 +252,9 @@ export class Follower implements Core<FollowerInput, FollowerEffect> {
     }
     state.syncPacket = { type, zxid }
     if (lists === undefined) return this.#beginSync()
-    this.#enter('savingLists')
+    this.#enter('savingMemberships')
     const foundedAtMs = foundingToKeep(state, this.#options)
-    this.#effects.emit({ kind: 'saveLists', epoch: state.newEpoch, lists, foundedAtMs })
+    this.#effects.emit({ kind: 'saveMemberships', epoch: state.newEpoch, lists, foundedAtMs })
   }
 
   #beginSync(): void {

@@ -52,22 +52,22 @@ export function foundingToKeep(
 /** The root and `/zookeeper`, which every server creates by itself. */
 const OWN_PATHS = /^\/?$|^\/zookeeper(\/|$)/
 
-function* znodesOf(tree: DataTree): Generator<Znode> {
+function* walkZnodes(tree: DataTree): Generator<Znode> {
   for (const node of tree.nodes()) if (!OWN_PATHS.test(node.path)) yield node
 }
 
 export function isEmpty(tree: DataTree): boolean {
-  return znodesOf(tree).next().done === true
+  return walkZnodes(tree).next().done === true
 }
 
 export function hasOlderThan(tree: DataTree, atMs: number): boolean {
-  for (const { ctime } of znodesOf(tree)) if (ctime < atMs) return true
+  for (const { ctime } of walkZnodes(tree)) if (ctime < atMs) return true
   return false
 }
 
 /** True if the same txn created a znode in both trees, which proves that they share a history. */
 export function haveCommonZnode(tree: DataTree, other: DataTree): boolean {
-  for (const { path, czxid, ctime } of znodesOf(tree)) {
+  for (const { path, czxid, ctime } of walkZnodes(tree)) {
     const same = other.get(path)
     if (same?.czxid === czxid && same.ctime === ctime) return true
   }

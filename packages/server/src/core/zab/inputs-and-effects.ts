@@ -20,13 +20,13 @@ export interface SaveEpoch {
 /** Tells the leader's or the follower's state machine that a disk write has finished. */
 export type DiskCompletion =
   | { readonly kind: 'epochSaved'; readonly which: Epoch; readonly epoch: number }
-  | { readonly kind: 'listsSaved' }
+  | { readonly kind: 'membershipsSaved' }
   /** Everything appended up to `zxid` is durable. */
   | { readonly kind: 'logSynced'; readonly zxid: number }
 
 /** Asks the driver to save the quorum configurations durably (see `served-lists.ts`). */
-export interface SaveLists {
-  readonly kind: 'saveLists'
+export interface SaveMemberships {
+  readonly kind: 'saveMemberships'
   readonly epoch: number
   readonly lists: readonly QuorumVerifier[]
   /** The time at which the ensemble was first formed, if known (see `founding.ts`). */
@@ -53,7 +53,7 @@ export type LeaderInput =
   | { readonly kind: 'tick' }
 
 export type LeaderEffect =
-  | SaveLists
+  | SaveMemberships
   | SaveEpoch
   | { readonly kind: 'send'; readonly to: readonly number[]; readonly packet: OutgoingPacket }
   /**
@@ -106,8 +106,8 @@ export type FollowerInput =
   | { readonly kind: 'tick' }
 
 export type FollowerEffect =
-  /** Save the quorum configurations. The caller must pass in no packet until `listsSaved`. */
-  | SaveLists
+  /** Save the quorum configurations. The caller must pass in no packet until `membershipsSaved`. */
+  | SaveMemberships
   | SaveEpoch
   | { readonly kind: 'send'; readonly packet: OutgoingPacket }
   | { readonly kind: 'append'; readonly zxid: number; readonly data: Uint8Array }

@@ -15,7 +15,7 @@ class GrowingLeader {
     {
       sid: 1,
       verifier: ensemble(5),
-      historyLists: [ensemble(3)],
+      historyMemberships: [ensemble(3)],
       tickMs: 100,
       initLimitMs: 1_000,
       syncLimitMs: 500,
@@ -48,7 +48,7 @@ class GrowingLeader {
     this.connect(...sids)
     this.epochSaved('accepted')
     for (const sid of sids) this.from(sid, ackEpoch(4, E4))
-    this.step({ kind: 'listsSaved' })
+    this.step({ kind: 'membershipsSaved' })
     this.epochSaved('current')
     return this
   }
@@ -61,7 +61,7 @@ test('during a membership change, the leader needs FOLLOWERINFO and ACKEPOCH fro
   world.epochSaved('accepted')
   expect(world.from(4, ackEpoch(4, E4))).toEqual([])
   expect(world.from(5, ackEpoch(4, E4))).toEqual([])
-  expect(world.from(2, ackEpoch(4, E4))).toEqual(['saveLists 5 123 and 12345'])
+  expect(world.from(2, ackEpoch(4, E4))).toEqual(['saveMemberships 5 123 and 12345'])
 })
 
 test('the leader saves the old and the new configuration before its current epoch, and sends both to its learners', () => {
@@ -69,8 +69,8 @@ test('the leader saves the old and the new configuration before its current epoc
   world.connect(2, 3)
   world.epochSaved('accepted')
   world.from(2, ackEpoch(4, E4))
-  expect(world.from(3, ackEpoch(4, E4))).toEqual(['saveLists 5 123 and 12345'])
-  expect(world.step({ kind: 'listsSaved' })).toEqual(['saveEpoch current 5'])
+  expect(world.from(3, ackEpoch(4, E4))).toEqual(['saveMemberships 5 123 and 12345'])
+  expect(world.step({ kind: 'membershipsSaved' })).toEqual(['saveEpoch current 5'])
   expect(world.epochSaved('current')).toContain('synchronize 2 4:7 0:0 4:7 123 and 12345')
 })
 
@@ -120,7 +120,13 @@ test.each([
   ({ sid, isObserver, baseZxid, needsSnapshot }) => {
     const limits = { tickMs: 100, initLimitMs: 1_000, syncLimitMs: 500 }
     const leader = Leader.begin(
-      { sid: 1, verifier: ensemble(3, 1), historyLists: [], reconfigEnabled: true, ...limits },
+      {
+        sid: 1,
+        verifier: ensemble(3, 1),
+        historyMemberships: [],
+        reconfigEnabled: true,
+        ...limits,
+      },
       { acceptedEpoch: 4, currentEpoch: 4, lastLoggedZxid: E4 },
       0,
     )
@@ -132,7 +138,7 @@ test.each([
       { kind: 'epochSaved', which: 'accepted', epoch: 5 },
       { kind: 'packet', learner: sid, packet: ackEpoch(4, E4 - 2, baseZxid) },
       { kind: 'packet', learner: 3, packet: ackEpoch(4, E4) },
-      { kind: 'listsSaved' },
+      { kind: 'membershipsSaved' },
     ]
     for (const input of inputs) leader.step(input, 0)
     const effects = leader.step({ kind: 'epochSaved', which: 'current', epoch: 5 }, 0)

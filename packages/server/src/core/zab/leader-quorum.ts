@@ -18,10 +18,10 @@
  * a follower. Proposals are committed only by the ACKs of followers.
  */
 import { epochOf } from '../tree/zxid.ts'
-import { currentList } from './leader-state.ts'
+import { currentMembership } from './leader-state.ts'
 import type { LeaderOptions, LeaderState, LearnerState } from './leader-state.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
-import { jointLists } from '../membership/served-lists.ts'
+import { jointMemberships } from '../membership/served-lists.ts'
 
 type Condition = (learner: LearnerState) => boolean
 
@@ -38,20 +38,23 @@ export function mayCount(
  * Returns the configurations in which the leader needs a quorum. Its own is the last, and the only
  * one once it serves.
  */
-export function countedLists(
+export function countedMemberships(
   options: LeaderOptions,
   state: LeaderState,
 ): readonly QuorumVerifier[] {
-  const own = currentList(options, state)
-  return state.phase === 'broadcast' ? [own] : jointLists(own, options.historyLists)
+  const own = currentMembership(options, state)
+  return state.phase === 'broadcast' ? [own] : jointMemberships(own, options.historyMemberships)
 }
 
 /**
  * True if server `sid` was a voter, so that its ACKs may have committed txns. If it was not, the
  * leader can ignore a newer history on that server.
  */
-export function mayHaveCommitted({ verifier, historyLists }: LeaderOptions, sid: number): boolean {
-  const lists = historyLists.length === 0 ? [verifier] : historyLists
+export function mayHaveCommitted(
+  { verifier, historyMemberships }: LeaderOptions,
+  sid: number,
+): boolean {
+  const lists = historyMemberships.length === 0 ? [verifier] : historyMemberships
   return lists.some(list => list.weightOf(sid) > 0)
 }
 
@@ -68,7 +71,7 @@ export function needsSnapshot(
   { observer, isJava, sid, lastZxid }: LearnerState,
 ): boolean {
   if (options.reconfigEnabled !== true || !observer || !isJava) return false
-  return currentList(options, state).voters.has(sid) && lastZxid <= state.committedZxid
+  return currentMembership(options, state).voters.has(sid) && lastZxid <= state.committedZxid
 }
 
 /** True if the leader and the learners that satisfy `when` are a quorum. */
@@ -100,15 +103,15 @@ function isEnoughForEach(
   when: Condition,
   isEnough: (list: QuorumVerifier, sids: ReadonlySet<number>) => boolean,
 ): boolean {
-  const own = currentList(options, state)
+  const own = currentMembership(options, state)
   const next = state.change?.list
-  const lists = countedLists(options, state)
+  const lists = countedMemberships(options, state)
   const learners = [...state.learners.values()].filter(when)
-  const sidsOf = (some: readonly LearnerState[]): ReadonlySet<number> =>
+  const collectSids = (some: readonly LearnerState[]): ReadonlySet<number> =>
     new Set([options.sid, ...some.map(({ sid }) => sid)])
   const countsObservers = options.reconfigEnabled === true && state.phase !== 'broadcast'
-  const followers = sidsOf(learners.filter(({ observer }) => countsObservers || !observer))
-  const all = sidsOf(learners)
+  const followers = collectSids(learners.filter(({ observer }) => countsObservers || !observer))
+  const all = collectSids(learners)
   // A proposed configuration needs a quorum too, or nothing more can be committed.
   return [...lists, ...(next === undefined ? [] : [next])].every(list =>
     isEnough(list, list === own || list === next ? followers : all),

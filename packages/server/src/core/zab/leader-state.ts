@@ -7,7 +7,7 @@ export interface LeaderOptions {
   /** This server's quorum configuration when it began to lead. */
   readonly verifier: QuorumVerifier
   /** The quorum configurations under which the leader's txns were written (`served-lists.ts`). */
-  readonly historyLists: readonly QuorumVerifier[]
+  readonly historyMemberships: readonly QuorumVerifier[]
   /** The time at which the leader's ensemble was first formed, if known (see `founding.ts`). */
   readonly foundedAtMs?: number | undefined
   /** True if observers that the leader lists as voters reconnect as followers. */
@@ -27,8 +27,8 @@ export const LEADER_PHASES = {
   /** The leader collects the accepted epochs of a quorum. */
   discovery: { answers: [], next: ['savingAccepted'] },
   savingAccepted: { answers: [], next: ['waitingForEpochAcks'] },
-  waitingForEpochAcks: { answers: ['waitingForEpoch'], next: ['savingLists'] },
-  savingLists: { answers: ['waitingForEpoch'], next: ['savingCurrent'] },
+  waitingForEpochAcks: { answers: ['waitingForEpoch'], next: ['savingMemberships'] },
+  savingMemberships: { answers: ['waitingForEpoch'], next: ['savingCurrent'] },
   savingCurrent: { answers: ['waitingForEpoch'], next: ['synchronization'] },
   synchronization: { answers: ['waitingForEpoch', 'agreed'], next: ['broadcast'] },
   broadcast: { answers: ['waitingForEpoch', 'agreed', 'ready'], next: [] },
@@ -115,10 +115,10 @@ export interface LeaderState {
   /** The last configuration that a `reconfig` committed under this leader, or null. */
   list: QuorumVerifier | null
   /** A `reconfig` that is proposed and not yet committed. */
-  change: ListChange | null
+  change: MembershipChange | null
 }
 
-export interface ListChange {
+export interface MembershipChange {
   readonly zxid: number
   readonly list: QuorumVerifier
 }
@@ -127,7 +127,7 @@ export interface ListChange {
  * Returns the committed quorum configuration. While a `reconfig` is pending, proposals also need a
  * quorum of the new one.
  */
-export function currentList(
+export function currentMembership(
   { verifier }: LeaderOptions,
   { list }: Pick<LeaderState, 'list'>,
 ): QuorumVerifier {
@@ -179,7 +179,7 @@ export function initialLeaderState(
 }
 
 /** Returns the followers and observers that receive new proposals. */
-export function receiversOf(
+export function selectReceivers(
   learners: LeaderState['learners'],
 ): Pick<LeaderState, 'followers' | 'observers'> {
   const followers: number[] = []

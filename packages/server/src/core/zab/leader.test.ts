@@ -22,7 +22,7 @@ class LeaderWorld {
     const options = {
       sid: 1,
       verifier,
-      historyLists: [verifier],
+      historyMemberships: [verifier],
       tickMs: TICK_MS,
       initLimitMs: 10 * TICK_MS,
       syncLimitMs: 5 * TICK_MS,
@@ -33,8 +33,8 @@ class LeaderWorld {
   /** Configurations are saved at once here. `leader-lists.test.ts` tests their content. */
   in(input: LeaderInput): string[] {
     const said = words(this.leader.step(input, this.now))
-    const at = said.findIndex(text => text.startsWith('saveLists'))
-    return at < 0 ? said : [...said.toSpliced(at, 1), ...this.in({ kind: 'listsSaved' })]
+    const at = said.findIndex(text => text.startsWith('saveMemberships'))
+    return at < 0 ? said : [...said.toSpliced(at, 1), ...this.in({ kind: 'membershipsSaved' })]
   }
 
   connect(learner: number, first: QuorumPacket): string[] {
@@ -183,8 +183,15 @@ test.each([
   (_, zxid, expected) => {
     const history = { acceptedEpoch: 0, currentEpoch: 0, lastLoggedZxid: zxid }
     const verifier = ensemble(3)
-    const historyLists = [verifier]
-    const options = { sid: 1, verifier, historyLists, tickMs: 1, initLimitMs: 9, syncLimitMs: 9 }
+    const historyMemberships = [verifier]
+    const options = {
+      sid: 1,
+      verifier,
+      historyMemberships,
+      tickMs: 1,
+      initLimitMs: 9,
+      syncLimitMs: 9,
+    }
     const world = new LeaderWorld(3, history, Leader.begin(options, history, 0))
     expect(world.connect(2, hello(2, 0))).toEqual([])
     expect(world.connect(3, hello(3, 0))).toEqual(expected)
@@ -337,7 +344,7 @@ test('a shorter syncLimit makes the leader ping more often and check its quorum 
   const options = {
     sid: 1,
     verifier: ensemble(3),
-    historyLists: [ensemble(3)],
+    historyMemberships: [ensemble(3)],
     tickMs: TICK_MS,
     initLimitMs: 1_000,
     syncLimitMs: 30,

@@ -34,7 +34,7 @@ import { Effects, unreachable } from '@baton/runtime'
 import type { Core } from '@baton/runtime'
 import type { History, LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
 import {
-  currentList,
+  currentMembership,
   deadlineCheckIntervalMs,
   hasOurHistory,
   initialLeaderState,
@@ -43,10 +43,10 @@ import {
   newLearner,
   pingIntervalMs,
   quorumCheckIntervalMs,
-  receiversOf,
+  selectReceivers,
 } from './leader-state.ts'
 import {
-  countedLists,
+  countedMemberships,
   isCountedQuorum,
   isQuorum,
   mayCount,
@@ -112,8 +112,8 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       case 'epochSaved':
         this.#onEpochSaved(input.which, input.epoch)
         break
-      case 'listsSaved':
-        if (this.state.phase === 'savingLists') this.#saveCurrentEpoch()
+      case 'membershipsSaved':
+        if (this.state.phase === 'savingMemberships') this.#saveCurrentEpoch()
         break
       case 'logSynced':
         this.state.syncedZxid = Math.max(this.state.syncedZxid, input.zxid)
@@ -265,7 +265,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       peerBaseZxid: learner.baseZxid,
       ...(needsSnapshot(this.#options, this.state, learner) && { needsSnapshot: true }),
       upToZxid: committedZxid,
-      lists: countedLists(this.#options, this.state).map(list => {
+      lists: countedMemberships(this.#options, this.state).map(list => {
         return epochOf(list.version) === newEpoch ? list : withoutVersion(list)
       }),
     })
@@ -274,7 +274,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
         this.#send([id], { type: PacketType.proposal, zxid, data })
       }
     }
-    const data = Buffer.from(currentList(this.#options, this.state).text, 'utf8')
+    const data = Buffer.from(currentMembership(this.#options, this.state).text, 'utf8')
     this.#send([id], { type: PacketType.newLeader, zxid: zxidOf(newEpoch, 0), data })
     this.#updateReceivers()
   }
@@ -322,7 +322,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
       this.#effects.emit({ kind: 'saveEpoch', which: 'accepted', epoch: state.newEpoch })
     }
     if (state.phase === 'waitingForEpochAcks' && this.#hasQuorum(l => l.phase === 'agreed')) {
-      this.#saveLists()
+      this.#saveMemberships()
     }
     if (state.phase === 'waitingForEpochAcks' && this.#hasQuorumForNextEpoch()) {
       return this.#end(
@@ -338,11 +338,11 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   }
 
   /** Saves the quorum configurations that this leader needs, before any learner receives them. */
-  #saveLists(): void {
-    const lists = countedLists(this.#options, this.state).map(withoutVersion)
-    this.#enter('savingLists')
+  #saveMemberships(): void {
+    const lists = countedMemberships(this.#options, this.state).map(withoutVersion)
+    this.#enter('savingMemberships')
     const { foundedAtMs } = this.#options
-    this.#effects.emit({ kind: 'saveLists', epoch: this.state.newEpoch, lists, foundedAtMs })
+    this.#effects.emit({ kind: 'saveMemberships', epoch: this.state.newEpoch, lists, foundedAtMs })
   }
 
   #saveCurrentEpoch(): void {
@@ -435,7 +435,7 @@ export class Leader implements Core<LeaderInput, LeaderEffect> {
   // Leaving
 
   #updateReceivers(): void {
-    Object.assign(this.state, receiversOf(this.state.learners))
+    Object.assign(this.state, selectReceivers(this.state.learners))
   }
 
   #remove(id: number): void {

@@ -10,8 +10,8 @@ import { assert, sameAddress } from '@baton/runtime'
 import type { Effects } from '@baton/runtime'
 import type { LeaderEffect, LeaderInput, OutgoingPacket } from './inputs-and-effects.ts'
 import type { QuorumVerifier } from '../membership/quorum-verifier.ts'
-import { currentList } from './leader-state.ts'
-import type { LeaderOptions, LeaderState, ListChange, Proposal } from './leader-state.ts'
+import { currentMembership } from './leader-state.ts'
+import type { LeaderOptions, LeaderState, MembershipChange, Proposal } from './leader-state.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -76,7 +76,7 @@ export class OutstandingProposals {
     for (const { observer, sid, ackedZxid } of state.learners.values()) {
       if (!observer) logged.push({ sid, zxid: ackedZxid })
     }
-    const byOld = loggedByQuorum(logged, currentList(this.#options, state), from)
+    const byOld = loggedByQuorum(logged, currentMembership(this.#options, state), from)
     if (change === null || byOld < change.zxid) return byOld
     return Math.max(change.zxid - 1, Math.min(byOld, loggedByQuorum(logged, change.list, from)))
   }
@@ -106,10 +106,10 @@ export class OutstandingProposals {
    * Picks the leader for the new configuration. This server stays if it still votes and keeps its
    * quorum address. Otherwise it picks the voter that has acknowledged the most proposals.
    */
-  #chooseNextLeader({ list }: ListChange): number {
+  #chooseNextLeader({ list }: MembershipChange): number {
     const { sid } = this.#options
     const own = list.servers.get(sid)
-    const before = currentList(this.#options, this.#state).servers.get(sid)
+    const before = currentMembership(this.#options, this.#state).servers.get(sid)
     const stays =
       list.weightOf(sid) > 0 &&
       own !== undefined &&
@@ -122,7 +122,7 @@ export class OutstandingProposals {
   }
 
   /** Switches to the new configuration, and steps down if another server is to lead it. */
-  #activate(change: ListChange): void {
+  #activate(change: MembershipChange): void {
     const state = this.#state
     const leader = this.#chooseNextLeader(change)
     state.list = change.list

@@ -126,7 +126,7 @@ export class Rehearsals implements Core<RehearsalInput, RehearsalEffect> {
     this.#dueMs = Math.max(now, this.#dueMs) + (isVoid ? AFTER_FENCE_MS : this.#pauseMs())
     if (isVoid) return
     const before = this.#proofs
-    this.#proofs = found.map(one => proofOf(one, before.find(isSame(one)), now))
+    this.#proofs = found.map(one => updateProof(one, before.find(isSame(one)), now))
     for (const one of found) {
       const last = before.find(isSame(one))
       // `partly` is the usual outcome for a script, so it is not reported as a first result.
@@ -152,7 +152,7 @@ const isSame =
   (other: NodeRehearsal): boolean =>
     other.namenodeId === namenodeId && other.method === method
 
-function proofOf(
+function updateProof(
   found: NodeRehearsal,
   last: Omit<Proof, 'isOld'> | undefined,
   now: number,

@@ -14,7 +14,7 @@ export function describeChange(change: RoleChange): string {
       ? []
       : [`No NameNode was active for ${withoutActiveText(withoutActive)}`]),
   ]
-  return [`${outcomeOf(change)}: ${why}`, ...more].join('. ')
+  return [`${describeOutcome(change)}: ${why}`, ...more].join('. ')
 }
 
 function fencedText(from = 'it', method: string): string {
@@ -29,7 +29,7 @@ const AROUND_THE_LOCK: ReadonlySet<EventKind> = new Set([
   'electionZnodeMissing',
 ])
 
-function outcomeOf({ from, to, events }: RoleChange): string {
+function describeOutcome({ from, to, events }: RoleChange): string {
   if (to === undefined) {
     if (from === undefined) return 'no NameNode became active'
     // Losing the lock alone does not change the NameNode's state.

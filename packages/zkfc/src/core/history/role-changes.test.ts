@@ -9,7 +9,7 @@ const NN1 = { namenodeId: 'nn1', address: 'nn1:8020' }
 const SILENT = 'no answer for 45000 ms (status)'
 
 /** Builds events from rows of time in ms, NameNode id, kind and further fields. */
-const eventsOf = rows =>
+const buildEvents = rows =>
   rows.map(([at, namenodeId, kind, more]) => ({
     at,
     nameserviceId: 'ns',
@@ -466,13 +466,13 @@ test.each([
     'between 1.5 s and 30.0 s',
   ],
 ])('an outage whose start no controller saw is given as a range: %s', (_name, rows, span) => {
-  const text = describeChange(roleChanges(eventsOf(rows), NODES).at(-1))
+  const text = describeChange(roleChanges(buildEvents(rows), NODES).at(-1))
   expect(text).toMatch(/^nn1 is active again|^nn2 took over from nn1/)
   expect(text).toContain(`No NameNode was active for ${span}`)
 })
 
 test.each(CASES)('%s', (_name, rows, changes, now) => {
-  const events = eventsOf(rows)
+  const events = buildEvents(rows)
   expect(roleChanges(events, NODES).map(describeChange)).toEqual(changes)
   if (now === undefined) return
   expect(whyNot(events, NODES).map(({ namenodeId, reason }) => `${namenodeId}: ${reason}`)).toEqual(

@@ -102,7 +102,7 @@ export function isEverythingDown(view: View): boolean {
 
 /** Lists the start commands so that each component starts after those that it depends on. */
 function adviseStartOrder({ nameNodes, coordinationServers, journalNodes = [] }: View): string {
-  const hostsOf = (parts: readonly { readonly address: string }[]): string =>
+  const formatHosts = (parts: readonly { readonly address: string }[]): string =>
     [...new Set(parts.map(({ address }) => hostOf(address)))].join(', ')
   const steps = [
     ['systemctl start baton-server', coordinationServers],
@@ -111,7 +111,7 @@ function adviseStartOrder({ nameNodes, coordinationServers, journalNodes = [] }:
     ['systemctl start baton-zkfc', nameNodes.filter(({ controller }) => controller !== undefined)],
   ] as const
   const needed = steps.filter(([, parts]) => parts.length > 0)
-  const list = needed.map(([command, parts]) => `${command} (on ${hostsOf(parts)})`)
+  const list = needed.map(([command, parts]) => `${command} (on ${formatHosts(parts)})`)
   return `start the components in this order: ${list.join('; ')}`
 }
 
