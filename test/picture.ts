@@ -1,6 +1,7 @@
 /**
- * `npm run picture`: makes the picture of the console in README.md anew. On the cluster of the demo
- * an active NameNode is killed, then the next one is cut off, and the page is taken as it shows that.
+ * `npm run picture` regenerates the screenshot of the console in README.md. It starts the demo
+ * cluster, kills the active NameNode, and then cuts off the next active NameNode. The screenshot
+ * shows the page during that second fault.
  */
 import { readdirSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -20,7 +21,10 @@ const QUALITY_PERCENT = 70
 const SIZE = { width: 1_100, height: 2_000 }
 const MARGIN_PIXELS = 32
 
-/** Nobody is active until the session of its controller has expired: time enough. */
+/**
+ * The two faults of the demo to use. After `isolate`, no NameNode is active until the session of
+ * the isolated controller expires, which leaves enough time for the screenshot.
+ */
 const { kill, isolate } = DEMO_DRILLS
 
 cleanUpAfterUs()
@@ -28,7 +32,9 @@ const io = { ...nodeIo(), program: BATON }
 const tour = [kill, { ...isolate, fault: withPicture }]
 process.exitCode = await runDemo(io, { keep: false, json: false, tour })
 
-/** The drill's own fault, looked at from the browser. */
+/**
+ * Injects the demo's `isolate` fault, and takes the screenshot when the console shows the alarm.
+ */
 async function withPicture(
   ...cluster: Parameters<typeof isolate.fault>
 ): Promise<string | undefined> {

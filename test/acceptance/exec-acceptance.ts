@@ -2,7 +2,10 @@ import type { ExecOptions } from '@baton/runtime'
 import { expect, test } from 'vitest'
 import { inWorld, type MakeWorld } from './world.ts'
 
-/** The shell scripts of this suite. The simulation imitates the result of each. */
+/**
+ * The shell scripts that the acceptance tests of `exec` run. The simulated runtime runs no shell,
+ * so it imitates the result of each script.
+ */
 export const scripts = {
   speak: 'echo out; echo err >&2; exit 3',
   copy: 'cat',

@@ -27,8 +27,9 @@ function numbers(count: number): Uint8Array {
 }
 
 /**
- * `resets` lists how a reset may be reported: right after a TLS handshake, it can look like a
- * normal end.
+ * Defines the tests that every implementation of the network must pass. `resets` lists the close
+ * causes that count as a reset, because right after a TLS handshake a reset can look like a normal
+ * close.
  */
 export function networkAcceptance(make: MakeWorld, resets: readonly string[] = ['reset']): void {
   dataAcceptance(make)

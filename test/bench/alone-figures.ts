@@ -17,7 +17,7 @@ const CONNECTING_MAX = 200
 const CHANGES = 5
 const SESSION_TIMEOUT_MS = 40_000
 const PING_EVERY_MS = 10_000
-/** This znode exists on every server. */
+/** The znode that all sessions watch. It exists on every server, so nothing has to create it. */
 const WATCHED = '/zookeeper'
 
 export const ALONE_FIGURES: Readonly<Record<string, Figure>> = {

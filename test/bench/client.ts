@@ -54,7 +54,10 @@ const FIGURES: Readonly<Record<string, Figure>> = {
 
 export const CLIENT_FIGURES: readonly string[] = Object.keys(FIGURES)
 
-/** Runs the clients alternately against one Apache ZooKeeper, and returns a Markdown table. */
+/**
+ * Benchmarks Baton's client and other ZooKeeper clients in turn against one Apache ZooKeeper
+ * server, and returns a Markdown table.
+ */
 export async function benchClient(options: {
   readonly runs: number
   readonly only: readonly string[]

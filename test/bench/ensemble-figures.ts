@@ -9,7 +9,7 @@ import type { EnsembleRig } from './ensemble-rig.ts'
 import type { Measured } from './statistics.ts'
 import { syncedWriteMs } from './synced-write.ts'
 
-/** One line of the table. */
+/** One row of the table of benchmark results. */
 export interface Row {
   readonly name: string
   readonly unit: Measured['unit']
@@ -41,7 +41,7 @@ const ONE = { connections: 1, inFlight: 1, forMs: 3_000, warmMs: 1_000 }
 const KNOWN_WRITES = 10_000
 const MISSED_WRITES = 100_000
 const BIG_TREE = { count: 500_000, valueBytes: 1_000 }
-/** Enough for 500 MB of znodes with some room. */
+/** A Java heap that is large enough for 500 MB of znodes. */
 const BIG_HEAP = ['-Xmx3g']
 
 function throughput(kind: LoadKind, name: string, goal: string): Figure {
@@ -200,8 +200,8 @@ async function pauseAfter(
 }
 
 /**
- * Waits until each client has more than two new answers, because the first may be from before the
- * fault.
+ * Waits until each client has received more than two new answers. A single new answer would prove
+ * nothing, because the server may have sent it before the fault.
  */
 async function allWriteAgain(
   clients: readonly PauseClient[],
@@ -214,7 +214,8 @@ async function allWriteAgain(
 async function followerBack(rig: EnsembleRig): Promise<readonly number[]> {
   const { ensemble } = rig
   await startAll(rig)
-  // Both kinds get the same amount of data, because the follower loads it when it starts.
+  // Baton and Apache ZooKeeper get the same amount of data, because the follower's start time
+  // includes loading that data.
   await rig.fill(KNOWN_WRITES, 100)
   const leader = await ensemble.leader()
   const follower = ensemble.others(leader.sid)[0]

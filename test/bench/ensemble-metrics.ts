@@ -17,7 +17,10 @@ interface Sample {
   readonly cpuMs: number
 }
 
-/** Measures what metrics and quota counting cost Baton's servers. Processor time shows it best. */
+/**
+ * Measures the overhead of metrics and quota counting in Baton's servers. The overhead shows more
+ * clearly in processor time than in throughput.
+ */
 export async function benchMetrics(options: {
   readonly runs: number
   readonly batonLines: readonly string[]
@@ -32,7 +35,8 @@ export async function benchMetrics(options: {
     }
     for (let run = 0; run < options.runs; run++) {
       for (const kind of KINDS) {
-        // The two sides alternate in going first, because the first one finds the machine cooler.
+        // The two configurations take turns in running first, because the first run benefits from a
+        // cooler machine.
         const both = run % 2 === 0 ? [...rigs] : [...rigs].toReversed()
         for (const [side, rig] of both) {
           const found = await sample(rig, kind)
@@ -79,8 +83,8 @@ async function sample(rig: EnsembleRig, kind: (typeof KINDS)[number]): Promise<S
 }
 
 /**
- * Takes the median throughput and the minimum processor time, because noise only adds processor
- * time.
+ * Combines several samples into one. It takes the median throughput, but the minimum processor
+ * time, because other work on the machine can only add processor time.
  */
 function middle(samples: readonly Sample[]): Sample {
   return {

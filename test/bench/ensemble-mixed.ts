@@ -11,8 +11,9 @@ interface Sample {
 }
 
 /**
- * In each ensemble the two largest ids are of different kinds, so they alternate as leader after
- * each kill.
+ * The ensembles to measure, with one letter for each server: `b` is Baton and `j` is Java. The two
+ * servers with the largest ids are of different kinds. So each time the leader is killed, a server
+ * of the other kind becomes the leader.
  */
 const WORDS: readonly string[] = ['bbj', 'jjb']
 const KINDS: readonly CoordinationKind[] = ['baton', 'apache']

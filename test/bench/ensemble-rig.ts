@@ -24,7 +24,7 @@ export interface RigOptions {
 
 /** An ensemble in a temporary directory, with the loads and faults that the benchmarks need. */
 export class EnsembleRig {
-  /** One letter for each server, as `serversOf` reads them. */
+  /** One letter for each server: `b` is Baton and `j` is Apache ZooKeeper (see `serversOf`). */
   readonly word: string
   readonly ensemble: Ensemble
   /** The servers' TLS ports, if they have any. */
@@ -79,8 +79,8 @@ export class EnsembleRig {
   }
 
   /**
-   * Runs a load. A single connection goes to a follower, so that both kinds are measured on the
-   * same path.
+   * Runs the load generator against the ensemble. If the load has only one connection, it goes to a
+   * follower, so that requests take the same path with Baton and with Apache ZooKeeper.
    */
   async load(
     kind: LoadKind,
@@ -112,8 +112,8 @@ export class EnsembleRig {
   }
 
   /**
-   * Starts writers on every server except `avoid`: one that writes continuously, and some that
-   * pause.
+   * Starts clients that write through every server except `avoid`. On each server, one client
+   * writes continuously, and the other clients wait between their writes.
    */
   async pauseClients(
     name: string,
@@ -161,7 +161,10 @@ export class EnsembleRig {
   }
 }
 
-/** Each server's first client writes continuously. The others are idle most of the time. */
+/**
+ * How long each client of a server waits between two writes. The first client writes almost
+ * continuously, and the others are idle most of the time.
+ */
 const THINK_MS: readonly number[] = [1, 50, 50, 50, 50]
 
 /** Returns the zoo.cfg lines for a TLS client port. Apache ZooKeeper needs Netty for it. */

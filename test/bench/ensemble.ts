@@ -16,7 +16,7 @@ export interface EnsembleBenchOptions {
   readonly kinds: readonly CoordinationKind[]
   /** Lines for the zoo.cfg of Baton's servers. */
   readonly batonLines: readonly string[]
-  /** See `RigOptions.secured`. */
+  /** If this is set, each server also has a TLS port, and these lines are added to its zoo.cfg. */
   readonly secured?: readonly string[]
 }
 
@@ -32,7 +32,7 @@ export const ENSEMBLE_FIGURES: readonly string[] = [
 const WORDS = { apache: 'jjj', baton: 'bbb' } as const
 const ALONE = { apache: 'j', baton: 'b' } as const
 
-/** Runs both kinds of server alternately on the same machine, and returns Markdown tables. */
+/** Benchmarks Baton and Apache ZooKeeper in turn on one machine, and returns Markdown tables. */
 export async function benchEnsemble(options: EnsembleBenchOptions): Promise<string> {
   const names = options.only.length === 0 ? ENSEMBLE_FIGURES : options.only
   const tables: string[] = []
@@ -44,7 +44,7 @@ export async function benchEnsemble(options: EnsembleBenchOptions): Promise<stri
   return tables.join('\n\n')
 }
 
-/** Measures those of `figures` that `options.only` names. */
+/** Runs the benchmarks in `figures` whose names are in `options.only`. */
 export async function measureEnsembles(
   figures: Readonly<Record<string, Figure>>,
   options: EnsembleBenchOptions,

@@ -172,7 +172,10 @@ export interface FailoverBenchOptions {
   readonly realm?: Realm
 }
 
-/** Runs both kinds of controller alternately, with the same NameNodes and the same ZooKeeper. */
+/**
+ * Benchmarks Baton's and Hadoop's controllers in turn, with the same NameNodes and the same
+ * ZooKeeper server.
+ */
 export async function benchFailover(options: FailoverBenchOptions): Promise<string> {
   return formatMeasured(await measureFailovers(options))
 }
@@ -204,7 +207,7 @@ export async function measureFailovers(
   }
 }
 
-/** Restores Hadoop's default timeouts, which the shipped samples override. */
+/** Removes the timeouts that Baton's sample site files set, so that Hadoop's defaults apply. */
 const DEFAULT_TIMES = {
   'ha.health-monitor.rpc-timeout.ms': undefined,
   'ha.failover-controller.graceful-fence.rpc-timeout.ms': undefined,

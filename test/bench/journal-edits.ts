@@ -19,10 +19,13 @@ const OP_MKDIR = 3
 const OP_START_LOG_SEGMENT = 24
 const FRAME_BYTES = 17
 const OPS_PER_BATCH = 5_000
-/** The queue is large enough that a slow JournalNode never drops out of the quorum. */
+/**
+ * The limit of the writer's queue for each JournalNode. It is so large that the writer never gives
+ * up on a slow JournalNode.
+ */
 const QUEUED_BYTES_MAX = 1024 ** 3
 
-/** Opens Baton's quorum writer, which is used for both kinds of JournalNode. */
+/** Opens Baton's quorum writer. The benchmarks use it for both Baton's and Java's JournalNodes. */
 export function openJournal(journalNodes: readonly Address[]): QuorumJournal {
   const runtime = { ...createNodeRuntime(), logger: silentLogger }
   return new QuorumJournal({
@@ -36,7 +39,7 @@ export function openJournal(journalNodes: readonly Address[]): QuorumJournal {
   })
 }
 
-/** Starts a segment as a NameNode does, which sends the first operation on its own. */
+/** Starts a segment and sends its first operation in a batch of its own, as a NameNode does. */
 export async function beginSegment(journal: QuorumJournal, firstTxid: number): Promise<void> {
   await journal.startLogSegment(firstTxid, LAYOUT_VERSION)
   const bytes = Buffer.alloc(FRAME_BYTES)

@@ -16,7 +16,7 @@ export type JournalFigure =
   | 'recovery'
   | 'getjournal'
 
-/** One line of the table. */
+/** One row of the table of benchmark results. */
 export type JournalRow = Omit<Measured, 'java' | 'baton'>
 
 /** The results of each benchmark, with one value for each of its rows. */
@@ -98,7 +98,10 @@ export const GROUPS: readonly JournalGroup[] = [
   },
 ]
 
-/** Memory is measured after the loads, so asking for `memory` also runs them. */
+/**
+ * Runs the benchmarks that need only one JournalNode. Memory is measured after the load benchmarks,
+ * so selecting `memory` runs those too.
+ */
 async function measureOne(kind: JournalNodeKind, { only }: MeasureOptions): Promise<JournalValues> {
   const rig = await JournalRig.start(kind)
   try {
@@ -113,7 +116,10 @@ async function measureOne(kind: JournalNodeKind, { only }: MeasureOptions): Prom
   }
 }
 
-/** Returns one value for each row of the benchmark `raw`. */
+/**
+ * Runs the benchmark `raw`, in which writers call one JournalNode directly without a NameNode.
+ * Returns one value for each of its table rows.
+ */
 export async function measureRaw(rig: JournalRig): Promise<readonly number[]> {
   const one = { journals: 1, bytes: BATCH_BYTES, logIn: rig.logIn }
   await runRawLoad(rig.address, { ...one, forMs: WARM_MS })

@@ -16,7 +16,10 @@ const NAME_NODE = 'org.apache.hadoop.hdfs.server.namenode.NameNode'
 const BENCHMARK = 'org.apache.hadoop.hdfs.server.namenode.NNThroughputBenchmark'
 const NAMESERVICE = 'mycluster'
 const THREADS = 64
-/** These first directories only warm up the NameNode's JIT compiler. */
+/**
+ * The number of directories that are created before the measurement, to warm up the NameNode's JIT
+ * compiler.
+ */
 const WARM_COUNT = 40_000
 const COUNT = 40_000
 const TRANSITION = { rpcTimeoutMs: 60_000 }

@@ -17,7 +17,8 @@ const KINDS: readonly JournalNodeKind[] = ['java', 'baton']
 export const JOURNAL_FIGURES = Object.keys(ROWS) as readonly JournalFigure[]
 
 /**
- * Runs both kinds of JournalNode alternately with the same writer, and returns a Markdown table.
+ * Benchmarks Baton's and Java's JournalNodes in turn with the same writer, and returns a Markdown
+ * table.
  */
 export async function benchJournal(options: JournalBenchOptions): Promise<string> {
   if (!(options.segmentMb >= 1)) {

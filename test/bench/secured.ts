@@ -59,7 +59,8 @@ export async function benchSecured(options: {
   const hasFailover = only.includes('failover')
   const teardown = new Teardown()
   try {
-    // This runs first, because once a realm exists, Java's controllers always try to log in.
+    // The benchmark without Kerberos runs first. Once the Kerberos realm has been started, Java's
+    // controllers always try to log in.
     const plain = hasFailover ? await measureFailovers(kill) : []
     const realm = await startRealm(teardown)
     const secured = realm.zooKeeperLines

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 
 /**
- * `npm test` gives each property test the same values in every run. `npm run test:full` tries fresh
- * values for a few seconds. A failure prints a seed and a path; pass them to the property to repeat
- * it.
+ * Configures fast-check. `npm test` gives each property test the same values in every run. `npm run
+ * test:full` tries new random values for a few seconds. A failing test prints a seed and a path. To
+ * repeat the failure, pass both to that test's `fc.assert`.
  */
 fc.configureGlobal(
   import.meta.env.MODE === 'full'

@@ -3,7 +3,10 @@ import { defineConfig } from 'vitest/config'
 import { parseCLI, type Reporter } from 'vitest/node'
 
 const PEERS = 'test/peers/**'
-/** Tests that take long, because they try fresh seeds, put known bugs back, or start many processes. */
+/**
+ * Matches the tests that take long, because they try new random seeds, reinsert known bugs, or
+ * start many processes.
+ */
 const FULL = '**/*.full.test.ts'
 const ALL = ['packages/*/src/**/*.test.ts', 'test/**/*.test.ts']
 
@@ -55,7 +58,8 @@ export default defineConfig(({ mode }) => ({
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },
-    // Starting a process for each file would take longer than most files do.
+    // Only the tests with Hadoop and ZooKeeper get a new process for each file. For most other
+    // files, starting a process would take longer than running the tests.
     isolate: mode.startsWith('peers'),
     // One more worker than processors, because many tests wait for processes and disks.
     maxWorkers: availableParallelism() + 1,

@@ -5,7 +5,10 @@ import { run, until } from '../harness/child.ts'
 import { BATON } from '../harness/paths.ts'
 import { Rig } from './rig.ts'
 
-/* A controller that cannot freeze its NameNode says why. These tests use the real kernel. */
+/*
+ * A controller that cannot freeze (SIGSTOP) its NameNode must say why. These tests use real
+ * processes and permissions.
+ */
 
 const [NOBODY, DAEMON] = [65_534, 1]
 const as = (uid: number, gid: number) => [
@@ -28,7 +31,7 @@ const HIDEPID = [
 ]
 const PATIENCE = { timeout: 60_000, interval: 300 }
 
-/** Needs root, and a checkout that other users may read. */
+/** Finds out whether these tests can run. They need root, and a checkout that others may read. */
 const probe = await run([...CONTAINER, ...as(NOBODY, NOBODY), ...BATON, '--version'])
 
 describe.runIf(probe.exitCode === 0)('a controller that cannot freeze its NameNode', () => {

@@ -38,7 +38,8 @@ test('a server started with nohup survives SIGHUP', async () => {
     const options = { watch: [child] }
     await until('it serves', () => child.log.includes('The ensemble serves'), options)
     child.signal('SIGHUP')
-    // A program that obeyed the signal would have logged its stop by the time this command returns.
+    // If SIGHUP had stopped the server, the server would have logged that before this command
+    // returns.
     const asked = await run([...BATON, 'zkcli', '-server', `127.0.0.1:${port}`, 'ls', '/'])
     expect(asked.exitCode, asked.text).toBe(0)
     expect(child.log).not.toContain('stopped')

@@ -33,8 +33,8 @@ test('a hanging NameNode is replaced, and the drill measures the write outage', 
   expect(result).toMatchObject({ rows: [row], lostCount: 0, twoActiveCount: 0, broken: [] })
   expect(result.rows[0].writeOutageMs).toBeGreaterThan(2_000)
   expect(text).toMatch(/nn1 is down\. Start it again/)
-  // The NameNode's own controller kills it. On a busy host, the other controller may fence before
-  // it learns that.
+  // The hung NameNode's own controller kills it. On a busy host, the other controller may run the
+  // fencing method before it learns of that kill.
   expect(['', 'nn1']).toContain(rig.fenced.join())
 })
 

@@ -33,7 +33,8 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     extra: readonly string[] = [],
   ) {
     const before = await lockNow()
-    // The session is stored right after the lock is taken, which may have been just now.
+    // The controller stores its session just after it takes the lock, so it may not have done that
+    // yet.
     await until('its session is stored', () => isStored(id, before.owner))
     const eventCount = rig.events(id).length
     const code = await end(rig.controller(id))
@@ -117,8 +118,8 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     const eventCount = rig.events('nn1').length
     await rig.nameNode('nn1').kill()
     await rig.untilActive('nn2')
-    // Its own controller proves that the process is gone, unless the dying process still accepted a
-    // connection.
+    // The killed NameNode's own controller proves that the process is gone, unless the dying
+    // process still accepted a connection.
     const proven = rig
       .events('nn1')
       .slice(eventCount)

@@ -174,7 +174,8 @@ describe.concurrent('on a full disk', () => {
       // No write is lost either if the server restarts on the full disk. New sessions then have to
       // wait.
       const full = await server.startServing('full')
-      // The start has truncated an incomplete record, which freed some space.
+      // At its start the server has truncated an incomplete record, which freed some space. So the
+      // disk is filled again.
       await server.disk.fill(0)
       const format = await server.format()
       expect(format.exitCode, format.text).toBe(6)

@@ -17,9 +17,7 @@ import { methodOf } from './journal-fuzz-calls.ts'
  */
 const TEMPLATE = 'template'
 const CALL = { rpcTimeoutMs: 10_000 }
-/**
- * How long the JournalNode may take after SIGTERM. Then it is killed, which its exit code shows.
- */
+/** How long the JournalNode may take to exit after SIGTERM. After this time the test kills it. */
 const STOP_MS = 30_000
 const FINALIZED = 'edits_0000000000000000001-0000000000000000005'
 const OPEN = 'edits_inprogress_0000000000000000006'

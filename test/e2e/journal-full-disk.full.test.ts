@@ -11,9 +11,9 @@ import { FileLimit } from '../harness/file-limit.ts'
 import { SmallDisk } from '../harness/small-disk.ts'
 
 /*
- * Runs JournalNodes on a full file system, and under a file size limit, which also replaces the
- * first if mounting is not allowed. The writer must get an error and lose no acknowledged edit. The
- * JournalNode must keep running, and serve again once there is space.
+ * Runs JournalNodes on a full file system, and under a file size limit. If mounting is not allowed,
+ * both cases use the file size limit. The writer must get an error and lose no acknowledged edit.
+ * The JournalNode must keep running, and serve again once there is space.
  */
 const MIB = 1024 * 1024
 const JOURNAL = 'ns1'
@@ -191,7 +191,7 @@ test.each(KINDS)('one of three JournalNodes with %s later rejoins the quorum', a
   await writer.finalizeLogSegment(1, LAST)
   await writeSegment(writer, LAST + 1, 2)
   await until('it writes again', async () => (await state(node))['LastWrittenTxId'] === LAST + 2)
-  // The JournalNode counts again, so one of the others may fail.
+  // The recovered JournalNode counts for the majority again, so another one may fail.
   await nodes[1]?.child.kill()
   await writer.journal(LAST + 3, 1, editOp(LAST + 3))
   await writer.finalizeLogSegment(LAST + 1, LAST + 3)

@@ -30,7 +30,9 @@ const number = fc.oneof(
     ),
   },
 )
-/** Usually 2, the txid that follows the first operation of a segment. */
+/**
+ * Generates a txid. It is usually 2, which is the txid after the first operation of the segment.
+ */
 const next = fc.oneof({ weight: 3, arbitrary: fc.constant(2) }, { weight: 1, arbitrary: number })
 const identifier = fc.oneof(
   { weight: 19, arbitrary: fc.constant(TOY) },
@@ -158,8 +160,8 @@ export function withSerial(request: object, next: () => number): object {
 }
 
 /**
- * Returns the calls with which a writer starts. After them, most fuzzed calls pass the first
- * checks.
+ * Returns the valid calls with which a writer starts. They are sent first, so that most fuzzed
+ * calls get past the JournalNode's initial checks.
  */
 export function firstCalls(): readonly FuzzedCall[] {
   const own = { identifier: TOY }

@@ -25,9 +25,7 @@ import { firstCalls, fuzzedCall, methodOf, withSerial } from './journal-fuzz-cal
 const PROTOCOL = QJournalProtocol.name
 const LEDGER = 'ledger'
 const CALL = { rpcTimeoutMs: 10_000 }
-/**
- * How long the JournalNode may take after SIGTERM. Then it is killed, which its exit code shows.
- */
+/** How long the JournalNode may take to exit after SIGTERM. After this time the test kills it. */
 const STOP_MS = 30_000
 /** The number of stalled connections. It exceeds the connection limit of the web port. */
 const LORIS_COUNT = 300

@@ -7,7 +7,9 @@ import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 const { path: folder, remove } = temporaryDirectory('package-bytes')
 afterAll(() => remove())
 
-/** Anybody can then verify a package by building the same commit and comparing checksums. */
+/**
+ * Reproducible builds let anybody verify a package by building its commit and comparing checksums.
+ */
 test('two builds of the same commit produce identical packages', async () => {
   const make = async (clone: string, umask: string) => {
     const script = `umask ${umask}

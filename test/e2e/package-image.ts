@@ -26,7 +26,7 @@ export class Image {
     this.healthCheck = one('HEALTHCHECK').replace(/^.*?\bCMD /, '')
   }
 
-  /** `context` is the folder that `docker build` would be given. */
+  /** Builds the Dockerfile `file`. `context` is the folder that `docker build` would be given. */
   static async build(file: string, context: string, root: string): Promise<Image> {
     const steps = instructionsOf(readFileSync(file, 'utf8'))
     const [first, ...rest] = steps
@@ -43,7 +43,7 @@ export class Image {
   }
 }
 
-/** These instructions do not change the image's files. */
+/** The Dockerfile instructions that only set metadata, and do not change the image's files. */
 const KEPT = new Set(['USER', 'VOLUME', 'EXPOSE', 'HEALTHCHECK', 'ENTRYPOINT', 'CMD'])
 
 function instructionsOf(text: string): [name: string, text: string][] {

@@ -223,7 +223,8 @@ testInstall('upgrading or downgrading the deb restarts services without a failov
     expect(await lock()).toBe(held)
     expect(await states()).toMatch(/nn1\S* active/)
   }
-  // With the account of Bigtop's packages, the running NameNodes have another than its primary group.
+  // With the account that Bigtop's packages create, the NameNodes run with a group that is not the
+  // account's primary group.
   await root.run(
     'sed -i -E "/^hdfs:/s/:[0-9]+::/:$(getent group hdfs | cut -d: -f3)::/" /etc/passwd',
   )

@@ -9,7 +9,10 @@ import type { Container, PodSpec, Probe, StatefulSet, Volume } from './kubernete
 import type { Image } from './package-image.ts'
 import { PATH } from './package-root.ts'
 
-/** Returns the command that replaces a container with a foreign image, or undefined to skip it. */
+/**
+ * Returns the command to run instead of a container whose image is not Baton's, or undefined to
+ * skip that container.
+ */
 export type StandIn = (pod: string, container: Container) => readonly string[] | undefined
 
 interface Surroundings {

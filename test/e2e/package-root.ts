@@ -32,7 +32,7 @@ export async function unpackDebian(path: string): Promise<void> {
   await mustRun(['tar', '-C', path, '-xf', DEBIAN])
 }
 
-/** Each root has its own network, in which all ports are free. */
+/** Each Debian root gets its own network and mount namespaces, so all ports are free in it. */
 const KIND: NamespaceKind = { make: ['-nm'], enter: ['-n', '-m'] }
 
 /** A fresh Debian without Node, in a folder that commands see as `/`. */

@@ -32,8 +32,9 @@ interface Service {
 }
 
 /**
- * A stand-in for systemd in a `DebianRoot`. It follows the unit files as far as the packages and
- * services need. With `knowsRestartKillSignal`, it behaves like systemd 244 and newer.
+ * A stand-in for systemd in a `DebianRoot`. It implements only the unit file settings that Baton's
+ * packages and services use. If `knowsRestartKillSignal` is true, it behaves like systemd 244 and
+ * newer.
  */
 export class StandInSystemd {
   knowsRestartKillSignal = true

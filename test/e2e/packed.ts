@@ -17,7 +17,10 @@ interface Packed {
   readonly files: readonly { readonly path: string }[]
 }
 
-/** npm 12 prints an object of packages, and older releases print an array. */
+/**
+ * Returns the first package in the JSON output of `npm pack`. npm 12 prints an object of packages,
+ * and older releases print an array.
+ */
 function firstOf(output: string): Packed {
   const [packed] = Object.values(JSON.parse(output) as Record<string, Packed>)
   if (packed === undefined) throw new Error(`npm packed nothing: ${output}`)

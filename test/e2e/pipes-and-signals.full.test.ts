@@ -1,4 +1,4 @@
-/** The real process in a pipe, without a terminal, and under the signals that a JVM survives. */
+/** Runs the `baton` program in a pipe, without a terminal, and with signals that a JVM survives. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { execa } from 'execa'

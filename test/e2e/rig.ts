@@ -26,7 +26,7 @@ export const otherThan = (id: NameNodeId): NameNodeId => (id === 'nn1' ? 'nn2' :
 
 type PortsOf = Readonly<Record<NameNodeId, { rpc: number; http: number; zkfc: number }>>
 
-/** The state of the cluster that no invalid input may change. */
+/** The part of the cluster's state that must stay the same when a test sends invalid input. */
 export interface Snapshot {
   readonly states: readonly string[]
   readonly lock: LockState | undefined
@@ -50,7 +50,7 @@ export class Rig {
   readonly #journalNode: { readonly rpc: number; readonly http: number }
   readonly #teardown = new Teardown()
   #server: Child | undefined
-  /** Set once the JournalNode has been started. */
+  /** The JournalNode's process. It is undefined until the JournalNode has been started. */
   journalNode!: Child
 
   private constructor(
@@ -146,8 +146,8 @@ export class Rig {
   }
 
   /**
-   * Returns the command of the systemd unit. Both controllers share one host, so each is given its
-   * NameNode's id.
+   * Returns the command with which the systemd unit starts a controller. Both controllers run on
+   * one host here, so the command also names the NameNode's id.
    */
   controllerCommand(id: NameNodeId, extra: readonly string[] = []): readonly string[] {
     const command = serviceCommand('baton-zkfc.service', { '%S': this.stateDirectory(id) })
@@ -309,7 +309,10 @@ export class Rig {
   }
 }
 
-/** Records the call, kills the process whose id is in a file, and waits until it is gone. */
+/**
+ * The fencing script. It records that it ran, kills the NameNode whose pid is in a file, and waits
+ * until that process is gone.
+ */
 const FENCE_SCRIPT = `#!/bin/sh
 echo "$2" >> "$1/fenced"
 pid=$(cat "$1/pids/$2") || exit 2

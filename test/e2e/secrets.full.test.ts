@@ -175,7 +175,7 @@ async function get(url) {
   return text
 }
 
-// The tests wait, because on a busy machine a single answer may come too late.
+// These tests poll, because on a busy machine a single answer may come too late.
 test('baton status reaches every daemon over TLS and HTTPS', async () => {
   await until('a failover would work', async () => {
     const { stdout } = await ask('status', '--json')

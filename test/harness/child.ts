@@ -53,7 +53,7 @@ export interface ChildOptions {
   readonly logFile: string
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
-  /** Set this to use `Child.type`. By default the process has no standard input. */
+  /** Set this to write to the process with `Child.type`. By default it has no standard input. */
   readonly stdin?: 'pipe'
 }
 
@@ -118,8 +118,8 @@ export class Child {
   }
 
   /**
-   * Sends SIGTERM, and SIGKILL after `withinMs`. Returns the exit code, which shows which signal
-   * worked.
+   * Sends SIGTERM, and SIGKILL if the process is still running after `withinMs`. Returns the exit
+   * code, which is `BY_SIGNAL` if the process had to be killed.
    */
   async stop(withinMs = 60_000): Promise<number> {
     this.signal('SIGCONT')

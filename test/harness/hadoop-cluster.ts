@@ -31,8 +31,8 @@ const MAIN = {
 const TOOLS: ReadonlySet<keyof typeof MAIN> = new Set(['haadmin', 'dfsadmin', 'oev'])
 
 /**
- * Short write timeouts, only for the JournalNodes. A JournalNode with an empty disk waits for the
- * longest of them before it rejoins.
+ * Short `dfs.qjournal` timeouts, which only the JournalNodes get. A JournalNode with an empty disk
+ * waits for the longest of these timeouts before it rejoins the quorum.
  */
 const SHORT_WRITE_TIMEOUTS = Object.fromEntries(
   [
@@ -57,7 +57,7 @@ export interface ClusterOptions {
    * The value of `ha.zookeeper.quorum`. By default the cluster starts its own coordination server.
    */
   readonly connectString?: string
-  /** The kind of that coordination server. The default is Baton. */
+  /** Whether the cluster's own coordination server is Baton (the default) or Apache ZooKeeper. */
   readonly coordination?: CoordinationKind
   readonly core?: Readonly<Record<string, string | undefined>>
   readonly hdfs?: Readonly<Record<string, string | undefined>>
@@ -70,15 +70,18 @@ export interface ClusterOptions {
    * first host, and nn2 and its controller on the second. By default everything runs on loopback.
    */
   readonly fabric?: Fabric
-  /** Other hosts for the three JournalNodes than those of `fabric`. */
+  /** The hosts of the three JournalNodes. By default they run on the hosts of `fabric`. */
   readonly journalFabric?: Fabric
-  /** The result of `HadoopCluster.createTemplate`. Copying it is faster than formatting. */
+  /**
+   * A folder from `HadoopCluster.createTemplate` with a formatted namespace. The cluster copies
+   * this folder, which is faster than formatting.
+   */
   readonly template?: string
   /** Returns words to put before the command of a NameNode or controller, such as `setpriv …`. */
   readonly launcher?: (name: DaemonName, cluster: HadoopCluster) => readonly string[]
-  /** More folders of Java classes. */
+  /** Additional folders for the Java class path. */
   readonly classPath?: readonly string[]
-  /** A Java class or source file whose `main` runs a NameNode; absent: Hadoop's own. */
+  /** A Java class or source file whose `main` runs a NameNode. The default is Hadoop's NameNode. */
   readonly nameNodeProgram?: string
   /**
    * The kinds of the three JournalNodes; the default is Java. An empty list starts none, and `hdfs`
@@ -156,14 +159,18 @@ export class HadoopCluster {
     }
     await cluster.#format()
     await cluster.startNameNode('nn1')
-    // A NameNode opens its port before it can answer.
+    // A NameNode opens its port before it can answer, so wait for nn1 before nn2 bootstraps from
+    // it.
     await cluster.untilStandby('nn1')
     await cluster.java('nn', 'nn2', ['-bootstrapStandby', '-nonInteractive'])
     await cluster.startNameNode('nn2')
     return cluster
   }
 
-  /** Formats a namespace on Baton's JournalNodes, and returns the folder for the option `template`. */
+  /**
+   * Formats a namespace on Baton's JournalNodes. Returns a folder that later clusters can copy
+   * through the option `template`.
+   */
   static async createTemplate(teardown: Teardown): Promise<string> {
     const journalNodes = ['baton', 'baton', 'baton'] as const
     const cluster = await HadoopCluster.#create({ teardown, journalNodes, connectString: '' })
@@ -258,8 +265,8 @@ export class HadoopCluster {
   }
 
   /**
-   * Runs `haadmin -failover`. Repeats it until the controller of `to` has rejoined the election and
-   * accepts.
+   * Runs `haadmin -failover`. Repeats the command until the controller of `to` has rejoined the
+   * election and accepts the failover.
    */
   async failOver(tool: ControllerKind, to: NameNodeId): Promise<Ended> {
     const ended = await until(

@@ -16,13 +16,13 @@ const HOST: Readonly<Record<NameNodeId, number>> = { nn1: 1, nn2: 2 }
 const IDS = ['nn1', 'nn2'] as const
 const TAKE_OVER_MS_MAX = 180_000
 
-/** How another NameNode became active. */
+/** The timing of a failover: how long the standby took to become active after a fault. */
 export interface Takeover {
-  /** From the fault until it said so. */
+  /** The time from the fault until the new NameNode reported that it is active. */
   readonly totalMs: number
-  /** Of these, the NameNode's own for `transitionToActive`. */
+  /** The part of `totalMs` that the NameNode itself spent in `transitionToActive`. */
   readonly ownMs: number
-  /** What our controller did, and for how long. */
+  /** The steps of the failover with their durations, as Baton's controller logged them. */
   readonly steps: string
 }
 
@@ -35,9 +35,10 @@ export interface HostClusterOptions extends Pick<
 }
 
 /**
- * Three hosts, each in a network of its own: on each a coordination server and a JournalNode, on the
- * first two a NameNode, its controller and an ssh server. All keys have their defaults, and `sshfence`
- * is the only fencing method, as most clusters have it.
+ * A cluster of three hosts, each in its own network namespace. Every host runs a coordination
+ * server and a JournalNode. The first two also run a NameNode, its controller and an ssh server.
+ * All configuration keys have their defaults, and `sshfence` is the only fencing method, as in most
+ * clusters.
  */
 export class HostCluster {
   readonly fabric: NamespaceFabric
@@ -61,7 +62,10 @@ export class HostCluster {
     this.#controllers = controllers
   }
 
-  /** Only the controllers may be Hadoop's. */
+  /**
+   * Starts the cluster. `controllers` selects Baton's or Hadoop's controllers. The coordination
+   * servers and the JournalNodes are always Baton's.
+   */
   static async start(
     teardown: Teardown,
     controllers: ControllerKind,
@@ -102,13 +106,16 @@ export class HostCluster {
     return cluster
   }
 
-  /** In the place of Hadoop's, beside the same NameNodes; nn1 is active afterwards. */
+  /**
+   * Replaces Hadoop's controllers with Baton's while the NameNodes keep running. Afterwards nn1 is
+   * active.
+   */
   async exchangeControllers(): Promise<void> {
     const { hadoop } = this
     for (const id of IDS) await hadoop.controllers.get(id)?.kill()
     this.#controllers = 'baton'
     const first = hadoop.startController('baton', 'nn1')
-    // The lock of before has to expire.
+    // The new controller gets the lock only after the killed controller's session has expired.
     const hasLock = (): boolean => eventsIn(first.log).some(({ kind }) => kind === 'lockAcquired')
     await until('our controller has the lock', hasLock, { watch: [first] })
     await hadoop.untilActive('nn1')
@@ -125,7 +132,10 @@ export class HostCluster {
     return HOST[id]
   }
 
-  /** Our controller beside the active one has promised that it answers nobody once it is cut off. */
+  /**
+   * Waits until Baton's controller of the active NameNode offers a lease. The lease guarantees that
+   * this NameNode stops answering if its host is cut off. Returns at once for Hadoop's controllers.
+   */
   async untilReady(active: NameNodeId): Promise<void> {
     const controller = this.hadoop.controllers.get(active)
     if (this.#controllers === 'java' || controller === undefined) return
@@ -138,7 +148,10 @@ export class HostCluster {
     })
   }
 
-  /** Its processes end at once, and nobody is told: no connection is closed. */
+  /**
+   * Imitates a power loss of the NameNode's host. The host is cut off before its processes are
+   * killed, so other hosts do not see any connection close.
+   */
   async powerOff(id: NameNodeId): Promise<void> {
     const host = HOST[id]
     this.fabric.isolate(host)
@@ -153,7 +166,7 @@ export class HostCluster {
     ])
   }
 
-  /** All that runs there is started, as at a boot, and the network is whole. */
+  /** Heals the network, and starts all processes of the NameNode's host, as a boot would. */
   async powerOn(id: NameNodeId): Promise<void> {
     const host = HOST[id]
     this.fabric.heal()
@@ -173,7 +186,10 @@ export class HostCluster {
     await this.hadoop.untilStandby(id)
   }
 
-  /** From the other hosts; the tests reach it and them, as a client that stands between both does. */
+  /**
+   * Cuts the NameNode's host off from the other hosts. The test can still reach all hosts, like a
+   * client that is connected to both sides of the partition.
+   */
   async cutOff(id: NameNodeId): Promise<void> {
     for (const other of this.hosts.filter(host => host !== HOST[id])) {
       this.fabric.cut(HOST[id], other)
@@ -182,13 +198,16 @@ export class HostCluster {
     await this.fabric.untilCut()
   }
 
-  /** Whether the coordination server on that host leads the others afterwards. */
+  /**
+   * Restarts the ensemble's leader until the leader is on the host of NameNode `id` (if `isThere`
+   * is true) or on another host (if it is false).
+   */
   async haveLeader(id: NameNodeId, isThere: boolean): Promise<void> {
     const { ensemble } = this
     await until(`the leader is ${isThere ? '' : 'not '}beside ${id}`, async () => {
       const leader = await ensemble.leader()
       if ((leader.sid === HOST[id]) === isThere) return true
-      // Of the others the one with the highest number follows it.
+      // When the leader stops, the remaining server with the highest id becomes the leader.
       await leader.stop()
       await ensemble.leader()
       leader.start()
@@ -197,7 +216,10 @@ export class HostCluster {
     })
   }
 
-  /** Another one has become active after a fault at this wall time; undefined: nobody in time. */
+  /**
+   * Waits until NameNode `to` is active, and returns the timing of the failover. `faultAt` is the
+   * wall time of the fault. Returns undefined if `to` is not active within `withinMs` of the fault.
+   */
   async takeover(
     to: NameNodeId,
     faultAt: number,
@@ -226,8 +248,8 @@ export class HostCluster {
 }
 
 /**
- * Each host knows the names of all. There is no way to a name server from there, and Hadoop asks for
- * names again and again, for seconds each time.
+ * Gives each host an /etc/hosts with the names of all hosts. The hosts cannot reach a DNS server,
+ * so each of Hadoop's frequent lookups would otherwise block for seconds.
  */
 function withNames(fabric: NamespaceFabric, hosts: readonly number[], directory: string): Fabric {
   const names = hosts.map(host => `${fabric.clientAddress(host).host} host${host}`)
@@ -256,7 +278,10 @@ function shifted(fabric: Fabric, offset: number): Fabric {
   }
 }
 
-/** One on each host of a NameNode, which takes a key that Hadoop's old client knows, too. */
+/**
+ * Runs an sshd on the host of each NameNode. The servers accept an RSA key in PEM format, which
+ * Hadoop's old ssh client can use too.
+ */
 class SshServers {
   readonly key: string
   readonly #teardown: Teardown
@@ -296,7 +321,7 @@ class SshServers {
   }
 
   async start(id: NameNodeId): Promise<void> {
-    // Debian's sshd wants its empty directory.
+    // Debian's sshd does not start unless this directory exists.
     mkdirSync('/run/sshd', { recursive: true })
     const file = join(this.#directory, `sshd-${id}`)
     const lines = [

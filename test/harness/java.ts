@@ -14,8 +14,8 @@ import { execaSync } from 'execa'
 import { ROOT } from './paths.ts'
 
 /**
- * The name of a POM in `test/peers/maven`, which lists the jars to fetch. `@` selects another
- * release.
+ * The name of a POM in `test/peers/maven`, which lists the jars to fetch. A suffix `@VERSION`
+ * selects another release than the one in the POM.
  */
 export type JavaPeer =
   | 'curator'
@@ -35,7 +35,7 @@ export const QUICK_JAVA: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredSto
 export interface JavaOptions {
   /** JVM flags. The default is `QUICK_JAVA`. */
   readonly flags?: readonly string[]
-  /** Folders and jars that come before the peer's jars on the class path. */
+  /** Folders and jars that come before Hadoop's or ZooKeeper's jars on the class path. */
   readonly classPath?: readonly string[]
 }
 
@@ -53,7 +53,8 @@ export function javaCommand(
 }
 
 /**
- * Returns the folder with a peer's jars. They are fetched from Maven once, into the user's cache.
+ * Returns the folder with the jars of a Java program such as Hadoop or ZooKeeper. The jars are
+ * fetched from Maven on first use, and kept in the user's cache.
  */
 export function jarsOf(peer: JavaPeer): string {
   const [file = '', release] = peer.split('@')
@@ -69,7 +70,7 @@ export function jarsOf(peer: JavaPeer): string {
     const other = release === undefined ? [] : [`-D${file}.version=${release}`]
     const args = ['-q', '-B', '-f', pom, `-DoutputDirectory=${aside}`, ...other]
     execaSync('mvn', args, { stdio: ['ignore', 'inherit', 'inherit'] })
-    // Another run may have fetched it meanwhile.
+    // Another test run may have fetched the same jars meanwhile.
     if (!existsSync(folder)) renameSync(aside, folder)
   } finally {
     rmSync(aside, { recursive: true, force: true })

@@ -73,7 +73,8 @@ export class JournalNodeProcess {
   }
 
   /**
-   * Starts the JournalNode and waits until it listens. Both kinds use the same directory and ports.
+   * Starts the JournalNode and waits until it listens. It has the same directory and ports whether
+   * it runs as Baton's or as Java's JournalNode.
    */
   async start(
     changed: Pick<JournalNodeProcessOptions, 'kind' | 'core' | 'hdfs'> = {},

@@ -43,14 +43,14 @@ export class Kdc {
     process.env['KRB5_CONFIG'] = kdc.configuration
     process.env['KRB5_KDC_PROFILE'] = join(directory, 'kdc.conf')
     process.env['KRB5CCNAME'] = join(directory, 'tickets')
-    // Java ignores KRB5_CONFIG.
+    // Java ignores KRB5_CONFIG, so it gets the path of krb5.conf as a system property.
     process.env['JAVA_TOOL_OPTIONS'] = `-Djava.security.krb5.conf=${kdc.configuration}`
     kdc.#administer('kdb5_util', 'create', '-s', '-r', REALM, '-P', 'of-a-test')
     await kdc.begin()
     return kdc
   }
 
-  /** Starts the KDC's process, also again after `stop`. */
+  /** Starts the KDC's process. It can be called again after `stop`. */
   async begin(): Promise<void> {
     const command = [join(SBIN, 'krb5kdc'), '-n']
     const logFile = join(this.#directory, 'krb5kdc.log')
@@ -93,7 +93,8 @@ export class Kdc {
   /** Puts a ticket of `principal` into the file `cache`, and waits until it has expired. */
   async letExpire(principal: string, keytab: string, cache: string): Promise<void> {
     await run(['kinit', '-l', '1s', '-c', cache, '-k', '-t', keytab, principal])
-    // klist reports a ticket as expired during its last second, when it still works.
+    // klist reports a ticket as expired during its last second, when the ticket still works. So
+    // klist runs with a clock that is two seconds behind.
     const klist = ['faketime', '-f', '-2s', 'klist', '-s', cache]
     const isOver = async (): Promise<boolean> => (await run(klist)).exitCode !== 0
     await until('the ticket is over', isOver)

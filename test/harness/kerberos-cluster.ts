@@ -38,7 +38,8 @@ export async function startRealm(teardown: Teardown): Promise<Realm> {
   const keytabs = {
     nn: kdc.keytab('nn/localhost'),
     jn: kdc.keytab('jn/localhost'),
-    // Java requests the ticket for the host name exactly as the URL spells it.
+    // Java requests a service ticket for the host exactly as the URL spells it, so the keytab needs
+    // both the name and the address.
     http: kdc.keytab('HTTP/localhost', 'HTTP/127.0.0.1'),
   }
   await kdc.logIn('nn/localhost', keytabs.nn, '10h')
@@ -54,7 +55,8 @@ export async function startRealm(teardown: Teardown): Promise<Realm> {
     'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
     'kerberos.removeHostFromPrincipal=true',
     'kerberos.removeRealmFromPrincipal=true',
-    // This line is for Baton's server. Apache ZooKeeper gets the JVM flag above.
+    // Only Baton's server reads this line of zoo.cfg. Apache ZooKeeper gets the same setting as a
+    // JVM flag.
     `java.security.auth.login.config=${jaas}`,
   ]
   return { kdc, keytabs, jaas, zooKeeperLines }

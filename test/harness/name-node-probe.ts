@@ -126,10 +126,11 @@ export class NameNodeProbe {
     )
   }
 
-  /** Returns the NameNodes that report `active` within the time limit of `state`. */
+  /** Returns the ids of the NameNodes that answer within `rpcTimeoutMs` that they are active. */
   async active(rpcTimeoutMs?: number): Promise<readonly string[]> {
     const found = await this.#answerActive(rpcTimeoutMs)
-    // The NameNodes answer at different moments, and a failover may have happened in between.
+    // Two NameNodes can both report `active` if a failover happened between their answers, so in
+    // that case they are asked again.
     return found.length > 1 ? this.#answerActive(rpcTimeoutMs) : found
   }
 

@@ -46,8 +46,9 @@ async function cachedCounts(ports: { rpc: number; http: number }): Promise<RpcCo
 }
 
 /**
- * Returns counts that include every call answered so far. They change only while the NameNode gets
- * calls.
+ * Waits until the NameNode's metrics cache is refreshed, and returns RPC counts that include every
+ * call answered so far. A refresh is visible only as a change of the counts, so the NameNode must
+ * be receiving calls.
  */
 async function freshCounts(ports: { rpc: number; http: number }): Promise<RpcCounts> {
   const text = (counts: RpcCounts): string => JSON.stringify([...counts])
@@ -62,7 +63,10 @@ async function freshCounts(ports: { rpc: number; http: number }): Promise<RpcCou
   )
 }
 
-/** Returns the NameNode's transitions so far. A controller must be checking its health. */
+/**
+ * Returns the NameNode's transitions so far. A controller must be checking the NameNode's health,
+ * because fresh RPC counts can be recognized only while calls arrive.
+ */
 export async function transitionsOf(
   nameNode: Child,
   ports: { rpc: number; http: number },

@@ -10,22 +10,25 @@ import { Namespace, NETWORK } from './namespace.ts'
 const CLIENT_PORT = 2181
 const QUORUM_PORT = 2888
 const ELECTION_PORT = 3888
-/** Every link is cut for so long, again and again, to lose a share of what is sent. */
+/** To imitate packet loss, all links are cut again and again for this many milliseconds. */
 const LOSS_BURST_MS = 8
-/** Of the tests, in the network of the servers. */
+/** The last byte of the test process's IP address in the servers' network. */
 const TESTS = 254
 
 /**
- * Each server in a network namespace of its own, all joined by a router in another one, which drops
- * what is to be lost: to TCP it looks like any broken network. The tests reach the servers through
- * the router too, from an address that is never cut off.
+ * Puts each server into its own network namespace. A router in a further namespace connects them,
+ * and drops packets to inject faults, so TCP sees a real broken network. The test process also
+ * reaches the servers through the router, and only `isolate` cuts it off from a server.
  */
 export class NamespaceFabric implements CuttableFabric {
   readonly name = 'namespaces'
-  /** 10.213.#net.0/24 is the whole; server n is at .n, the tests at .254. */
+  /**
+   * The third byte of the subnet 10.213.x.0/24. Server n has the address .n in it, and the test
+   * process has .254.
+   */
   #net = 0
   readonly #hub: Namespace
-  /** By server id, from 1 on. */
+  /** The network namespace of each server, in the order of the server ids. */
   readonly #homes: readonly Namespace[]
   readonly #cuts = new Set<string>()
   readonly #router: ResultPromise
@@ -38,7 +41,7 @@ export class NamespaceFabric implements CuttableFabric {
     this.#router = execa(program, args, { reject: false })
   }
 
-  /** Rejects where the kernel does not give what it takes. */
+  /** Creates `count` hosts. Rejects if the kernel does not allow the namespaces or their links. */
   static async create(count: number): Promise<NamespaceFabric> {
     const route = 'echo 1 >/proc/sys/net/ipv4/ip_forward\nip link set lo up'
     const hub = await Namespace.create(NETWORK, route)
@@ -71,7 +74,7 @@ export class NamespaceFabric implements CuttableFabric {
     return this.#homes[sid - 1]?.command(command) ?? command
   }
 
-  /** With `port`, only the packets for that TCP port are lost. */
+  /** Drops the packets from `from` to `to`. If `port` is given, only those for that TCP port. */
   cut(from: number, to: number, port?: number): void {
     const rule = this.#rule(from, to, port)
     if (this.#cuts.has(rule)) return
@@ -79,7 +82,7 @@ export class NamespaceFabric implements CuttableFabric {
     this.#route(`rule add ${rule}`)
   }
 
-  /** Nobody hears it, the tests neither, and it hears nobody. */
+  /** Drops all packets to and from server `sid`, including those of the test process. */
   isolate(sid: number): void {
     for (const other of [...this.#homes.keys()].map(at => at + 1).concat(TESTS)) {
       if (other === sid) continue
@@ -88,7 +91,9 @@ export class NamespaceFabric implements CuttableFabric {
     }
   }
 
-  /** What `cut` and `isolate` ask for is done a moment later. */
+  /**
+   * Waits until all cuts are in effect. `cut` and `isolate` return before the router applies them.
+   */
   async untilCut(): Promise<void> {
     const isDone = async (): Promise<boolean> => {
       const rules = await this.#hub.run(['ip', 'rule', 'show'])
@@ -115,7 +120,7 @@ export class NamespaceFabric implements CuttableFabric {
     this.#cuts.clear()
   }
 
-  /** After the servers have ended. */
+  /** Removes the router and the namespaces. Call it after the servers have exited. */
   async close(): Promise<void> {
     clearInterval(this.#loss)
     this.#router.stdin?.end()
@@ -175,14 +180,18 @@ export class NamespaceFabric implements CuttableFabric {
     for (const line of lines) await this.#in(home, line)
   }
 
-  /** A link between the router and `home`, which is the tests' own network where absent. */
+  /**
+   * Creates a veth link between the router and the namespace `home`. Without `home`, the link goes
+   * to the network of the test process.
+   */
   async #link(last: number, theirs: string, home?: Namespace): Promise<void> {
     const ours = `bt${this.#net}s${last}`
     const where = home === undefined ? '' : ` netns ${home.pid}`
     await ip(`link add ${theirs}${where} type veth peer name ${ours} netns ${this.#hub.pid}`)
     await this.#in(this.#hub, `link set ${ours} up`)
     await this.#in(this.#hub, `route add ${this.#host(last)}/32 dev ${ours}`)
-    // Links have no addresses of the other side: each answers for whatever is behind it.
+    // The router's end of the link has no IP address. With proxy ARP, it answers for all hosts
+    // behind the router.
     const proxy = `echo 1 >/proc/sys/net/ipv4/conf/${ours}/proxy_arp`
     await this.#hub.run(['sh', '-c', proxy])
   }

@@ -9,8 +9,8 @@ const HOST = '127.0.0.1'
 /** The delay that a lost packet causes: TCP's minimum retransmission timeout. */
 const SENT_AGAIN_AFTER_MS = 200
 /**
- * The proxy accepts a connection before it knows whether the server listens, so it retries for this
- * long.
+ * How long the proxy keeps trying to connect to a server. It has to retry, because it accepts a
+ * connection before it knows whether that server is listening.
  */
 const LISTENS_WITHIN_MS = 1_000
 const DIAL_EVERY_MS = 10

@@ -3,7 +3,7 @@ import { Namespace } from './namespace.ts'
 import type { NamespaceKind } from './namespace.ts'
 
 const AS_ROOT: NamespaceKind = { make: ['-m'], enter: ['-m'] }
-/** A user namespace needs no privileges, if the kernel allows it. */
+/** Creates the mount inside a user namespace, which needs no root if the kernel allows it. */
 const AS_USER: NamespaceKind = { make: ['-rm'], enter: ['-U', '--preserve-credentials', '-m'] }
 const FILL = 'cat /dev/zero >"$0/ballast" 2>/dev/null; truncate -s "-$1" "$0/ballast"'
 

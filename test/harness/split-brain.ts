@@ -139,12 +139,12 @@ export class SplitBrain {
     }
   }
 
-  /** Checks that every refusal names the newer epoch. */
+  /** Checks that each error with which an old writer was refused names the newer epoch. */
   expectToldWhy(): void {
     expect(this.refusals.length).toBeGreaterThan(3)
     for (const { epoch, kind, text } of this.refusals) {
-      // A JournalNode that is fetching a segment refuses the old writer before it promises the new
-      // epoch.
+      // A JournalNode that is fetching a segment may refuse the old writer before it has promised
+      // the new epoch. The writer then reports `noQuorum` or `fenced`.
       const isEarly = text.includes('came ; journal id')
       expect(isEarly ? ['fenced', 'noQuorum'] : ['fenced'], text).toContain(kind)
       const named = [...text.matchAll(/epoch (\d+)|promise (\d+)/g)].map(([, a, b]) =>

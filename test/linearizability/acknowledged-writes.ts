@@ -41,7 +41,10 @@ function zxidsUsedTwice(history: ClientHistory): readonly string[] {
   })
 }
 
-/** A write that was answered before another one was sent must have the smaller zxid. */
+/**
+ * Finds writes whose zxids contradict real time. If write A was answered before write B was sent, A
+ * must have the smaller zxid.
+ */
 function zxidsAgainstTime(history: ClientHistory): readonly string[] {
   const byReturn = [...written(history)].sort((a, b) => a.call.returned - b.call.returned)
   const byCall = [...byReturn].sort((a, b) => a.call.called - b.call.called)

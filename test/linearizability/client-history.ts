@@ -59,7 +59,7 @@ export interface Call {
   /** The time of the answer, or Infinity if there was none. */
   readonly returned: number
   readonly answer: Answer
-  /** The greatest zxid that the client had seen by then, if it was recorded. */
+  /** The greatest zxid that the client had seen when the call returned, if it was recorded. */
   readonly seenZxid?: number
 }
 
@@ -83,7 +83,9 @@ export interface SessionChange {
   readonly state: 'connected' | 'disconnected' | 'expired' | 'closed' | 'lost'
 }
 
-/** The entries are ordered by the time at which a client learned of them. */
+/**
+ * All calls, watch events and session changes, in the order in which the clients learned of them.
+ */
 export type ClientHistory = readonly (Call | Told | SessionChange)[]
 
 /** The tree as one server shows it at the end, once nothing changes any more. */

@@ -10,12 +10,13 @@ import { callInWords, callsOf, hex, isWrite, zxidOf } from './client-history.ts'
 import type { Call, ClientHistory, FinalTree } from './client-history.ts'
 
 /**
- * Selects the answers on the next connection that act as that deadline.
+ * A write with an unknown outcome must take effect before the first answer on the session's next
+ * connection, or never. This type selects which answers count for that rule.
  *
- * `ordered` means only requests that the leader orders: writes, `check` and `sync`. Apache
+ * `ordered` counts only requests that the leader orders: writes, `check` and `sync`. Apache
  * ZooKeeper guarantees no more, because a session may read on its new server before its old write
- * arrives. `all` includes reads: every answer must then reflect the old write, if that happened at
- * all.
+ * arrives. `all` also counts reads: every answer must then reflect the old write, if that write
+ * happened at all.
  */
 export type OrderedAnswers = 'ordered' | 'all'
 
@@ -62,7 +63,7 @@ class OpenWrites {
   }
 }
 
-/** Returns whether a server answered. A refusal by the client itself proves nothing. */
+/** Returns whether a server answered the call. An error from the client library does not count. */
 function isAnswered({ answer }: Call): boolean {
   return answer.kind === 'ok' || (answer.kind === 'refused' && ANSWERS.has(answer.why))
 }

@@ -50,7 +50,8 @@ function differentOwners(history: ClientHistory): readonly string[] {
 }
 
 /**
- * Finds paths whose first owner's session was still served after a second session had created them.
+ * Finds ephemeral znodes that a second session created although the session of the first owner was
+ * still alive.
  */
 function takenFromLiveSessions(
   history: ClientHistory,

@@ -16,7 +16,10 @@ export function stat(some: Partial<StatSeen>): StatSeen {
   return { ...usual, ...some }
 }
 
-/** Each entry gets the next point in time, unless `times` overrides it. */
+/**
+ * Builds a client history for a test. Each added entry is later than the previous one, unless
+ * `times` sets its times.
+ */
 export class HistoryBuilder {
   readonly #entries: ClientHistory[number][] = []
   #now = 0

@@ -54,8 +54,8 @@ export interface ZnodeCall {
   readonly op: ZnodeOp
   readonly calledMs: number
   /**
-   * For an unknown outcome, this is the latest time at which the operation may have happened, or
-   * Infinity.
+   * The time of the answer. If the outcome is unknown, it is the latest time at which the operation
+   * may have happened, or Infinity.
    */
   readonly returnedMs: number
   readonly outcome: Outcome

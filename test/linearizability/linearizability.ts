@@ -67,7 +67,10 @@ function relevant(calls: readonly ZnodeCall[]): readonly ZnodeCall[] {
   return calls.filter(call => !silent(call)).sort((a, b) => a.calledMs - b.calledMs)
 }
 
-/** One step of the search: the index of the chosen call, and the state before it. */
+/**
+ * One step of the search for a valid order: the index of the call that was placed next, and the
+ * znode's state before that call.
+ */
 interface Choice {
   readonly at: number
   readonly before: ZnodeState
@@ -110,9 +113,9 @@ function search(
 }
 
 /**
- * Chooses the first call from index `from` that may come next, and marks it as done. The call must
- * have started before any open call returned, agree with the specification, and lead to an
- * unexplored state.
+ * Finds the first call, from index `from` on, that can be placed next in the linear order, and
+ * marks it as done. That call must have started before any unplaced call returned. It must also
+ * agree with the specification, and lead to a state that the search has not explored.
  */
 function nextChoice(
   sorted: readonly ZnodeCall[],
@@ -129,7 +132,8 @@ function nextChoice(
     if (done.has(at) || call.returnedMs < reachedMs) continue
     const { outcome, next } = apply(state, call.op)
     if (!agrees(call.outcome, outcome)) continue
-    // Choosing an unknown call that changes nothing would only enlarge the search.
+    // Skip a call with an unknown outcome that would change nothing. Placing it in the order would
+    // only enlarge the search.
     if (call.outcome.kind === 'unknown' && keyOf(next) === keyOf(state)) continue
     done.add(at)
     const key = `${done.key()} ${keyOf(next)}`
@@ -143,8 +147,9 @@ function nextChoice(
 }
 
 /**
- * The set of completed calls. Its key is short and exact: the index `first`, before which all are
- * done, and one bit for each later call.
+ * The set of calls that the search has already placed in the linear order. Its key for memoization
+ * consists of the index `first`, before which all calls are placed, and one bit for each later
+ * call.
  */
 class DoneSet {
   readonly #calls: readonly ZnodeCall[]
@@ -182,7 +187,8 @@ class DoneSet {
   }
 
   /**
-   * Returns the earliest return of an open call. A call that started later cannot be chosen next.
+   * Returns the earliest return time of the calls that are not placed in the linear order yet. A
+   * call that started after that time cannot be placed next.
    */
   earliestReturnMs(): number {
     let earliest = Infinity
@@ -194,7 +200,10 @@ class DoneSet {
     return earliest
   }
 
-  /** Returns the latest start of a completed call. Every further choice takes effect after it. */
+  /**
+   * Returns the latest start time of the calls that are already placed in the linear order. Every
+   * call that is placed later takes effect after that time.
+   */
   latestCallMs(): number {
     return this.#calls[this.#last]?.calledMs ?? -Infinity
   }
@@ -211,9 +220,9 @@ function isKnown(call: ZnodeCall): boolean {
 }
 
 /**
- * Shrinks a history that is not linearizable. Only two reductions are sound: cutting off everything
- * after some time, which makes the calls then in progress unknown, and dropping calls that change
- * nothing.
+ * Shrinks a history that is not linearizable, so that the report is short. Only two reductions
+ * cannot create a false violation. One drops calls that change nothing. The other cuts the history
+ * off at some time, and gives the calls that were then in progress an unknown outcome.
  */
 function minimal(
   calls: readonly ZnodeCall[],

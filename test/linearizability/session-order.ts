@@ -107,7 +107,10 @@ class KnownChanges {
     return found
   }
 
-  /** Describes a change up to the zxid `seen` that the read fails to show, if there is one. */
+  /**
+   * Checks a read by a session that has already seen the zxid `seen`. Returns a description of a
+   * change up to that zxid that the read does not show, or undefined if it shows them all.
+   */
   missedBy({ request, answer }: Call, seen: number): string | undefined {
     if (answer.kind !== 'ok' || answer.stat === undefined) return undefined
     const { mzxids, pzxids } = this.#of(request.path)
@@ -119,8 +122,8 @@ class KnownChanges {
     }
     const data = [...mzxids].find(zxid => zxid > stat.mzxid && zxid <= seen)
     if (data !== undefined) return `the change ${hex(data)}`
-    // Only this incarnation counts. The children of an earlier znode with the same path do not
-    // matter.
+    // Ignore child changes from before this znode's czxid. They belong to an earlier znode with the
+    // same path.
     const child = [...pzxids].find(zxid => zxid > stat.pzxid && zxid <= seen && zxid >= stat.czxid)
     return child === undefined ? undefined : `the change of its children ${hex(child)}`
   }

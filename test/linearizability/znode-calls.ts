@@ -39,7 +39,8 @@ export function znodeCalls(
 }
 
 /**
- * `latest` is the deadline by which a call with an unknown outcome must have happened, if at all.
+ * Converts a client's call into a call for the linearizability checker. If the outcome is unknown,
+ * `latest` is the latest time at which the call can have taken effect.
  */
 function znodeCall(call: Call, latest: number): ZnodeCall | undefined {
   const { client, session, request, answer, called, returned } = call

@@ -58,7 +58,8 @@ export function agrees(seen: Outcome, specified: Outcome): boolean {
 }
 
 /**
- * Compares the owners only if both sides know them, because not every answer contains the owner.
+ * Returns whether two znode states are equal. The ephemeral owners are compared only if both states
+ * have one, because not every answer contains the owner.
  */
 function sameZnode(a: Znode | null, b: Znode | null): boolean {
   if (a === null || b === null) return a === b

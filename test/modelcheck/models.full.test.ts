@@ -6,8 +6,8 @@ const EVERY_CHANGE = Array.from({ length: startCount('lists') }, (_, at) => at)
 const TWO_FAULTS = { crashes: 2, restarts: 2, lost: 2, timeouts: 2, faults: 2, txns: 0 }
 
 /*
- * The cores that ship, explored to the end within small bounds, and every promise holds. The bounds
- * of `npm run modelcheck` are larger.
+ * Explores every state of the real election, Zab and lease code within small bounds, and checks
+ * that every invariant holds. `npm run modelcheck` uses larger bounds.
  */
 test.each([
   ['lease', {}, [0]],

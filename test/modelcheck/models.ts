@@ -1,7 +1,8 @@
 /*
- * The models by name, with their bounds as plain numbers. Each explores the cores of `zab/` as they
- * ship: every state that three servers can come to, breadth first. A crash leaves any prefix of what
- * was not synced. A broken promise is shown as the way to it, in words.
+ * The models by name, with their bounds as plain numbers. Each runs the real code of the election,
+ * Zab or the lease, and explores every reachable state breadth first. A crash keeps any prefix of
+ * the unsynced writes. A violated invariant is printed with the steps that lead to it.
+ * The table shows each model, its bounds, and its number of states with three servers:
  *
  *   election    every order of messages and timers                      2 faults          10.0 million
  *   zab         discovery, synchronization, broadcast, 7 histories      2 faults, 2 txns  14.2 million
@@ -12,9 +13,9 @@
  *   reconfig    the same, while `reconfig` changes it once              2 crashes         0.7 million
  *   reconfig    the same                                                1 fault           0.9 million
  *
- * These were explored to the end. A fault more makes about ten times as many states. States that differ
- * in what cannot matter are taken for one (`zab-renaming.ts`, `zab-forgetting.ts`, `zab-ample.ts`). The
- * model takes for granted that a port which refuses one server refuses all before long.
+ * These searches are complete. One more fault gives about ten times as many states. States that
+ * differ only in ways that cannot matter are merged (`zab-renaming.ts`, `zab-forgetting.ts`,
+ * `zab-ample.ts`). The models assume that if a port refuses one server, it soon refuses all.
  */
 import { ElectionModel } from './election/election-model.ts'
 import { ELECTION_STARTS } from './election/election-starts.ts'
@@ -24,12 +25,13 @@ import { allHistories } from './zab/zab-histories.ts'
 import { ZabModel } from './zab/zab-model.ts'
 import { FRESH, LIST_STARTS, LISTS, SERVED_LISTS, SERVED_STARTS, STARTS } from './zab/zab-starts.ts'
 
-/** No more of them are told apart in a trace. */
+/** The most initial histories in one search. A trace cannot distinguish many more than this. */
 const TOGETHER_MAX = 250
 
 /**
- * Histories to begin with; `histories`: the model of Zab from every short one, in groups; `lists`:
- * the same model while the list of servers is changed by restarts; `reconfig`: while they serve.
+ * The initial states of each model. `histories` is the Zab model, started from every short history,
+ * in groups. `lists` is the Zab model while restarts change the quorum configuration. `reconfig` is
+ * the Zab model while a `reconfig` request changes it.
  */
 const STARTS_OF = {
   election: () => ELECTION_STARTS,
@@ -49,8 +51,10 @@ const STARTS_OF = {
 const LISTS_OF = { lists: LISTS, reconfig: SERVED_LISTS }
 
 /**
- * How often each fault may happen, and how many in all; txns that are proposed, disks that are lost
- * while their server is down, txns in the leader's memory (who is further behind gets a snapshot).
+ * The default bounds of a model check. The first four limit each kind of fault, and `faults` limits
+ * their sum. `txns` limits proposals, `changes` limits reconfigs, and `wipes` limits the disks that
+ * are lost while their server is down. `recent` is the number of txns in the leader's memory; a
+ * learner that is further behind gets a snapshot.
  */
 export const NO_FAULTS = {
   crashes: 0,
@@ -68,7 +72,10 @@ export function startCount(model) {
   return STARTS_OF[model]().length
 }
 
-/** `starts`: numbers of the histories; `isWhole`: without any reduction (model zab). */
+/**
+ * Explores one model, and returns the result. `starts` has the indexes of the initial states to
+ * use. `isWhole` turns off the state space reductions of the Zab model.
+ */
 export function runModel({ model, starts, serverCount = 3, isWhole = false, ...more }) {
   const { statesMax = 3_000_000, timeMsMax = 600_000 } = more
   const bounds = { ...NO_FAULTS, ...more.bounds }

@@ -3,7 +3,7 @@ import { program, wholeNumber } from '../harness/program.ts'
 import { runMany } from '../simulation/run-many.ts'
 import { startCount } from './models.ts'
 
-/** Two of each kind of fault, and two txns, as many of them as there may be in one run. */
+/** The widest bounds of a model check: two faults of each kind and two txns, all in one run. */
 const WHOLE = {
   crashes: 2,
   restarts: 2,
@@ -17,11 +17,15 @@ const WHOLE = {
 }
 
 /**
- * What is complete: each kind of fault up to twice, in any order and at any moment, so many of all
- * kinds together. All eight of `WHOLE` are beyond reach: a fault more makes about ten times as many
- * states, a txn about five times (the model of Zab: 5 million from all histories with three faults
- * and no txn, 23 million with one txn, 14 million with two faults and two txns). Asked for it
- * (`--bounds faults=8`) the run says "incomplete" and fails. Crashes and restarts alone are few.
+ * The model checks of the default run, each with bounds within which the search completes. Each
+ * kind of fault may happen up to twice, in any order and at any moment, and `faults` limits their
+ * sum.
+ *
+ * All eight faults of `WHOLE` are too many. One more fault gives about ten times as many states,
+ * and one more txn about five times as many. For example, the Zab model has 5 million states with
+ * three faults and no txn, 23 million with three faults and one txn, and 14 million with two faults
+ * and two txns. So a run with `--bounds faults=8` reports "incomplete" and fails. Crashes and
+ * restarts alone give few states, so one stage allows four of them.
  */
 const STAGES = [
   ['lease', WHOLE],

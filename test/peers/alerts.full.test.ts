@@ -50,7 +50,7 @@ async function askAll(prometheus, kind) {
 test('the alerts about controllers fire', async () => {
   const core = {
     'ha.health-monitor.check-interval.ms': '3000',
-    // Otherwise the lease would take the place of the failing fencing method.
+    // Turns the lease off. Otherwise the standby would take over although the fencing method fails.
     'baton.zkfc.lease.ms': '0',
   }
   const rig = await Rig.create('alerts', { core })
@@ -129,7 +129,7 @@ test('the alerts about a coordination server fire', async () => {
   await until('all is well', async () => (await prometheus.alerts()).length === 0)
   await askAll(prometheus, /baton_server|baton-server/)
   await alone.kill()
-  // Restarts it as a member of an ensemble whose two other servers are down.
+  // Restarts the server as a member of an ensemble whose two other servers are down.
   const others = [1, 2, 3].map(
     id => `server.${id}=127.0.0.1:${peers[2 * id - 2]}:${peers[2 * id - 1]}`,
   )

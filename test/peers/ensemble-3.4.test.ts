@@ -18,7 +18,8 @@ test('Baton leads two ZooKeeper 3.4 servers, and follows one of them after a sna
   const ours = ensemble.server(3)
   await ours.kill()
   ours.wipe()
-  // Until they notice the kill, the others still say that they follow.
+  // Wait for a new leader first. The other servers still report `follower` until they notice that
+  // the leader was killed.
   await ensemble.leader()
   await ensemble.serving([ensemble.server(1), ensemble.server(2)])
   await client.setData('/old', Buffer.from('led by 3.4'))

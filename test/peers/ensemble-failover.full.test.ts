@@ -52,8 +52,8 @@ describe.each(CASES)('$controllers controllers on the ensemble $word', ({ contro
     for (const sid of [first, ...ensemble.others(first).map(server => server.sid)]) {
       const server = ensemble.server(sid)
       await server.kill()
-      // This is longer than the controllers need to notice, and much shorter than their session
-      // timeout.
+      // The server stays down long enough for the controllers to notice, but for much less than
+      // their session timeout.
       await sleep(2_000)
       expect(await probe.active(), `server ${sid} is down`).toEqual([active])
       server.start()

@@ -44,7 +44,8 @@ test.each([
   await client.create('/after', Buffer.from('2'))
   await first.stop()
   await third.kill()
-  // Until they notice the kill, the others still say that they follow.
+  // Wait for a new leader first. The other servers still report `follower` until they notice that
+  // the leader was killed.
   await ensemble.leader()
 
   await ensemble.serving([second, fourth])

@@ -18,7 +18,8 @@ test.each(['3.5.10', '3.6.4', '3.7.2', '3.8.4'])(
     const ours = ensemble.server(3)
     await ours.kill()
     ours.wipe()
-    // Until they notice the kill, the others still say that they follow.
+    // Wait for a new leader first. The other servers still report `follower` until they notice that
+    // the leader was killed.
     await ensemble.leader()
     await ensemble.serving([ensemble.server(1), ensemble.server(2)])
     await client.setData('/old', Buffer.from(`led by ${release}`))

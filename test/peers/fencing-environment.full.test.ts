@@ -39,7 +39,8 @@ function seen(file) {
 }
 
 /**
- * For 3.4 every variable is compared. For 3.5 only those of the site files and of the target are.
+ * With Hadoop 3.4, every environment variable is compared. With 3.5, only the variables for the
+ * keys of the site files and for the fencing target are compared.
  */
 const namesOfSite = Object.keys(entries).map(key => key.replace(/[.-]/g, '_'))
 const isOfSite = name => namesOfSite.includes(name) || name.startsWith('target_')

@@ -12,17 +12,21 @@ import { HostCluster, seconds } from '../harness/host-cluster.ts'
 import { ROOT } from '../harness/paths.ts'
 
 /*
- * What becomes of HDFS when a host, its network or a NameNode fails: every key at its default,
- * `sshfence` alone, while a client writes. Hadoop's own controllers are first, then ours, beside the
- * same NameNodes. Each test goes on where the last one ended.
+ * Tests what happens to HDFS when a host, its network or a NameNode fails while a client writes.
+ * All keys have their defaults, and `sshfence` is the only fencing method. The tests run first with
+ * Hadoop's controllers, and then with Baton's on the same NameNodes. Each test continues where the
+ * previous one ended.
  */
 const IDS = ['nn1', 'nn2'] as const
-/** Where Hadoop's controllers never take over, they are watched for so long. */
+/** How long a test waits to confirm that Hadoop's controllers do not fail over. */
 const NEVER_MS = 60_000
 const BUSY_S = 50
-/** More than the threads of a NameNode that serve requests. */
+/** The number of writing clients. It exceeds the number of a NameNode's RPC handler threads. */
 const CLIENTS = 12
-/** Longer than a session lives, and what follows from its end. */
+/**
+ * How long a test watches for an unwanted failover. It is longer than the session timeout plus the
+ * failover that an expired session would cause.
+ */
 const KEPT_MS = 20_000
 
 const teardown = new Teardown()
@@ -42,14 +46,14 @@ async function edits(count: number): Promise<void> {
   await until(`${count} more edits`, () => writer.acknowledged.length >= before + count)
 }
 
-/** What each failure is, and how all is put right again afterwards. */
+/** A failure to test: `harm` causes it, and `mend` repairs the cluster afterwards. */
 interface Failure {
   readonly name: string
   readonly harm: (active: NameNodeId) => Promise<unknown> | unknown
   readonly mend: (old: NameNodeId) => Promise<unknown>
-  /** Beside the NameNode's own time. */
+  /** The time limit of the failover, without the NameNode's own time in `transitionToActive`. */
   readonly limitMs: number
-  /** Default: Hadoop's controllers take over as well. */
+  /** Set if Hadoop's controllers never fail over after this failure. */
   readonly isNeverByJava?: true
 }
 
@@ -58,7 +62,8 @@ const FAILURES: readonly Failure[] = [
     name: 'NameNode killed',
     harm: id => cluster.hadoop.nameNodes.get(id)?.signal('SIGKILL'),
     mend: id => cluster.startNameNode(id),
-    // A busy machine may take too long to prove that it is gone: then it is fenced by ssh.
+    // On a busy machine the controller may take too long to prove that the NameNode is gone. The
+    // NameNode is then fenced by ssh, and the limit allows for that.
     limitMs: 3_000,
   },
   {
@@ -85,7 +90,9 @@ const FAILURES: readonly Failure[] = [
   },
 ]
 
-/** Clients still reach it, and the others. */
+/**
+ * The active NameNode's host is cut off from the other hosts, but clients still reach all hosts.
+ */
 const CUT_OFF: Failure = {
   name: 'host cut off',
   harm: async id => {
@@ -100,7 +107,7 @@ const CUT_OFF: Failure = {
   isNeverByJava: true,
 }
 
-/** Alive and at work, though it answers nobody for so long. */
+/** The active NameNode keeps working, but answers no request for `BUSY_S` seconds. */
 const BUSY: Pick<Failure, 'name' | 'harm'> = {
   name: `NameNode busy for ${BUSY_S} s`,
   harm: id => trouble(id, `work ${BUSY_S}`),
@@ -112,7 +119,9 @@ async function trouble(id: NameNodeId, what: string): Promise<void> {
   await until(`${id} has begun: ${what}`, () => !existsSync(file), { everyMs: 10 })
 }
 
-/** It was ended, or could be asked to step down. */
+/**
+ * Waits until the old active NameNode has exited or become standby. Restarts it if it has exited.
+ */
 async function standsByAgain(id: NameNodeId): Promise<void> {
   const nameNode = cluster.hadoop.nameNodes.get(id)
   const isDone = async (): Promise<boolean> =>
@@ -171,7 +180,7 @@ describe('ours', () => {
     const { hadoop } = cluster
     let old: NameNodeId | undefined
     let answeredAt = 0
-    // Without a pause, as those who are cut off with it do.
+    // Keeps reading from the old NameNode, as clients on its side of the partition would.
     const ask = setInterval(() => {
       if (old === undefined) return
       hadoop.probe.exists(old, '/').then(

@@ -10,16 +10,19 @@ import { HadoopCluster, otherThan } from '../harness/hadoop-cluster.ts'
 import type { NameNodeId } from '../harness/hadoop-cluster.ts'
 import { ROOT, temporaryDirectory } from '../harness/paths.ts'
 
-/** More than the threads of a NameNode that serve requests, `dfs.namenode.handler.count`. */
+/** The number of writing clients. It exceeds the NameNode's `dfs.namenode.handler.count`. */
 const CLIENTS = 12
 const LONG_S = 50
-/** 12 s for the proof, the other NameNode's own time, and a machine that has other things to do. */
+/**
+ * The time limit of a failover: 12 s to prove the hang, plus the activation of the other NameNode,
+ * plus a margin for a busy machine.
+ */
 const TAKEN_OVER_S = 20
 
 const teardown = new Teardown()
 let cluster: HadoopCluster
 let writer: EditWriter
-/** Below the directory of nn1. */
+/** The file system that holds nn1's name directory, or undefined if mounting is not allowed. */
 let disk: FrozenDisk | undefined
 
 beforeAll(async () => {
@@ -31,7 +34,8 @@ beforeAll(async () => {
   cluster = await HadoopCluster.start({
     teardown,
     nameNodeProgram: join(ROOT, 'test/peers/java/TroubledNameNode.java'),
-    // Every other key has its default. No fence ever works: whoever is ended needs none.
+    // All other keys have their defaults. Fencing always fails, because a NameNode that its own
+    // controller has killed needs no fencing.
     hdfs: {
       'dfs.ha.fencing.methods': 'shell(/bin/false)',
       'dfs.namenode.name.dir.mycluster.nn1': nn1,
@@ -60,7 +64,10 @@ const judgements = (id: NameNodeId): readonly string[] =>
     event.kind === 'silenceJudged' ? [event.verdict] : [],
   )
 
-/** Seconds until the other one is active; the old one is ended, and started again. */
+/**
+ * Applies `harm` to the active NameNode, and returns the seconds until the other NameNode is
+ * active. Checks that the old NameNode was killed, and restarts it.
+ */
 async function takenOver(harm: (active: NameNodeId) => unknown): Promise<number> {
   const old = await cluster.active()
   await edits(CLIENTS)

@@ -133,8 +133,8 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
   })
 
   /**
-   * `jn` maps to the same user as `nn`, but is a different principal. `HTTP` is a service with
-   * another user. Each call goes to the Java daemon first, whose answer is the expected one.
+   * The callers to test. The principal `jn` maps to the same user as `nn`, and `HTTP` is a service
+   * with another user. Each call goes to the Java daemon first, whose answer is the expected one.
    */
   describe.each([
     ['nn/localhost', ['isFormatted', 'cedeActive', 'gracefulFailover', 'checkHealth']],

@@ -24,7 +24,9 @@ const COMMANDS = {
 }
 const KILLS = 2
 
-/** For each recipe, whether these holders may be inside at the same time. */
+/**
+ * For each recipe, a function that says whether the given programs may hold it at the same time.
+ */
 const isAllowed = {
   mutex: holders => holders.length <= 1,
   latch: holders => holders.length <= 1,

@@ -7,7 +7,10 @@ import { HadoopCluster } from '../harness/hadoop-cluster.ts'
 import type { NameNodeId } from '../harness/hadoop-cluster.ts'
 import { ROOT } from '../harness/paths.ts'
 
-/* Real NameNodes that need long to step down or to catch up. Each test goes on where the last ended. */
+/*
+ * Tests real NameNodes that take long to step down or to catch up. Each test continues where the
+ * previous one ended.
+ */
 
 const teardown = new Teardown()
 let cluster: HadoopCluster
@@ -43,7 +46,7 @@ async function whileSaving(point: string, act: () => Promise<void>): Promise<voi
   await saved
 }
 
-/** Resolves with the text of `baton status` once it reports a transition that has run for so long. */
+/** Returns the text of `baton status` once it reports a transition that has run for `runningMs`. */
 async function statusAfter(id: NameNodeId, runningMs: number): Promise<string> {
   const hasRun = async (): Promise<boolean> => {
     const { stdout } = await cluster.baton('status', ['--json'])

@@ -29,7 +29,8 @@ test('sshfence fails and kills nothing if the account lacks the rights', async (
   const { child, port } = await host.startListener()
   const attempt = await host.fence(port)
   expect(attempt.ok).toBe(false)
-  // The first message appears as root. Other users cannot even switch the account.
+  // The first message appears if the test runs as root. For other users, ssh cannot even log in to
+  // the other account.
   expect(attempt.cause).toMatch(/cannot see which|did not run the fencing commands/)
   expect(child.exitCode).toBeUndefined()
 })

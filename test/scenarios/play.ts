@@ -46,8 +46,8 @@ async function playText(text, run) {
 }
 
 /**
- * Runs a command from a world's table, and returns the world's new output. A verb such as `c1` is
- * looked up as `c#`.
+ * Runs one command of a scenario, and returns the lines of output that it produced. The first word
+ * selects the function in `commands`. A numbered word such as `c1` is looked up as `c#`.
  */
 export async function runCommand({ commands, told }, command) {
   const [verb, ...words] = command.split(' ')

@@ -2,5 +2,5 @@ import { openControllers } from './controllers/controller-commands.ts'
 import { openEnsemble } from './ensemble/ensemble-commands.ts'
 import { openJournal } from './journal/journal-commands.ts'
 
-/** The function that opens each simulated world, by the folder of its scenarios. */
+/** For each folder of scenarios, the function that creates the simulated cluster to run them on. */
 export const WORLDS = { controllers: openControllers, ensemble: openEnsemble, journal: openJournal }

@@ -17,7 +17,7 @@ export const HOWS = ['error', 'never', 'lost']
 export class FaultPoints {
   /** A label for each operation so far, in order. */
   labels = []
-  /** Operations are counted only after this is set. */
+  /** Operations are counted, and can be made to fail, only while this is true. */
   armed = false
   #points
   hit = []

@@ -31,7 +31,7 @@ export function injectFaults({ world, faults, kinds, meanPauseMs, count }) {
   }
 }
 
-/** Chooses between one and `max` different kinds. */
+/** Picks at least one and at most `max` different kinds of fault from `all`, at random. */
 export function sampleKinds(random, all, max) {
   const count = 1 + random.int(max)
   const left = [...all]
@@ -50,8 +50,8 @@ export function sampleWithin(random, ranges) {
 export const USUAL_LATENCY = { minMs: 0.01, maxMs: 0.1, syncMinMs: 0.1, syncMaxMs: 2 }
 
 /**
- * Returns the faults of networks, disks and clocks that all worlds share. The given functions
- * choose the pair of hosts, the disk, the host and the duration of a fault.
+ * Returns the network, disk and clock faults that all simulations share. The given functions pick
+ * the pair of hosts, the disk, the host and the duration of a fault.
  */
 export function hostFaults({ anyPair, anyDisk, anyHost, sampleMs }) {
   const cut = (c, oneWay) => {

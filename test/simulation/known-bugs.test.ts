@@ -4,8 +4,8 @@ import { globSync } from 'tinyglobby'
 import { expect, test } from 'vitest'
 import { applyPatch, KNOWN_BUGS } from './known-bugs.ts'
 
-// known-bugs.full.test.ts runs the patched code, which takes minutes. This test only checks that a
-// change of the sources has not left a patch behind.
+// known-bugs.full.test.ts runs the patched code, which takes minutes. This test only checks that
+// each patch still applies to the current sources.
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const read = file => readFileSync(ROOT + file, 'utf8')

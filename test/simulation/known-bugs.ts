@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 
 /*
- * known-bugs.txt lists bugs that were once made, in Baton or elsewhere. Putting them back shows that
- * the simulation and the model checks can find real bugs. An empty line separates the entries:
+ * known-bugs.txt lists bugs that Baton or other programs once had. Putting them back shows that the
+ * simulation and the model checks can find real bugs. An empty line separates the entries:
  *
  *   name
  *   in FILE               the lines with - must occur once in FILE; the lines with + replace them

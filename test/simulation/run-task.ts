@@ -31,8 +31,8 @@ export function runTask(task) {
 }
 
 /**
- * Runs a world under random faults, then heals and checks it. `directed` overrides sampled
- * parameters.
+ * Runs one simulated cluster under random faults, then undoes the faults and checks the cluster.
+ * `directed` overrides the parameters that the seed would select.
  */
 async function runSeed({ world: name, seed, directed }) {
   const { faults, sample, open, settle } = WORLDS[name]
@@ -57,7 +57,10 @@ async function runSeed({ world: name, seed, directed }) {
   return { sampled, counts, failure, hash: sim.trace.hash }
 }
 
-/** Runs a story. The result's `points` lists every step reached that could be made to fail. */
+/**
+ * Runs a story, which is a fixed sequence of events with faults at given steps. The result's
+ * `points` lists every step of the run at which a fault could be injected.
+ */
 async function runStory({ world, story, faults = [] }) {
   const told = new WORLDS[world].story(faults)
   const failure = await catchFailure(() => told.tell(story))

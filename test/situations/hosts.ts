@@ -138,7 +138,9 @@ export class Host {
   readonly #number: number
   readonly #ports: ReadonlyMap<UsualPort, number>
   readonly #daemons = new Map<Daemon, Child>()
-  /** Additional keys that count as correct in the current situation. */
+  /**
+   * Additional configuration keys that the current test situation sets, and that are not mistakes.
+   */
   usual: ReadonlyMap<string, string> = new Map()
   /** The wrong values that a situation has put into this host's files. */
   readonly #wrong = new Map<string, string>()
@@ -221,7 +223,7 @@ export class Host {
     }
   }
 
-  /** Checks a daemon's name from the table or from advice. */
+  /** Returns `name` as a `Daemon`. Throws if there is no daemon with that name. */
   daemon(name = ''): Daemon {
     const found = DAEMONS.find(one => one === name)
     if (found === undefined) throw new Error(`there is no daemon "${name}"`)

@@ -40,7 +40,10 @@ export function readTable(): readonly Situation[] {
 const INDENT = 11
 const WORDS = ['status', 'advice', 'history'] as const
 
-/** Formats `found` like the table. A line that matches `expected` is shown as `expected` has it. */
+/**
+ * Formats the output `found` as in `situations.txt`. A line that matches its pattern in `expected`
+ * is printed as that pattern, so that a diff shows only real mismatches.
+ */
 export function asInTable(found: Says, expected: Says = found): string {
   return WORDS.flatMap(word =>
     found[word].map((line, at) => {

@@ -107,9 +107,9 @@ export class Stage {
   }
 
   /**
-   * Follows the advice, the most severe first, until the cluster is healthy. An action is repeated
-   * only after the first sentence of the status has changed: a NameNode that was started too early
-   * may have been fenced.
+   * Follows the advice of `baton status`, the most severe first, until the cluster is healthy. An
+   * action may be needed twice, for example if a NameNode was started too early and then fenced. It
+   * is repeated only after the first sentence of the status has changed.
    */
   async #follow(): Promise<{ readonly actions: readonly string[]; readonly last: Shown }> {
     const actions: string[] = []
@@ -137,8 +137,9 @@ export class Stage {
   }
 
   /**
-   * Counts the changes in the history, once it has recorded that nn1 became active. The times in the
-   * history cannot separate old changes from new ones, because they are rounded to seconds.
+   * Waits until `baton history` shows that nn1 became active, and returns its number of entries.
+   * That number later separates old entries from new ones. Their times cannot do that, because they
+   * are rounded to seconds.
    */
   async #countChanges(): Promise<number> {
     const count = async (): Promise<number | false> => {

@@ -24,7 +24,10 @@ async function describeCommand(command) {
   return [`command baton ${command}`, ...flags.map(flag => `flag baton ${command} ${flag}`)]
 }
 
-/** The help does not name every flag. An unknown flag makes a command build its parser and stop. */
+/**
+ * Returns the flags that a command's parser defines, because the help does not name every flag. The
+ * command is run with an unknown flag, so that it builds its parser and then stops.
+ */
 async function parserFlags(command) {
   if (OWN_PARSER.test(command)) return []
   const addOption = vi.spyOn(Command.prototype, 'addOption')
@@ -70,7 +73,10 @@ const withoutExamples = help => help.replace(/^Examples?:\n(?: .*\n)*/m, '')
 const namesInRows = rows => rows.match(/(?<=^ {2})[a-z][\w-]*/gim)
 const flagsIn = text => text.replaceAll(/<[^>]*>/g, '').match(/(?<=[\s[|(])--?[a-z][\w-]*/gi) ?? []
 
-/** `Usage: baton txnlog show | cut <log> [options]` has the subcommands `show` and `cut`. */
+/**
+ * Returns the subcommands in a usage line. For example, `Usage: baton txnlog show | cut <log>
+ * [options]` has `show` and `cut`.
+ */
 function subcommandsIn(usage) {
   const choices = usage
     .replace('[options]', '')

@@ -8,7 +8,10 @@ import { ROOT } from '../harness/paths.ts'
  * of the program would show an optional field only in the rare situation that sets it.
  */
 
-/** The files below `packages` that print JSON for users, by the name of that JSON in the list. */
+/**
+ * The source files below `packages` that print JSON for users. The keys are the names that
+ * public-surface.txt uses for these outputs.
+ */
 const JSON_SOURCES = {
   check: 'cli/src/check/check',
   demo: 'cli/src/demo/demo-report',
@@ -48,7 +51,8 @@ export class DeclaredTypes {
     const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, ROOT)
     const entryPoints = ['packages/cli/src/bin.ts', ...Object.values(LIBRARIES)]
     const host = ts.createCompilerHost(options)
-    // Without a vague return type, the compiler infers the fields that a function really returns.
+    // Removes vague return types from the sources as they are read, so that the compiler infers the
+    // fields that each function really returns.
     host.readFile = file =>
       file.includes('/packages/cli/src/')
         ? ts.sys.readFile(file)?.replaceAll(VAGUE_RETURN_TYPE, ') {')
@@ -77,7 +81,10 @@ export class DeclaredTypes {
     })
   }
 
-  /** Lists each field by its path in `jq`, and each value of a field that has a fixed set of them. */
+  /**
+   * Lists each field of the JSON outputs by its `jq` path. If a field has a fixed set of values,
+   * these are listed too.
+   */
   jsonFields() {
     return Object.entries(JSON_SOURCES).flatMap(([name, prefix]) =>
       this.#sourcesBelow(prefix)
@@ -87,7 +94,10 @@ export class DeclaredTypes {
     )
   }
 
-  /** Lists the values of `rule` in findings. Their type is only `string`. */
+  /**
+   * Lists the finding codes, which are the values of the field `rule`. They are read from the
+   * sources, because the field's type is only `string`.
+   */
   findingCodes() {
     return Object.entries(RULE_SOURCES).flatMap(([command, prefix]) =>
       this.#sourcesBelow(prefix)
@@ -149,7 +159,8 @@ function printedValue(node) {
   if (!ts.isCallExpression(node)) return undefined
   const callee = node.expression.getText()
   if (callee === 'printJson') return node.arguments[1]
-  // Output gets a line end first. Text that is returned as it is serves only for a comparison.
+  // Code that prints JSON appends a newline first. So a `JSON.stringify` whose result is returned
+  // directly is used only for a comparison, and is not output.
   const [value] = node.arguments
   const isOutput = callee === 'JSON.stringify' && !ts.isReturnStatement(node.parent)
   return isOutput ? value : undefined

@@ -8,7 +8,10 @@ import { stringsInSources } from './source-strings.ts'
 
 /* Asks real daemons for their routes, their metrics and the fields of their JSON answers. */
 
-/** Lists the surface of a coordination server in each role: leader, follower and observer. */
+/**
+ * Lists the routes, metrics and JSON fields of a coordination server in each role: leader, follower
+ * and observer.
+ */
 export async function serverSurface(teardown) {
   const { path: directory, remove } = temporaryDirectory('surface')
   teardown.add(remove)
@@ -26,7 +29,8 @@ export async function serverSurface(teardown) {
     server.start()
   }
   await ensemble.serving()
-  // A metric that has a value for each key is absent until the server has seen a key.
+  // A metric with one value for each key appears only after the server has seen a key, so these
+  // metrics are taken from the table `METRICS`.
   const keyed = METRICS.filter(({ kind }) => ['summaries', 'counters', 'gauges'].includes(kind))
   const entries = keyed.map(({ name }) => `metric server ${name}`)
   for (const [server, { adminPort, metricsPort }] of ports) {
@@ -42,7 +46,7 @@ export async function serverSurface(teardown) {
   return [...entries, ...(await routes('server', metricsPort))]
 }
 
-/** Lists the surface of a controller, a JournalNode and the console. */
+/** Lists the routes, metrics and JSON fields of a controller, a JournalNode and the console. */
 export async function hdfsSurface(teardown) {
   const [controllerPort, consolePort, journalPort] = await freePorts(3)
   const rig = await Rig.start('surface', {
@@ -80,7 +84,10 @@ function untilListens(port, child) {
   return until(`${child.name} listens`, () => canConnect('127.0.0.1', port), { watch: [child] })
 }
 
-/** Tries every string in the sources that looks like a path. A route is one that is not a 404. */
+/**
+ * Finds a daemon's HTTP routes. It requests every string in the sources that looks like a path, and
+ * keeps those whose answer is not a 404.
+ */
 async function routes(daemon, port) {
   const entries = []
   for (const path of stringsInSources(/\/(?:\w[\w./-]*)?/)) {
@@ -101,14 +108,17 @@ async function adminCommands(port) {
   const entries = []
   for (const path of index.match(/(?<=href=")[^"]+/g)) {
     const answer = await (await get(port, path)).json()
-    // `monitor` has the names of `mntr`.
+    // The fields of `monitor` are skipped, because they are the metric names of `mntr`.
     const fields = path.endsWith('/monitor') ? [] : fieldPaths(answer)
     entries.push(`route admin ${path}`, ...fields.map(field => `field admin ${path} ${field}`))
   }
   return entries
 }
 
-/** Leaves out arrays and keys such as session ids, because they differ from run to run. */
+/**
+ * Returns the paths of the fields in a JSON value. It leaves out arrays and keys such as session
+ * ids, because they differ from run to run.
+ */
 function fieldPaths(value) {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return []
   return Object.entries(value)

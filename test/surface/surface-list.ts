@@ -19,7 +19,7 @@ function readList() {
     .filter(line => line !== '' && !line.startsWith('#'))
 }
 
-/** Fails if the list has an entry of one of these kinds that is not among those `found`. */
+/** Fails if public-surface.txt has an entry of one of these kinds that is missing from `found`. */
 export function expectSurface(kinds, found) {
   const listed = new Set(readList())
   const present = new Set(found)

@@ -1,8 +1,9 @@
 /*
  * A load generator for a ZooKeeper ensemble that needs little processor time itself. Each
- * connection keeps `inFlight` requests outstanding, and answers all replies of one read with one
- * write of new requests. Replies arrive in order, so latency is measured from the write to the
- * read.
+ * connection keeps `inFlight` requests outstanding. After each read from the socket, it sends one
+ * new request for each reply, all in a single write. Replies arrive in the order of their requests,
+ * so a request's latency is the time from its socket write to the socket read that contains its
+ * reply.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ConnectionOptions } from 'node:tls'
@@ -81,7 +82,7 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
   }
 }
 
-/** An aborted pause is not an error. */
+/** Ignores the error of a sleep that was aborted, and rethrows any other error. */
 function ignoreAbort(error: unknown): void {
   if ((error as Error).name !== 'AbortError') throw error
 }
@@ -142,7 +143,10 @@ class LoadStream {
   #batch: Buffer
   #sent = 0
   #received = 0
-  /** The number of replies in the current read. As many new requests go out in one write. */
+  /**
+   * The number of replies in the current read from the socket. The next write sends the same number
+   * of new requests.
+   */
   #due = 0
   #scheduled = false
   #now = 0
@@ -198,7 +202,9 @@ class LoadStream {
     this.#link.destroy()
   }
 
-  /** A reply with an unexpected xid or length counts as failed. */
+  /**
+   * Records a reply. If its xid or length is not the expected one, the request counts as failed.
+   */
   #onReply(xid: number, err: number, bytes: number): void {
     if (xid < 0) return
     if (!this.#scheduled) {

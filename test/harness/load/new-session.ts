@@ -5,8 +5,8 @@ import { RawConnection } from './raw-connection.ts'
 
 const RETRY_EVERY_MS = 2
 /**
- * A Java server that is starting may never answer a connection. After this time, another one is
- * opened.
+ * How long to wait for an answer before opening another connection. A Java server that is still
+ * starting may accept a connection and never answer it.
  */
 const SILENCE_MS = 200
 const SESSION_TIMEOUT_MS = 4_000

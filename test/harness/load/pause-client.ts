@@ -156,8 +156,9 @@ export class PauseClient {
   }
 
   /**
-   * Checks the znode's version. It must exceed the number of counted writes by at least `least`,
-   * and at most by one.
+   * Checks the znode's version against the number of writes that this client has counted. The
+   * version may be one higher, because of an unanswered write. If `least` is 1, it must be one
+   * higher.
    */
   #seen(version: number, least: 0 | 1): void {
     const more = version - this.written

@@ -9,7 +9,10 @@ import type { Credentials } from './frames.ts'
 /** All connections share this buffer, because each read is processed before the next one. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(65_536)
 
-/** Receives a reply without a copy. `frame` is valid only during the call. */
+/**
+ * A callback for each reply. `frame` is a view of a reused buffer, so it is valid only during the
+ * call.
+ */
 export type OnReply = (xid: number, err: number, frame: Buffer) => void
 
 export interface Granted extends Credentials {
@@ -22,7 +25,7 @@ export interface Granted extends Credentials {
  */
 export class RawConnection {
   readonly granted: Promise<Granted>
-  /** Set this before sending the first request. */
+  /** Is called for each reply. Set it before sending the first request. */
   onReply: OnReply = () => {}
   /** Is called once, with the reason why the connection ended. */
   onClose: (cause: string) => void = () => {}

@@ -24,7 +24,7 @@ interface Work {
   readonly letters: readonly { readonly to: number; readonly message: number }[]
 }
 
-/** No run within the fault bounds needs this many rounds. */
+/** The highest election round that the model allows. No run within the fault bounds needs it. */
 const ROUND_MAX = 14
 const CALM_ROUNDS_MAX = 12
 const CALM_STEPS_MAX = 1_000
@@ -96,7 +96,7 @@ export class ElectionModel implements Model {
     })
   }
 
-  // What one server does
+  // The steps of a single server
 
   #step(server: number, inputId: number): Work {
     const { sid, input } = this.#inputs.valueOf(inputId)
@@ -173,7 +173,8 @@ export class ElectionModel implements Model {
     for (const other of this.sids) {
       if (other !== sid) this.#withOther(actions, row, sid, other)
     }
-    // The finalize wait normally outlasts all messages in transit. A late message is a fault.
+    // The election's finalize wait normally lasts until all messages in transit have arrived. If it
+    // ends earlier, the model counts that as a fault.
     if (server.core?.decideAt !== undefined && this.#isHeardOut(row, sid)) {
       actions.push(this.#local(sid, { kind: 'decideDue' }, 'waited long enough for better votes'))
     }
@@ -273,7 +274,10 @@ export class ElectionModel implements Model {
     return this.sids.every(other => row[this.#place(other, sid)] === 0)
   }
 
-  /** True if an established role has lost its leader or its quorum, and so must end. */
+  /**
+   * True if a leader has lost its quorum or a follower has lost its leader, after it had
+   * synchronized. That server must then start a new election.
+   */
   #mustGiveUp(row: Row, sid: number, server: Readonly<ElectionServer>): boolean {
     if (server.role === 'leading') return server.joined && !this.#hasQuorum(row, sid)
     if (server.role !== 'following' || !server.joined) return false
@@ -300,8 +304,9 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * True if the leader can synchronize its followers. It needs a quorum that counts, or all
-   * servers.
+   * True if the leader can synchronize its waiting followers. A new leader needs a majority of the
+   * servers. If the leader has a history, followers with an empty disk count only if all servers
+   * are present.
    */
   #mayEstablish(row: Row, sid: number, server: Readonly<ElectionServer>): boolean {
     if (server.role !== 'leading') return false
@@ -347,9 +352,10 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * Checks liveness from a state at rest. Without further faults, servers repeat their votes, wait,
-   * and give up roles that make no progress. A port that refused one server refuses all. Within a
-   * few rounds, all running servers must have joined one leader.
+   * Checks liveness, starting from a state in which only faults can happen. The check injects no
+   * more faults: servers repeat their votes, wait, and give up roles that make no progress. It
+   * assumes that if one server's connection to a dead server is refused, so are the others'. Within
+   * a few rounds, all running servers must have joined one leader.
    */
   checkAtRest(row: Row): string | undefined {
     const up = this.sids.filter(sid => this.server(row, sid).core !== null)
@@ -366,7 +372,10 @@ export class ElectionModel implements Model {
     return `no leader has all that are up ${rounds}: ${this.describe(next)}`
   }
 
-  /** True if this server may vote. A blank one may not if another has data, unless all are up. */
+  /**
+   * True if this server may vote. A server with an empty disk must abstain if another server has
+   * data, unless all servers are running.
+   */
   #maySpeak(row: Row, sid: number, up: readonly number[]): boolean {
     const { disk, core } = this.server(row, sid)
     if (!disk.blank || up.length === this.#count) return true
@@ -394,7 +403,8 @@ export class ElectionModel implements Model {
   }
 
   /**
-   * Once one server knows that `down` is gone, tells all of them. A silent host may stay unknown.
+   * If one running server knows that server `down` is gone, tells the other running servers too. If
+   * none knows it, as when a host goes silent, nothing happens.
    */
   #tellGone(row: Row, down: number, up: readonly number[]): void {
     const knows = (sid: number): boolean => this.server(row, sid).core?.gone.has(down) === true

@@ -15,7 +15,8 @@ export interface ElectionStart {
   /** The last acknowledged write, as epoch and zxid. */
   readonly committed: { readonly peerEpoch: number; readonly zxid: number }
   /**
-   * A Java leader named this server in a `reconfig`, so the others follow it without an election.
+   * The server that a Java leader named as its successor in a `reconfig`. The other servers follow
+   * it without an election.
    */
   readonly heir?: number
 }
@@ -24,6 +25,9 @@ export interface ElectionStart {
 export interface Action {
   readonly words: () => string
   readonly run: (row: Row) => void
-  /** True for a step that may never happen. A state with only such steps is at rest. */
+  /**
+   * True for a fault, which is a step that may never happen. A state in which only faults are
+   * possible is called "at rest".
+   */
   readonly isFault?: boolean
 }

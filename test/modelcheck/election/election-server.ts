@@ -26,13 +26,13 @@ export interface Disk {
 
 export interface ElectionServer {
   disk: Disk
-  /** Null while the process is down. */
+  /** The state of the server's leader election, or null while its process is down. */
   core: ElectionState | null
   role: 'looking' | 'leading' | 'following'
-  /** The vote that won its last election. */
+  /** The vote that won this server's last election. */
   vote: Vote | null
   round: number
-  /** True if it is in sync with its leader, or leads a synchronized quorum. */
+  /** True if this server is in sync with its leader, or leads a synchronized quorum. */
   joined: boolean
   /** On a leader, the servers whose ballots elected it. `electors` are those that were LOOKING. */
   tally: number[]

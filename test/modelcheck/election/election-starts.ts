@@ -1,8 +1,8 @@
 /*
- * Initial states for three servers that start an election, each with the last acknowledged write.
- * The servers differ by a txn or by an epoch, or some are blank, or one was standalone. In the last
- * two states, a Java leader has named its successor, which is up to date in one and behind in the
- * other.
+ * Initial states for three servers that start an election. Each state also names the last
+ * acknowledged write. The servers differ by a txn or by an epoch, or some have an empty disk, or
+ * one was standalone. In the last two states, a Java leader has named its successor. That successor
+ * is up to date in one state, and behind in the other.
  */
 import type { ElectionStart } from './election-options.ts'
 

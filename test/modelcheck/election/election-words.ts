@@ -4,7 +4,10 @@ import type { Disk, ElectionServer } from './election-server.ts'
 
 type Known = Pick<Disk, 'peerEpoch' | 'zxid'>
 
-/** Compares histories independently of the code under test, which may be wrong. */
+/**
+ * Returns whether history `a` is newer than `b`. It does not use the election's own comparison,
+ * because that is the code under test.
+ */
 export function isNewer(a: Known, b: Known): boolean {
   return a.peerEpoch === b.peerEpoch ? a.zxid > b.zxid : a.peerEpoch > b.peerEpoch
 }

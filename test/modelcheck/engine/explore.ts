@@ -27,7 +27,10 @@ export interface Exploration {
   readonly stateCount: number
   readonly transitionCount: number
   readonly depth: number
-  /** The number of faults and txns in the last explored state. For a violation, it is minimal. */
+  /**
+   * The number of faults and txns on the path to the last explored state. If a violation was found,
+   * no violation can be reached with fewer.
+   */
   readonly cost: number
   /** The number of states that were found but not explored. */
   readonly frontierCount: number

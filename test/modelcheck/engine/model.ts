@@ -1,14 +1,17 @@
 /* The interface between a model and the search. */
 
-/** A state as a row of numbers. The last one holds the counters of faults and txns (`spentOf`). */
+/**
+ * A state of the model, encoded as a row of numbers. The last number packs the counts of faults and
+ * txns so far (see `spentOf`).
+ */
 export type Row = Int32Array
 
 /** Receives the successors of a state from the model. */
 export interface Steps {
   /**
-   * Starts a step, and returns a copy of the row to modify, valid until the next call. An error
-   * that is thrown before `end` is a violation. A state that has only steps with `isFault` is at
-   * rest.
+   * Starts a step. Returns a copy of the state `row` for the model to modify, which is valid until
+   * the next call. An error that is thrown before `end` counts as a violation. `isFault` marks a
+   * step that may never happen. A state that has only such steps is "at rest".
    */
   begin(row: Row, isFault: boolean, words: Words, a?: number, b?: number): Row
   end(): void
@@ -26,11 +29,20 @@ export interface Model {
   expand(row: Row, steps: Steps, isWhole?: boolean): void
   /** Returns a description of the violated invariant, if there is one. */
   check(row: Row): string | undefined
-  /** Like `check`, for a state in which only faults can happen. */
+  /**
+   * Returns a description of the violated invariant, if there is one. It is called only for states
+   * in which nothing but a fault can happen.
+   */
   checkAtRest?(row: Row): string | undefined
-  /** Takes, in place, the steps that need no branching. The states in between are not stored. */
+  /**
+   * Applies to `row`, in place, the steps that have no alternative worth exploring. The search does
+   * not store the states in between.
+   */
   hurry?(row: Row, onStep?: (words: string) => void): void
-  /** Replaces the row by the representative of its symmetry class, and keeps its counters. */
+  /**
+   * Replaces `row` with the one state that represents all states that differ from it only in server
+   * ids. The counts of faults and txns stay the same.
+   */
   canonical?(row: Row): void
   /** Describes a state briefly, for the trace. */
   describe?(row: Row): string
@@ -45,7 +57,10 @@ export interface FaultBounds extends Readonly<Record<FaultKind, number>> {
   readonly faults: number
 }
 
-/** The largest count. The top bit of each counter stays free for `isNoMore`. */
+/**
+ * The largest value of a four-bit counter of faults or txns. The top bit must stay free, because
+ * `isNoMore` uses it to compare all counters in one subtraction.
+ */
 export const COUNT_MAX = 7
 const SHIFT = { crashes: 0, restarts: 4, lost: 8, timeouts: 12, txns: 16, changes: 20 } as const
 const HIGH_BITS = 0x888888

@@ -24,7 +24,10 @@ export class StateSet {
   readonly #steps: Uint8Array[] = []
   size = 0
 
-  /** Adds a state and returns its id, or -1 if it was already reached with no more faults. */
+  /**
+   * Adds a state and returns its id. Returns -1 if the search has already reached this state with
+   * the same number of faults or fewer.
+   */
   add(hash: Hash128, parent: number, step: number, spent = 0): number {
     const mask = this.#slots.length - 1
     let slot = (hash[0] ?? 0) & mask

@@ -11,7 +11,10 @@ export interface Trace {
   readonly why: string | undefined
 }
 
-/** `numbers` has the index of the initial state, followed by the index of each step. */
+/**
+ * Replays a path of the search, and describes its steps. `numbers` has the index of the initial
+ * state, followed by the index of each step.
+ */
 export function traceOf(model: Model, numbers: readonly number[]): Trace {
   const [first = 0, ...rest] = numbers
   const start = [...model.initial][first]

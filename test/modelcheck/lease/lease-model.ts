@@ -1,12 +1,16 @@
 /*
- * A model of the lease: the shipped `LeaseKeeper`, and a successor that relies on it.
+ * A model of the lease. It runs the real `LeaseKeeper` of the active NameNode's controller, and a
+ * successor that relies on the lease to take over.
  *
- * The keeper cannot reach the JournalNodes, so renewals are its only evidence. The JournalNodes'
- * answers have too many orders to try them all, and `lease-keeper.test.ts` tries them at random. Time
- * passes in quarters of L, so the timer for 7/8 L is late by an eighth. One renewal is under way at a
- * time, takes any time, and may be lost. At any moment the successor may take the lock. It then raises
- * the epoch at one JournalNode after the other, waits for `waitTicks` after a majority, and takes
- * over. The old NameNode must not be running then.
+ * In this model the keeper cannot reach the JournalNodes, so only its renewals in ZooKeeper extend
+ * the lease. The JournalNodes' answers have too many orders to try them all, and
+ * `lease-keeper.test.ts` tries them at random. One tick is a quarter of the lease time, so the
+ * timer for 7/8 of the lease time fires an eighth late. One renewal is pending at a time. It may
+ * take any time, and may be lost.
+ *
+ * The successor may take the lock at any moment. It then raises the epoch at one JournalNode after
+ * the other. Once a majority has promised the epoch, it waits for `waitTicks` and takes over. By
+ * then the old NameNode must be frozen.
  */
 import { Interner } from '../actors/interner.ts'
 import { LeaseKeeper } from '../../../packages/zkfc/src/core/lease-keeper.ts'
@@ -16,7 +20,7 @@ const JOURNAL_NODES = 3
 const MAJORITY = 2
 const IDENTITY = { pid: 1, startTicks: '1', bootId: '1' }
 const TIMES = ['evidenceMs', 'frozenMs', 'signalMs', 'roundMs', 'renewMs']
-/** What is older makes no difference any more. */
+/** Times older than this no longer affect the `LeaseKeeper`, so the model treats them as equal. */
 const OLD = -2 * LEASE_TICKS
 
 export class LeaseModel {
@@ -31,16 +35,19 @@ export class LeaseModel {
     return `${this.#states.size} states`
   }
 
-  /** The lease file is written, and the first renewal is under way. */
+  /** The initial state: the lease file has been written, and the first renewal is pending. */
   get initial() {
     const world = {
       keeper: new LeaseKeeper({ leaseMs: LEASE_TICKS, journalNodeCount: JOURNAL_NODES }).state,
-      /** The write under way, and what becomes of it. */
+      /** The pending write that renews the lease, with its outcome, or null if there is none. */
       written: null,
       epochs: [0, 0, 0],
       isLockOurs: true,
       isRunning: true,
-      /** Since a majority promised the newer epoch; null: none has. */
+      /**
+       * The ticks since a majority of the JournalNodes promised the successor's epoch, or null if
+       * that has not happened.
+       */
       waited: null,
     }
     give(world, { kind: 'held', identity: IDENTITY, stage: 'active' })
@@ -92,7 +99,10 @@ export class LeaseModel {
   }
 }
 
-/** The keeper's clock stands at 0 in every state: what it remembers grows older instead. */
+/**
+ * Advances time by one tick. The keeper's clock always stays at 0, and its stored times move one
+ * tick into the past instead. This keeps the number of states finite.
+ */
 function pass(world) {
   const { keeper } = world
   for (const name of TIMES) keeper[name] = older(keeper[name])
@@ -136,12 +146,17 @@ function give(world, first) {
 }
 
 function ask(world, { kind, id }) {
-  // The outcome is decided as early as possible, when it is most likely to be out of date later.
+  // The outcome of a renewal is decided when it is sent. That is the worst case, because the
+  // outcome may be out of date when the answer arrives.
   const outcome = world.isLockOurs ? 'renewed' : 'unknown'
   if (kind === 'renew') world.written ??= { id, outcome }
 }
 
-/** Which write is which matters, not how many there were. */
+/**
+ * Resets the request ids to 0 or 1, so that states which differ only in the number of earlier
+ * requests are equal. It matters only whether the pending write is the renewal that the keeper
+ * waits for.
+ */
 function renumber({ keeper, written }) {
   if (keeper.phase === 'preparing') return
   keeper.probes = []

@@ -45,8 +45,9 @@ import type { Facts } from './zab-tables.ts'
 import type { ZabWorld } from './zab-world.ts'
 
 /**
- * True if exploring only the steps and faults of `sid` is enough in this state. `out` then holds
- * the state after the step k.
+ * True if the partial-order reduction applies: in this state it is enough to explore the steps and
+ * faults of server `sid`. `out` then holds the state after `sid` has read its next packet or
+ * finished closing its link.
  */
 export function isReducible(world: ZabWorld, row: Row, sid: number, out: Row): boolean {
   const facts = world.facts(row, sid)
@@ -57,7 +58,8 @@ export function isReducible(world: ZabWorld, row: Row, sid: number, out: Row): b
     if (facts.role === 'closing') world.tell(out, sid, INPUTS.settle)
     else world.take(out, world.downAt(sid), sid)
   } catch {
-    // The step violates an invariant. A full expansion will find and report that.
+    // This step violates an invariant. Skip the reduction, so that the full search finds and
+    // reports the violation.
     return false
   }
   // Other servers may adopt the new configuration, so this step is not independent of theirs.
@@ -70,7 +72,10 @@ function mayGoFirst(world: ZabWorld, row: Row, sid: number, facts: Facts): boole
   return facts.role === 'closing' && facts.unsyncedCount === 0 && !facts.isReplacing
 }
 
-/** For a reducible server: true if the step k is the only step in T. */
+/**
+ * True if server `sid` has only one possible step: reading its next packet or finishing the close
+ * of its link. Call it only if `isReducible` is true for that server.
+ */
 export function isAlone(world: ZabWorld, row: Row, sid: number): boolean {
   const { bounds } = world.options
   if (hasLeft(row, bounds, 'crashes')) return false

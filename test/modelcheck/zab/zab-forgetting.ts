@@ -27,7 +27,10 @@ const BEFORE_ANSWER: ReadonlySet<string> = new Set([
 ])
 const AFTER_LOGGING: ReadonlySet<string> = new Set(['savingCurrent', 'ready', 'serving'])
 
-/** Modifies `server` in place. `votesIn` says whether the server votes in a configuration. */
+/**
+ * Resets, in place, the fields of `server` that it will never read again. `votesIn` says whether
+ * the server votes in a quorum configuration.
+ */
 export function forget(server: ZabServer, votesIn: (list: number) => boolean): void {
   if (server.role === 'leading') {
     const core = server.core as LeaderState

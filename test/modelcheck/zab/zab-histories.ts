@@ -21,7 +21,8 @@ const EPOCHS = [0, 1, 2]
 const QUORUM = 2
 
 /**
- * Yields every possible state of one server. It has no txn of an epoch that it has not accepted.
+ * Yields every possible combination of epochs and log for one server. A log never has a txn of an
+ * epoch that the server has not accepted.
  */
 function* members(): Generator<Member> {
   for (const accepted of EPOCHS) {
@@ -38,7 +39,11 @@ function isQuorum(all: readonly Member[], when: (member: Member) => boolean): bo
   return all.filter(when).length >= QUORUM
 }
 
-/** An epoch is completed only after a quorum accepted it, and has txns only after a quorum did. */
+/**
+ * True if these servers obey two rules of Zab. An epoch becomes a server's currentEpoch only after
+ * a quorum has accepted it. A log has txns of an epoch only after a quorum has made it their
+ * currentEpoch.
+ */
 function hasQuorums(all: readonly Member[]): boolean {
   const taken = Math.max(...all.map(({ current }) => current))
   const written = Math.max(...all.map(({ log }) => epochOf(lastZxidOf(log))))
@@ -53,8 +58,8 @@ function ofFirstEpoch({ log }: Member): readonly number[] {
 }
 
 /**
- * True if all servers in the second epoch have the same initial history, and a quorum accepted that
- * epoch without having a longer one.
+ * True if all servers that reached epoch 2 have the same txns from epoch 1. In addition, a quorum
+ * must have accepted epoch 2 without having more txns from epoch 1 than that.
  */
 function isOneHistory(all: readonly Member[]): boolean {
   const later = all.filter(({ current, log }) => current === 2 || epochOf(lastZxidOf(log)) === 2)
@@ -66,12 +71,18 @@ function isOneHistory(all: readonly Member[]): boolean {
   )
 }
 
-/** True if the member has no more than `history`. Txns of an uncompleted epoch do not count. */
+/**
+ * True if this server has no more txns of epoch 1 than `history`. Its txns do not count if its
+ * currentEpoch is still 0.
+ */
 function knowsNoMore(member: Member, history: readonly number[]): boolean {
   return member.current === 0 || ofFirstEpoch(member).length <= history.length
 }
 
-/** Returns the longest history that may be committed: a quorum has it and completed its epoch. */
+/**
+ * Returns the longest history that may be committed. A quorum must have that history, and must have
+ * completed its epoch.
+ */
 function committedOf(all: readonly Member[]): readonly number[] {
   const mayBe = LOGS.filter(history =>
     isQuorum(

@@ -17,15 +17,15 @@ import type { ZabServer } from './zab-state.ts'
 
 type Numbers = readonly number[]
 
-/** The configurations that matter to one server. */
+/** The quorum configurations that matter to one server, each given by its number in the model. */
 export interface CountedLists {
-  /** The newest configuration that it knows to be committed. */
+  /** The newest quorum configuration that the server knows to be committed. */
   readonly own: number
-  /** The configuration that it leads with, or would lead with. */
+  /** The quorum configuration that the server uses as leader, or would use if it were elected. */
   readonly current: number
-  /** The configurations that its history was written under. */
+  /** The quorum configurations under which the server's history was written. */
   readonly historyMemberships: Numbers
-  /** The configurations in which it needs a quorum now. */
+  /** The quorum configurations in each of which the server currently needs a quorum. */
   readonly counted: Numbers
 }
 
@@ -81,7 +81,9 @@ export class ZabLists {
     return majority(this.at(list).servers.values(), zxid)
   }
 
-  /** Returns the configurations that a `reconfig` can change this one to. */
+  /**
+   * Returns the quorum configurations to which a `reconfig` can change the configuration `list`.
+   */
   others(list: number): Numbers {
     return this.configured.filter(other => !sameQuorums(this.at(other), this.at(list)))
   }

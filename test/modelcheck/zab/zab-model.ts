@@ -29,7 +29,7 @@ import type { ZabWords } from './zab-words.ts'
 import { ZabWorld } from './zab-world.ts'
 import type { ZabModelOptions } from './zab-world.ts'
 
-/** No run within the fault bounds needs this many epochs. */
+/** The highest epoch that the model allows. No run within the fault bounds needs it. */
 const EPOCH_MAX = 12
 
 export class ZabModel extends ZabWorld implements Model {
@@ -114,9 +114,9 @@ export class ZabModel extends ZabWorld implements Model {
   }
 
   /**
-   * True if this server becomes a voter through a `reconfig` that it has not logged. The real
-   * election lets it repeat other votes, but the oracle leaves that out. The scenario
-   * `reconfig-unknown-to-who-returns` covers it.
+   * True if a `reconfig` has made this server a voter, but the server has not logged that txn. In
+   * the real election such a server repeats the votes of others, which this model leaves out. The
+   * scenario `reconfig-unknown-to-who-returns` covers that case.
    */
   #isUnaware(row: Row, sid: number, counted: readonly number[]): boolean {
     const { lists } = this.tables
@@ -268,7 +268,8 @@ export class ZabModel extends ZabWorld implements Model {
     const { counted } = facts.lists
     const isCandidate = voters.includes(sid) && this.#isIn(counted, sid)
     if (isCandidate && this.#isQuorum(counted, voters)) {
-      // Do not rely on a server that does not vote in any configuration that it counts itself.
+      // A server counts as a certain supporter only if it is a voter in one of the quorum
+      // configurations that it uses itself.
       const below = voters
         .filter(other => this.#isIn(this.facts(row, other).lists.counted, other))
         .filter(other => this.#isNoHindrance(row, other, facts))
@@ -322,7 +323,9 @@ export class ZabModel extends ZabWorld implements Model {
   }
 
   /**
-   * True if `sid` cannot make this leader give up: its history is not newer, or it never counted.
+   * True if the history of server `sid` cannot make this leader give up. Either that history is not
+   * newer than the leader's, or `sid` is not a voter in the quorum configurations under which the
+   * leader's history was written.
    */
   #isNoHindrance(row: Row, sid: number, leader: Facts): boolean {
     if (isAtMost(this.facts(row, sid), leader)) return true
@@ -348,7 +351,10 @@ export class ZabModel extends ZabWorld implements Model {
     return row[this.upAt(sid)] === 0 && row[this.downAt(sid)] === 0
   }
 
-  /** True if following costs no fault: the leader is established, or our history is not newer. */
+  /**
+   * True if server `sid` can follow `leader` without using up a fault. That is so if the leader is
+   * established, or if the history of `sid` is not newer than the leader's.
+   */
   #followsFreely(row: Row, sid: number, leader: number): boolean {
     const [facts, theirs] = [this.facts(row, sid), this.facts(row, leader)]
     if (facts.role !== 'looking' || !this.#canFollow(row, sid, leader)) return false
@@ -369,7 +375,7 @@ export class ZabModel extends ZabWorld implements Model {
     steps.end()
   }
 
-  /** True if this blank server joins a blank leader in founding the ensemble. */
+  /** True if this server and its leader both have empty disks, and so start a new ensemble. */
   #isFounding(row: Row, sid: number, leader: number): boolean {
     const { log, current, founding } = this.facts(row, leader)
     return this.facts(row, sid).blank && founding && log.length === 0 && current === 0

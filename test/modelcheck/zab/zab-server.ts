@@ -96,7 +96,10 @@ class Driver implements ZabOutcome {
     this.#known = undefined
   }
 
-  /** Undefined if the model has only one fixed configuration. */
+  /**
+   * The quorum configurations that this server knows, or undefined if the model has only one fixed
+   * configuration.
+   */
   get #lists(): MembershipTracker | undefined {
     const { lists, sid } = this.#options
     return lists.isOne ? undefined : (this.#known ??= lists.knownTo(this.#server, sid))
@@ -265,8 +268,9 @@ class Driver implements ZabOutcome {
   }
 
   /**
-   * Steps the role's core and carries out its effects. Configurations are saved at once. That loses
-   * no behavior: the core sends nothing until they are saved, so a crash before the save equals a
+   * Gives an input to the leader's or follower's state machine, and carries out the resulting
+   * effects. Quorum configurations are saved at once, without a separate disk step. That hides no
+   * behavior: the server sends nothing until they are saved, so a crash before the save equals a
    * crash before this step.
    */
   #step(input: LeaderInput | FollowerInput, now = NOW): void {
@@ -289,7 +293,10 @@ class Driver implements ZabOutcome {
     if (done.has('saveMemberships')) this.#step({ kind: 'membershipsSaved' })
   }
 
-  /** A leader that counted several configurations first proposes a no-op (see served-lists.ts). */
+  /**
+   * A new leader that needed a quorum in several configurations first proposes a txn that changes
+   * nothing (see served-lists.ts).
+   */
   #establishList(): void {
     const { verifier, historyMemberships } = this.#leaderOptions()
     if (jointMemberships(verifier, historyMemberships).length > 1) this.#propose()
@@ -385,7 +392,7 @@ class Driver implements ZabOutcome {
     this.#lists?.onCommitted(zxid)
   }
 
-  /** Mirrors synchronize-learner.ts. */
+  /** Sends a learner the history that it lacks, as the real synchronize-learner.ts does. */
   #synchronize(effect: LeaderEffect & { kind: 'synchronize' }): void {
     const { learner, peerZxid, peerBaseZxid, upToZxid } = effect
     const data = Buffer.from(formatMemberships(effect.lists))

@@ -58,7 +58,11 @@ interface Member {
   readonly log: number[]
 }
 
-/** `own` is server 1's configuration; the others have ALL. `served` is each one's `lastServers`. */
+/**
+ * Builds an initial state in the middle of a membership change. `own` is the quorum configuration
+ * of server 1, and the other servers have `ALL`. `served` has the content of each server's file
+ * `lastServers`.
+ */
 function inChange(
   own: number,
   members: readonly Member[],
@@ -72,7 +76,10 @@ function inChange(
   }))
 }
 
-/** States in the middle of a change by restarts. Server 1 may have either configuration. */
+/**
+ * Initial states in the middle of a rolling restart that changes the membership. Server 1 may have
+ * the old or the new quorum configuration.
+ */
 export const LIST_STARTS: readonly ZabStart[] = [ONE, ALL].flatMap(own => [
   {
     name: `one grows to three, which are behind; server 1 has list ${own}`,
@@ -115,7 +122,10 @@ export const LIST_STARTS: readonly ZabStart[] = [ONE, ALL].flatMap(own => [
 /** The configurations that `reconfig` switches between. Their majorities need not overlap. */
 export const SERVED_LISTS = [[1], [1, 2], [2, 3], [1, 2, 3]]
 
-/** A server outside the configuration still follows. Its zoo.cfg lists all three servers. */
+/**
+ * Initial states in which all three servers run. A server that is not a voter still follows the
+ * leader, and its zoo.cfg lists all three servers.
+ */
 const ALL_UP: readonly ZabStart[] = SERVED_LISTS.map((voters, list) => ({
   name: `servers ${voters.join()} vote`,
   servers: [1, 2, 3].map(sid => ({
@@ -128,7 +138,8 @@ const ALL_UP: readonly ZabStart[] = SERVED_LISTS.map((voters, list) => ({
 }))
 
 /**
- * With two changes and a restart, server 3 returns with a configuration that is two changes old.
+ * An initial state in which server 3 is down. If the run allows two reconfigs and a restart, server
+ * 3 returns with a quorum configuration that is two changes old.
  */
 const ONE_AWAY: readonly ZabStart[] = ALL_UP.slice(-1).map(start => ({
   ...start,

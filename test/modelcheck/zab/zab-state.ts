@@ -8,15 +8,21 @@ export interface ZabServer {
   role: 'down' | 'looking' | 'leading' | 'following' | 'closing'
   /** The leader of a server that is following or closing its link. */
   leader: number
-  // Durable
+  // The fields below are on the server's disk, and survive a crash.
   accepted: number
   current: number
-  /** True if it never completed an epoch or founded an ensemble, so it may have lost its disk. */
+  /**
+   * True if the server has never completed an epoch or started a new ensemble. Such a server may
+   * have lost its disk.
+   */
   blank: boolean
   log: number[]
-  /** The numbers of the configurations that its logged `reconfig` txns create, synced or not. */
+  /**
+   * The quorum configurations that the `reconfig` txns in the server's log create, by number. It
+   * includes txns that are not synced yet.
+   */
   reconfigs: readonly number[]
-  /** The number of the configuration in its zoo.cfg. */
+  /** The number of the quorum configuration in the server's zoo.cfg. */
   list: number
   /** The configuration in the file `changedServers`. */
   changed: number | null
@@ -33,12 +39,12 @@ export interface ZabServer {
     log: number[]
     readonly reconfigs: readonly number[]
   } | null
-  // In memory
+  // The fields below are in memory, and are lost in a crash.
   applied: number
   /** True if this server and the quorum of its election had no history. */
   founding: boolean
   core: LeaderState | FollowerState | null
-  /** The entries of `reconfigs` that it does not know to be committed. */
+  /** The entries of `reconfigs` that the server does not yet know to be committed. */
   logged: readonly number[]
   /** On a leader, the configurations that its history was written under when it was elected. */
   historyMemberships: readonly number[]
@@ -67,7 +73,10 @@ export type OnLink = OnWay | 'broken' | null
 export type ZabInput =
   /** If `list` is set, the server starts with that configuration in its zoo.cfg. */
   | { readonly kind: 'start'; readonly list?: number }
-  /** `kept` unsynced txns survive. With `isSaved`, so does the pending epoch or new history. */
+  /**
+   * The server crashes, and `kept` of its unsynced txns survive. If `isSaved` is true, the epoch or
+   * new history that was being written survives too.
+   */
   | { readonly kind: 'crash'; readonly kept: number; readonly isSaved: boolean }
   | { readonly kind: 'wipe' }
   | { readonly kind: 'lead'; readonly founding: boolean }

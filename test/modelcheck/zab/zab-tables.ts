@@ -31,9 +31,9 @@ export interface Facts {
   readonly isSaving: boolean
   readonly isReplacing: boolean
   readonly lists: CountedLists
-  /** The configuration of the newest `reconfig` in its log. */
+  /** The quorum configuration of the newest `reconfig` in the server's log. */
   readonly lastReconfig: number | undefined
-  /** True if it leads and has proposed a `reconfig` that is not committed yet. */
+  /** True if the server is a leader that has proposed a `reconfig` which is not committed yet. */
   readonly isChanging: boolean
 }
 

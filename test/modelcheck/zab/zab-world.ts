@@ -29,10 +29,14 @@ export interface ZabStart {
   readonly servers: readonly Partial<ZabServer>[]
   /** The txns that a quorum has already acknowledged. */
   readonly committed: readonly number[]
-  /** The configuration in which they were committed. The default is the first one. */
+  /**
+   * The quorum configuration under which the `committed` txns were committed. The default is the
+   * first configuration.
+   */
   readonly list?: number
   /**
-   * The configurations and zxids of earlier reconfigs. They are numbered after those of zoo.cfg.
+   * The quorum configuration and zxid of each `reconfig` before the start. In the model, these
+   * configurations are numbered after those of zoo.cfg.
    */
   readonly made?: readonly (readonly [list: number, zxid: number])[]
 }
@@ -100,7 +104,7 @@ export class ZabWorld {
     })
   }
 
-  // What one server does
+  // The steps of a single server
 
   tell(row: Row, sid: number, input: ZabInput): void {
     this.tellId(row, sid, this.tables.inputOf(sid, input))
@@ -139,7 +143,10 @@ export class ZabWorld {
     return last === this.tables.end || last === this.tables.broken
   }
 
-  /** Delivers the first item of a queue to `sid`. `from` is the learner, or 0 for its leader. */
+  /**
+   * Delivers the first item of a queue to server `sid`. `from` is the id of the learner that sent
+   * it, or 0 if the leader of `sid` sent it.
+   */
   take(row: Row, at: number, sid: number, from = 0): void {
     const { sequences, end, broken } = this.tables
     const before = row[at] ?? 0
@@ -249,7 +256,10 @@ export class ZabWorld {
     return Math.min(...this.sids.map(sid => this.facts(row, sid).accepted))
   }
 
-  /** Drops epochs below every server's accepted epoch. `onLeads` refuses those epochs anyway. */
+  /**
+   * Removes old entries from the record of epochs that had a leader. An epoch below every server's
+   * acceptedEpoch need not be recorded, because `onLeads` refuses it anyway.
+   */
   forgetLed(row: Row): void {
     const floor = this.#floor(row)
     const led = this.sequence(row, this.ledAt)

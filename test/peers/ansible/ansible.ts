@@ -13,7 +13,8 @@ async function install(): Promise<string> {
   const folder = join(peersCache(), PACKAGE)
   if (existsSync(folder)) return folder
   const aside = mkdtempSync(`${folder}.`)
-  // Uses the system's pip, because installing another one would take longer than the rest.
+  // Uses the system's pip, because installing pip into the venv would take longer than installing
+  // Ansible.
   for (const command of [
     ['python3', '-m', 'venv', '--without-pip', aside],
     ['python3', '-m', 'pip', '--python', join(aside, 'bin/python'), 'install', PACKAGE],

@@ -52,7 +52,8 @@ mount --bind '${shared}' '${root}${shared}'`,
     )
     const pid = String(namespace.pid)
     const processes = `--pid=/proc/${pid}/ns/pid_for_children`
-    // A command inside the host is killed when the outer process that the test knows exits.
+    // With `--pdeathsig`, a command inside the host is killed when its `nsenter` parent exits. The
+    // test knows only that parent process.
     const bound = ['setpriv', '--pdeathsig', 'KILL', 'chroot', root]
     const enter = ['nsenter', processes, '-m', '-t', pid, '--', ...bound]
     const host = new TestHost(name, fabric.command(number, enter))

@@ -7,7 +7,10 @@ import { join } from 'node:path'
 import { run } from '../../harness/child.ts'
 import { BATON } from '../../harness/paths.ts'
 
-/** Newer releases of pyOpenSSL lack the functions with which the suite creates its certificates. */
+/**
+ * The Python packages to install. pyOpenSSL is pinned, because newer releases lack the functions
+ * with which kazoo's tests create their certificates.
+ */
 const PACKAGES = ['kazoo[test,sasl,eventlet,gevent]==2.11.0', 'pyopenssl==24.3.0']
 
 export interface KazooResult {
@@ -18,12 +21,13 @@ export interface KazooResult {
 }
 
 /**
- * Installs kazoo. Returns the output of a step that fails, or undefined. Rejects if Python is
- * missing.
+ * Installs kazoo. Returns undefined on success, and otherwise the output of the step that failed.
+ * Rejects if Python is missing.
  */
 export async function installKazoo(directory: string): Promise<string | undefined> {
   const python = pythonOf(directory)
-  // Uses the system's pip, because installing another one would take longer than the rest.
+  // Uses the system's pip, because installing pip into the venv would take longer than installing
+  // kazoo.
   for (const command of [
     ['python3', '-m', 'venv', '--without-pip', join(directory, 'python')],
     ['python3', '-m', 'pip', '--python', python, 'install', ...PACKAGES],

@@ -4,7 +4,10 @@ import { encode } from '@baton/jute'
 const UNORDERED: ReadonlySet<string> = new Set(['children', 'ephemerals', 'clientInfo'])
 const ZXID_FIELDS: ReadonlySet<string> = new Set(['czxid', 'mzxid', 'pzxid'])
 
-/** Replaces the values that must differ between two servers with values that must be equal. */
+/**
+ * Rewrites the values that naturally differ between two servers, such as session ids, times and
+ * zxids, so that the replies of both servers can be compared.
+ */
 export class Normaliser {
   readonly #owners = new Map<bigint, string>()
   readonly #times = new Map<number, number>()
@@ -16,7 +19,10 @@ export class Normaliser {
     this.#base = zxid
   }
 
-  /** Shows every zxid up to the base as `earlier`, for servers whose histories differ. */
+  /**
+   * From now on, shows every zxid up to the one given to `startAt` as `earlier`. Use it if the two
+   * servers had different writes before.
+   */
   hidePast(): void {
     this.#isPastHidden = true
   }
@@ -28,8 +34,8 @@ export class Normaliser {
   }
 
   /**
-   * Names sessions in the order of their first appearance. The special owners of TTL znodes and
-   * containers are unchanged.
+   * Replaces an ephemeral owner's session id with a name, numbered in the order of first
+   * appearance. The special owner values of TTL znodes and containers stay unchanged.
    */
   owner(owner: bigint): string {
     if (owner <= 0n) return `${owner}`
@@ -82,7 +88,8 @@ export class Normaliser {
   }
 
   /**
-   * Replaces a stat's times with a check that each equals the time of its zxid in every other stat.
+   * Replaces a stat's ctime and mtime, which differ between servers, with the result of a check:
+   * the same zxid must have the same time in every stat.
    */
   #statTimes(stat: jute.Stat, out: Record<string, unknown>): void {
     out['ctime'] = this.#time(stat.czxid, stat.ctime)

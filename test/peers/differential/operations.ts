@@ -5,7 +5,7 @@ interface Shape {
   readonly type: number
   readonly request: jute.AnyType | undefined
   readonly reply: jute.AnyType | undefined
-  /** The xid, if the protocol prescribes one. */
+  /** The fixed xid of this operation, if the protocol prescribes one, as it does for a ping. */
   readonly xid?: number
 }
 

@@ -11,7 +11,7 @@ import type { CoordinationKind } from '../../harness/zookeeper.ts'
 import { temporaryDirectory } from '../../harness/paths.ts'
 import { Side } from './side.ts'
 
-/** Later mismatches are mostly consequences of the first. */
+/** Only this many mismatches are printed, because later ones mostly follow from the first. */
 const MISMATCHES_SHOWN_MAX = 8
 
 /** A line of the transcript that is expected to differ. */
@@ -32,8 +32,8 @@ export async function startPair(
   more: readonly string[] = [],
   java: JavaOptions = {},
 ): Promise<Pair> {
-  // A session that a script leaves open must not expire during a later script, because that uses a
-  // zxid.
+  // Allows very long sessions. If a session that one script left open expired during a later
+  // script, its closeSession txn would shift the zxids that are compared.
   const extra = ['maxSessionTimeout=3600000', ...more]
   const teardown = new Teardown()
   const { path, remove } = temporaryDirectory(`differential-${name}`)

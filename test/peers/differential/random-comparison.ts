@@ -20,8 +20,8 @@ const SUPER = 'super:secret'
 const SUPER_HASH = createHash('sha1').update(SUPER).digest('base64')
 
 /**
- * The zoo.cfg lines for both servers. No znode may be deleted in the background, because that uses
- * a zxid.
+ * The zoo.cfg lines for both servers. They keep the servers from deleting znodes in the background,
+ * because such a delete would shift the zxids that are compared.
  */
 export const RANDOM_LINES: readonly string[] = [
   'enforceQuota=true',
@@ -131,7 +131,7 @@ interface Outcome {
   readonly lines: readonly string[]
   /** The index of the first line that differs unexpectedly, or undefined if there is none. */
   readonly at: number | undefined
-  /** The number of steps up to that line. */
+  /** The number of steps of the request stream up to the line that differs. */
   readonly steps: number
   readonly baton: string
 }
@@ -254,7 +254,10 @@ const ANSWERS = {
 /** These operations never succeed in this comparison. */
 const REFUSED = new Set(['check', 'reconfig', 'sasl', 'createSession', 'notification', 'error'])
 
-/** With fewer streams, an operation might not get all of its error codes. */
+/**
+ * The fewest request streams after which every operation is expected to have received each of its
+ * error codes.
+ */
 const STREAMS_MIN = 55
 
 export interface RandomOptions {

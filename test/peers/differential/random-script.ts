@@ -81,7 +81,9 @@ export const ROOT = '/random'
 export const LOCKED = '/random-locked'
 const NAMES = ['a', 'b', 'a/x', 'a/y', 'b/x', 'a/x/p', 'e/x', 'none/x']
 export const PATHS = [...NAMES.map(name => `${ROOT}/${name}`), `${LOCKED}/x`]
-/** The parents of these paths never get a restrictive ACL. */
+/**
+ * Paths whose parents never get a restrictive ACL, so a delete of these paths is always permitted.
+ */
 const WATCHED = ['a', 'b', 'e'].map(name => `${ROOT}/${name}`)
 const ODD = ['bad', `${ROOT}/a/`, `${ROOT}/a/..`, `${ROOT}//`, `${ROOT}/\u0001`]
 export const CLOSED = [acl(1, 'world', 'anyone')]
@@ -116,8 +118,8 @@ function path(dice: Dice): string {
 }
 
 /**
- * Sometimes returns the root, but only for creates and deletes. Other changes to it would affect
- * later streams.
+ * Returns a random path, which is sometimes the root. Use it only for creates and deletes, because
+ * other writes would change the root and so affect later request streams.
  */
 const pathOrRoot = (dice: Dice): string => (dice.chance(2) ? dice.one(['', '/']) : path(dice))
 

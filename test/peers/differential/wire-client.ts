@@ -1,7 +1,9 @@
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 
-/** What happened instead of the arrival of a frame. */
+/**
+ * Why no frame arrived: the server closed the connection, or sent nothing within the time limit.
+ */
 export type Ending = 'closed' | 'silent'
 
 const ANSWER_WITHIN_MS = 60_000

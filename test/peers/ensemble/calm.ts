@@ -4,8 +4,8 @@ import type { EnsembleServer } from '../../harness/ensemble-server.ts'
 import { PauseClient } from '../../harness/load/pause-client.ts'
 
 /**
- * Checks that a test does not disturb the healthy servers. No client of theirs may lose a
- * connection, a write or its session, and the leader and its epoch must stay the same.
+ * Checks that a test does not disturb the healthy servers of an ensemble. Their clients must not
+ * lose a connection, a write or a session, and the leader and its epoch must stay the same.
  */
 export class Calm {
   readonly #ensemble: Ensemble
@@ -31,7 +31,7 @@ export class Calm {
     return new Calm(ensemble, clients, await leaderAndEpoch(ensemble))
   }
 
-  /** Stops the clients, and fails if anything was disturbed since `of` was called. */
+  /** Stops the clients. Fails if a client was disturbed or the leader changed since `Calm.of`. */
   async end(): Promise<void> {
     await Promise.all(this.#clients.map(client => client.stop()))
     expect(await leaderAndEpoch(this.#ensemble)).toBe(this.#leader)

@@ -173,8 +173,8 @@ export const FAULTS: readonly Fault[] = [
       await ensemble.serving([server])
       await new FileLimit(() => server.child.pid).fill(0)
       return async () => {
-        // A Java server may keep running without reporting the error, because it cannot write its
-        // log either.
+        // On a full disk, a Java server may keep running without reporting the error, because it
+        // cannot write its log either. So the test kills it.
         if (server.kind === 'apache') await server.kill()
         await until(`server ${server.sid} ends on its full disk`, () => !server.isRunning)
         await restart([server])

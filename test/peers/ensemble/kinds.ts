@@ -3,13 +3,17 @@ import type { ServerSpec } from '../../harness/ensemble.ts'
 import type { CoordinationKind } from '../../harness/zookeeper.ts'
 
 /**
- * The kind of server that runs where a test asks for Baton. With BATON_PEERS_APACHE_ONLY set, it is
- * Apache ZooKeeper. A test that then fails expects something that ZooKeeper itself does not do.
+ * The kind of server that runs where a test asks for Baton. If BATON_PEERS_APACHE_ONLY is set,
+ * Apache ZooKeeper runs instead. This checks the tests themselves: a test that fails in that mode
+ * expects something that ZooKeeper does not do.
  */
 export const OURS: CoordinationKind =
   process.env['BATON_PEERS_APACHE_ONLY'] === undefined ? 'baton' : 'apache'
 
-/** Like `serversOf`, but `b` stands for `OURS`. */
+/**
+ * Parses a word with one letter for each server, like `serversOf`. The letter `b` stands for the
+ * kind of server in `OURS`, which is normally Baton.
+ */
 export function servers(word: string): readonly ServerSpec[] {
   return serversOf(word, OURS)
 }

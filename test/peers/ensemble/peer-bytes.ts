@@ -41,7 +41,9 @@ const follower = (sid: bigint, acceptedEpoch = 0n): Buffer =>
 /** A TLS 1.2 ClientHello's first bytes. */
 const TLS = Buffer.from('1603010200010001fc0303', 'hex')
 const HTTP = Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n')
-/** The bytes are not random, so that a failure can be repeated. */
+/**
+ * Meaningless bytes. They come from a formula and not from chance, so a failure can be repeated.
+ */
 const NOISE = Buffer.from(Array.from({ length: 4_096 }, (_, at) => (at * at * 31 + at * 7) & 0xff))
 
 const ANYWHERE: readonly (readonly [string, Buffer])[] = [

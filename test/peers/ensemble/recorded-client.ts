@@ -169,8 +169,8 @@ export class RecordedClient {
   }
 
   /**
-   * Records the answer in the client's own callback. A promise would resolve after a watch event
-   * that followed the answer.
+   * Sends a request, and records its answer directly in the client's callback. With a promise, a
+   * watch event that arrived after the answer could be recorded before it.
    */
   #call<K extends Kind>(
     request: Request,
@@ -214,8 +214,8 @@ const EVENTS: Readonly<Record<number, Told['type']>> = {
 }
 
 /**
- * Classifies an error. Unless the client says that it never sent the request, an unanswered request
- * may have happened.
+ * Converts a client error into an entry of the history. A request without an answer may have taken
+ * effect, unless the error says that it was never sent.
  */
 function failure({ codeName, message }: ZooKeeperError): Answer {
   if (message.includes('it was not sent')) return { kind: 'notSent' }

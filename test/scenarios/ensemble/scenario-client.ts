@@ -51,7 +51,7 @@ export class ScenarioClient {
     return this.#busy ? 'its session' : this.#calls.map(({ what }) => what).join(', ')
   }
 
-  /** Connects to a server. It resumes its session if it has one, and otherwise creates one. */
+  /** Connects to server `sid`. Resumes this client's session if it has one, or else creates one. */
   async open(sid) {
     this.#busy = true
     const again = this.#sessionId !== 0n

@@ -1,14 +1,19 @@
 /* Starts a new ensemble in different orders, each in its own simulation. */
 import { EnsembleScenarioWorld } from './ensemble-scenario-world.ts'
 
-/** If there are more orders, only a sample is run. The election model check covers them all. */
+/**
+ * The number of start orders to aim for. If there are more, only a sample is run. The model check
+ * of the election covers them all.
+ */
 const SHOWN_MAX = 6
 const SETTLED_MS = 200
 
 /** Reports which server leads after each start order, and whether that is the expected one. */
 export async function startOrders(count, everyMs) {
   const orders = permutations(Array.from({ length: count }, (_, at) => at + 1))
-  // All histories are equal, and a quorum does not wait for servers that have not started.
+  // The number of servers that take part in the first election. If the servers start one by one,
+  // the first majority elects a leader without waiting for the rest. All histories are equal, so
+  // the highest id among them wins.
   const heard = everyMs === 0 ? count : Math.floor(count / 2) + 1
   const step = Math.max(1, Math.floor(orders.length / SHOWN_MAX))
   const shown = []

@@ -12,7 +12,10 @@ export const ZKFC_PORT = 8019
 export const SESSION_TIMEOUT_MS = 4000
 export const FENCE_LIMIT_MS = 3000
 export const LEASE_MS = 2000
-/** Four fifths of the health time-out. */
+/**
+ * How long a NameNode may be unresponsive before its controller treats it as hung: four fifths of
+ * the health check timeout.
+ */
 export const HUNG_LIMIT_MS = 3200
 export const PARENT = `/hadoop-ha/${NAMESERVICE}`
 

@@ -25,11 +25,11 @@ import { runWriter } from './writer.ts'
 const CONVERGES_MS = 60_000
 const POLL_MS = 250
 const WRITER_RESTART_MS = 1000
-/** The time that a restarted or resumed controller needs to freeze its NameNode. */
+/** The time that a controller needs after a restart or a stall to freeze (SIGSTOP) its NameNode. */
 const BACK_MS = 1500
 const FORCED = { source: 'userForced' }
 const BY_HAND_MS = 3000
-/** Long enough for any call to a NameNode that has already begun to end. */
+/** After this time, every call to a NameNode that was in progress when a pause began has ended. */
 const BEGUN_ENDS_MS = 7000
 
 /**
@@ -45,7 +45,7 @@ export class Cluster {
   journalNodes = new Map()
   nameNodes = new Map()
   controllers = new Map()
-  /** The objects inside the processes that are running. */
+  /** The NameNode and controller objects of the simulated processes that are running, by id. */
   runningNameNodes = new Map()
   runningControllers = new Map()
   /** When each NameNode was last stalled by a fault. */
@@ -95,7 +95,8 @@ export class Cluster {
       runWriter(runtime, this.nodes, seen => this.#onWriter(seen)),
     )
     for (const name of JOURNAL_HOSTS) this.#addJournalNode(name)
-    // Traffic of the JournalNodes must not influence which controller learns of a free lock first.
+    // Gives these hosts separate network randomness, so that their traffic does not influence which
+    // controller learns first that the lock is free.
     for (const host of [...JOURNAL_HOSTS, 'client']) this.sim.network.setApart(host)
     this.sim.onLog = ({ process, message, fields }) => {
       if (message === 'edit log segment begun') {
@@ -173,7 +174,10 @@ export class Cluster {
   }
   #isTreeLost = false
 
-  /** Waits for the cluster to recover. Fencing no longer fails or hangs, but it may still lie. */
+  /**
+   * Waits for the cluster to recover. From now on fencing does not fail or hang, but it may still
+   * report success without any effect.
+   */
   async settle() {
     const { sim } = this
     this.#pauses.clear()
@@ -253,7 +257,10 @@ export class Cluster {
     })
   }
 
-  /** Pauses for `durationMs`, or until the returned function is called. One pause at a time. */
+  /**
+   * Pauses automatic failover for `durationMs`, or until the returned function is called. Only one
+   * pause can be in effect at a time.
+   */
   pauseRoles(durationMs) {
     const { sim } = this
     const endMs = sim.now + durationMs
@@ -265,7 +272,8 @@ export class Cluster {
       this.observe({ kind: 'pauseOver' })
     }
     const begin = reports => {
-      // A pause that is not on disk may be lost in a restart, so it is not checked strictly.
+      // A controller that could not write the pause to its disk may forget it in a restart. The
+      // checkers are therefore told of the pause only if every controller has stored it.
       const isKept = reports.every(({ problems }) => problems.length === 0)
       if (!isStrict || !isKept) return
       this.observe({ kind: 'paused' })
@@ -317,7 +325,10 @@ export class Cluster {
   }
   #isMovedByHand = false
   isPaused = false
-  /** Also called after a clock or disk fault, which may end a pause early on one controller. */
+  /**
+   * Stops checking that nothing moves during the current pause. It is also called after a clock or
+   * disk fault, because such a fault may end the pause early on one controller.
+   */
   endStrictPause = () => {}
 
   /** Cuts the host's power, and restarts all its processes after `downMs`. */
@@ -363,7 +374,10 @@ export class Cluster {
     }
   }
 
-  /** Stalls `target` before its first turn for which `isIt` is true. */
+  /**
+   * Stalls the process `target` just before it handles the first event (such as a timer or incoming
+   * data) whose kind satisfies `isIt`.
+   */
   pauseAt(target, isIt, durationMs) {
     this.#pauses.add({ target, isIt, durationMs })
     this.sim.beforeTurn = (process, kind) => {
@@ -400,7 +414,10 @@ export class Cluster {
   }
   #unkept = new Set()
 
-  /** Whether the controller is down or stalled, was so a moment ago, or has lost its files. */
+  /**
+   * Whether the controller may be unable to honor its lease: it is down or stalled, has only just
+   * come back, or has lost its files.
+   */
   #isAway(id) {
     if (this.#unkept.has(this.nameNodes.get(id)?.process)) return true
     const process = this.controllers.get(id)?.process
@@ -510,7 +527,10 @@ export class Cluster {
   #promises = new Map()
   #promised = 0
 
-  /** A segment starts only after a majority has promised its epoch and recovery is complete. */
+  /**
+   * Records that a writer has started a segment in `epoch`. This proves that a majority has
+   * promised the epoch, and that recovery is complete.
+   */
   #onWriterEpoch(epoch) {
     if (epoch <= this.#epoch) return
     this.#epoch = epoch
@@ -519,7 +539,8 @@ export class Cluster {
   #epoch = 0
 
   /**
-   * The segment's first op is on a majority, so no other epoch may start a segment at that txid.
+   * Checks that only one epoch starts a segment at this txid. It is called once a majority has the
+   * segment's first op.
    */
   #onSegment(txid, epoch) {
     const other = this.#segmentEpochs.get(txid)

@@ -54,10 +54,16 @@ function anyPair(context) {
 
 const TURN_KINDS = ['timer', 'data', 'connect', 'accept', 'disk', 'exec', 'close']
 
-/** The number of turns that a controller takes from the active's death to its own activation. */
+/**
+ * The number of events (timers, messages and so on) that a controller handles between the death of
+ * the active NameNode and the activation of its own.
+ */
 const FAILOVER_TURNS = 60
 
-/** Longer than the timeouts of a health call and of graceful fencing together. */
+/**
+ * How long a NameNode hangs. It exceeds the timeouts of a health check and of graceful fencing
+ * together.
+ */
 const HANG_MS = 9000
 
 /** Kills a process, which its supervisor restarts after `afterMs`. */
@@ -82,13 +88,17 @@ function stopController(context, mode) {
   return true
 }
 
-/** Stalls a controller at one of its next turns of some kind, so that any step can be hit. */
+/**
+ * Stalls a controller just before one of its next events of a randomly chosen kind, so that a stall
+ * can hit any step of its work.
+ */
 function pauseAtStep(context) {
   const { world, random } = context
   const target = controllerOf(context, anyNode(context))
   if (target === undefined) return false
   const kind = random.pick(TURN_KINDS)
-  // A rare kind of turn is taken at its first occurrence, or it would hardly ever be hit.
+  // Timers and incoming data are frequent, so a few of them are skipped. For a rare kind of event
+  // the stall comes at the first one, because a later one may never happen.
   let left = kind === 'timer' || kind === 'data' ? random.int(6) : 0
   world.pauseAt(target, turn => turn === kind && left-- === 0, sampleMs(random))
   return true
@@ -108,7 +118,9 @@ function pauseAfterFence(context) {
   return true
 }
 
-/** Causes a failover, and stalls the controller that carries it out at a random turn. */
+/**
+ * Causes a failover, and stalls the controller that carries it out after a random number of events.
+ */
 function pauseDuringFailover(context) {
   const { world, random } = context
   const active = world.activeControllers()[0]
@@ -267,7 +279,8 @@ export const CONTROLLER_FAULTS = {
     return true
   },
   /**
-   * A manual transition. With automatic failover the NameNode refuses it, so nothing may change.
+   * Requests a manual transition. With automatic failover the NameNode refuses the request, so its
+   * state must not change.
    */
   askByHand: c => {
     const address = { host: anyNode(c), port: RPC_PORT }
@@ -281,10 +294,16 @@ export const CONTROLLER_FAULTS = {
   },
 }
 
-/** Longer than every time-out of the cluster, and than clients may wait for a frozen NameNode. */
+/**
+ * The duration of a long network outage. It exceeds every timeout of the cluster, and also the time
+ * that clients may be kept waiting by a frozen NameNode.
+ */
 export const LONG_OUTAGE_MS = 30_000
 
-/** One long network outage per run. Only the runs with a lease take the time for it. */
+/**
+ * Injects a long network outage, at most once per run. It takes much time, so only runs in which
+ * the controllers offer leases use it.
+ */
 export function longOutage(context) {
   const { world, random, undoAfter } = context
   if (world.hadLongOutage) return false

@@ -14,7 +14,8 @@ export function whyNotConverged(facts, healedMs) {
   if (active.length !== 1 || standby.length !== nodes.length - 1) {
     return `no single active NameNode with all others standby (NameNode/controller: ${inWords})`
   }
-  // An acknowledgement just after the healing may have been in transit before it.
+  // An acknowledgement that arrives just after the faults were healed may have been sent before
+  // that, so only a later one proves that writes work.
   const settledMs = healedMs + 1
   if (facts.lastAcknowledgedMs > settledMs) return undefined
   return `no write was acknowledged since the healing (${inWords})`

@@ -13,7 +13,10 @@ const SET_XATTR = 43
 /** Matches the xattr's name, the tag and length of its value, and the value. */
 const ENTRY = /entry\.\d+\x1a[\x00-\x7f](e\d+)/
 
-/** `segmentEpochs` maps a segment's first txid to its epoch. `keepUp` restarts JournalNodes. */
+/**
+ * Recovers the journal and reads all its edits. `segmentEpochs` maps the first txid of each segment
+ * to its writer's epoch. `keepUp` restarts JournalNodes that are down.
+ */
 export async function readFinalLog(sim, conf, segmentEpochs, keepUp) {
   let entries
   let why = 'nothing was tried'
@@ -60,7 +63,9 @@ class Entries {
     this.#segmentEpochs = segmentEpochs
   }
 
-  /** An op consists of the opcode, a length, the txid, the body and a checksum. */
+  /**
+   * Decodes a batch of edit log ops. Each has an opcode, a length, a txid, a body and a checksum.
+   */
   take(records) {
     const view = new DataView(records.buffer, records.byteOffset, records.length)
     for (let at = 0; at < records.length;) {
@@ -72,7 +77,10 @@ class Entries {
     }
   }
 
-  /** An unknown segment gets epoch 0: its writer exited before it could write an edit. */
+  /**
+   * Notes the epoch of the segment that starts at `txid`. A segment that is not in `segmentEpochs`
+   * gets epoch 0, because its writer exited before it could write an edit.
+   */
   #begin(txid) {
     this.#epoch = this.#segmentEpochs.get(txid) ?? 0
   }

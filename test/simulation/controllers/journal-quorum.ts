@@ -13,7 +13,7 @@ export const SHARED_EDITS = [
   'dfs.namenode.shared.edits.dir',
   `qjournal://${JOURNAL_HOSTS.map(host => `${host}:${RPC_PORT}`).join(';')}/${JOURNAL_ID}`,
 ]
-/** The real preallocation of one mebibyte would take most of a run's time. */
+/** The preallocation size of edit log files. The real 1 MiB would take most of a run's time. */
 const GROWTH_BYTES = 4 * 1024
 
 /** Resolves once the JournalNode is serving. Rejects like `JournalNode.start`. */
@@ -54,7 +54,7 @@ export async function startJournalNodes(sim) {
   await sim.runUntil(() => started === JOURNAL_HOSTS.length)
 }
 
-/** Reads a JournalNode's last `writer` epoch or last `promised` epoch. 0 means none. */
+/** Reads a JournalNode's file `last-writer-epoch` or `last-promised-epoch`. 0 means no epoch. */
 export function epochOn({ disk }, which) {
   const file = `${EDITS_DIRECTORY}/${JOURNAL_ID}/current/last-${which}-epoch`
   return Number(new TextDecoder().decode(disk.peek(file)))

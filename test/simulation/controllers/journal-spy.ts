@@ -9,10 +9,16 @@ import { Namespace } from '../../../packages/reference-namenode/src/core/namespa
  */
 let listener
 let installed = false
-/** An active NameNode applies its own edits, before a majority has them. */
+/**
+ * Above 0 while an active NameNode applies its own edits. Those edits are not reported, because the
+ * NameNode applies them before a majority has them.
+ */
 let ownDepth = 0
 
-/** Observes one world at a time. Call the returned function to stop. */
+/**
+ * Reports the applied edits and the journal errors to `told`. There can be only one listener at a
+ * time. Call the returned function to stop.
+ */
 export function spyOnJournal(told) {
   install()
   listener = told
@@ -62,7 +68,11 @@ function installOnJournal(prototype) {
   }
 }
 
-/** During writes, two JournalNodes may report different moments, so that edits seem missing. */
+/**
+ * Awaits a journal operation, and reports any error that must never happen. Pass false as
+ * `hasNoGap` when reading a segment in progress. Two JournalNodes may then answer at different
+ * moments, so an apparent gap in the edits is not a bug.
+ */
 async function watched(work, hasNoGap = true) {
   try {
     return await work

@@ -1,12 +1,16 @@
 import { HUNG_LIMIT_MS } from './cluster-conf.ts'
 
 const CLIENTS_WAITING_MS = 20_000
-/** A controller may act on an answer that was in transit for this long. */
+/**
+ * The longest time that an answer may be in transit. A controller may act on information that is
+ * this old.
+ */
 const ANSWER_MS = 2500
 
 /**
- * A controller kills its NameNode only if the true state of the simulated world justifies that.
- * This checker shares no code with `kill-decision.ts`, and believes nothing that a controller says.
+ * Checks that a controller kills its NameNode only if the true state of the simulated cluster
+ * justifies the kill. This checker shares no code with `kill-decision.ts`, and does not rely on
+ * what a controller reports.
  */
 export class JustifiedKillChecker {
   #violation
@@ -58,7 +62,10 @@ export class JustifiedKillChecker {
     }
   }
 
-  /** Until the activation has ended, any new epoch may be the NameNode's own. */
+  /**
+   * Notes that a NameNode was asked to become active. Until that activation ends, a new epoch may
+   * be this NameNode's own, so it does not prove that the NameNode was replaced.
+   */
   #onTransition({ call, node }) {
     const process = this.#processes.get(this.#cluster.nameNodes.get(node).process.pid)
     if (call !== 'transitionToActive' || process.mayBeActive) return
@@ -89,7 +96,8 @@ export class JustifiedKillChecker {
 
   #wasReplaced(id, { mayBeActive, ownEpoch, steppedDownMs = -Infinity, frozenMs = Infinity }) {
     const { stalledMs } = this.#cluster
-    // A standby is spared only if it had the time to say that it is one before it was frozen.
+    // Killing a standby is normally a violation. It is allowed if the NameNode was frozen or
+    // stalled within a second of stepping down, because it had no time to report its new state.
     const isSoonAfter = atMs => atMs >= steppedDownMs && atMs < steppedDownMs + 1000
     const hadNoTime = isSoonAfter(frozenMs) || isSoonAfter(stalledMs.get(id))
     if (!mayBeActive && !hadNoTime) return false
@@ -109,7 +117,8 @@ export class JustifiedKillChecker {
 
   #isHungWithSuccessor(id) {
     const { sim, nodes, stalledMs, nameNodes } = this.#cluster
-    // The controller first samples the process a second after its unanswered request.
+    // The controller first samples the process one second after its unanswered request, so the
+    // stall may be one second shorter than the limit.
     const isHung =
       nameNodes.get(id).process.paused && sim.now - stalledMs.get(id) >= HUNG_LIMIT_MS - 1000
     return (

@@ -1,7 +1,8 @@
 /**
- * Checks that a controller that restarts while its NameNode is active and its lock still exists
- * requests no transition until it has resumed the role or the lock is gone. A transition is allowed
- * if the NameNode was stalled, killed or asked to step down meanwhile.
+ * Checks that a restart of the active NameNode's controller causes no transition. If its lock still
+ * exists, the restarted controller must not request a transition until it has resumed the role or
+ * the lock is gone. A transition is allowed if the NameNode was stalled, killed or asked to step
+ * down meanwhile.
  */
 export class KeptRoleChecker {
   #violation
@@ -10,7 +11,10 @@ export class KeptRoleChecker {
   #processes = new Map()
   #restarts = new Map()
 
-  /** `onKept` counts the kept roles. A batch of runs without any has checked nothing. */
+  /**
+   * `onKept` is called each time a restarted controller keeps the active role. The caller counts
+   * these calls, because runs without any have not tested this rule.
+   */
   constructor(violation, onKept = () => {}) {
     this.#violation = violation
     this.#onKept = onKept

@@ -1,7 +1,8 @@
 /**
- * Checks that no two NameNode processes are active at the same time. A stalled process counts as
- * active, but one that its controller has frozen under the lease does not, until it is thawed. This
- * is guaranteed and checked only if no fencing method lies.
+ * Checks that no two NameNode processes are active at the same time. A process that a fault has
+ * stalled counts as active. A process that its controller has frozen with SIGSTOP to honor the
+ * lease does not count until it gets SIGCONT. The rule is guaranteed, and checked, only if no
+ * fencing method falsely reports success.
  */
 export class OneActiveChecker {
   #violation

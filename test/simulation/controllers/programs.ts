@@ -11,7 +11,7 @@ import { CallFinder, tapNetwork } from './wire-tap.ts'
 
 const ASK = 'getServiceStatus'
 
-/* The programs of the cluster. They use the same drivers as in production. */
+/* The main functions of the simulated processes. They run the same code as in production. */
 
 export async function serverMain(cluster, runtime, self) {
   const config = parseZooCfg(ZOO_CFG, 'zoo.cfg')
@@ -44,12 +44,15 @@ export async function formatMain(conf, runtime) {
   if (!made) throw new Error('the JournalNodes hold data already')
 }
 
-/** The journal always exists, even if the controllers are configured with other shared edits. */
+/**
+ * Points the configuration to the JournalNodes. The simulated cluster always uses them, even if the
+ * controllers are configured with other shared edits.
+ */
 function withJournal(conf) {
   return conf.with([SHARED_EDITS])
 }
 
-/** Small, so that most runs roll the edit log. */
+/** The number of txns after which a NameNode rolls its edit log. It is small, so most runs roll. */
 const SEGMENT_TXNS_MAX = 40
 
 export async function nameNodeMain(cluster, id, runtime, self) {
@@ -109,7 +112,10 @@ const EXPECTED = new Set([
   'JournalError',
 ])
 
-/** No fault of a JournalNode may cause these kinds of error. See also `journal-spy.ts`. */
+/**
+ * The kinds of journal error that indicate a bug, because no fault of a JournalNode may cause them.
+ * See also `journal-spy.ts`.
+ */
 const NEVER_EXPECTED = new Set(['inconsistent', 'gap', 'misuse'])
 
 function isExpected(error) {
@@ -118,7 +124,10 @@ function isExpected(error) {
   return !('kind' in error && NEVER_EXPECTED.has(String(error.kind)))
 }
 
-/** An expected error ends only this process. Any other error fails the run. */
+/**
+ * Runs the main function of a simulated process. An expected error makes only this process exit.
+ * Any other error fails the simulation.
+ */
 async function orEnd(self, run) {
   try {
     await run()
@@ -138,7 +147,8 @@ function transitionsSent(cluster, by) {
     onReceive: (bytes, link) => sessions.onReceive(bytes, link),
     onSend(bytes, link) {
       sessions.onSend(bytes, link)
-      // A reply to an operator may also contain the names of these calls.
+      // Look only at traffic to a NameNode's RPC port, because a controller's reply to an operator
+      // may also contain the names of these calls.
       if (link.remote.port !== RPC_PORT) return
       for (const call of finderOf(finders, link).find(bytes)) {
         const to = hostOf(cluster.sim, link.remote.host)

@@ -13,7 +13,10 @@ export class SessionAnswers {
     this.#onAnswer = onAnswer
   }
 
-  /** The connect request is a client's first write, and is never split. */
+  /**
+   * Records the session that a client asks for. The connect request is the first write on a
+   * connection, and is never split.
+   */
   onSend(bytes, link) {
     if (link.remote.port !== ZOOKEEPER_PORT || this.#asked.has(link)) return
     const { sessionId } = ConnectRequest.read(new Reader(bytes.subarray(LENGTH_BYTES)))

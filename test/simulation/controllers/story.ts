@@ -25,7 +25,8 @@ export class ControllerStory {
       seed: `story ${story}`,
       nodes: ['nn1', 'nn2'],
       traceMax: 300,
-      // With a proof that the process is gone there would be no fencing, and no fault points in it.
+      // With shared edits in a file, even a NameNode that is proven dead is fenced. Otherwise this
+      // failover would skip fencing, and no fault could be injected there.
       entries: FILE_EDITS,
       fenceMode: () => 'really',
       wrapRuntime: faults.wrap.bind(faults),

@@ -15,10 +15,13 @@ const NOTHING = { lock: undefined, crumb: undefined }
 let listener
 let installed = false
 let seen = NOTHING
-/** Which versions of the two znodes `seen` shows. */
+/** Identifies the versions of the lock and the breadcrumb that were last read into `seen`. */
 let seenKey = ''
 
-/** Observes one world at a time. Call the returned function to stop. */
+/**
+ * Calls `run` with the changes of the lock and the breadcrumb. There can be only one listener at a
+ * time. Call the returned function to stop.
+ */
 export function spyOnTree(run) {
   install()
   listener = run
@@ -48,7 +51,10 @@ function install() {
   }
 }
 
-/** The session of a replayed txn is unknown, so it is assumed to be the owner of the lock. */
+/**
+ * Reports the changes of the lock and the breadcrumb that a restarted server has replayed from its
+ * log. The session of a replayed txn is unknown, so it is assumed to be the owner of the lock.
+ */
 function lookForRecovered(tree) {
   const before = seen
   if (!refresh(tree)) return
@@ -56,7 +62,7 @@ function lookForRecovered(tree) {
   listener?.({ session, before, after: seen, closesSession: false })
 }
 
-/** Reads the two znodes, and returns whether they have changed since the last call. */
+/** Reads the lock and the breadcrumb, and returns whether they have changed since the last call. */
 function refresh(tree) {
   const lock = tree.get(LOCK)
   const crumb = tree.get(CRUMB)
@@ -70,7 +76,10 @@ function refresh(tree) {
   return true
 }
 
-/** Returns the ids in a znode's data: `nn2`, or `nn2+nn1` if both may be active. */
+/**
+ * Returns the NameNode ids in the data of the lock or the breadcrumb: `nn2`, or `nn2+nn1` if both
+ * may be active.
+ */
 function namesIn(data) {
   try {
     const { namenodeId, unfenced = [] } = decodeActiveNodeInfo(data ?? new Uint8Array(0))

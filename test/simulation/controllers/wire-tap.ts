@@ -11,7 +11,8 @@ export function tapNetwork(network, tap) {
 }
 
 /**
- * Handlers are set on the underlying link, so that its buffered data is not delivered too early.
+ * A connection that shows all its traffic to the tap. It sets handlers on the underlying connection
+ * only when its owner sets them, so that buffered data is not delivered too early.
  */
 class TappedConnection {
   #link

@@ -20,7 +20,10 @@ function withLongOutage(random, sampled) {
   return { ...sampled, kinds, durationMs: sampled.durationMs + LONG_OUTAGE_MS }
 }
 
-/** NameNodes on a journal, a controller beside each, one coordination server, one writer. */
+/**
+ * The simulation of failovers: NameNodes with their controllers, JournalNodes, one coordination
+ * server, and one client that writes.
+ */
 export const controllers = {
   faults: { ...CONTROLLER_FAULTS, longOutage },
   sample: random =>
@@ -29,17 +32,26 @@ export const controllers = {
       nodes: random.chance(0.65) ? ['nn1', 'nn2'] : ['nn1', 'nn2', 'nn3'],
       meanPauseMs: random.pick([600, 1500, 4000]),
       durationMs: random.between(10_000, 25_000),
-      /** Each entry has the same probability. */
+      /** The possible behaviors of the fencing command in this run. Each is equally likely. */
       fences: random.pick(FENCES),
       journal: random.chance(0.6),
-      /** It doubles the calls to the JournalNodes, and with them the time of a run. */
+      /**
+       * Only some runs send the committed txid separately, because that doubles the calls to the
+       * JournalNodes and so the time of a run.
+       */
       updateCommittedTxid: random.chance(0.3),
       /** In these runs fencing always fails, so that only the lease allows a takeover. */
       lease: random.chance(0.25),
-      /** Controllers cannot prove a hang, so a hung NameNode has to be fenced. */
+      /**
+       * In these runs a controller cannot inspect its NameNode's process, so a hung NameNode has to
+       * be fenced.
+       */
       isBlind: random.chance(0.5),
     }),
-  /** With shared edits in a file, a NameNode is fenced even if its process is proven gone. */
+  /**
+   * Creates the cluster. Some runs tell the controllers that the shared edits are in a file, so
+   * that they fence a NameNode even if its process is proven gone.
+   */
   open: ({ fences, journal, lease, random, ...options }) =>
     new Cluster({
       ...options,

@@ -17,7 +17,10 @@ function sampleMs(random) {
   return sampleWithin(random, RANGES_MS)
 }
 
-/** This is longer than any run, so the operator calms down only when all faults are undone. */
+/**
+ * How long a membership change counts as a fault. It is longer than any run, so the simulated
+ * operator may keep hurrying until all faults are undone at the end.
+ */
 const CHANGE_MS_MAX = 1e6
 
 const RANGES_MS = [

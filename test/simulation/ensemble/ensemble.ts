@@ -35,7 +35,10 @@ const EXPECTED = new Set(['PersistenceError', 'ConfigError', 'EpochFileError'])
 export class Ensemble {
   sim
   options
-  /** This includes the spare hosts on which a server may be added later. */
+  /**
+   * The connect string of the clients. It includes the spare hosts, on which a server may be added
+   * later.
+   */
   connectString
   random
   /** The servers that should be running. */

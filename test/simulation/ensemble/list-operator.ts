@@ -18,7 +18,10 @@ import { ZooKeeper } from '@baton/client'
 import { SESSION_TIMEOUT_MS } from './ensemble.ts'
 
 const LOOKS_EVERY_MS = 100
-/** An operator in a hurry does not wait until the last restarted server serves again. */
+/**
+ * The chance that the operator hurries, which means not waiting until the last restarted server
+ * serves again.
+ */
 const HURRY_CHANCE = 0.5
 const HURRY_MS_MAX = 2_000
 const TAKES_BACK_CHANCE = 0.2
@@ -99,9 +102,10 @@ export class ListOperator {
       return 'is taken back'
     }
     if (!this.#target.all.every(sid => whole.has(sid))) return undefined
-    // A server that misses two reconfigs may no longer know any member.
+    // A server that misses two reconfigs may no longer know any member, so a reconfig starts only
+    // while all servers are serving.
     if (byReconfig && this.#world.whoDoesNotServe() !== undefined) return undefined
-    // A change adds at most two servers.
+    // A change adds at most two servers, so two unused hosts must be available.
     if (this.#spare.length + this.#stopped.length < 2) return undefined
     const [what, voters, observers = this.#target.observers] = this.#sample(byReconfig)
     const target = membershipOf(voters, observers)
@@ -143,7 +147,9 @@ export class ListOperator {
   }
 
   /**
-   * Returns the zoo.cfg for a wiped server. It has lost all reconfigs, so an old one is updated.
+   * Returns the quorum configuration for the zoo.cfg of a server whose disk is wiped. The server
+   * loses what it learned from reconfigs, so an outdated zoo.cfg is replaced with the current
+   * configuration.
    */
   #listOnceWiped(sid) {
     const list = this.#lists.get(sid)

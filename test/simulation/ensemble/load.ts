@@ -9,7 +9,9 @@ export const REGISTERS = ['/r0', '/r1', '/r2']
 export const LOCKS = ['/lock0', '/lock1']
 export const LEDGER = '/ledger'
 const OUTSTANDING_MAX = 6
-/** The chance per turn that the client closes its session and opens a new one. */
+/**
+ * The chance, at each step of the workload, that the client closes its session and opens a new one.
+ */
 const CLOSE_CHANCE = 0.004
 
 /** The program on one client host. `current` is its current session. */

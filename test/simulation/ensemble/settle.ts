@@ -17,7 +17,8 @@ export async function settle(world) {
   const before = world.answerCount
   await sim.runUntil(() => world.answerCount > before + 5, CONVERGES)
   world.isLoadOver = true
-  // A paused server still reports its old state, and notices its closed links only when it resumes.
+  // Wait until no server process is paused. A paused server still reports its old state, and
+  // notices its closed links only when it resumes.
   const isStill = () => [...world.servers.values()].some(slot => slot.process?.paused)
   await sim.runUntil(() => !isStill(), CONVERGES)
   // After this time, abandoned sessions have expired and every call has been answered.

@@ -2,8 +2,8 @@ import { Ensemble } from './ensemble.ts'
 import { settle } from './settle.ts'
 
 /*
- * Runs one `reconfig` while server 3 leads, and injects faults just before chosen turns of the
- * servers. The stories are:
+ * Runs one `reconfig` while server 3 leads, and injects faults just before a server handles a given
+ * event, such as a timer or a packet. Each story is one membership change:
  *
  * | grows         | 4 and 5 join                                          |
  * | observersJoin | 4 and 5 join, though their zoo.cfg says `observer`    |
@@ -12,7 +12,7 @@ import { settle } from './settle.ts'
  * | replaced      | 4 takes the place of 1                                |
  * | demoted       | 3 becomes an observer, and so has to give up the lead |
  * | followerMoves | 1 gets other ports for the quorum and for elections   |
- * | leaderMoves   | 3 does                                                |
+ * | leaderMoves   | 3 gets other ports for the quorum and for elections   |
  */
 const STORIES = {
   grows: { voters: [1, 2, 3, 4, 5], observers: [] },

@@ -24,7 +24,8 @@ export class ZabChecker {
   /** The last zxid that each serving server has applied. */
   #applied = new Map()
   /**
-   * All txns up to this zxid are committed, by delivery or as part of a leader's initial history.
+   * All txns up to this zxid are committed, because a server has delivered them or because they are
+   * part of a leader's initial history.
    */
   committedUpTo = 0
   /** The end of the longest initial history of any leader. */
