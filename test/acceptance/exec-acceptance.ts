@@ -25,7 +25,7 @@ function shell(script: string): readonly string[] {
 }
 
 export function execAcceptance(make: MakeWorld): void {
-  test('exit code and both streams are reported', () =>
+  test('the result of a program has its exit code, standard output and standard error', () =>
     inWorld(make, async ({ exec }) => {
       const result = await exec.run(shell(scripts.speak), OPTIONS)
       expect(result).toEqual({ exitCode: 3, stdout: 'out\n', stderr: 'err\n', timedOut: false })

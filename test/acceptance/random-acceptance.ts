@@ -9,12 +9,12 @@ export function randomAcceptance(make: MakeWorld): void {
       expect([...seen].sort()).toEqual([0, 1, 2, 3, 4, 5, 6, 7])
     }))
 
-  test('a limit of 0 or 1 always gives 0', () =>
+  test('a random integer with a limit of 0 or 1 is always 0', () =>
     inWorld(make, async runtime => {
       expect([runtime.random.int(1), runtime.random.int(0)]).toEqual([0, 0])
     }))
 
-  test('large ranges give large whole numbers', () =>
+  test('a random integer from a large range is a large whole number', () =>
     inWorld(make, async runtime => {
       const samples = Array.from({ length: 200 }, () => runtime.random.int(2 ** 47))
       expect(samples.every(sample => Number.isSafeInteger(sample) && sample < 2 ** 47)).toBe(true)

@@ -25,7 +25,7 @@ function expandingSnapshot(): Buffer {
   return Buffer.concat(pieces)
 }
 
-test("an upload that expands beyond the server's memory is refused, and the server goes on", async () => {
+test('the server refuses an uploaded snapshot that expands beyond its memory, and keeps running', async () => {
   const { path, remove } = temporaryDirectory('admin-upload')
   teardown.add(remove)
   const [port, admin] = await freePorts(2)

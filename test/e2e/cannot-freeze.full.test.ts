@@ -61,7 +61,7 @@ describe.runIf(probe.exitCode === 0)('a controller that cannot freeze its NameNo
     )
   }
 
-  test('offers no lease for an active NameNode, and status gives the cause', async () => {
+  test('a controller that may not send SIGSTOP to its active NameNode offers no lease, and baton status says why', async () => {
     await start('nn1', CONTAINER, [])
     await rig.untilActive('nn1')
     await start('nn2', [], [])
@@ -77,7 +77,7 @@ describe.runIf(probe.exitCode === 0)('a controller that cannot freeze its NameNo
     ['mounted with hidepid', as(NOBODY, DAEMON), [...HIDEPID, ...as(NOBODY, NOBODY)]],
     ['is process 1 of its container', CONTAINER, INSIDE],
   ])(
-    'says "%s" in the log and in check while it is a standby',
+    'the controller of a standby reports "%s" in its log and in baton check',
     async (text, nameNode, controller) => {
       await start('nn2', nameNode, controller)
       await expect.poll(() => rig.controller('nn2').log, PATIENCE).toContain(text)

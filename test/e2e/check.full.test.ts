@@ -23,7 +23,7 @@ async function check(conf: string): Promise<{ exitCode: number; findings: readon
   return { exitCode, findings: JSON.parse(stdout).findings }
 }
 
-test('a matching configuration gives only the warnings about a single server and JournalNode', async () => {
+test('baton check on a correct cluster only warns that there is a single server and a single JournalNode', async () => {
   const { exitCode, findings } = await check(rig.conf)
   expect(findings.map(({ severity, key }) => `${severity} ${key}`)).toEqual([
     'warning ha.zookeeper.quorum',
@@ -32,7 +32,7 @@ test('a matching configuration gives only the warnings about a single server and
   expect(exitCode).toBe(1)
 })
 
-test('check reports a file that differs from what a running controller uses', async () => {
+test('baton check reports a configuration file that differs from what a running controller uses', async () => {
   const changed = join(rig.directory, 'changed')
   cpSync(rig.conf, changed, { recursive: true })
   const file = join(changed, 'hdfs-site.xml')
@@ -49,7 +49,7 @@ test('check reports a file that differs from what a running controller uses', as
   expect(exitCode).toBe(2)
 })
 
-test('check reports that the coordination service does not answer', async () => {
+test('baton check reports that the coordination service does not answer', async () => {
   await rig.server.kill()
   const { findings } = await check(rig.conf)
   const silent = findings.filter(({ why }) => /cannot be reached at/.test(why))

@@ -51,7 +51,7 @@ test('a server started with nohup survives SIGHUP', async () => {
 })
 
 describe.concurrent('a command with wrong arguments', () => {
-  test.each(ROWS)('%j exits with %i', async (args, code, says) => {
+  test.each(ROWS)('baton with the arguments %j exits with code %i', async (args, code, says) => {
     await undisturbed(async rig => {
       const ended = await rig.baton(args)
       expect(ended.exitCode, ended.text).toBe(code)

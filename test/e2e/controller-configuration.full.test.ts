@@ -156,7 +156,7 @@ function expectSaid(text: string, says: Row['says']): void {
 }
 
 describe.concurrent('a controller with a wrong configuration', () => {
-  test.each(ROWS)('exits with $code for $name', async row => {
+  test.each(ROWS)('the controller exits with code $code for this mistake: $name', async row => {
     await undisturbed(async rig => {
       const ended = await rig.baton(zkfcArguments(rig, row))
       expect(ended.exitCode, ended.text).toBe(row.code)
@@ -164,7 +164,7 @@ describe.concurrent('a controller with a wrong configuration', () => {
     })
   })
 
-  test('names a port that is in use', async () => {
+  test('a controller whose port is in use exits with 1 and names the port', async () => {
     await undisturbed(async rig => {
       const port = String(rig.ports.nn2.zkfc)
       const set = { 'dfs.ha.zkfc.port.mycluster.nn1': port }
@@ -184,7 +184,7 @@ const BROKEN_FILES = [
 
 describe.concurrent('a site file that is broken', () => {
   test.each(BROKEN_FILES)(
-    'is named in the errors of the controller and haadmin (%s)',
+    'the controller and haadmin fail and name a site file that is invalid (%s)',
     async (name, text) => {
       await undisturbed(async rig => {
         const directory = join(rig.directory, `broken ${name}`)

@@ -76,7 +76,7 @@ function lastLines(log: string): string {
 }
 
 describe.concurrent('the demo', () => {
-  test('passes all its checks and leaves nothing behind', async () => {
+  test('baton demo passes all its checks, and leaves no process or file behind', async () => {
     const startedAt = performance.now()
     const { child, temporary, remove } = startDemo([...BATON, 'demo', '--json'])
     try {
@@ -108,7 +108,7 @@ describe.concurrent('the demo', () => {
     ['SIGTERM', demo, 'Starting', ['SIGTERM']],
     ['SIGINT after --keep', keptAtOnce, `try:\n  alias baton=`, ['SIGINT']],
   ] as const
-  test('baton drill uses a kept demo cluster, and repairs it afterwards', async () => {
+  test('baton drill runs on the cluster of baton demo --keep, and repairs it afterwards', async () => {
     const { child, temporary, remove } = startDemo(keptAtOnce)
     let byHand: Child | undefined
     try {
@@ -156,7 +156,7 @@ describe.concurrent('the demo', () => {
   })
 
   test.each(ends)(
-    'exits with 130 and leaves nothing behind after %s',
+    'baton demo exits with 130 and leaves no process or file behind after %s',
     async (_, command, text, signals) => {
       const { child, temporary, remove } = startDemo(command)
       try {

@@ -34,7 +34,7 @@ function hostsOf(name: string): readonly string[] {
   return podNames(found).map(pod => `${pod}.${found.spec.serviceName}`)
 }
 
-test('each object is valid according to the Kubernetes schema', () => {
+test('each object in the Kubernetes manifests is valid according to the Kubernetes schema', () => {
   const ajv = new Ajv({ strict: false, allErrors: true, validateFormats: false })
   const schema = JSON.parse(SCHEMA) as { $defs: Record<string, unknown> }
   ajv.addSchema(schema, 'kubernetes')
@@ -56,7 +56,7 @@ test('each service and disruption budget selects the pods of the StatefulSet wit
   }
 })
 
-test('each server finds itself in zoo.cfg by the number of its pod', () => {
+test('each server pod finds its own line in zoo.cfg by its pod number', () => {
   const hosts = hostsOf('baton-server')
   expect(servers.map(({ quorumAddress }) => quorumAddress.host)).toEqual(hosts)
   for (const { sid, quorumAddress } of servers) {
@@ -65,7 +65,7 @@ test('each server finds itself in zoo.cfg by the number of its pod', () => {
   }
 })
 
-test('the site files name the pods, and contain no unknown key', async () => {
+test('the site files in the Kubernetes manifests name the pods, and contain no unknown key', async () => {
   const warnings: string[] = []
   const conf = await readSite(text => warnings.push(text))
   expect([...warnings, ...unknownKeyWarnings(conf)]).toEqual([])
@@ -80,7 +80,7 @@ test('the site files name the pods, and contain no unknown key', async () => {
   expect(addresses.join()).toBe(list(hostsOf('namenode'), 8020, ','))
 })
 
-test('the image has the version of this release', () => {
+test('the container image is tagged with the version of this release', () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   expect(readKustomization().images).toMatchObject([{ name: 'baton-ha', newTag: version }])
   const dockerfile = readFileSync(join(MANIFESTS, '../Dockerfile'), 'utf8')

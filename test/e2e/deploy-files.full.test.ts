@@ -36,7 +36,7 @@ test('the sample zoo.cfg for an ensemble is valid for each of its servers', asyn
   for (const id of [1, 2, 3]) expect(withMyId(config, id).warnings).toEqual([])
 })
 
-test("the controller's unit sends the signals that keep the role on restart and hand it over on stop", async () => {
+test("the controller's systemd unit sends signals that keep the active role on restart and hand it over on stop", async () => {
   const unit = await readFile(join(DEPLOY, 'systemd/baton-zkfc.service'), 'utf8')
   const setting = (name: string): string | undefined =>
     new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1]
@@ -47,7 +47,7 @@ test("the controller's unit sends the signals that keep the role on restart and 
   expect(setting('After')).toContain('hadoop-hdfs-namenode.service')
 })
 
-test("the controller's unit gives up on a permanent error, but retries while ZooKeeper is down", async () => {
+test('systemd stops restarting a controller after a permanent error, but keeps restarting it while ZooKeeper is down', async () => {
   const unit = await readFile(join(DEPLOY, 'systemd/baton-zkfc.service'), 'utf8')
   expect(unit).toMatch(/^RestartPreventExitStatus=3 4 5$/m)
   const seconds = (name: string): number =>
@@ -63,7 +63,7 @@ test("the controller's unit gives up on a permanent error, but retries while Zoo
 
 const UNITS = ['zkfc', 'server', 'journalnode', 'console'].map(name => `baton-${name}.service`)
 
-test('each unit starts an existing baton command', async () => {
+test('each systemd unit starts an existing baton command', async () => {
   for (const unit of UNITS) {
     const text = await readFile(join(DEPLOY, 'systemd', unit), 'utf8')
     const command = /^ExecStart=\/usr\/bin\/env baton (\S+)/m.exec(text)?.[1] ?? 'none'
@@ -72,7 +72,7 @@ test('each unit starts an existing baton command', async () => {
   }
 })
 
-test('the units name documentation that is installed with the program', async () => {
+test('the systemd units refer to documentation that is installed with the program', async () => {
   const installed = /^Documentation=file:\/usr\/(?:local\/)?lib\/node_modules\/baton-ha\/(.*)$/gm
   for (const unit of UNITS) {
     const text = await readFile(join(DEPLOY, 'systemd', unit), 'utf8')
@@ -106,14 +106,14 @@ describe('the fencing examples', () => {
     target_address: 'nn1.example.com/192.0.2.1:8020',
   }
 
-  test('are executable', async () => {
+  test('the example fencing scripts are executable', async () => {
     const directoryOfScripts = join(DEPLOY, 'fencing')
     for (const script of await readdir(directoryOfScripts)) {
       expect((await stat(join(directoryOfScripts, script))).mode & 0o111).toBe(0o111)
     }
   })
 
-  test('always-fail fails and names the node', () => {
+  test('the script always-fail fails and names the node that it should fence', () => {
     const { exitCode, all } = run('always-fail.sh', { ...target, target_namenodeid: 'nn1' })
     expect(exitCode).toBe(1)
     expect(all).toContain('nn1 on nn1.example.com')
@@ -142,7 +142,7 @@ describe('the fencing examples', () => {
       await writeFile(list(), row('nn1.example.com'))
     })
 
-    test('powers the host off, and verifies the power state', async () => {
+    test('the script powers the host off, and verifies the power state', async () => {
       expect(run('ipmi-power-off.sh', variables())).toMatchObject({
         exitCode: 0,
         all: 'nn1.example.com is off',
@@ -152,7 +152,7 @@ describe('the fencing examples', () => {
       )
     })
 
-    test('accepts a BMC list saved on Windows, and reports one in UTF-16', async () => {
+    test('the script accepts a BMC list that was saved on Windows, and reports a list in UTF-16', async () => {
       const text = `\ufeff${row('x').replace('\n', '\r\n')}${row('nn1.example.com').trim()}`
       await writeFile(list(), text)
       expect(run('ipmi-power-off.sh', variables()).all).toBe('nn1.example.com is off')
@@ -161,7 +161,7 @@ describe('the fencing examples', () => {
       expect([exitCode, all]).toEqual([1, `${list()} is in UTF-16: save it as UTF-8`])
     })
 
-    test('warns about a password file that others may read', async () => {
+    test('the script warns if other users may read its password file', async () => {
       const secret = join(directory, 'secret')
       await writeFile(secret, 'x', { mode: 0o644 })
       await writeFile(list(), row('nn1.example.com').replace('/etc/secret', secret))
@@ -169,7 +169,7 @@ describe('the fencing examples', () => {
       expect([exitCode, all]).toEqual([0, expect.stringContaining(`chmod 600 ${secret}`)])
     })
 
-    test('only reads the power state in a rehearsal', async () => {
+    test('in a fencing rehearsal, the script only reads the power state', async () => {
       const rehearsal = { ...variables(), BATON_FENCING_REHEARSAL: 'true' }
       expect(run('ipmi-power-off.sh', rehearsal)).toMatchObject({
         exitCode: 0,
@@ -180,19 +180,19 @@ describe('the fencing examples', () => {
       expect(run('ipmi-power-off.sh', rehearsal)).toMatchObject({ exitCode: 1 })
     })
 
-    test('succeeds for a host that is already off', async () => {
+    test('the script succeeds if the host is already off', async () => {
       await writeFile(join(directory, 'power'), 'off')
       expect(run('ipmi-power-off.sh', variables()).all).toContain('off already')
     })
 
-    test('fails if the BMC does not power the host off', async () => {
+    test('the script fails if the BMC does not power the host off', async () => {
       await writeFile(join(directory, 'power.stuck'), '')
       const { exitCode, all } = run('ipmi-power-off.sh', variables())
       expect(exitCode).toBe(1)
       expect(all).toContain('does not report')
     })
 
-    test('gives up after two commands if the BMC does not answer', async () => {
+    test('the script gives up after two commands if the BMC does not answer', async () => {
       await program('ipmitool', 'echo "$@" >> "$0.calls"; exit 1')
       const { exitCode, all } = run('ipmi-power-off.sh', { ...variables(), BATON_POWER_POLLS: '' })
       expect([exitCode, all]).toEqual([1, expect.stringContaining('does not answer as admin')])
@@ -200,7 +200,7 @@ describe('the fencing examples', () => {
       expect(calls.match(/\w+$/gm)).toEqual(['status', 'off'])
     })
 
-    test('ends at its declared limit if the BMC hangs after the first answers', async () => {
+    test('the script exits at its time limit if the BMC hangs after its first answers', async () => {
       await program('ipmitool', '[ -e "$0.off" ] && exec sleep 600; touch "$0.${!#}"; echo on')
       // Bash takes SECONDS from the environment, so the script starts 2 s before its limit.
       const late = { ...variables(), BATON_POWER_POLLS: '', SECONDS: '23' }
@@ -209,13 +209,13 @@ describe('the fencing examples', () => {
       expect(durationMs).toBeLessThan(9000)
     })
 
-    test('does not touch a host that is not in the list', async () => {
+    test('the script does not power off a host that is missing from the BMC list', async () => {
       await writeFile(list(), row('other.example.com'))
       expect(run('ipmi-power-off.sh', variables()).exitCode).toBe(1)
       expect(await readdir(directory)).not.toContain('power.calls')
     })
 
-    test('never powers off the host that it runs on', async () => {
+    test('the script never powers off the host that it runs on', async () => {
       await writeFile(list(), row(hostname()))
       const { exitCode, all } = run('ipmi-power-off.sh', {
         ...variables(),
@@ -236,7 +236,7 @@ describe('the fencing examples', () => {
       esac`
     const variables = { ...target, BATON_POWER_POLLS: '1' }
 
-    test('stops the one instance with that address', async () => {
+    test("the script stops the single cloud instance that has the target's address", async () => {
       await program('aws', cloud('i-1', 'stopped'))
       const { exitCode, all } = run('cloud-stop-instance.sh', variables)
       expect([exitCode, all]).toEqual([0, 'i-1 (192.0.2.1) is stopped'])
@@ -247,32 +247,38 @@ describe('the fencing examples', () => {
     test.each([
       ['An error occurred (DryRunOperation)', 0, 'i-1 (192.0.2.1) may be stopped'],
       ['An error occurred (UnauthorizedOperation)', 1, 'may not be stopped'],
-    ])('only checks the permission in a rehearsal: %s', async (said, expected, words) => {
-      await program(
-        'aws',
-        `${cloud('i-1', 'running')}\ncase "$*" in *stop-instances*) echo "${said}"; exit 254 ;; esac`,
-      )
-      const { exitCode, all } = run('cloud-stop-instance.sh', {
-        ...variables,
-        BATON_FENCING_REHEARSAL: 'true',
-      })
-      expect([exitCode, all]).toEqual([expected, expect.stringContaining(words)])
-      const calls = await readFile(join(directory, 'aws.calls'), 'utf8')
-      expect(calls).not.toMatch(/stop-instances (?!--dry-run)/)
-    })
+    ])(
+      'in a fencing rehearsal, the script only checks its permission to stop the instance: %s',
+      async (said, expected, words) => {
+        await program(
+          'aws',
+          `${cloud('i-1', 'running')}\ncase "$*" in *stop-instances*) echo "${said}"; exit 254 ;; esac`,
+        )
+        const { exitCode, all } = run('cloud-stop-instance.sh', {
+          ...variables,
+          BATON_FENCING_REHEARSAL: 'true',
+        })
+        expect([exitCode, all]).toEqual([expected, expect.stringContaining(words)])
+        const calls = await readFile(join(directory, 'aws.calls'), 'utf8')
+        expect(calls).not.toMatch(/stop-instances (?!--dry-run)/)
+      },
+    )
 
     test.each([
       ['', 'stopped', 'no instance'],
       ['i-1\\ti-2', 'stopped', 'more than one'],
       ['i-1', 'stopping', 'not stopped'],
-    ])('fails for the instances "%s" in the state %s', async (instances, state, words) => {
-      await program('aws', cloud(instances, state))
-      const { exitCode, all } = run('cloud-stop-instance.sh', variables)
-      expect(exitCode).toBe(1)
-      expect(all).toContain(words)
-    })
+    ])(
+      'the script fails if the cloud reports the instances "%s" in the state %s',
+      async (instances, state, words) => {
+        await program('aws', cloud(instances, state))
+        const { exitCode, all } = run('cloud-stop-instance.sh', variables)
+        expect(exitCode).toBe(1)
+        expect(all).toContain(words)
+      },
+    )
 
-    test('fails for an address that could not be resolved', async () => {
+    test("the script fails if the target's address could not be resolved", async () => {
       await program('aws', cloud('i-1', 'stopped'))
       const unresolved = { ...variables, target_address: 'nn1.example.com/<unresolved>:8020' }
       expect(run('cloud-stop-instance.sh', unresolved).exitCode).toBe(1)

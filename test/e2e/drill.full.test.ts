@@ -17,7 +17,7 @@ afterAll(() => rig.stop())
 const drill = (kind: string, answer: string) =>
   rig.baton(['drill', kind, '-ns', 'mycluster', '--json'], answer)
 
-test('a drill does nothing unless the operator confirms it', async () => {
+test('baton drill does nothing unless the operator confirms it', async () => {
   const { exitCode, stderr } = await drill('kill', 'N')
   expect(stderr).toMatch(/The drill will kill the NameNode nn1 \(process \d+\)/)
   expect(stderr).toMatch(/Nothing was done: you did not agree/)
@@ -25,7 +25,7 @@ test('a drill does nothing unless the operator confirms it', async () => {
   expect(await rig.probe.active()).toEqual(['nn1'])
 })
 
-test('a hanging NameNode is replaced, and the drill measures the write outage', async () => {
+test('when baton drill makes the active NameNode hang, the standby takes over and the write outage is measured', async () => {
   const { exitCode, stdout, text } = await drill('hang', 'Y')
   expect(exitCode, text).toBe(0)
   const row = { from: 'nn1', to: 'nn2', kept: true, falseFailoverCount: 0 }
@@ -38,14 +38,14 @@ test('a hanging NameNode is replaced, and the drill measures the write outage', 
   expect(['', 'nn1']).toContain(rig.fenced.join())
 })
 
-test('a drill refuses to kill the last healthy NameNode', async () => {
+test('baton drill refuses to kill the last healthy NameNode', async () => {
   const { exitCode, stderr } = await drill('kill', 'Y')
   expect(stderr).toMatch(/Nothing was done: a drill needs a cluster in which a failover would work/)
   expect(exitCode).toBe(1)
   expect(await rig.probe.active()).toEqual(['nn2'])
 })
 
-test('a switchover drill needs no NameNode process on this host', async () => {
+test('baton drill can run a switchover from a host that has no NameNode process', async () => {
   rig.startNameNode('nn1')
   await rig.untilState('nn1', 'standby')
   await rig.untilSettled()

@@ -72,7 +72,7 @@ test('baton ensemble adds, replaces and removes servers, after checking each cha
   expect((await baton('remove', '7', '--auth-file', authFile)).exitCode).toBe(1)
 })
 
-test('a healthy server cannot be removed before a dead one if the next failure would be fatal', async () => {
+test('baton ensemble refuses to remove a healthy server before a dead one if one more failure would then lose the quorum', async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble-spare')
   teardown.add(remove)
   const extra = ['reconfigEnabled=true', 'skipACL=yes']
@@ -87,7 +87,7 @@ test('a healthy server cannot be removed before a dead one if the next failure w
   expect((await takeOut(down)).stdout).toMatch(/4 of 4 voting servers are up/)
 })
 
-test('baton ensemble tells apart servers on one host whose lines have no client port', async () => {
+test('baton ensemble distinguishes servers on one host whose server.N lines have no client port', async () => {
   const { path: directory, remove } = temporaryDirectory('ensemble-show')
   teardown.add(remove)
   const ensemble = await Ensemble.start({ directory, servers: servers('bbb'), teardown })

@@ -102,14 +102,14 @@ async function startWrong(row: Row, ports: readonly number[]): Promise<Ended> {
   }
 }
 
-describe.concurrent('a member of an ensemble refuses to start with', () => {
-  test.each(ROWS)('$name', async row => {
+describe.concurrent('a misconfigured member of an ensemble', () => {
+  test.each(ROWS)('the server refuses to start with $name', async row => {
     const ended = await startWrong(row, await freePorts(8))
     expect(ended.exitCode, ended.text).toBe(row.code)
     for (const part of row.says) expect(ended.stderr).toMatch(part)
   })
 
-  test('a quorum port that another process uses', async () => {
+  test('the server refuses to start if another process uses its quorum port', async () => {
     const ports = await freePorts(8)
     const taken = createServer(link => link.on('error', () => {}))
     await new Promise<void>(resolve => taken.listen(ports[2], '127.0.0.1', resolve))
@@ -191,7 +191,7 @@ const isAlive = (pid: number): boolean => {
 }
 
 describe.concurrent('baton server --ensemble', () => {
-  test('survives a killed leader, keeps its data across restarts, and stops all servers when killed', async () => {
+  test('a local ensemble survives a killed leader, keeps its data across restarts, and stops when the command is killed', async () => {
     const teardown = new Teardown()
     const { path, remove } = temporaryDirectory('e2e-trial')
     teardown.add(remove)
@@ -246,7 +246,7 @@ describe.concurrent('baton server --ensemble', () => {
     }
   })
 
-  test('exits with 1 and names a port that is in use', async () => {
+  test('the command exits with 1 and names the port if one of its ports is in use', async () => {
     const { path, remove } = temporaryDirectory('e2e-trial')
     const clientPort = await freeClientPort(3)
     const taken = createServer(link => link.on('error', () => {}))

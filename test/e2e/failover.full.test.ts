@@ -55,7 +55,7 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
       .some(name => readFileSync(join(directory, name), 'utf8').includes(sessionId))
   }
 
-  test.sequential('systemctl restart keeps the role, and the log says by when the controller must be back', async () => {
+  test.sequential('systemctl restart of the controller keeps its NameNode active, and the log says by when the controller must be back', async () => {
     const { code, since } = await restartKeepsRole('nn1', async old => {
       old.signal(RESTART)
       return old.exited
@@ -70,7 +70,7 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     )
   })
 
-  test.sequential('a controller that is killed and started again keeps the role', async () => {
+  test.sequential('a NameNode stays active when its controller is killed and started again', async () => {
     await restartKeepsRole('nn1', killed)
   })
 
@@ -140,7 +140,7 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     return kinds.lastIndexOf('lockHeldByOther') > kinds.lastIndexOf('electionLeft')
   }
 
-  test.sequential('systemctl stop hands the role over without fencing', async () => {
+  test.sequential("systemctl stop of the active NameNode's controller causes a failover without fencing", async () => {
     await handsOver('nn2', STOP)
   })
 
@@ -195,13 +195,13 @@ describe.concurrent('a cluster started with the files of deploy/', () => {
     return false
   }
 
-  test.sequential('SIGTERM hands the role over if baton.zkfc.on-stop says so', async () => {
+  test.sequential("SIGTERM to the active NameNode's controller causes a failover if baton.zkfc.on-stop says so", async () => {
     const active = await rig.untilSettled()
     await restartKeepsRole(active, killed, ['-D', 'baton.zkfc.on-stop=hand-over'])
     await handsOver(active, 'SIGTERM')
   })
 
-  test.sequential('the other controller fences once when NameNode and controller are killed together', async () => {
+  test.sequential("the standby's controller fences once when the active NameNode and its controller are killed together", async () => {
     const { fenced } = rig
     const active = await rig.untilSettled()
     rig.controller(active).signal('SIGKILL')

@@ -39,7 +39,7 @@ test('the standby replaces a killed NameNode, and `explain` says why on both hos
   expect((await explain(old, '--why-not')).stdout).toMatch(/: its controller does not run\.\n/)
 })
 
-test('a stopped controller exits although a timer is left, so its restart is not late', async () => {
+test('a controller that is told to stop exits even if a timer is still pending, so its restart is not delayed', async () => {
   await rig.controller('nn1').kill()
   const eventCount = rig.events('nn1').length
   const endlessTimer = 'NODE_OPTIONS=--import=data:text/javascript,setInterval(()=>{},1000)'

@@ -93,7 +93,7 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
     }
   })
 
-  test('a controller without a state directory waits at a foreign lock and breadcrumb, and fences nothing', async () => {
+  test('a controller without a state directory waits, and fences nothing, if another program wrote the lock and the breadcrumb', async () => {
     const rig = await Rig.create('e2e-foreign')
     const other = client(rig.connectString)
     try {
@@ -170,7 +170,7 @@ describe.concurrent('with a failing disk or a foreign znode', () => {
     },
   )
 
-  test('a state directory that became read-only causes no failover', async () => {
+  test("no failover happens when a controller's state directory becomes read-only", async () => {
     const rig = await Rig.create('e2e-read-only')
     const directory = join(rig.stateDirectory('nn1'), 'baton-zkfc')
     try {

@@ -152,7 +152,7 @@ async function lost(zookeeper: ZooKeeper, made: ReadonlyMap<string, number>): Pr
 }
 
 describe.concurrent('on a full disk', () => {
-  test.sequential('a server answers reads, makes writes wait for space, and loses none', async () => {
+  test.sequential('a server with a full disk answers reads, delays writes until there is space, and loses no write', async () => {
     const server = await ServerOnSmallDisk.create()
     try {
       const first = await server.startServing('first')
@@ -198,7 +198,7 @@ describe.concurrent('on a full disk', () => {
     }
   })
 
-  test.sequential('a snapshot that cannot be written loses nothing, because the txn log has all writes', async () => {
+  test.sequential('a server that cannot write a snapshot loses no data, because the txn log has all writes', async () => {
     const server = await ServerOnSmallDisk.create(['dataLogDir=HERE/log', 'snapCount=100'])
     try {
       const first = await server.startServing('first')
@@ -234,7 +234,7 @@ describe.concurrent('on a full disk', () => {
     }
   })
 
-  test.sequential('a controller that cannot write its state file keeps the role, and fences no running NameNode', async () => {
+  test.sequential('a controller that cannot write its state file keeps its NameNode active, and fences no running NameNode', async () => {
     const rig = await Rig.create('e2e-full-state')
     const disk = await SmallDisk.create(join(rig.directory, 'state'), MIB)
     const start = (id: NameNodeId): Child => rig.startController(id, [], disk.command(AS_ONESELF))

@@ -259,23 +259,26 @@ describe('damaged files', () => {
       INCONSISTENT,
       /More than one log segment starting at txid 1/,
     ],
-  ])('a journal with %s is refused and left unchanged', async (_, damage, className, why) => {
-    const name = copy()
-    damage(file => join(node.directoryOf(name), 'current', file))
-    const before = node.files(name)
-    for (const method of ['getJournalState', 'getEditLogManifest'] as const) {
-      const words = await wordsOf(call(method, { ...jidOf(name), sinceTxId: 1 }))
-      expect(words).toMatch(why)
-      expect(words.startsWith(`${className}: `), words).toBe(true)
-    }
-    const epoch = { ...jidOf(name), nsInfo: NAMESPACE, epoch: 99 }
-    expect(await wordsOf(call('newEpoch', epoch))).toContain(`${className}: `)
-    const web = await node.get(`/getJournal?jid=${name}&segmentTxId=1&storageInfo=-67:7:0:c1`)
-    expect([403, 500]).toContain(web.status)
-    expect(node.files(name)).toEqual(before)
-  })
+  ])(
+    'the JournalNode refuses to serve a journal with %s, and leaves its files unchanged',
+    async (_, damage, className, why) => {
+      const name = copy()
+      damage(file => join(node.directoryOf(name), 'current', file))
+      const before = node.files(name)
+      for (const method of ['getJournalState', 'getEditLogManifest'] as const) {
+        const words = await wordsOf(call(method, { ...jidOf(name), sinceTxId: 1 }))
+        expect(words).toMatch(why)
+        expect(words.startsWith(`${className}: `), words).toBe(true)
+      }
+      const epoch = { ...jidOf(name), nsInfo: NAMESPACE, epoch: 99 }
+      expect(await wordsOf(call('newEpoch', epoch))).toContain(`${className}: `)
+      const web = await node.get(`/getJournal?jid=${name}&segmentTxId=1&storageInfo=-67:7:0:c1`)
+      expect([403, 500]).toContain(web.status)
+      expect(node.files(name)).toEqual(before)
+    },
+  )
 
-  test('an unreadable committed txid counts as missing, and the journal still serves', async () => {
+  test('the JournalNode treats an unreadable committed-txid file as missing, and still serves the journal', async () => {
     const name = copy()
     put('committed-txid', 'x')(file => join(node.directoryOf(name), 'current', file))
     const before = node.files(name)
@@ -284,7 +287,7 @@ describe('damaged files', () => {
     expect(node.files(name)).toEqual(before)
   })
 
-  test('an in-progress segment counts only up to the damage', async () => {
+  test('the JournalNode uses a damaged in-progress segment only up to the last edit before the damage', async () => {
     const name = copy()
     const path = (file: string): string => join(node.directoryOf(name), 'current', file)
     both(remove('paxos/6'), flip(OPEN, IN_LATER_OP))(path)
@@ -418,7 +421,7 @@ describe('forbidden requests', () => {
       ILLEGAL_STATE,
       /previous.tmp directory must exist for upgrade/,
     ],
-  ])('refuses %s, and changes no file', async (_, ask, className, why) => {
+  ])('the JournalNode refuses %s, and changes no file', async (_, ask, className, why) => {
     const name = copy()
     await call('getJournalState', jidOf(name))
     const before = node.files(name)
@@ -457,7 +460,7 @@ describe('forbidden requests', () => {
     ['another segment', batch(editOps(10, 2), { segmentTxnId: 1 }), OUT_OF_SYNC, /segment 1 but/],
     ['a negative count of ops', batch(editOps(10, 2), { numTxns: -2 }), IO, /-2 txns/],
     ['no ops and a negative count', batch(new Uint8Array(0), { numTxns: -2 }), IO, /-2 txns/],
-  ])('refuses a batch with %s', async (_, request, className, why) => {
+  ])('the JournalNode refuses a batch of edits with %s', async (_, request, className, why) => {
     const name = copy()
     await call('finalizeLogSegment', { reqInfo: info(name, 2), startTxId: 6, endTxId: 8 })
     await call(...start(9)(name))

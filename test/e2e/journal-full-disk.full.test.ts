@@ -170,30 +170,33 @@ test.each<Kind>(['a full file system', 'a file size limit'])(
   },
 )
 
-test.each(KINDS)('one of three JournalNodes with %s later rejoins the quorum', async kind => {
-  const { nodes, disk } = await stage(kind, 3)
-  const [node] = nodes
-  if (node === undefined) throw new Error('three were started')
-  let rollsWanted = 0
-  const writer = writerOf(nodes, () => (rollsWanted += 1))
-  await writer.format(false)
-  await writer.recoverUnfinalizedSegments()
-  await writeSegment(writer, 1, 1)
-  await disk.fill(2 * MIB)
-  for (let txid = 2; txid <= LAST; txid += 1) {
-    await writer.journal(txid, 1, editOp(txid, body(txid)))
-  }
-  expect(node.child.log).toMatch(NO_ROOM)
-  expect(node.child.exitCode, node.child.log).toBeUndefined()
-  expect(Number((await state(node))['LastWrittenTxId'])).toBeLessThan(LAST)
-  await disk.makeRoom()
-  await until('it is back', () => rollsWanted > 0)
-  await writer.finalizeLogSegment(1, LAST)
-  await writeSegment(writer, LAST + 1, 2)
-  await until('it writes again', async () => (await state(node))['LastWrittenTxId'] === LAST + 2)
-  // The recovered JournalNode counts for the majority again, so another one may fail.
-  await nodes[1]?.child.kill()
-  await writer.journal(LAST + 3, 1, editOp(LAST + 3))
-  await writer.finalizeLogSegment(LAST + 1, LAST + 3)
-  await expectEdits(writer, LAST)
-})
+test.each(KINDS)(
+  'a JournalNode that dropped out because of %s rejoins the quorum once it has space',
+  async kind => {
+    const { nodes, disk } = await stage(kind, 3)
+    const [node] = nodes
+    if (node === undefined) throw new Error('three were started')
+    let rollsWanted = 0
+    const writer = writerOf(nodes, () => (rollsWanted += 1))
+    await writer.format(false)
+    await writer.recoverUnfinalizedSegments()
+    await writeSegment(writer, 1, 1)
+    await disk.fill(2 * MIB)
+    for (let txid = 2; txid <= LAST; txid += 1) {
+      await writer.journal(txid, 1, editOp(txid, body(txid)))
+    }
+    expect(node.child.log).toMatch(NO_ROOM)
+    expect(node.child.exitCode, node.child.log).toBeUndefined()
+    expect(Number((await state(node))['LastWrittenTxId'])).toBeLessThan(LAST)
+    await disk.makeRoom()
+    await until('it is back', () => rollsWanted > 0)
+    await writer.finalizeLogSegment(1, LAST)
+    await writeSegment(writer, LAST + 1, 2)
+    await until('it writes again', async () => (await state(node))['LastWrittenTxId'] === LAST + 2)
+    // The recovered JournalNode counts for the majority again, so another one may fail.
+    await nodes[1]?.child.kill()
+    await writer.journal(LAST + 3, 1, editOp(LAST + 3))
+    await writer.finalizeLogSegment(LAST + 1, LAST + 3)
+    await expectEdits(writer, LAST)
+  },
+)

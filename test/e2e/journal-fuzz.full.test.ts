@@ -150,7 +150,7 @@ async function answered(work: Promise<unknown>): Promise<void> {
 }
 
 describe('the RPC port', () => {
-  test('survives random bytes', async () => {
+  test('the JournalNode keeps serving after random bytes on its RPC port', async () => {
     const bytes = fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 20, maxLength: 20 })
     await fc.assert(
       fc.asyncProperty(bytes, all => sendAll(node.rpc.port, all)),
@@ -158,7 +158,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('survives frames that are cut off at any byte', async () => {
+  test('the JournalNode keeps serving after RPC frames that are cut off at any byte', async () => {
     const [first] = CAPTURED_CALLS
     if (first === undefined) throw new Error('nothing was recorded')
     const whole = frames(first)
@@ -166,7 +166,7 @@ describe('the RPC port', () => {
     await sendAll(node.rpc.port, cuts)
   })
 
-  test('allocates no memory for absurd frame lengths', async () => {
+  test('the JournalNode allocates no memory for an RPC frame that claims an absurd length', async () => {
     const residentBytes = node.child.residentBytes()
     const lengths = [0, 1, -1, -(2 ** 31), 2 ** 31 - 1, 128 << 20, (128 << 20) + 1]
     const all = lengths.flatMap(length => {
@@ -178,7 +178,7 @@ describe('the RPC port', () => {
     expect(node.child.residentBytes() - residentBytes).toBeLessThan(128 << 20)
   })
 
-  test('survives recorded frames with flipped bits', async () => {
+  test('the JournalNode keeps serving after recorded RPC frames with flipped bits', async () => {
     const call = fc.constantFrom(...CAPTURED_CALLS)
     const batch = fc.array(fc.tuple(call, flips), { minLength: 20, maxLength: 20 })
     await fc.assert(
@@ -192,7 +192,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('answers recorded requests with flipped bits, or refuses them with an exception class', async () => {
+  test('the JournalNode answers a recorded request with flipped bits, or refuses it with a Java exception class', async () => {
     const call = fc.constantFrom(...CAPTURED_CALLS)
     await fc.assert(
       fc.asyncProperty(call, flips, ({ method, request }, where) => {
@@ -204,7 +204,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('answers calls with absurd values, or refuses them with an exception class', async () => {
+  test('the JournalNode answers a call with absurd values, or refuses it with a Java exception class', async () => {
     let serial = 0
     const calls = fc.array(fuzzedCall(), { minLength: 1, maxLength: 12 })
     await fc.assert(
@@ -218,7 +218,7 @@ describe('the RPC port', () => {
     )
   })
 
-  test('keeps serving beside many connections that send nothing or half a frame', async () => {
+  test('the JournalNode keeps serving while many connections send nothing or half a frame', async () => {
     const sockets = await Promise.all(
       Array.from({ length: LORIS_COUNT }, () => open(node.rpc.port)),
     )
@@ -248,7 +248,7 @@ async function fetchHttpStatus(request: Uint8Array | string): Promise<number | u
 const get = (target: string): string => `GET ${target} HTTP/1.1\r\nHost: x\r\n\r\n`
 
 describe('the web port', () => {
-  test('survives random bytes', async () => {
+  test('the JournalNode keeps serving after random bytes on its web port', async () => {
     const bytes = fc.array(fc.uint8Array({ maxLength: 300 }), { minLength: 20, maxLength: 20 })
     await fc.assert(
       fc.asyncProperty(bytes, all => sendAll(node.http.port, all)),
@@ -275,11 +275,11 @@ describe('the web port', () => {
     ['no txid', get('/getJournal?jid=ledger'), 500],
     ['a foreign cluster', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=-67:7:0:c2'), 403],
     ['invalid storage info', get('/getJournal?jid=ledger&segmentTxId=1&storageInfo=::::'), 403],
-  ])('answers %s with an error status', async (_, request, status) => {
+  ])('the JournalNode answers %s with an HTTP error status', async (_, request, status) => {
     expect(await fetchHttpStatus(request)).toBe(status)
   })
 
-  test('answers any target, and serves no files except segments', async () => {
+  test('the JournalNode answers requests for random URLs, and serves no files except edit log segments', async () => {
     const word = fc.oneof(
       fc.constantFrom('jid', 'segmentTxId', 'storageInfo', LEDGER, '1', '%', '..', '%2f', '%00'),
       fc.string({ maxLength: 8 }).map(encodeURIComponent),
@@ -299,7 +299,7 @@ describe('the web port', () => {
     )
   })
 
-  test('escapes journal ids in its metrics and on its page', async () => {
+  test('the JournalNode escapes journal ids in its metrics and on its web page', async () => {
     // The restart clears the remembered journal ids, which earlier tests may have filled up.
     expect(await node.child.stop(STOP_MS), node.child.log.slice(-2_000)).toBe(0)
     await node.start()
@@ -312,7 +312,7 @@ describe('the web port', () => {
     expect(await (await node.get('/')).text()).not.toContain('<b>')
   })
 
-  test('keeps serving beside many connections that send half a header', async () => {
+  test('the JournalNode keeps serving while many connections send half an HTTP header', async () => {
     const sockets = await Promise.all(
       Array.from({ length: LORIS_COUNT }, () => open(node.http.port)),
     )
@@ -341,7 +341,7 @@ test('requests for many unknown journals do not block an existing journal', asyn
   expect(found).toEqual({ isFormatted: true })
 })
 
-test('after all this, a writer takes over and finds every edit', async () => {
+test('after all the invalid input, a new writer takes over the journal and finds every edit', async () => {
   const writer = journalWriter([node.rpc], LEDGER)
   try {
     await writer.recoverUnfinalizedSegments()

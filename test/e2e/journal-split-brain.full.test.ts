@@ -28,7 +28,7 @@ beforeAll(async () => {
 
 afterAll(() => teardown.run())
 
-test('only one of two competing writers is acknowledged at a time', async () => {
+test('when two writers compete for a journal, only one at a time gets its edits acknowledged', async () => {
   const drill = new SplitBrain(
     nodes.map(({ rpc }) => rpc),
     'ns1',

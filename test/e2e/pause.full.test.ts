@@ -21,7 +21,7 @@ const movesSince = (id, from) =>
     .slice(from)
     .filter(({ kind }) => /^(activation|standby|fencing|gracefulFence)Started$/.test(kind))
 
-test('a pause reaches every controller, and status and haadmin report it', async () => {
+test('baton pause reaches every controller, and baton status and haadmin report the pause', async () => {
   const { exitCode, stdout } = await rig.baton(['pause', '--reason', 'new disks', '--for', '2h'])
   expect(stdout).toMatch(
     /^mycluster is paused until [-\d]+ [:\d]+ UTC: new disks\n {2}nn1: confirmed\n/,
@@ -39,7 +39,7 @@ test('a pause reaches every controller, and status and haadmin report it', async
   expect(failover.stderr).toMatch(/paused until .*new disks/)
 })
 
-test('during a pause, restarting the server and all controllers changes no role', async () => {
+test("while failover is paused, restarting the server and all controllers changes no NameNode's state", async () => {
   const from = { nn1: mark('nn1'), nn2: mark('nn2') }
   await rig.server.kill()
   for (const id of IDS) await rig.controller(id).kill()
@@ -62,7 +62,7 @@ test('during a pause, restarting the server and all controllers changes no role'
   expect(rig.fenced).toEqual([])
 })
 
-test('a controller that is down during resume learns of it later, and no role changes', async () => {
+test("a controller that is down during baton resume learns of it later, and no NameNode's state changes", async () => {
   await rig.controller('nn2').kill()
   const { exitCode, stdout } = await rig.baton(['resume'])
   expect(exitCode).toBe(1)

@@ -11,7 +11,7 @@ import { ROOT } from '../harness/paths.ts'
 const page = readFileSync(join(ROOT, 'packages/recipes/README.md'), 'utf8')
 const programs = [...page.matchAll(/```js\n(.*?)```\n\nprints\n\n```text\n(.*?)```/gs)]
 
-test('the example programs print what the README says', async () => {
+test('the example programs in the README of the recipes print the output that it shows', async () => {
   expect(programs.length).toBeGreaterThan(0)
   const server = await startServer()
   try {

@@ -53,7 +53,7 @@ test('the reference NameNode exits with 2 for wrong options, and with 1 for a mi
   expect(configuration.stderr).toContain('/none')
 })
 
-test('the reference NameNode names the key if the shared edits are not on JournalNodes', async () => {
+test('the reference NameNode names the configuration key in its error if the shared edits are not on JournalNodes', async () => {
   writeConf(await freePort(), 'file:///edits')
   const ended = await nameNode('--conf', directory, '--id', 'nn1')
   expect(ended.exitCode).toBe(1)

@@ -9,7 +9,7 @@ beforeAll(async () => {
 })
 afterAll(() => rig.stop())
 
-test('--dry-run says that a switchover would work, and moves nothing', async () => {
+test('baton switchover --dry-run says that a switchover would work, and changes nothing', async () => {
   const { exitCode, stdout } = await rig.baton(['switchover', '--dry-run'])
   expect(stdout).toMatch(/^mycluster: from nn1 to nn2\n {2}ok {3}/)
   expect(stdout).toMatch(/\nexpected: usually less than a second/)
@@ -18,7 +18,7 @@ test('--dry-run says that a switchover would work, and moves nothing', async () 
   expect(await rig.probe.active()).toEqual(['nn1'])
 })
 
-test('a switchover moves the role, verifies it, and records the reason in the history', async () => {
+test('baton switchover makes the standby active, verifies that, and records the reason in the history', async () => {
   const args = ['switchover', '--to', 'nn2', '--reason', 'new disks\nin nn1']
   const { exitCode, stdout, text } = await rig.baton(args)
   expect(text).toMatch(/nn2 is active, nn1 is standby\. No NameNode was active for [\d.]+ m?s\n$/)
@@ -31,7 +31,7 @@ test('a switchover moves the role, verifies it, and records the reason in the hi
   expect(history.stdout).toMatch(/nn1 -> nn2 .*asked for a failover to nn2 \(new disks in nn1\)/)
 })
 
-test('the next switchover estimates its outage from the last, and an active target is not an error', async () => {
+test('baton switchover estimates the outage from the previous switchover, and succeeds if the target is already active', async () => {
   const { stdout } = await rig.baton(['switchover', '--dry-run', '--json'])
   expect(JSON.parse(stdout)).toMatchObject({
     ...{ from: 'nn2', to: 'nn1', isReady: true },
@@ -44,7 +44,7 @@ test('the next switchover estimates its outage from the last, and an active targ
   })
 })
 
-test('--at waits until the given time, and then moves the role', async () => {
+test('baton switchover --at waits until the given time, and then makes the target active', async () => {
   const at = new Date(Date.now() + 8_000).toISOString().slice(0, 19)
   const { exitCode, stderr, stdout } = await rig.baton(['switchover', '--at', at])
   expect(stderr).toMatch(/The switchover begins at .* UTC, in \d/)
@@ -54,13 +54,13 @@ test('--at waits until the given time, and then moves the role', async () => {
   expect((await rig.baton(['switchover', '--at', at])).exitCode).toBe(2)
 })
 
-test('an unknown NameNode is a usage error', async () => {
+test('baton switchover to an unknown NameNode fails with a usage error', async () => {
   const { exitCode, stderr } = await rig.baton(['switchover', '--to', 'nn9'])
   expect(stderr).toMatch(/unknown NameNode nn9; the NameNodes are nn1, nn2/)
   expect(exitCode).toBe(2)
 })
 
-test('a switchover is refused during a pause, and names who paused and why', async () => {
+test('baton switchover is refused while failover is paused, and says who paused it and why', async () => {
   expect((await rig.baton(['pause', '--reason', 'new racks'])).exitCode).toBe(0)
   const { exitCode, stdout } = await rig.baton(['switchover'])
   expect(stdout).toMatch(/NO {3}pause +by .*: new racks\. End it with baton resume/)

@@ -40,16 +40,19 @@ const PORTS: readonly (readonly [string, (rig: Rig) => number])[] = [
 ]
 
 describe.concurrent('after invalid input', () => {
-  test.each(PORTS)('%s closes the connection and keeps running', async (_, portOf) => {
-    await undisturbed(async rig => {
-      await Promise.all(INPUTS.map(([, bytes]) => send(portOf(rig), bytes)))
-      for (const child of [rig.server, rig.controller('nn1'), rig.controller('nn2')]) {
-        expect(child.exitCode, child.log).toBeUndefined()
-      }
-    })
-  })
+  test.each(PORTS)(
+    '%s closes a connection that sends invalid bytes, and keeps running',
+    async (_, portOf) => {
+      await undisturbed(async rig => {
+        await Promise.all(INPUTS.map(([, bytes]) => send(portOf(rig), bytes)))
+        for (const child of [rig.server, rig.controller('nn1'), rig.controller('nn2')]) {
+          expect(child.exitCode, child.log).toBeUndefined()
+        }
+      })
+    },
+  )
 
-  test('the daemons still answer valid requests', async () => {
+  test('the daemons still answer valid requests after they have received invalid bytes', async () => {
     await undisturbed(async rig => {
       await Promise.all(
         PORTS.flatMap(([, portOf]) => INPUTS.map(([, bytes]) => send(portOf(rig), bytes))),

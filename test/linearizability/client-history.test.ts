@@ -11,28 +11,28 @@ import { watchOrderProblems } from './watch-order.ts'
 const start = (): HistoryBuilder => new HistoryBuilder()
 
 describe('the check of the order within a session', () => {
-  test('accepts answers in the order of the calls', () => {
+  test('the checker accepts answers that arrive in the order of their calls', () => {
     const { history } = start()
       .create('a', '/x', 'v', { czxid: 5 })
       .get('a', '/x', 'v', { czxid: 5 })
     expect(sessionOrderProblems(history)).toEqual([])
   })
 
-  test('detects an answer that overtakes an earlier one', () => {
+  test('the checker reports an answer that arrives before the answer to an earlier call', () => {
     const { history } = start()
       .call('a', { kind: 'sync', path: '/' }, { kind: 'ok' }, { called: 9 })
       .call('a', { kind: 'sync', path: '/' }, { kind: 'ok' }, { called: 8 })
     expect(sessionOrderProblems(history)[0]).toContain('another order than the calls')
   })
 
-  test('detects writes that take effect out of order', () => {
+  test('the checker reports writes of one session that take effect out of order', () => {
     const { history } = start()
       .create('a', '/x', 'v', { czxid: 5 })
       .create('a', '/y', 'v', { czxid: 4 })
     expect(sessionOrderProblems(history)[0]).toContain('writes of one session')
   })
 
-  test('detects a server that shows the session an older view', () => {
+  test('the checker reports a server that shows a session older data than it has already seen', () => {
     const { history } = start()
       .create('b', '/x', 'v', { czxid: 3 })
       .set('b', '/x', 'w', { czxid: 3, mzxid: 6 })
@@ -42,7 +42,7 @@ describe('the check of the order within a session', () => {
     expect(sessionOrderProblems(history)[0]).toContain('misses the change 0x6')
   })
 
-  test('accepts a stale read if the session has seen nothing newer', () => {
+  test('the checker accepts a stale read if the session has seen nothing newer', () => {
     const { history } = start()
       .create('b', '/x', 'v', { czxid: 3 })
       .set('b', '/x', 'w', { czxid: 3, mzxid: 6 })
@@ -50,12 +50,12 @@ describe('the check of the order within a session', () => {
     expect(sessionOrderProblems(history)).toEqual([])
   })
 
-  test('detects a znode that disappears without a delete', () => {
+  test('the checker reports a znode that disappears without a delete', () => {
     const { history } = start().create('a', '/x', 'v', { czxid: 3 }).exists('a', '/x', null)
     expect(sessionOrderProblems(history)[0]).toContain('never deleted')
   })
 
-  test('counts a watch event as a change that the session has seen', () => {
+  test('the checker reports a read that misses a change whose watch event the session has already received', () => {
     const { history } = start()
       .create('b', '/x', 'v', { czxid: 3 })
       .event('a', 'created', '/x', 3)
@@ -81,17 +81,17 @@ describe("the check of the order across a session's connections", () => {
   const late = (builder: HistoryBuilder, mzxid: number): HistoryBuilder =>
     builder.get('b', '/x', 'late', { czxid: 3, mzxid, version: 1 })
 
-  test("accepts an old connection's write that takes effect before the new one is used", () => {
+  test('the checker accepts a write on an old connection that takes effect before the new connection is used', () => {
     const { history } = late(moved().create('a', '/y', 'v', { czxid: 6 }), 5)
     expect(connectionOrderProblems(history)).toEqual([])
   })
 
-  test("detects an old connection's write that takes effect after a write on the new one", () => {
+  test('the checker reports a write on an old connection that takes effect after a write on the new one', () => {
     const { history } = late(moved().create('a', '/y', 'v', { czxid: 6 }), 7)
     expect(connectionOrderProblems(history)[0]).toContain('0x7, after what its session did')
   })
 
-  test('detects a write that takes effect after a read on the new connection, if reads count', () => {
+  test('in its strict mode, the checker reports a write on an old connection that takes effect after a read on the new one', () => {
     const read: Request = { kind: 'exists', path: '/other', watch: false }
     const { history } = late(
       moved().call('a', read, { kind: 'ok', stat: null }, { seenZxid: 6 }),
@@ -101,13 +101,13 @@ describe("the check of the order across a session's connections", () => {
     expect(connectionOrderProblems(history, [], 'ordered')).toEqual([])
   })
 
-  test('detects a late write from the final tree', () => {
+  test('the checker reports a late write from an old connection even if only the final tree shows it', () => {
     const builder = moved().create('a', '/y', 'v', { czxid: 6 })
     const final = builder.final('s1', { '/x': ['late', { czxid: 3, mzxid: 7 }] })
     expect(connectionOrderProblems(builder.history, [final])).toHaveLength(1)
   })
 
-  test('accepts a late write if the session stayed on the same connection', () => {
+  test('the checker accepts a write that takes effect late if the session stayed on the same connection', () => {
     const { history } = late(
       start()
         .session('a', 'connected')
@@ -119,7 +119,7 @@ describe("the check of the order across a session's connections", () => {
     expect(connectionOrderProblems(history)).toEqual([])
   })
 
-  test('detects a late delete through the linearizability of its znode', () => {
+  test('the linearizability check reports a delete from an old connection that takes effect too late', () => {
     const planted = (): HistoryBuilder =>
       start()
         .session('a', 'connected')
@@ -138,7 +138,7 @@ describe("the check of the order across a session's connections", () => {
 })
 
 describe('the check of the order of watch events', () => {
-  test('accepts an event that arrives before the change is read', () => {
+  test('the checker accepts a watch event that arrives before the client reads the change', () => {
     const { history } = start()
       .get('a', '/x', 'v', { czxid: 1 }, true)
       .event('a', 'dataChanged', '/x', 2)
@@ -146,26 +146,26 @@ describe('the check of the order of watch events', () => {
     expect(watchOrderProblems(history)).toEqual([])
   })
 
-  test('detects a change that is read before its event', () => {
+  test('the checker reports a client that reads a change before it gets the watch event', () => {
     const { history } = start()
       .get('a', '/x', 'v', { czxid: 1 }, true)
       .get('a', '/x', 'w', { czxid: 1, mzxid: 2 })
     expect(watchOrderProblems(history)[0]).toContain('before the event of the watch')
   })
 
-  test('detects a znode that is read before the event of its creation', () => {
+  test('the checker reports a client that reads a new znode before it gets the watch event of its creation', () => {
     const { history } = start().exists('a', '/x', null, true).get('a', '/x', 'v', { czxid: 1 })
     expect(watchOrderProblems(history)).toHaveLength(1)
   })
 
-  test("detects a session's own write that is answered before its event", () => {
+  test("the checker reports a session's own write that is answered before its watch event arrives", () => {
     const { history } = start()
       .get('a', '/x', 'v', { czxid: 1 }, true)
       .set('a', '/x', 'w', { czxid: 1, mzxid: 2 })
     expect(watchOrderProblems(history)).toHaveLength(1)
   })
 
-  test('detects events that arrive in another order than their changes', () => {
+  test('the checker reports watch events that arrive in a different order than their changes', () => {
     const { history } = start().event('a', 'created', '/x', 5).event('a', 'created', '/y', 4)
     expect(watchOrderProblems(history)[0]).toContain('after created /x (0x5)')
   })
@@ -177,29 +177,29 @@ describe('the check of ephemeral znodes', () => {
       .create('a', '/lock', 'a', { czxid: 3, owner: 'a' })
       .create('b', '/lock', 'b', { czxid: 5, owner: 'b' })
 
-  test('detects a lock that changes its owner while the first session is alive', () => {
+  test("the checker reports a lock znode that gets a new owner while the first owner's session is alive", () => {
     const { history } = taken().create('a', '/y', 'v', { czxid: 6 })
     expect(ephemeralProblems(history)[0]).toContain('while the first lived')
   })
 
-  test('accepts a lock that changes its owner after the last answer to the first session', () => {
+  test("the checker accepts a lock znode that gets a new owner after the first owner's session got its last answer", () => {
     expect(ephemeralProblems(taken().session('a', 'expired').history)).toEqual([])
   })
 
-  test('detects two owners of one lock', () => {
+  test('the checker reports a lock znode that has two owners', () => {
     const { history } = start()
       .get('a', '/lock', 'a', { czxid: 3, owner: 'a' })
       .get('b', '/lock', 'a', { czxid: 3, owner: 'b' })
     expect(ephemeralProblems(history)[0]).toContain('two owners')
   })
 
-  test('detects an ephemeral that outlives its session', () => {
+  test('the checker reports an ephemeral znode that outlives its session', () => {
     const builder = start().create('a', '/e', 'v', { czxid: 3, owner: 'a' }).session('a', 'expired')
     const final = builder.final('s1', { '/e': ['v', { czxid: 3, owner: 'a' }] })
     expect(ephemeralProblems(builder.history, [final])[0]).toContain('which is gone')
   })
 
-  test('detects an ephemeral that disappears while its session is alive', () => {
+  test('the checker reports an ephemeral znode that disappears while its session is alive', () => {
     const builder = start().create('a', '/e', 'v', { czxid: 3, owner: 'a' })
     const final = builder.final('s1', {})
     expect(ephemeralProblems(builder.history, [final])[0]).toContain('though its session lives')
@@ -210,32 +210,32 @@ describe('the check of acknowledged writes', () => {
   const problems = (builder: HistoryBuilder, ...finals: FinalTree[]): string =>
     acknowledgedWriteProblems(builder.history, finals).join('\n')
 
-  test('detects two writes with the same zxid', () => {
+  test('the checker reports two writes with the same zxid', () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 3 })
       .create('b', '/y', 'v', { czxid: 3 })
     expect(problems(builder)).toContain('have one zxid 0x3')
   })
 
-  test('detects zxids that contradict the real-time order of two clients', () => {
+  test("the checker reports zxids that contradict the real-time order of two clients' writes", () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 4 })
       .create('b', '/y', 'v', { czxid: 3 })
     expect(problems(builder)).toContain('smaller zxid than one answered before')
   })
 
-  test('detects two values for the same change', () => {
+  test('the checker reports a znode that has two different values at the same zxid', () => {
     const builder = start().set('a', '/x', 'v', { mzxid: 4 }).get('b', '/x', 'w', { mzxid: 4 })
     expect(problems(builder)).toContain('/x at 0x4 was v (version 0) and is w')
   })
 
-  test('detects servers whose final trees differ', () => {
+  test('the checker reports servers whose trees differ at the end of a run', () => {
     const builder = start()
     const finals = [builder.final('s1', { '/x': ['v', { czxid: 1 }] }), builder.final('s2', {})]
     expect(problems(builder, ...finals)).toContain('servers differ at /x')
   })
 
-  test('detects a lost create and a lost set', () => {
+  test('the checker reports an acknowledged create or setData that was lost', () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 1 })
       .create('a', '/y', 'v', { czxid: 2 })
@@ -244,7 +244,7 @@ describe('the check of acknowledged writes', () => {
     expect(acknowledgedWriteProblems(builder.history, [final])).toHaveLength(2)
   })
 
-  test('accepts a missing znode that a client may have deleted', () => {
+  test('the checker accepts a missing znode if a client may have deleted it', () => {
     const builder = start()
       .create('a', '/x', 'v', { czxid: 1 })
       .delete('b', '/x', { kind: 'unknown' })

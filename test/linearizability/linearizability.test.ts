@@ -73,9 +73,12 @@ describe('linearizable histories', () => {
       call(6, 7, create('b', 's2'), OK),
     ],
   }
-  test.each(Object.entries(good))('accepts: %s', (_name, calls) => {
-    expect(checkZnode(calls)).toMatchObject({ kind: 'ok' })
-  })
+  test.each(Object.entries(good))(
+    'the checker accepts this linearizable history: %s',
+    (_name, calls) => {
+      expect(checkZnode(calls)).toMatchObject({ kind: 'ok' })
+    },
+  )
 })
 
 describe('histories with a planted violation', () => {
@@ -123,12 +126,15 @@ describe('histories with a planted violation', () => {
       call(5, 20, { kind: 'sessionEnd', owner: 's1' }, OK),
     ],
   }
-  test.each(Object.entries(bad))('rejects: %s', (_name, calls) => {
-    expect(checkZnode(calls)).toMatchObject({ kind: 'violation' })
-  })
+  test.each(Object.entries(bad))(
+    'the checker rejects this history as not linearizable: %s',
+    (_name, calls) => {
+      expect(checkZnode(calls)).toMatchObject({ kind: 'violation' })
+    },
+  )
 })
 
-test('prints only the calls of a long history that show the violation', () => {
+test('for a long history, the checker prints only the calls that show the violation', () => {
   const calls: ZnodeCall[] = [call(0, 1, create('v0'), saw('v0', 0))]
   for (let at = 1; at < 100; at += 1) {
     calls.push(call(at * 10, at * 10 + 5, set(`v${at}`), saw(`v${at}`, at)))
@@ -143,7 +149,7 @@ test('prints only the calls of a long history that show the violation', () => {
   expect(verdict.calls.filter(({ op }) => op.kind === 'read')).toHaveLength(1)
 })
 
-test('reports unknown, not success, when the budget runs out', () => {
+test('the checker reports unknown, not success, when its search budget runs out', () => {
   const calls = Array.from({ length: 24 }, (_, at) => call(1, 2, set(`v${at}`), UNKNOWN))
   const last = call(3, 4, READ, saw('nobody', 99))
   const verdict = checkZnode([call(0, 0.5, create('a'), OK), ...calls, last], null, {
@@ -186,7 +192,7 @@ function executed(run: typeof runs extends fc.Arbitrary<infer T> ? T : never): Z
   })
 }
 
-test('accepts every history that comes from a sequential execution', () => {
+test('the linearizability checker accepts every history that comes from a sequential execution', () => {
   fc.assert(
     fc.property(runs, run => {
       expect(checkZnode(executed(run))).toMatchObject({ kind: 'ok' })
@@ -218,7 +224,7 @@ function explainable(calls: readonly ZnodeCall[], state: ZnodeState): boolean {
   })
 }
 
-test('agrees with the brute-force definition on short histories, both valid and invalid', () => {
+test('the linearizability checker agrees with a brute-force search on short histories, both valid and invalid', () => {
   const swap = fc.record({ from: fc.nat(6), to: fc.nat(6) })
   let wrongCount = 0
   fc.assert(

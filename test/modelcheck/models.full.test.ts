@@ -27,8 +27,12 @@ test.each([
   ['reconfig', { changes: 2, crashes: 1, txns: 0 }, [1]],
   ['reconfig', { changes: 2, restarts: 1, txns: 0 }, [4]],
   ['reconfig', { changes: 1, txns: 0 }, [5]],
-])('model %s with %j from histories %j', { timeout: 0 }, async (model, bounds, starts) => {
-  const [found] = await runMany([{ model, bounds, starts }])
-  expect(found.failure).toBeUndefined()
-  expect([found.outcome, found.frontierCount]).toEqual(['complete', 0])
-})
+])(
+  'the %s model violates no invariant within the bounds %j, from the initial states %j',
+  { timeout: 0 },
+  async (model, bounds, starts) => {
+    const [found] = await runMany([{ model, bounds, starts }])
+    expect(found.failure).toBeUndefined()
+    expect([found.outcome, found.frontierCount]).toEqual(['complete', 0])
+  },
+)

@@ -69,29 +69,35 @@ test.each([
   ...['server_stats', 'set_trace_mask', 'set_trace_mask?traceMask=5', 'stats', 'voting_view'],
   ...['watches', 'watches_by_path', 'watch_summary', 'zabstate', 'nonsense', 'snapshot', 'conf'],
   ...['connection_stat_reset', 'observer_connection_stat_reset', 'stat_reset', 'hash'],
-])("the answer to %s has all the fields of ZooKeeper's", async command => {
-  const [java, ours] = await Promise.all(KINDS.map(kind => ask(kind, command)))
-  expect(ours.status).toBe(java.status)
-  const wanted = Object.entries(shapeOf(java.fields)).filter(([name]) => !NOT_OURS.test(name))
-  const found = shapeOf(ours.fields)
-  // ZooKeeper keeps a digest only for every 128th txn, and this test writes fewer.
-  if (command === 'hash') expect(found).toMatchObject({ digests: [{ zxid: 'number' }] })
-  else expect(found).toMatchObject(Object.fromEntries(wanted))
-})
+])(
+  "Baton's answer to the AdminServer command %s has all the fields of ZooKeeper's answer",
+  async command => {
+    const [java, ours] = await Promise.all(KINDS.map(kind => ask(kind, command)))
+    expect(ours.status).toBe(java.status)
+    const wanted = Object.entries(shapeOf(java.fields)).filter(([name]) => !NOT_OURS.test(name))
+    const found = shapeOf(ours.fields)
+    // ZooKeeper keeps a digest only for every 128th txn, and this test writes fewer.
+    if (command === 'hash') expect(found).toMatchObject({ digests: [{ zxid: 'number' }] })
+    else expect(found).toMatchObject(Object.fromEntries(wanted))
+  },
+)
 
-test.each(['False', 'no', 'TRUE'])('streaming=%s means the same as in ZooKeeper', async value => {
-  const headers = { Authorization: 'digest super:test' }
-  const isStreamed = async kind => {
-    const response = await fetch(`${servers.get(kind).url}/snapshot?streaming=${value}`, {
-      headers,
-    })
-    expect(response.status).toBe(200)
-    return (await response.text()).startsWith('ZKSN')
-  }
-  expect(await isStreamed('baton')).toBe(await isStreamed('apache'))
-})
+test.each(['False', 'no', 'TRUE'])(
+  "the AdminServer's snapshot command interprets streaming=%s as ZooKeeper does",
+  async value => {
+    const headers = { Authorization: 'digest super:test' }
+    const isStreamed = async kind => {
+      const response = await fetch(`${servers.get(kind).url}/snapshot?streaming=${value}`, {
+        headers,
+      })
+      expect(response.status).toBe(200)
+      return (await response.text()).startsWith('ZKSN')
+    }
+    expect(await isStreamed('baton')).toBe(await isStreamed('apache'))
+  },
+)
 
-test("Baton restores ZooKeeper's snapshot while it is running", async () => {
+test('a running Baton server restores a snapshot that ZooKeeper took', async () => {
   const headers = { Authorization: 'digest super:test' }
   const snapshot = await fetch(`${servers.get('apache').url}/snapshot`, { headers })
   expect(snapshot.headers.get('snapshot_size')).toMatch(/^\d+$/)

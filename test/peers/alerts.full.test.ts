@@ -47,7 +47,7 @@ async function askAll(prometheus, kind) {
   }
 }
 
-test('the alerts about controllers fire', async () => {
+test('the Prometheus alerts about controllers fire when their faults happen', async () => {
   const core = {
     'ha.health-monitor.check-interval.ms': '3000',
     // Turns the lease off. Otherwise the standby would take over although the fencing method fails.
@@ -108,7 +108,7 @@ test('the alerts about controllers fire', async () => {
   await expectAlert(prometheus, 'BatonControllerDown')
 })
 
-test('the alerts about a coordination server fire', async () => {
+test('the Prometheus alerts about a coordination server fire when their faults happen', async () => {
   const [client, metrics, ...peers] = await freePorts(8)
   const file = join(directory, 'zoo.cfg')
   const lines = [
@@ -141,7 +141,7 @@ test('the alerts about a coordination server fire', async () => {
   expect(member.exitCode).toBeUndefined()
 })
 
-test('the alerts about JournalNodes fire', async () => {
+test('the Prometheus alerts about JournalNodes fire when their faults happen', async () => {
   const nodes = await Promise.all(
     ['a', 'b', 'c'].map(name =>
       JournalNodeProcess.create({ directory: join(directory, name), teardown }),
@@ -172,7 +172,7 @@ test('the alerts about JournalNodes fire', async () => {
   await expectAlert(prometheus, 'BatonJournalOutOfUse')
 })
 
-test('the tests above cover every alert and every query of the dashboard', () => {
+test('the tests in this file cover every Prometheus alert and every query of the dashboard', () => {
   expect([...fired].sort()).toEqual([...ALERTS].sort())
   expect(QUERIES.filter(query => !answered.has(query))).toEqual([])
   const trouble = readFileSync(join(ROOT, 'deploy/trouble.md'), 'utf8')

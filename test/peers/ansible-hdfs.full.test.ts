@@ -89,7 +89,7 @@ async function running(units: readonly string[]): Promise<readonly (readonly str
   return Promise.all(at.hosts.map(ask))
 }
 
-test('--check succeeds for all three components, and changes nothing', async () => {
+test('ansible-playbook --check succeeds for ZooKeeper, the JournalNodes and the controllers, and changes nothing', async () => {
   const { exitCode, text } = await ansible.play('from-java.yml', '--check')
   expect(exitCode, text).toBe(0)
   expect(await running(JAVA)).toEqual([JAVA, JAVA, JAVA.slice(0, 2)])

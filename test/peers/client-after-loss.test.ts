@@ -15,7 +15,7 @@ import { startCoordination } from '../harness/zookeeper.ts'
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-test('the client tells an oversized request and lost data from an outage, and recipes recover', async () => {
+test("the client distinguishes an oversized request and a server's data loss from an outage, and the recipes recover", async () => {
   const { path: directory, remove } = temporaryDirectory('loss')
   teardown.add(remove)
   const server = await startCoordination('apache', { directory, teardown })

@@ -32,7 +32,7 @@ beforeAll(async () => {
 })
 afterAll(() => teardown.run())
 
-test('the page shows a failover live, and then lists it with its cause', async () => {
+test('the console page shows a failover live, and then lists it with its cause', async () => {
   const page = await browser.newPage()
   const complaints: string[] = []
   page.on('console', message => complaints.push(message.text()))
@@ -64,7 +64,7 @@ test('the page shows a failover live, and then lists it with its cause', async (
   expect(complaints).toEqual([])
 })
 
-test('the page escapes text from servers, fits every width, and reports a lost console', async () => {
+test('the console page escapes text from servers, fits every window width, and reports a lost connection to the console', async () => {
   const says = '\u202e<img src=x onerror="document.title=1">'.repeat(9)
   const nameNode = { id: says, address: says, silence: says, state: null, controller: null }
   const status = {
@@ -92,7 +92,7 @@ test('the page escapes text from servers, fits every width, and reports a lost c
   await page.getByText('The console does not answer.').waitFor()
 })
 
-test('the bar of a failover is proportional to the time without an active NameNode', async () => {
+test('the console draws each failover as a bar whose length is proportional to the time without an active NameNode', async () => {
   const status = {
     ...{ nameservice: 'ns', atMs: Date.now(), findings: [], nameNodes: [] },
     ...{ coordinationServers: [], journalNodes: [], hostLoss: null, lastActive: null },

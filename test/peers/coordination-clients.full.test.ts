@@ -86,21 +86,23 @@ describe.each(Object.keys(CLIENTS))('the client %s', name => {
     expect(child.log).not.toContain('read first')
   }
 
-  test('creates, reads and watches a znode over TLS', async ({ skip }) => {
+  test('the client creates, reads and watches a znode over TLS', async ({ skip }) => {
     if (client.fault) skip(client.fault)
     const { exitCode, stdout, text } = await run(commandFor(servers.own, 'own'))
     expect(exitCode, text).toBe(0)
     expect(stdout).toBe('read first\nwatched second\n')
   })
 
-  test('is refused with an untrusted certificate, and the server logs why', async ({ skip }) => {
+  test('the server refuses a client with an untrusted certificate, and logs why', async ({
+    skip,
+  }) => {
     if (client.fault) skip(client.fault)
     // Go sends no certificate at all if the server would not trust it.
     const line = /its certificate is not signed by a trusted authority|it presented no certificate/
     await untilRefused(servers.own, 'foreign', line)
   })
 
-  test('refuses a server whose certificate has another name, and the server logs why', async ({
+  test('the client refuses a server whose certificate is for another host name, and the server logs why', async ({
     skip,
   }) => {
     if (client.fault) skip(client.fault)

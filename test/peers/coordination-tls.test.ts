@@ -82,7 +82,7 @@ describe.each(['baton', 'apache'])('the %s server', kind => {
     }
   }
 
-  test('identifies clients by their certificates', async () => {
+  test('the server identifies TLS clients by their certificates', async () => {
     expect(await ask()).toBe(SUBJECT)
     expect(await askJava(port, 'whoami')).toContain(`x509: ${SUBJECT}`)
     // The plain port still works.
@@ -90,13 +90,16 @@ describe.each(['baton', 'apache'])('the %s server', kind => {
     expect(plain.stdout).toContain('zookeeper')
   })
 
-  test.each(['foreign', 'expired'])('refuses a client whose certificate is %s', async owner => {
-    const file = join(directory, `client-${owner}.pem`)
-    writeFileSync(file, pemOf(owner))
-    expect(await ask({ file })).toMatch(/certificate|connection|reset|closed/)
-  })
+  test.each(['foreign', 'expired'])(
+    'the server refuses a TLS client whose certificate is %s',
+    async owner => {
+      const file = join(directory, `client-${owner}.pem`)
+      writeFileSync(file, pemOf(owner))
+      expect(await ask({ file })).toMatch(/certificate|connection|reset|closed/)
+    },
+  )
 
-  test('accepts a controller that is configured for TLS in core-site.xml', async () => {
+  test('the server accepts a controller that is configured for TLS in core-site.xml', async () => {
     const conf = join(directory, `conf-${kind}`)
     const core = {
       'ha.zookeeper.quorum': `localhost:${port}`,
@@ -117,7 +120,7 @@ describe.each(['baton', 'apache'])('the %s server', kind => {
 
   const isOurs = kind === 'baton'
   test.runIf(isOurs)(
-    'presents a replaced certificate without a restart, and clients refuse a wrong one',
+    'the server presents a replaced certificate without a restart, and clients refuse a wrong one',
     async () => {
       const shown = async (owner, answer) => {
         writeFileSync(keyStore(), pemOf(owner))

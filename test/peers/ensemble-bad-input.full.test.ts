@@ -81,7 +81,7 @@ async function sendAll(
 }
 
 describe('the election port', () => {
-  test('closes and logs connections with invalid bytes, and clients are not disturbed', async () => {
+  test('a server closes and logs election connections that send invalid bytes, and clients are not disturbed', async () => {
     const calm = await Calm.of(ensemble)
     for (const sid of [FOLLOWER, LEADER]) {
       await sendAll(sid, fabric.peerAddress(sid, sid).electionPort, ELECTION_BYTES)
@@ -89,7 +89,7 @@ describe('the election port', () => {
     await calm.end()
   })
 
-  test('tolerates 200 idle connections', async () => {
+  test('200 idle connections to the election port do not disturb the ensemble', async () => {
     const calm = await Calm.of(ensemble)
     const { electionPort } = fabric.peerAddress(LEADER, LEADER)
     const sockets = await Promise.all(Array.from({ length: IDLE_COUNT }, () => open(electionPort)))
@@ -100,7 +100,7 @@ describe('the election port', () => {
 })
 
 describe('the quorum port', () => {
-  test('closes and logs connections with invalid bytes, and clients are not disturbed', async () => {
+  test('a server closes and logs quorum connections that send invalid bytes, and clients are not disturbed', async () => {
     const calm = await Calm.of(ensemble)
     // Server 9 is not a member. The id of a connected member would replace that member's
     // connection.
@@ -108,7 +108,7 @@ describe('the quorum port', () => {
     await calm.end()
   })
 
-  test('tolerates 200 idle connections', async () => {
+  test('200 idle connections to the quorum port do not disturb the ensemble', async () => {
     const calm = await Calm.of(ensemble)
     const { quorumPort } = fabric.peerAddress(LEADER, LEADER)
     const sockets = await Promise.all(Array.from({ length: IDLE_COUNT }, () => open(quorumPort)))
@@ -137,13 +137,13 @@ describe('a client of the Java follower', () => {
   const request = (xid: number, type: number, body: Uint8Array = Buffer.alloc(0)): Buffer =>
     frame(Buffer.concat([encode(RequestHeader, { xid, type }), body]))
 
-  test('cannot disconnect the follower from the leader with a createSession without a body', async () => {
+  test("a createSession request without a body does not disconnect a Java follower from Baton's leader", async () => {
     const calm = await Calm.of(ensemble)
     expect(await ask([request(1, OpCode.createSession)])).toEqual([ErrorCode.marshallingError])
     await calm.end()
   })
 
-  test('cannot disconnect the follower from the leader by adding 1,500 identities', async () => {
+  test("a client that adds 1,500 auth identities does not disconnect a Java follower from Baton's leader", async () => {
     const calm = await Calm.of(ensemble)
     const proofs = Array.from({ length: 1_500 }, (_, at) => {
       const auth = Buffer.from(`user${at}:password`)

@@ -90,7 +90,7 @@ describe('a wrong myid file', () => {
     { what: 'is a word', text: 'one\n' },
     { what: 'is empty', text: '' },
     { what: 'is missing', text: undefined },
-  ])('stops the server with an error about the file if it $what', async ({ text }) => {
+  ])('the server exits with an error about myid if that file $what', async ({ text }) => {
     const calm = await Calm.of(ensemble)
     const server = await serverOutside(4, own => [lineOf(1), lineOf(2), lineOf(3), own])
     const file = join(server.dataDirectory, 'myid')
@@ -102,7 +102,7 @@ describe('a wrong myid file', () => {
 })
 
 describe('a server that is not in the configuration', () => {
-  test('follows without a vote if its own zoo.cfg lists it with the three members', async () => {
+  test('a server that is not a member follows without a vote if its own zoo.cfg lists it with the three members', async () => {
     const calm = await Calm.of(ensemble)
     const server = await serverOutside(9, own => [lineOf(1), lineOf(2), lineOf(3), own])
     server.start()
@@ -115,7 +115,7 @@ describe('a server that is not in the configuration', () => {
     { kind: OURS, sid: 2 },
     { kind: 'apache', sid: 1 },
   ] as const)(
-    'does not disturb the others if it ($kind) has the id of the running server $sid',
+    'a second server ($kind) with the id of the running server $sid does not disturb the ensemble',
     async ({ kind, sid }) => {
       const calm = await Calm.of(ensemble, ensemble.others(sid))
       const hear = listen()
@@ -156,21 +156,24 @@ describe('quorum configurations that disagree', () => {
         'server.5=127.0.0.1:9005:9006:participant',
       ],
     },
-  ])('$what are logged, and clients are not disturbed', async ({ list, said }) => {
-    const healthy = [ensemble.server(1), ensemble.server(LEADER)]
-    const odd = ensemble.server(DAMAGED)
-    const calm = await Calm.of(ensemble, healthy)
-    const hear = listen()
-    await odd.stop()
-    odd.configure(list())
-    odd.start()
-    await hear(said)
-    await calm.end()
-    await odd.kill()
-    odd.configure([])
-    odd.start()
-    await ensemble.serving()
-  })
+  ])(
+    'the servers log a peer whose configuration differs $what, and clients are not disturbed',
+    async ({ list, said }) => {
+      const healthy = [ensemble.server(1), ensemble.server(LEADER)]
+      const odd = ensemble.server(DAMAGED)
+      const calm = await Calm.of(ensemble, healthy)
+      const hear = listen()
+      await odd.stop()
+      odd.configure(list())
+      odd.start()
+      await hear(said)
+      await calm.end()
+      await odd.kill()
+      odd.configure([])
+      odd.start()
+      await ensemble.serving()
+    },
+  )
 })
 
 describe('epoch files', () => {
@@ -180,18 +183,21 @@ describe('epoch files', () => {
     { file: 'currentEpoch', text: '-7' },
     { file: 'acceptedEpoch', text: '0' },
     { file: 'acceptedEpoch', text: '\u0000\u0000\u0000' },
-  ])('$file with "$text" stops the server with an error about the file', async ({ file, text }) => {
-    const healthy = [ensemble.server(1), ensemble.server(LEADER)]
-    const damaged = ensemble.server(DAMAGED)
-    const calm = await Calm.of(ensemble, healthy)
-    await damaged.stop()
-    const path = join(damaged.dataDirectory, 'version-2', file)
-    const before = readFileSync(path)
-    writeFileSync(path, text)
-    await endsSaying(damaged, new RegExp(file))
-    writeFileSync(path, before)
-    damaged.start()
-    expect(await ensemble.serving([damaged])).toEqual(['follower'])
-    await calm.end()
-  })
+  ])(
+    'the server exits with an error about the file $file if it contains "$text"',
+    async ({ file, text }) => {
+      const healthy = [ensemble.server(1), ensemble.server(LEADER)]
+      const damaged = ensemble.server(DAMAGED)
+      const calm = await Calm.of(ensemble, healthy)
+      await damaged.stop()
+      const path = join(damaged.dataDirectory, 'version-2', file)
+      const before = readFileSync(path)
+      writeFileSync(path, text)
+      await endsSaying(damaged, new RegExp(file))
+      writeFileSync(path, before)
+      damaged.start()
+      expect(await ensemble.serving([damaged])).toEqual(['follower'])
+      await calm.end()
+    },
+  )
 })

@@ -154,42 +154,45 @@ describe.each([
     return `${start}:${ports?.join(':') ?? peers}:${role};${host}:${clientPort ?? port}`
   }
 
-  test.each(CHANGES)('$what', async ({ what, make, voters, javaPauseMsMax = 0 }) => {
-    const { sid: leader } = await ensemble.leader()
-    const next = voters(leader)
-    // The writer uses a server that the change does not affect.
-    const staying = present.find(sid => next.includes(sid) && sid !== leader && sid !== 1) ?? 0
-    const path = `/pause-${CHANGES.findIndex(change => change.what === what)}`
-    const writer = new PauseClient({ server: ensemble.server(staying).client, path, thinkMs: 5 })
-    await writer.ready()
-    writer.takeLongestPauseMs()
-    await make({ ensemble, admin, leader, line }).catch((error: unknown) => {
-      // A Java server disconnects its clients when the leader changes. The configuration is checked
-      // below.
-      const isCut = error instanceof ZooKeeperError && error.codeName === 'connectionLoss'
-      if (!isCut) throw error
-    })
-    await workload.progress(50)
-    const pauseMs = Math.round(writer.takeLongestPauseMs())
-    await writer.stop()
-    process.stdout.write(`${word}: ${what}: writes paused for ${pauseMs} ms at most\n`)
-    if (word === 'jjjj') javaPauseMs = Math.max(javaPauseMs, pauseMs)
-    const isOurs = ensemble.server(leader).kind === 'baton'
-    expect(pauseMs).toBeLessThanOrEqual(
-      isOurs ? PAUSE_MS_MAX : Math.max(javaPauseMs, javaPauseMsMax),
-    )
-    expect(writer.violations).toEqual([])
-    const text = Buffer.from((await admin.getConfig()).data ?? []).toString()
-    const found = [...text.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, sid]) =>
-      Number(sid),
-    )
-    expect(found).toEqual(next)
-    const modes = await ensemble.serving(next.map(sid => ensemble.server(sid)))
-    expect(modes.filter(mode => mode === 'leader')).toHaveLength(1)
-    present = next
-  })
+  test.each(CHANGES)(
+    'clients keep working during a reconfig in which $what',
+    async ({ what, make, voters, javaPauseMsMax = 0 }) => {
+      const { sid: leader } = await ensemble.leader()
+      const next = voters(leader)
+      // The writer uses a server that the change does not affect.
+      const staying = present.find(sid => next.includes(sid) && sid !== leader && sid !== 1) ?? 0
+      const path = `/pause-${CHANGES.findIndex(change => change.what === what)}`
+      const writer = new PauseClient({ server: ensemble.server(staying).client, path, thinkMs: 5 })
+      await writer.ready()
+      writer.takeLongestPauseMs()
+      await make({ ensemble, admin, leader, line }).catch((error: unknown) => {
+        // A Java server disconnects its clients when the leader changes. The configuration is checked
+        // below.
+        const isCut = error instanceof ZooKeeperError && error.codeName === 'connectionLoss'
+        if (!isCut) throw error
+      })
+      await workload.progress(50)
+      const pauseMs = Math.round(writer.takeLongestPauseMs())
+      await writer.stop()
+      process.stdout.write(`${word}: ${what}: writes paused for ${pauseMs} ms at most\n`)
+      if (word === 'jjjj') javaPauseMs = Math.max(javaPauseMs, pauseMs)
+      const isOurs = ensemble.server(leader).kind === 'baton'
+      expect(pauseMs).toBeLessThanOrEqual(
+        isOurs ? PAUSE_MS_MAX : Math.max(javaPauseMs, javaPauseMsMax),
+      )
+      expect(writer.violations).toEqual([])
+      const text = Buffer.from((await admin.getConfig()).data ?? []).toString()
+      const found = [...text.matchAll(/^server\.(\d+)=.*:participant/gm)].map(([, sid]) =>
+        Number(sid),
+      )
+      expect(found).toEqual(next)
+      const modes = await ensemble.serving(next.map(sid => ensemble.server(sid)))
+      expect(modes.filter(mode => mode === 'leader')).toHaveLength(1)
+      present = next
+    },
+  )
 
-  test('no acknowledged write was lost during these changes', () =>
+  test('no acknowledged write is lost during the series of reconfigs', () =>
     workload.judge(present.map(sid => ensemble.server(sid))))
 })
 

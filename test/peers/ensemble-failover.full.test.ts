@@ -80,7 +80,7 @@ describe.each(CASES)('$controllers controllers on the ensemble $word', ({ contro
     }
   })
 
-  test('no acknowledged edit is lost', async () => {
+  test('no acknowledged edit is lost when ensemble servers and the active NameNode are killed', async () => {
     await writer.stop()
     const active = await cluster.active()
     expect(writer.acknowledged.length).toBeGreaterThan(20)

@@ -70,7 +70,7 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
     await expectOneTree(teardown, ensemble, name)
   }
 
-  test('DIGEST-MD5 can go from optional to required, and a server can be replaced afterwards', async () => {
+  test('DIGEST-MD5 between servers can change from optional to required, and a server can be replaced afterwards', async () => {
     await start('bjb', DIGEST, LOG_IN)
     await write('/a')
     for (const server of ensemble.servers) {
@@ -82,7 +82,7 @@ describe.skipIf(!hasKdc())('an ensemble whose servers log in to each other', () 
     await write('/c')
   })
 
-  test('GSSAPI works inside TLS between Baton and Java', async () => {
+  test('Baton and Java servers authenticate each other with GSSAPI over TLS', async () => {
     const principal = `zkquorum/localhost`
     const module = `com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true storeKey=true
       keyTab="${kdc.keytab(principal)}" principal="${principal}@${REALM}";`

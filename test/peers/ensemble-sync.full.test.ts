@@ -61,7 +61,7 @@ async function comesBack(
 }
 
 describe.each(PAIRS)('$what', ({ word }) => {
-  test('by a DIFF when it missed a few txns', async () => {
+  test('a follower that missed a few txns is synchronized with a DIFF', async () => {
     const ensemble = await startLedBy(word, LEADER, teardown)
     await fill(ensemble, 100, 100)
     await ensemble.server(BACK).stop()
@@ -75,19 +75,22 @@ describe.each(PAIRS)('$what', ({ word }) => {
   test.each([
     { from: 'a SNAP', way: 'snap', factor: -1 },
     { from: 'a DIFF from the log on disk', way: 'diff', factor: 1 },
-  ] as const)('by $from when it was killed and missed many txns', async ({ way, factor }) => {
-    const ensemble = await startLedBy(word, LEADER, teardown, {
-      extra: [`snapshotSizeFactor=${factor}`, 'snapCount=2000', 'preAllocSize=64'],
-    })
-    // The snapshot is larger than the missed txns, and those are more than the leader has in memory.
-    await fill(ensemble, 3_000, 1_000)
-    await ensemble.server(BACK).kill()
-    await fill(ensemble, 600, 100)
-    await comesBack(ensemble, ensemble.server(BACK), way)
-    await expectOneTree(teardown, ensemble, '/load-0')
-  })
+  ] as const)(
+    'a follower that was killed and missed many txns is synchronized with $from',
+    async ({ way, factor }) => {
+      const ensemble = await startLedBy(word, LEADER, teardown, {
+        extra: [`snapshotSizeFactor=${factor}`, 'snapCount=2000', 'preAllocSize=64'],
+      })
+      // The snapshot is larger than the missed txns, and those are more than the leader has in memory.
+      await fill(ensemble, 3_000, 1_000)
+      await ensemble.server(BACK).kill()
+      await fill(ensemble, 600, 100)
+      await comesBack(ensemble, ensemble.server(BACK), way)
+      await expectOneTree(teardown, ensemble, '/load-0')
+    },
+  )
 
-  test('by a SNAP when its disk was lost, while writes go on', async () => {
+  test('a follower that lost its disk is synchronized with a SNAP while writes continue', async () => {
     const ensemble = await startLedBy(word, LEADER, teardown)
     await fill(ensemble, 3_000, 1_000)
     await ensemble.server(BACK).kill()
@@ -98,7 +101,7 @@ describe.each(PAIRS)('$what', ({ word }) => {
     await expectOneTree(teardown, ensemble, '/load-0')
   })
 
-  test('and the synchronized data survives a restart of all servers', async () => {
+  test('the data that a follower got by synchronization survives a restart of all servers', async () => {
     const ensemble = await startLedBy(word, LEADER, teardown)
     await fill(ensemble, 1_000, 500)
     await ensemble.server(BACK).kill()
@@ -123,28 +126,31 @@ describe.each([
   test.each([
     { when: 'at once', way: 'trunc' },
     { when: 'after the others went on to write', way: 'snap' },
-  ] as const)('is gone when the old leader comes back $when ($way)', async ({ way }) => {
-    const ensemble = await startLedBy(word, LEADER, teardown)
-    const old = ensemble.server(LEADER)
-    const others = ensemble.others(LEADER)
-    const client = clientOf(teardown, old)
-    await client.create('/tail', Buffer.from('committed'))
-    for (const server of others) server.signal('SIGSTOP')
-    client.submit({ kind: 'setData', path: '/tail', data: Buffer.from('uncommitted') }, () => {})
-    await until('the write is in the log', () => logHolds(old, 'uncommitted'))
-    client.detach()
-    // The other servers are killed, so they never read the proposal that waits in their sockets.
-    for (const server of [old, ...others]) await server.kill()
-    for (const server of others) server.start()
-    await ensemble.serving(others)
-    if (way === 'snap') await clientOf(teardown, others[0] ?? old).create('/later', null)
-    // Baton has already applied the uncommitted txn at its start, so it asks the Java leader for a
-    // snapshot.
-    await comesBack(ensemble, old, old.kind === 'baton' ? 'snap' : way)
-    await expectOneTree(teardown, ensemble, '/tail')
-    const tree = await treeOf(teardown, old, '/tail')
-    expect(tree['/tail']).toMatchObject({ data: 'committed', stat: { version: 0 } })
-  })
+  ] as const)(
+    "the old leader's uncommitted txn is discarded when it comes back $when ($way)",
+    async ({ way }) => {
+      const ensemble = await startLedBy(word, LEADER, teardown)
+      const old = ensemble.server(LEADER)
+      const others = ensemble.others(LEADER)
+      const client = clientOf(teardown, old)
+      await client.create('/tail', Buffer.from('committed'))
+      for (const server of others) server.signal('SIGSTOP')
+      client.submit({ kind: 'setData', path: '/tail', data: Buffer.from('uncommitted') }, () => {})
+      await until('the write is in the log', () => logHolds(old, 'uncommitted'))
+      client.detach()
+      // The other servers are killed, so they never read the proposal that waits in their sockets.
+      for (const server of [old, ...others]) await server.kill()
+      for (const server of others) server.start()
+      await ensemble.serving(others)
+      if (way === 'snap') await clientOf(teardown, others[0] ?? old).create('/later', null)
+      // Baton has already applied the uncommitted txn at its start, so it asks the Java leader for a
+      // snapshot.
+      await comesBack(ensemble, old, old.kind === 'baton' ? 'snap' : way)
+      await expectOneTree(teardown, ensemble, '/tail')
+      const tree = await treeOf(teardown, old, '/tail')
+      expect(tree['/tail']).toMatchObject({ data: 'committed', stat: { version: 0 } })
+    },
+  )
 })
 
 function logHolds(server: EnsembleServer, text: string): boolean {

@@ -125,21 +125,21 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       await restartNameNode(old)
     })
 
-    test('a controller that is killed and started again keeps the role', async () => {
+    test('a NameNode stays active when its controller is killed and started again', async () => {
       await nothingMoves(async active => {
         await cluster.controllers.get(active)?.kill()
         cluster.startController('baton', active)
       })
     })
 
-    test('a controller that gets SIGTERM keeps the role for its restart', async () => {
+    test('a NameNode stays active when its controller is stopped with SIGTERM and started again', async () => {
       await nothingMoves(async active => {
         expect(await cluster.controllers.get(active)?.stop()).toBe(0)
         cluster.startController('baton', active)
       })
     })
 
-    test('a controller without its state file waits for its old lock, then takes it', async () => {
+    test('a controller that lost its state file waits for its old lock to expire, and then takes the lock again', async () => {
       const active = await cluster.active()
       const before = await lock.read()
       const called = await Promise.all(IDS.map(transitions))
@@ -178,7 +178,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       cluster.startController('baton', old)
     })
 
-    test('a planned failover moves the role there and back', async () => {
+    test('a graceful failover makes the standby active, and a second one reverses that', async () => {
       for (let round = 0; round < 2; round++) {
         await cluster.failOver('baton', otherThan(await cluster.active()))
         await edits(5)
@@ -198,7 +198,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
     const hadoopsOf = (znodes: object): string[] =>
       Object.keys(znodes).filter(path => !/\/BatonLease-nn[12]$/.test(path))
 
-    test('formatting is refused while the znode exists', async () => {
+    test('formatZK is refused while the election znode exists', async () => {
       await cluster.active()
       const before = await tree.below('/hadoop-ha')
       expect(hadoopsOf(before)).toEqual(['/hadoop-ha', PARENT, CRUMB, LOCK])
@@ -229,31 +229,34 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       return now !== undefined && now.czxid !== before?.czxid
     }
 
-    test.each(TOOLS)('a controller survives a forced format by %s', async tool => {
-      const active = await cluster.active()
-      await cluster.controllers.get(otherThan(active))?.kill()
-      const before = await lock.read()
-      const crumb = await lock.breadcrumb()
-      const { exitCode, stderr } = await format(tool, '-force')
-      // The format fails if the controller retakes its lock in between. Java's tool does the same.
-      if (exitCode !== 0) expect(stderr).toContain('Unable to clear zk parent znode')
-      expect(exitCode, stderr).toBeLessThan(2)
-      if (tool === 'baton') expect(stderr).toContain(`controller of ${active}`)
-      // Java's tool deletes one znode after the other. It may delete the breadcrumb that the
-      // controller has just written again, and only then fail. `baton status` must report that.
-      const isBack = async (): Promise<boolean> => (await lock.breadcrumb()) === crumb
-      // The controller may also exit after it has retaken the lock once.
-      await until(
-        `lock and breadcrumb are back, after exit code ${exitCode} of the tool`,
-        async () => (await isTakenAgain(active, before)) && isBack(),
-      )
-      expect((await lock.read())?.data).toBe(before?.data)
-      await cluster.untilActive(active)
-      await edits(5)
-      cluster.startController('baton', otherThan(active))
-    })
+    test.each(TOOLS)(
+      'a running controller takes the lock again after formatZK -force by %s',
+      async tool => {
+        const active = await cluster.active()
+        await cluster.controllers.get(otherThan(active))?.kill()
+        const before = await lock.read()
+        const crumb = await lock.breadcrumb()
+        const { exitCode, stderr } = await format(tool, '-force')
+        // The format fails if the controller retakes its lock in between. Java's tool does the same.
+        if (exitCode !== 0) expect(stderr).toContain('Unable to clear zk parent znode')
+        expect(exitCode, stderr).toBeLessThan(2)
+        if (tool === 'baton') expect(stderr).toContain(`controller of ${active}`)
+        // Java's tool deletes one znode after the other. It may delete the breadcrumb that the
+        // controller has just written again, and only then fail. `baton status` must report that.
+        const isBack = async (): Promise<boolean> => (await lock.breadcrumb()) === crumb
+        // The controller may also exit after it has retaken the lock once.
+        await until(
+          `lock and breadcrumb are back, after exit code ${exitCode} of the tool`,
+          async () => (await isTakenAgain(active, before)) && isBack(),
+        )
+        expect((await lock.read())?.data).toBe(before?.data)
+        await cluster.untilActive(active)
+        await edits(5)
+        cluster.startController('baton', otherThan(active))
+      },
+    )
 
-    test("a forced format leaves the same znodes as Java's, and keeps other nameservices", async () => {
+    test("Baton's formatZK -force leaves the same znodes as Java's, and keeps other nameservices", async () => {
       const active = await cluster.active()
       for (const id of IDS) await cluster.controllers.get(id)?.kill()
       const foreign = '/hadoop-ha/theirs'
@@ -286,7 +289,7 @@ describe.each<CoordinationKind>(['baton', 'apache'])(
       await edits(5)
     })
 
-    test('no acknowledged edit is lost', async () => {
+    test('no acknowledged edit is lost during all the failovers and controller restarts', async () => {
       await writer.stop()
       const active = await cluster.active()
       expect(writer.acknowledged.length).toBeGreaterThan(50)

@@ -105,7 +105,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     expect((await ask({ cookie })).status).toBe(200)
   })
 
-  test('a service accepts only tickets for itself, and its keytab must contain its key', async () => {
+  test('a Kerberos service accepts only tickets for its own principal, whose key must be in its keytab', async () => {
     const other = `zookeeper/localhost@${REALM}`
     const keytab = kdc.keytab('nn/localhost', 'zookeeper/localhost')
     const alice = gssapi.initiate(service, 'ticketCache')
@@ -132,7 +132,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     }
   })
 
-  test('an expired ticket counts as missing, but established contexts keep working', async () => {
+  test('an expired ticket is treated as no ticket, but established GSSAPI contexts keep working', async () => {
     await kdc.logIn('alice', keytabs.alice, '6s')
     const client = gssapi.initiate(service, 'ticketCache')
     const server = gssapi.accept(keytabs.service)
@@ -166,7 +166,7 @@ describe.skipIf(!hasKdc())('GSSAPI', () => {
     await kdc.begin()
   })
 
-  test('two keytabs of one principal have separate tickets', async () => {
+  test('logins from two keytabs of the same principal do not share their tickets', async () => {
     const copy = join(directory, 'copy.keytab')
     copyFileSync(keytabs.service, copy)
     const first = { keytab: keytabs.service, principal: service }

@@ -33,7 +33,7 @@ async function tables() {
 /** Quotes a value that Java has already escaped. */
 const text = value => `'${value.replaceAll("'", "\\'")}'`
 
-test("the generated defaults and deprecated keys equal Hadoop's", async () => {
+test("Baton's generated tables of default values and deprecated keys equal Hadoop's", async () => {
   const made = await tables()
   if (process.env['UPDATE_TABLES'] === '1') writeFileSync(FILE, made)
   expect(made.split('\n').length).toBeGreaterThan(900)

@@ -156,14 +156,19 @@ const moves = (): number =>
   ).length
 
 const byJava = [...FAILURES, CUT_OFF, { ...BUSY, mend: standsByAgain, limitMs: Infinity }]
-test.each(byJava)("Hadoop's own controllers: $name", failed => failure('java', failed))
+test.each(byJava)(
+  "Hadoop's controllers fail over unless the active NameNode's host is unreachable: $name",
+  failed => failure('java', failed),
+)
 
-describe('ours', () => {
+describe("with Baton's controllers", () => {
   beforeAll(() => cluster.exchangeControllers())
 
-  test.each(FAILURES)('$name: another takes over', failed => failure('baton', failed))
+  test.each(FAILURES)('the standby takes over in time after this failure: $name', failed =>
+    failure('baton', failed),
+  )
 
-  test('a host without power that also led the coordination service', async () => {
+  test("the standby takes over when the host of both the active NameNode and the ensemble's leader loses power", async () => {
     if ((await cluster.hadoop.active()) === 'nn1') await cluster.hadoop.failOver('baton', 'nn2')
     await failure('baton', {
       name: 'host without power, which led the coordination service',
@@ -176,7 +181,7 @@ describe('ours', () => {
     })
   })
 
-  test('a host that is cut off answers nobody before another is active', async () => {
+  test('an active NameNode whose host is cut off stops answering before the standby becomes active', async () => {
     const { hadoop } = cluster
     let old: NameNodeId | undefined
     let answeredAt = 0
@@ -223,7 +228,7 @@ describe('ours', () => {
         await sleep(BUSY_S * 1000)
       },
     ],
-  ])('%s: nothing moves', async (name, harm) => {
+  ])('the active NameNode stays active through this disturbance: %s', async (name, harm) => {
     const active = await cluster.hadoop.active()
     await cluster.untilReady(active)
     await edits(10)
@@ -250,7 +255,7 @@ describe('ours', () => {
   }
 })
 
-test('no acknowledged edit is lost', async () => {
+test('no acknowledged edit is lost during all the host and NameNode failures', async () => {
   await writer.stop()
   expect(writer.acknowledged.length).toBeGreaterThan(100)
   expect(await writer.missingOn(await cluster.hadoop.active())).toEqual([])

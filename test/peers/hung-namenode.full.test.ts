@@ -83,7 +83,7 @@ async function takenOver(harm: (active: NameNodeId) => unknown): Promise<number>
   return seconds
 }
 
-test('one that was stopped is ended, and another takes over without a fence', async () => {
+test('an active NameNode that is stopped with SIGSTOP is killed, and the standby takes over without fencing', async () => {
   const old = await cluster.active()
   const seconds = await takenOver(id => cluster.nameNodes.get(id)?.signal('SIGSTOP'))
   process.stdout.write(`stopped: ${seconds.toFixed(1)} s\n`)
@@ -91,7 +91,7 @@ test('one that was stopped is ended, and another takes over without a fence', as
   expect(seconds).toBeLessThan(TAKEN_OVER_S)
 })
 
-test('one whose threads wait for each other is ended as well', async () => {
+test('an active NameNode whose threads are deadlocked is killed, and the standby takes over', async () => {
   const old = await cluster.active()
   const seconds = await takenOver(id => trouble(id, 'deadlock 0'))
   process.stdout.write(`deadlocked: ${seconds.toFixed(1)} s\n`)
@@ -99,7 +99,7 @@ test('one whose threads wait for each other is ended as well', async () => {
   expect(seconds).toBeLessThan(TAKEN_OVER_S)
 })
 
-test('one whose disk finishes nothing is ended, though the disk still holds it', async context => {
+test('the standby takes over from an active NameNode whose disk hangs, although that process cannot exit yet', async context => {
   if (disk === undefined) return context.skip('nothing may be mounted here')
   expect(await cluster.active()).toBe('nn1')
   const seconds = await takenOver(() => disk?.freeze())
@@ -108,30 +108,33 @@ test('one whose disk finishes nothing is ended, though the disk still holds it',
   expect(seconds).toBeLessThan(TAKEN_OVER_S)
 })
 
-test.each(['work', 'collect'])('one that is busy keeps the role: %s', async what => {
-  const active = await cluster.active()
-  await edits(CLIENTS)
-  const controllers = ['nn1', 'nn2'] as const
-  const moves = (): number =>
-    controllers.flatMap(id =>
-      eventsIn(cluster.controllers.get(id)?.log ?? '').filter(
-        ({ kind }) => kind === 'lockAcquired' || kind === 'electionLeft',
-      ),
-    ).length
-  const before = moves()
-  const judged = judgements(active).length
-  writer.takeLongestGapMs()
-  await trouble(active, `${what} ${LONG_S}`)
-  await sleep(LONG_S * 1000)
-  await edits(CLIENTS)
-  const gap = writer.takeLongestGapMs() / 1000
-  process.stdout.write(`${what}: no edit for ${gap.toFixed(1)} s\n`)
-  expect(judgements(active).slice(judged)).toEqual(what === 'work' ? ['busy'] : [])
-  expect(moves()).toBe(before)
-  expect(await cluster.active()).toBe(active)
-})
+test.each(['work', 'collect'])(
+  'an active NameNode that is busy but not hung stays active (%s)',
+  async what => {
+    const active = await cluster.active()
+    await edits(CLIENTS)
+    const controllers = ['nn1', 'nn2'] as const
+    const moves = (): number =>
+      controllers.flatMap(id =>
+        eventsIn(cluster.controllers.get(id)?.log ?? '').filter(
+          ({ kind }) => kind === 'lockAcquired' || kind === 'electionLeft',
+        ),
+      ).length
+    const before = moves()
+    const judged = judgements(active).length
+    writer.takeLongestGapMs()
+    await trouble(active, `${what} ${LONG_S}`)
+    await sleep(LONG_S * 1000)
+    await edits(CLIENTS)
+    const gap = writer.takeLongestGapMs() / 1000
+    process.stdout.write(`${what}: no edit for ${gap.toFixed(1)} s\n`)
+    expect(judgements(active).slice(judged)).toEqual(what === 'work' ? ['busy'] : [])
+    expect(moves()).toBe(before)
+    expect(await cluster.active()).toBe(active)
+  },
+)
 
-test('no acknowledged edit is lost', async () => {
+test('no acknowledged edit is lost when hung NameNodes are killed', async () => {
   await writer.stop()
   expect(await writer.missingOn(await cluster.active())).toEqual([])
 })

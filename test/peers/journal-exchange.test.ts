@@ -101,7 +101,7 @@ test('Baton replaces each Java JournalNode, and no edit is lost', async () => {
   await cluster.untilStandby(dead)
 })
 
-test('Java replaces each Baton JournalNode again, and no edit is lost', async () => {
+test("Java JournalNodes replace Baton's again one at a time, and no edit is lost", async () => {
   await restart(0, 'baton')
   for (const index of INDEXES) await restart(index, 'java')
   await takeOver()

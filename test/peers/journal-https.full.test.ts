@@ -17,7 +17,7 @@ const KINDS = ['java', 'java', 'baton']
 const teardown = new Teardown()
 afterAll(() => teardown.run())
 
-test('each kind of JournalNode fetches a missed segment from the other over HTTPS', async () => {
+test("Baton's and Java's JournalNodes fetch a missed segment from each other over HTTPS", async () => {
   const { path, remove } = temporaryDirectory('https')
   teardown.add(remove)
   const stores = writeStores(path)

@@ -117,7 +117,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
     }
 
     if (kinds.includes('java')) {
-      test("Baton's /jmx has the attributes of Java's, with the same types", async () => {
+      test("/jmx of Baton's JournalNode has the same attributes and types as that of Java's", async () => {
         const [mine, theirs] = [await beans(ours), await beans(kinds.indexOf('java'))]
         for (const name of ['Journal-mycluster', 'JournalNodeInfo']) {
           const due = typesOf(theirs.get(SERVICE + name))
@@ -135,7 +135,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
         }
       })
 
-      test("Baton's /prom has the names and labels of Java's", async () => {
+      test("/prom of Baton's JournalNode has the same metric names and labels as that of Java's", async () => {
         const [mine, theirs] = [await series(ours), await series(kinds.indexOf('java'))]
         const ofJournal = theirs.filter(one => one.startsWith('journal_node_'))
         expect(ofJournal.length).toBeGreaterThan(20)
@@ -147,7 +147,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
     }
 
     // This is what `baton journal compare` advises for a damaged file.
-    test('both kinds of JournalNode fetch a removed finalized segment again', async () => {
+    test("Baton's and Java's JournalNodes fetch a finalized segment again after its file was deleted", async () => {
       for (const index of new Set([ours, kinds.lastIndexOf('java')].filter(at => at >= 0))) {
         const [name = ''] = finalized(index).slice(-1)
         const file = join(current(index), name)
@@ -219,7 +219,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       expect(await probe.exists('nn2', '/on-the-new-journal')).toBe(true)
     })
 
-    test('an upgrade is rolled back on all JournalNodes', async () => {
+    test('an HDFS upgrade is rolled back on all JournalNodes', async () => {
       await write('nn2', ['/before-the-upgrade'])
       await roll('nn2')
       for (const id of ['nn1', 'nn2'] as const) await cluster.nameNodes.get(id)?.stop()
@@ -247,7 +247,7 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       expect(await probe.exists('nn2', '/after-the-upgrade')).toBe(false)
     })
 
-    test('an upgrade is finalized while the NameNode writes', async () => {
+    test('an HDFS upgrade is finalized while the NameNode writes', async () => {
       await cluster.nameNodes.get('nn2')?.stop()
       await cluster.startNameNode('nn2', ['-upgrade'])
       await activate('nn2')

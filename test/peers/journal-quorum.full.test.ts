@@ -151,19 +151,22 @@ describe.each(QUORUMS.map(kinds => ({ kinds, name: kinds.join(', ') })))(
       await expectAlike()
     })
 
-    test('a failover recovers the last segment', async () => {
+    test('after a failover, the new active NameNode recovers the last segment', async () => {
       await failOver()
       await expectAlike()
     })
 
-    test.each([0, 1, 2])('kill -9 of JournalNode %i loses nothing', async index => {
-      await cluster.journalNodes.get(index)?.kill()
-      await edits(20)
-      await cluster.startJournalNode(index)
-      await rolled()
-      await expectAlike()
-      await failOver()
-    })
+    test.each([0, 1, 2])(
+      'no acknowledged edit is lost when JournalNode %i is killed with SIGKILL',
+      async index => {
+        await cluster.journalNodes.get(index)?.kill()
+        await edits(20)
+        await cluster.startJournalNode(index)
+        await rolled()
+        await expectAlike()
+        await failOver()
+      },
+    )
 
     test('a Baton JournalNode with an empty disk catches up', async () => {
       await cluster.journalNodes.get(0)?.kill()

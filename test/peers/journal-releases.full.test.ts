@@ -124,7 +124,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     next.close()
   })
 
-  test('Baton recovers from a lost disk with the layout version of the cluster', async () => {
+  test("a Baton JournalNode that lost its disk restores its journal with the cluster's layout version", async () => {
     const [, node] = nodes as [JournalNodeProcess, JournalNodeProcess]
     await node.stop()
     rmSync(node.edits, { recursive: true })
@@ -160,7 +160,7 @@ describe.each(RELEASES)('Hadoop $release', ({ release, layoutVersion }) => {
     },
   )
 
-  test('Java takes both directories back', async () => {
+  test("Java's JournalNode starts again on the directories that Baton's JournalNodes have written", async () => {
     for (const node of nodes.slice(0, 2)) {
       await node.stop()
       await start(node, 'java')

@@ -217,7 +217,7 @@ function readJournalFiles(node: JournalNodeProcess): readonly (readonly [string,
   return [...files]
 }
 
-test("the calls of writers and readers, from format to purge, give Java's answers and files", async () => {
+test("Baton's JournalNode gives the same answers and writes the same files as Java's, for all calls from format to purge", async () => {
   const theirs: string[] = []
   const ours: string[] = []
   for (const [name, request] of CALLS) {

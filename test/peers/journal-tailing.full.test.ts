@@ -68,11 +68,11 @@ async function expectTailed(prefix: string): Promise<void> {
   expect(await fileCount('nn2')).toBe(await fileCount('nn1'))
 }
 
-test('a standby gets the edits of the active NameNode without a roll', async () => {
+test('a standby tails the edits of the active NameNode before the edit log is rolled', async () => {
   await expectTailed('standby')
 })
 
-test('a majority of the JournalNodes served those edits from memory', async () => {
+test('a majority of the JournalNodes serve the tailed edits from memory', async () => {
   const served = await Promise.all(
     [0, 1, 2].map(async index => {
       const port = cluster.journalHttpPort(index)
@@ -85,7 +85,7 @@ test('a majority of the JournalNodes served those edits from memory', async () =
   expect(served.filter(count => count >= 30).length, served.join(' ')).toBeGreaterThanOrEqual(2)
 })
 
-test('an observer gets the edits without a roll', async () => {
+test('an observer NameNode tails the edits before the edit log is rolled', async () => {
   await change('-transitionToObserver', 'nn2')
   await expectTailed('observer')
   await change('-transitionToStandby', 'nn2')

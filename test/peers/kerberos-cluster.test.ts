@@ -115,7 +115,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     }
   }
 
-  test("a failover to Hadoop's controller works, and a drill that writes moves the role back", async () => {
+  test("a failover to the NameNode with Hadoop's controller works, and baton drill fails back while it writes", async () => {
     const { cluster } = parts
     await cluster.failOver('java', 'nn2')
     await cluster.untilWatches('nn1')
@@ -126,7 +126,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(JSON.parse(stdout)).toMatchObject({ rows: [row], lostCount: 0 })
   })
 
-  test("status reads the holder of the lock with the caller's ticket", async () => {
+  test("baton status uses the caller's Kerberos ticket to read which controller holds the lock", async () => {
     const { stdout } = await parts.cluster.baton('status', [])
     expect(stdout).toContain('nn1')
     expect(stdout).not.toContain('does not say who holds the lock')
@@ -161,7 +161,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
       [ZKFCProtocol.cedeActive, { millisToCede: 1 }, controllers],
       [ZKFCProtocol.gracefulFailover, {}, controllers],
     ] as unknown as [Method<object, unknown>, object, () => number[]][])(
-      'a call of $name gets the same answer as from Java',
+      "Baton's daemon allows or refuses this caller's call of $name as Java's does",
       async (method, request, portsOf) => {
         const answers: string[] = []
         for (const port of portsOf()) {
@@ -236,7 +236,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(await cluster.active()).toBe('nn1')
   })
 
-  test('with privacy, an eavesdropper cannot read the calls', async () => {
+  test('with the RPC protection privacy, an eavesdropper cannot read the calls', async () => {
     const { cluster } = parts
     const { port, heard } = await eavesdrop(cluster.ports.nn1.rpc, teardown)
     const at = `dfs.namenode.rpc-address.${cluster.nameservice}.nn1=127.0.0.1:${port}`
@@ -246,7 +246,7 @@ describe.skipIf(!hasKdc())('with Kerberos', () => {
     expect(heard()).not.toContain('HAServiceProtocol')
   })
 
-  test('baton journal ls reads both kinds of JournalNode', async () => {
+  test("baton journal ls reads both Baton's and Java's JournalNodes", async () => {
     const { exitCode, stdout, stderr } = await parts.cluster.baton('journal', ['ls', '--json'])
     expect(exitCode, stderr).toBe(0)
     expect(stdout).not.toContain('"why"')

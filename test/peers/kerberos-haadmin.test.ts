@@ -48,21 +48,21 @@ describe.skipIf(!hasKdc())('haadmin with Kerberos', () => {
     run([...BATON, '--conf', cluster.configuration, 'haadmin', ...args])
 
   test.each(['authentication', 'integrity', 'privacy'])(
-    'reads the state of a NameNode with the protection %s',
+    'baton haadmin reads the state of a NameNode with the RPC protection %s',
     async protection => {
       const args = ['-D', `hadoop.rpc.protection=${protection}`, '-getServiceState', 'nn1']
       expect(await haadmin(...args)).toMatchObject({ exitCode: 0, text: 'standby\n' })
     },
   )
 
-  test('makes a NameNode active, and fails over to the other', async () => {
+  test('baton haadmin makes one NameNode active, and then fails over to the other', async () => {
     expect(await haadmin('-transitionToActive', 'nn1')).toMatchObject({ exitCode: 0, text: '' })
     expect(await haadmin('-failover', 'nn1', 'nn2')).toMatchObject({ exitCode: 0 })
     expect((await haadmin('-getAllServiceState')).stdout).toMatch(/standby *\n.* active *\n$/)
     expect(await haadmin('-checkHealth', 'nn2')).toMatchObject({ exitCode: 0, text: '' })
   })
 
-  test('baton status reads the states, and reports a missing ticket', async () => {
+  test("baton status reads the NameNodes' states, and reports a missing Kerberos ticket", async () => {
     const status = [...BATON, '--conf', cluster.configuration, 'status']
     const withTicket = await run(status)
     expect(withTicket.stdout).toMatch(

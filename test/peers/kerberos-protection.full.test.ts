@@ -34,8 +34,10 @@ describe.skipIf(!hasKdc()).each(['integrity', 'authentication'] as const)(
       expect(stderr).toContain('No common protection layer between client and server')
     })
 
-    test('a failover works in both directions', () => failOverAndBack(cluster))
-    test('a JournalNode can be replaced by one of the other kind', () => swapJournalNode(cluster))
+    test("a failover works in both directions between Baton's and Hadoop's controllers", () =>
+      failOverAndBack(cluster))
+    test("a Java JournalNode can be replaced with Baton's, and back", () =>
+      swapJournalNode(cluster))
     test('the standby replaces a killed NameNode', () => killActiveNameNode(cluster))
   },
 )

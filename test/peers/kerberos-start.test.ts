@@ -118,15 +118,18 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     test.each([
       ['by the keytab', () => []],
       ['by a JAAS file', () => byJaas()],
-    ])('formatZK %s prints one line and exits with 1', async (_how, args) => {
-      const command = ['zkfc', '-formatZK', '-nonInteractive']
-      const { exitCode, stderr } = await run([
-        ...BATON,
-        ...['--conf', directory, ...args(), ...command],
-      ])
-      expect([exitCode, stderr.trim().split('\n').length], stderr).toEqual([1, 1])
-      expect(stderr).toMatch(/cannot log in .*KDC/)
-    })
+    ])(
+      'formatZK that logs in %s prints one line and exits with 1 if no KDC answers',
+      async (_how, args) => {
+        const command = ['zkfc', '-formatZK', '-nonInteractive']
+        const { exitCode, stderr } = await run([
+          ...BATON,
+          ...['--conf', directory, ...args(), ...command],
+        ])
+        expect([exitCode, stderr.trim().split('\n').length], stderr).toEqual([1, 1])
+        expect(stderr).toMatch(/cannot log in .*KDC/)
+      },
+    )
   })
 
   test('a controller that logs in with a JAAS file waits for a KDC', async () => {
@@ -142,7 +145,7 @@ describe.skipIf(!hasKdc())('a start with Kerberos', () => {
     await controller.stop()
   })
 
-  test('both daemons wait for a KDC that is down, and accept callers that have a ticket', async () => {
+  test('the controller and the JournalNode wait for a KDC that is down, and accept callers that have a ticket', async () => {
     await kdc.stop()
     const [controller, node] = [start('zkfc'), start('journalnode')]
     const watch = [controller, node]

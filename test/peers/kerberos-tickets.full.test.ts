@@ -70,7 +70,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   }
 
   test(
-    'renew their tickets, keep the same NameNode active, and can fail over',
+    'the controllers renew their tickets, keep the same NameNode active, and can fail over',
     PATIENCE,
     async () => {
       const endsMs = Date.now() + PERIOD_S * 1_000
@@ -85,7 +85,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   )
 
   test(
-    'log when their tickets will expire while the KDC is down, and can fail over until then',
+    'while the KDC is down, the controllers log when their tickets will expire, and can fail over until then',
     PATIENCE,
     async () => {
       await kdc.stop()
@@ -98,7 +98,7 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
   )
 
   test(
-    'keep the same NameNode active, and fence nothing, after their tickets have expired',
+    'controllers whose tickets have expired keep the same NameNode active, and fence nothing',
     PATIENCE,
     async () => {
       const isOver = (): boolean =>
@@ -108,18 +108,22 @@ describe.skipIf(!hasKdc())(`controllers with tickets of ${LIFE_S} s`, () => {
     },
   )
 
-  test('get new tickets when the KDC is back, and can fail over again', PATIENCE, async () => {
-    const before = count('nn2', 'are valid until')
-    await kdc.begin()
-    const now = (): number => count('nn2', 'are valid until')
-    await expect.poll(now, { timeout: 3 * LIFE_S * 1_000 }).toBeGreaterThan(before)
-    await cluster.untilActive('nn2')
-    await cluster.startNameNode('nn1')
-    await cluster.failOver('baton', 'nn1')
-  })
+  test(
+    'the controllers get new tickets when the KDC is back, and can fail over again',
+    PATIENCE,
+    async () => {
+      const before = count('nn2', 'are valid until')
+      await kdc.begin()
+      const now = (): number => count('nn2', 'are valid until')
+      await expect.poll(now, { timeout: 3 * LIFE_S * 1_000 }).toBeGreaterThan(before)
+      await cluster.untilActive('nn2')
+      await cluster.startNameNode('nn1')
+      await cluster.failOver('baton', 'nn1')
+    },
+  )
 
   test(
-    'replace a NameNode that died while the tickets were expired, once the KDC is back',
+    'once the KDC is back, the standby replaces a NameNode that died while the tickets were expired',
     PATIENCE,
     async () => {
       const isOver = (): number => count('nn2', 'Because the Kerberos tickets of')

@@ -86,12 +86,12 @@ test.each<readonly [string, NameNodeId]>([
   await cluster.untilStandby(id)
 })
 
-test("either haadmin can fail over between Baton's controller and Java's", async () => {
+test("both Baton's and Java's haadmin can fail over between a Baton controller and a Java controller", async () => {
   await cluster.failOver('java', 'nn2')
   await cluster.failOver('baton', 'nn1')
 })
 
-test("a pause blocks a failover by Java's haadmin, and names Java's controller as not paused", async () => {
+test("baton pause blocks a failover by Java's haadmin, and reports that Java's controller is not paused", async () => {
   const paused = await cluster.baton('pause', ['--reason', 'new disks'])
   expect(paused.stdout).toMatch(/^ {2}nn1: confirmed\n {2}nn2: NOT CONFIRMED, .* is Hadoop's own/m)
   expect(paused.exitCode).toBe(1)
@@ -111,7 +111,7 @@ test("a pause blocks a failover by Java's haadmin, and names Java's controller a
   await cluster.failOver('baton', 'nn1')
 })
 
-test("the breadcrumb follows a manual transition during a pause, while Java's controller is down", async () => {
+test("Baton updates the breadcrumb after a manual transition while failover is paused and Java's controller is down", async () => {
   await cluster.controllers.get('nn2')?.kill()
   await cluster.baton('pause', ['--reason', 'new disks'])
   const before = await lock.breadcrumb()

@@ -114,7 +114,7 @@ async function drained(made: RedisEventSink): Promise<void> {
 
 const range = (to: number): readonly number[] => Array.from({ length: to }, (_, at) => at + 1)
 
-test('Redis has all events in the end, although it was stopped, killed and restarted', async () => {
+test('all controller events reach Redis in the end, although Redis was stopped, killed and restarted', async () => {
   const made = makeSink({
     'baton.events.redis.queue-max': '10000',
     'baton.events.redis.command-timeout.ms': '200',
@@ -139,7 +139,7 @@ test('Redis has all events in the end, although it was stopped, killed and resta
   expect(await readSharedEvents(conf, 'unknown')).toEqual([])
 })
 
-test('the stream counts the events that a full queue dropped during an outage', async () => {
+test('the Redis stream records how many events a full queue dropped during a Redis outage', async () => {
   const made = makeSink({ 'baton.events.redis.queue-max': '20' })
   const source = new EventSource(made.listener)
   await source.pass(10)
@@ -159,7 +159,7 @@ test('the stream counts the events that a full queue dropped during an outage', 
   expect(seen.length + droppedCount).toBeGreaterThanOrEqual(source.count)
 })
 
-test('close returns while Redis hangs', async () => {
+test('closing the event sink returns even while Redis hangs', async () => {
   const made = makeSink({ 'baton.events.redis.close-timeout.ms': '100' })
   const source = new EventSource(made.listener)
   await source.pass(5)
@@ -170,7 +170,7 @@ test('close returns while Redis hangs', async () => {
   expect(lines.join('\n')).toContain('not written')
 })
 
-test('a wrong password is reported, but never printed', async () => {
+test('a wrong Redis password is reported, but never printed', async () => {
   const wrong = redis.url.replace(PASSWORD, `${PASSWORD}-wrong`)
   const made = makeSink({ 'baton.events.redis.url': wrong })
   new EventSource(made.listener).stop()
@@ -185,7 +185,7 @@ test('a wrong password is reported, but never printed', async () => {
   expect(lines.join('\n')).not.toContain(PASSWORD)
 })
 
-test('baton history shows the events of all controllers on a host that runs none', async () => {
+test('baton history shows the events of all controllers from Redis, even on a host without a controller', async () => {
   const made = makeSink()
   const tell = (namenodeId, kind, more = {}) =>
     made.listener({
@@ -219,7 +219,7 @@ test('baton history shows the events of all controllers on a host that runs none
   expect(without.rc).toBe(1)
 })
 
-test('the stream is trimmed to about its configured length', async () => {
+test('the Redis stream of events is trimmed to about its configured length', async () => {
   const made = makeSink({
     'baton.events.redis.stream-length-max': '200',
     'baton.events.redis.queue-max': '5000',

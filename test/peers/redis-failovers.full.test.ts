@@ -111,7 +111,7 @@ function checkHistoryOf(id: NameNodeId, history: readonly Entry[]): number {
   return missingCount
 }
 
-test('failovers succeed in every state of Redis, and leave one consistent history', async () => {
+test('failovers succeed while Redis is up, stopped or killed, and the event history stays consistent', async () => {
   await failOver()
   const whole = await untilWritten()
   expect(IDS.map(id => checkHistoryOf(id, whole))).toEqual([0, 0])

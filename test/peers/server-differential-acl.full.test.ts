@@ -85,7 +85,7 @@ const LISTS: Readonly<Record<string, readonly ACL[] | null>> = {
 }
 
 describe('ACL lists', () => {
-  it('are accepted, refused and expanded as in ZooKeeper, with and without authentication', async () => {
+  it('Baton accepts, refuses and expands ACL lists as ZooKeeper does, with and without authentication', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -105,7 +105,7 @@ describe('ACL lists', () => {
 })
 
 describe('permissions', () => {
-  it('are required for each operation as in ZooKeeper', async () => {
+  it('each operation requires the same ACL permissions as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const owner = await side.connect('owner')
@@ -126,7 +126,7 @@ describe('permissions', () => {
 })
 
 describe('authentication', () => {
-  it('accumulates identities, expands `auth` and refuses as in ZooKeeper', async () => {
+  it("Baton adds up a connection's identities, expands the scheme `auth`, and refuses logins as ZooKeeper does", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(whoAmI(), auth('digest', 'ann:secret'), whoAmI(), auth('digest', 'bob:x'))
@@ -158,7 +158,7 @@ describe('authentication', () => {
     })
   })
 
-  it('lets the super user bypass every ACL, but no other check', async () => {
+  it('the super user bypasses every ACL, but no other check', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/mine', { acl: [acl(1, 'digest', 'x:y')] }), getAcl('/mine'))
@@ -175,7 +175,7 @@ describe('authentication', () => {
     })
   })
 
-  it('is answered outside the order of requests, as in ZooKeeper', async () => {
+  it('Baton answers auth and SASL packets outside the order of other requests, as ZooKeeper does', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       a.sendRaw(OpCode.auth, bytes('not a packet'), -4)
@@ -197,7 +197,7 @@ describe('authentication', () => {
 })
 
 describe('extended types', () => {
-  it('are accepted and reported as in ZooKeeper', async () => {
+  it('Baton accepts and reports TTL znodes and containers as ZooKeeper does', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/ttl'))

@@ -120,6 +120,6 @@ async function chain(kinds: readonly CoordinationKind[]): Promise<void> {
   }
 }
 
-it('a data directory goes from Apache ZooKeeper to Baton after kill -9, and back', async () => {
+it('Baton starts on the data directory of an Apache ZooKeeper server that was killed, and the reverse', async () => {
   await chain(['apache', 'baton', 'apache'])
 })

@@ -39,7 +39,7 @@ beforeAll(async () => {
 afterAll(() => pair.stop())
 
 describe('a fresh tree', () => {
-  it('has the same znodes and stats as in ZooKeeper', async () => {
+  it('a new Baton server has the same znodes and stats as a new ZooKeeper server', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       for (const path of ['/', '', '/zookeeper', '/zookeeper/quota', '/zookeeper/config']) {
@@ -53,7 +53,7 @@ describe('a fresh tree', () => {
 })
 
 describe('create', () => {
-  it('answers as ZooKeeper does in every mode, with the same stats after each step', async () => {
+  it('a create in every mode gets the same answer and leaves the same stats as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/modes'), create2('/modes2'), exists('/modes'), exists('/modes2'))
@@ -71,7 +71,7 @@ describe('create', () => {
     })
   })
 
-  it('numbers sequential znodes by all earlier creates below the parent', async () => {
+  it('the number of a sequential znode counts all earlier creates below its parent', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const flags = CreateMode.persistentSequential
@@ -85,7 +85,7 @@ describe('create', () => {
     })
   })
 
-  it('distinguishes null data from empty data', async () => {
+  it('a znode created with null data differs from one with empty data, as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/null', { data: null }), create2('/empty', { data: bytes('') }))
@@ -98,7 +98,7 @@ describe('create', () => {
 })
 
 describe('errors', () => {
-  it('follow the same order of checks as in ZooKeeper', async () => {
+  it('a request with several mistakes gets the same error as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const closed = [acl(1, 'world', 'anyone')]
@@ -121,7 +121,7 @@ describe('errors', () => {
     })
   })
 
-  it('are returned for the same invalid paths as in ZooKeeper', async () => {
+  it('Baton refuses the same invalid paths as ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/p'))
@@ -142,7 +142,7 @@ describe('errors', () => {
     })
   })
 
-  it("match ZooKeeper's for versions, the root and the system znodes", async () => {
+  it('wrong versions and writes to the root or to system znodes get the same errors as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/v'), create('/v/child'))
@@ -162,7 +162,7 @@ describe('errors', () => {
     })
   })
 
-  it("match ZooKeeper's when a client deletes a container", async () => {
+  it('a client that deletes a container gets the same errors as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/box'), createContainer('/box/c', { flags: 4 }), exists('/box/c'))
@@ -177,7 +177,7 @@ describe('errors', () => {
 })
 
 describe('multi', () => {
-  it('is atomic, and later operations see the effects of earlier ones', async () => {
+  it('a multi is atomic, and its later operations see the effects of its earlier ones', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(
@@ -196,7 +196,7 @@ describe('multi', () => {
     })
   })
 
-  it('fails as a whole, and rolls the counters back', async () => {
+  it('a multi with a failing operation changes nothing, not even version or sequence counters', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const read = [acl(1, 'world', 'anyone')]
@@ -230,7 +230,7 @@ describe('multi', () => {
     })
   })
 
-  it('accepts each kind of create with each flag, as ZooKeeper does', async () => {
+  it('a multi accepts each kind of create with each flag, as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/k'))
@@ -246,7 +246,7 @@ describe('multi', () => {
     })
   })
 
-  it('refuses the operations that it may not contain', async () => {
+  it('the server refuses a multi that contains an operation which is not allowed in it', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/o'), multi(getData('/o')), multi(create('/o/x'), getChildren('/o')))
@@ -260,7 +260,7 @@ describe('multi', () => {
 })
 
 describe('children', () => {
-  it("change the parent's cversion, pzxid and numChildren only when created or deleted", async () => {
+  it("a parent's cversion, pzxid and numChildren change only when a child is created or deleted", async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/t'), exists('/t'), create('/t/a'), exists('/t'), create('/t/a/b'))
@@ -275,7 +275,7 @@ describe('children', () => {
     })
   })
 
-  it('that are ephemeral are listed by getEphemerals only for their own session', async () => {
+  it('getEphemerals lists only the ephemeral znodes of the calling session', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')

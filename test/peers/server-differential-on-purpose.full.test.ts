@@ -38,7 +38,7 @@ async function answers(
 }
 
 describe('unlike in ZooKeeper', () => {
-  it('a wrong password does not close the connection that owns the session', async () => {
+  it('a reconnect with a wrong session password does not close the connection that owns the session', async () => {
     const found = await answers(/^owner < (?!version)/, async side => {
       const owner = await side.connect('owner')
       const thief = await side.connect('thief', { session: owner.sessionId })
@@ -79,7 +79,7 @@ describe('unlike in ZooKeeper', () => {
     expect(found.apache[0]).toMatch(/^a < reply 1 zxid \+1 err -5/)
   })
 
-  it('a multi whose create has no ACL list takes a zxid, like any refused write', async () => {
+  it('a multi whose create has no ACL list is refused and uses up a zxid, like any refused write', async () => {
     const found = await answers(/^a < reply 1 /, async side => {
       await (await side.connect('a')).do(multi(create('/no', { acl: null })))
     })

@@ -24,7 +24,7 @@ const LIMITS = `${QUOTA}/zookeeper_limits`
 const STATS = getData(`${QUOTA}/zookeeper_stats`)
 const text = (data: string) => ({ data: Buffer.from(data) })
 
-test('zookeeper_stats counts as in ZooKeeper, and a hard limit refuses the same writes', async () => {
+test('the quota znode zookeeper_stats has the same counts as in ZooKeeper, and a hard quota refuses the same writes', async () => {
   await compare(pair, async side => {
     const a = await side.connect('a')
     await a.do(create('/q'), create('/q/a', text('five5')), create(QUOTA, { data: null }))

@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => pair.stop())
 
 describe('a connect request', () => {
-  it('has its timeout clamped, and its version and flags answered, as in ZooKeeper', async () => {
+  it('the server clamps the timeout of a connect request, and answers its version and flags, as ZooKeeper does', async () => {
     await compare(pair, async side => {
       for (const timeoutMs of [
         -1,
@@ -62,7 +62,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('may be followed by requests in the same write', async () => {
+  it('the server answers requests that arrive in the same TCP write as the connect request', async () => {
     await compare(pair, async side => {
       const early = [create('/early'), getData('/early', true), setData('/early'), ping()]
       const a = await side.connect('a', { early })
@@ -71,7 +71,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('is not answered if the client has seen a newer zxid than the server', async () => {
+  it('the server does not answer a connect request from a client that has seen a newer zxid', async () => {
     await compare(pair, async side => {
       const first = await side.connect('first')
       await first.do(create('/seen'), ping())
@@ -83,7 +83,7 @@ describe('a connect request', () => {
     })
   })
 
-  it('reattaches a session only with the right password', async () => {
+  it('a connect request resumes a session only with the right password', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/again', { flags: 1 }), getData('/again', true))
@@ -107,7 +107,7 @@ describe('a connect request', () => {
     })
   })
 
-  it("for an expired session is refused, and the session's ephemerals are gone", async () => {
+  it('the server refuses to resume an expired session, and has deleted its ephemeral znodes', async () => {
     await compare(pair, async side => {
       const other = await side.connect('other')
       const a = await side.connect('a', { timeoutMs: 2 * TICK_MS })
@@ -131,7 +131,7 @@ describe('a connect request', () => {
 })
 
 describe('a session', () => {
-  it('ends with its closeSession, and later requests are dropped', async () => {
+  it('closeSession ends the session, and the server drops the requests that follow it', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/last', { flags: 1 }))
@@ -153,7 +153,7 @@ describe('a session', () => {
     })
   })
 
-  it('gets every xid back, including unusual and repeated ones', async () => {
+  it('each reply has the xid of its request, even if that xid is unusual or repeated', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       for (const xid of [0, 7, 7, 6, -3, 2 ** 31 - 1, -(2 ** 31)]) {
@@ -198,7 +198,7 @@ describe('operations that do not exist or are not for clients', () => {
 
 describe('request bodies that cannot be parsed', () => {
   it.each([...KNOWN_READS, ...KNOWN_WRITES, 9])(
-    'are handled as in ZooKeeper for opcode %d',
+    'a request with opcode %d and a malformed body is handled as in ZooKeeper',
     async type => {
       const bodies = [
         Buffer.alloc(0),
@@ -213,7 +213,7 @@ describe('request bodies that cannot be parsed', () => {
     },
   )
 
-  it('are handled as in ZooKeeper if a read has extra bytes', async () => {
+  it('a read request with extra bytes after its body is handled as in ZooKeeper', async () => {
     await compare(pair, async side => {
       for (const type of [3, 4, 6, 8, 12, 9]) {
         await probe(side, type, Buffer.from('000000022f7800ffffffff', 'hex'))
@@ -252,7 +252,7 @@ describe('hostile frames', () => {
     })
   })
 
-  it('do not include a frame of the largest allowed size, which is accepted', async () => {
+  it('the server accepts a frame of the largest allowed size', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const overhead = 8 + 4 + 4 + 4 + 4 + 4 + 5 + 4 + 6 + 4
@@ -282,7 +282,7 @@ function shapeOf(text: string): string {
 }
 
 describe('four-letter words', () => {
-  it('are answered as in ZooKeeper', async () => {
+  it('Baton answers four-letter words as ZooKeeper does', async () => {
     await compare(
       pair,
       async side => {
@@ -310,7 +310,7 @@ describe('four-letter words', () => {
     )
   })
 
-  it('are answered as in ZooKeeper when the whitelist allows all of them', async () => {
+  it('Baton answers four-letter words as ZooKeeper does when the whitelist allows all of them', async () => {
     const open = await startPair('words', ['4lw.commands.whitelist=*'])
     try {
       await compare(open, async side => {
@@ -336,7 +336,7 @@ describe('four-letter words', () => {
     }
   })
 
-  it('mntr has only keys that ZooKeeper has, including those that monitors read', async () => {
+  it("Baton's mntr has only keys that ZooKeeper's has, including those that monitoring tools read", async () => {
     const keys = await Promise.all(
       [pair.apache, pair.baton].map(async ({ client }) => {
         const text = await new Side(client.port).word('mntr')

@@ -65,7 +65,7 @@ const READS: readonly (readonly [string, (path: string) => Operation])[] = [
 ]
 
 describe('one-shot watches', () => {
-  it('fire as in ZooKeeper for every change, by the watcher itself or by another client', async () => {
+  it('one-shot watches fire as in ZooKeeper for every change, whether the watching client or another one makes it', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -87,7 +87,7 @@ describe('one-shot watches', () => {
     })
   })
 
-  it('on both data and children give one event when the znode is deleted', async () => {
+  it('a client that watches both the data and the children of a znode gets one event when the znode is deleted', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -102,7 +102,7 @@ describe('one-shot watches', () => {
     })
   })
 
-  it('fire before the replies to later requests of a pipeline', async () => {
+  it('a watch event arrives before the replies to later pipelined requests', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const set = setData('/pipe')
@@ -116,7 +116,7 @@ describe('one-shot watches', () => {
     })
   })
 
-  it('behave as in ZooKeeper when a session closes and its ephemerals are deleted', async () => {
+  it('watches fire as in ZooKeeper when a session closes and its ephemeral znodes are deleted', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const b = await side.connect('b')
@@ -132,7 +132,7 @@ describe('one-shot watches', () => {
 })
 
 describe('persistent watches', () => {
-  it('fire as in ZooKeeper in both modes, also combined with other watches', async () => {
+  it('persistent and persistent recursive watches fire as in ZooKeeper, also combined with other watches', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/keep'))
@@ -157,7 +157,7 @@ describe('persistent watches', () => {
     })
   })
 
-  it("are removed and checked with ZooKeeper's error codes", async () => {
+  it('removeWatches and checkWatches return the same error codes as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/rm'))
@@ -184,7 +184,7 @@ describe('persistent watches', () => {
 })
 
 describe('events', () => {
-  it('are withheld as in ZooKeeper for znodes that the client may not read', async () => {
+  it('a client gets no watch event for a znode that it may not read, as in ZooKeeper', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       const owner = await side.connect('owner')
@@ -204,7 +204,7 @@ describe('events', () => {
 })
 
 describe('setWatches', () => {
-  it('sends missed events before its reply, and sets the remaining watches again', async () => {
+  it('the server sends missed events before its reply to setWatches, and sets the remaining watches again', async () => {
     await compare(pair, async side => {
       const a = await side.connect('a')
       await a.do(create('/set'), create('/set/same'), create('/set/gone'), create('/set/data'))

@@ -67,7 +67,7 @@ test.each<readonly [string, CoordinationKind]>([
   await exchangeAll(kind)
 })
 
-test('no write and no session was lost', async () => {
+test('no write and no session is lost while the coordination servers are replaced', async () => {
   expect(workload.expiredSessions).toBe(0)
   await workload.judge()
   await cluster.failOver('java', 'nn2')

@@ -74,7 +74,7 @@ test.each(KINDS)(
   },
 )
 
-test('a member opens the TLS port and the metrics port on its own address and loopback', async () => {
+test('a member of an ensemble opens its TLS port and its metrics port on its own address and on loopback', async () => {
   const [quorum, election] = await freePorts(2)
   const member = ['standaloneEnabled=false', 'initLimit=5', 'syncLimit=5']
   const line = `server.1=127.0.0.2:${quorum}:${election}`

@@ -69,7 +69,7 @@ test('a switchover is refused during saveNamespace', async () => {
   expect(kindsOf('nn1')).not.toContain('standbyStarted')
 })
 
-test('a save that the checks could not see yet delays the switchover, and nothing is fenced', async () => {
+test('a saveNamespace that the checks of baton switchover cannot see yet delays the switchover, and nothing is fenced', async () => {
   let switchover: ReturnType<typeof cluster.baton> | undefined
   await whileSaving('hold-before-save', async () => {
     switchover = cluster.baton('switchover', ['--json'])
@@ -83,7 +83,7 @@ test('a save that the checks could not see yet delays the switchover, and nothin
   await dfsadmin('-safemode', 'leave')
 })
 
-test('an activation that catches up for more than 60 s is not interrupted', async () => {
+test('the controller does not interrupt a NameNode that needs more than 60 s to catch up while it becomes active', async () => {
   for (let count = 0; count < 400; count++) {
     expect(await cluster.probe.makeDirectory('nn2', `/directory-${count}`)).toBe(true)
   }

@@ -15,14 +15,14 @@ beforeEach(async () => {
 })
 afterEach(() => teardown.run())
 
-test('sshfence kills a stopped process', async () => {
+test('sshfence kills a process that is stopped with SIGSTOP', async () => {
   await host.startSshd()
   const listening = await host.startListener()
   listening.child.signal('SIGSTOP')
   expect((await host.fence(listening.port)).ok).toBe(true)
 })
 
-test('sshfence finds the process without fuser', async () => {
+test('sshfence finds the process on the port even if fuser is not installed', async () => {
   const tools = join(host.directory, 'tools')
   mkdirSync(tools)
   for (const tool of ['cat', 'ls', 'grep', 'sleep', 'tr', 'sh', 'timeout']) {
@@ -36,7 +36,7 @@ test('sshfence finds the process without fuser', async () => {
   expect(attempt.ok).toBe(true)
 })
 
-test('an account with a forced command that exits with 0 does not count as fenced', async () => {
+test('sshfence fails if the ssh account has a forced command that only exits with 0', async () => {
   await host.startSshd(['ForceCommand /bin/true'])
   const listening = await host.startListener()
   const attempt = await host.fence(listening.port)
@@ -45,7 +45,7 @@ test('an account with a forced command that exits with 0 does not count as fence
   expect(listening.child.exitCode).toBeUndefined()
 })
 
-test('a key that is not authorized is reported as a refused login', async () => {
+test('sshfence reports a refused login if its key is not authorized', async () => {
   await host.startSshd()
   await host.makeKey('other')
   const keys = { 'dfs.ha.fencing.ssh.private-key-files': join(host.directory, 'other') }
@@ -77,7 +77,7 @@ test('an old host that signs only with RSA and SHA-1 is fenced', async () => {
   expect(await host.fence(1)).toMatchObject({ ok: true })
 })
 
-test('a rehearsal logs in, and runs commands only if it is configured to', async () => {
+test('a rehearsal of sshfence logs in to the host, and runs commands only if it is configured to', async () => {
   const ran = join(host.directory, 'ran')
   const sshd = await host.startSshd([`ForceCommand touch ${ran}`])
   const { signal } = new AbortController()
@@ -102,7 +102,7 @@ test('a rehearsal logs in, and runs commands only if it is configured to', async
   expect(await rehearse(1, commands)).toMatchObject({ outcome: 'proven' })
 })
 
-test('a changed host key is refused unless checking is off, and strict also refuses an unknown one', async () => {
+test('sshfence refuses a changed host key unless checking is off, and strict checking also refuses an unknown key', async () => {
   await host.startSshd()
   const strict = await host.fence(1, { 'baton.fencing.ssh.known-hosts': 'strict' })
   expect(strict.cause).toContain('host key is not known')

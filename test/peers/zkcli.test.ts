@@ -189,7 +189,7 @@ function normal(text) {
   }
 }
 
-test.each(SAME)('both shells give the same output for: %s', async group => {
+test.each(SAME)("baton zkcli and ZooKeeper's zkCli give the same output for: %s", async group => {
   const theirs = javas.get(group)
   const ours = await ask(group)
   expect(normal(ours.text)).toEqual(normal(theirs.map(({ text }) => text).join('')))
@@ -197,7 +197,7 @@ test.each(SAME)('both shells give the same output for: %s', async group => {
 })
 
 test.each([...WRONG_WORDS.map(line => [line, 2]), ...FAILING.map(line => [line, 1])])(
-  '"%s" is refused with exit code %i',
+  'baton zkcli refuses the command "%s" with exit code %i',
   async (line, code) => {
     const [theirs] = javas.get(line)
     expect(theirs.text).not.toBe('')

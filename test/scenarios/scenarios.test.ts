@@ -11,7 +11,7 @@ await bundled.remove()
 describe.each(Object.entries(WORLDS))('%s', (name, open) => {
   const directory = new URL(`${name}/`, import.meta.url)
   const files = readdirSync(directory).filter(file => file.endsWith('.txt'))
-  test.each(files)('replays %s with the recorded output', async file => {
+  test.each(files)('the scenario %s produces the output that its file records', async file => {
     const world = await open(readFileSync(new URL(file, directory), 'utf8'))
     try {
       await play(new URL(file, directory), command => runCommand(world, command))

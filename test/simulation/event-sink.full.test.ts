@@ -98,31 +98,34 @@ test.each([
       if (kind === 'fencingStarted') store.kill()
     },
   ],
-])('a sink whose store %s does not change the timing of a failover', async (name, onEvent) => {
-  const store = new FakeStore()
-  store.mood = 'up'
-  let queuedMax = 0
-  const story = await runStory(runtime => {
-    // The sink gets its own random numbers, so that it does not change those of the other
-    // processes.
-    const sink = new RedisEventSink({ ...runtime, random: new SimRandom('sink') }, store, OPTIONS)
-    const listener = event => {
-      onEvent(event, store)
-      sink.listener(event)
-      queuedMax = Math.max(queuedMax, sink.queuedCount)
-    }
-    return { listener, close: () => sink.close() }
-  })
-  expectSame(story)
-  expect(story.closingMs).toHaveLength(2)
-  expect(Math.max(...story.closingMs)).toBeLessThanOrEqual(CLOSE_TIMEOUT_MS)
-  expect(store.openCount).toBe(0)
-  // Either the store has all events, or the queue has reached its limit and not grown further.
-  if (name === 'answers') expect(store.entries).toHaveLength(story.events.length)
-  else expect(queuedMax).toBe(QUEUE_LENGTH_MAX)
-})
+])(
+  'the timing of a failover is the same when the store for controller events %s',
+  async (name, onEvent) => {
+    const store = new FakeStore()
+    store.mood = 'up'
+    let queuedMax = 0
+    const story = await runStory(runtime => {
+      // The sink gets its own random numbers, so that it does not change those of the other
+      // processes.
+      const sink = new RedisEventSink({ ...runtime, random: new SimRandom('sink') }, store, OPTIONS)
+      const listener = event => {
+        onEvent(event, store)
+        sink.listener(event)
+        queuedMax = Math.max(queuedMax, sink.queuedCount)
+      }
+      return { listener, close: () => sink.close() }
+    })
+    expectSame(story)
+    expect(story.closingMs).toHaveLength(2)
+    expect(Math.max(...story.closingMs)).toBeLessThanOrEqual(CLOSE_TIMEOUT_MS)
+    expect(store.openCount).toBe(0)
+    // Either the store has all events, or the queue has reached its limit and not grown further.
+    if (name === 'answers') expect(store.entries).toHaveLength(story.events.length)
+    else expect(queuedMax).toBe(QUEUE_LENGTH_MAX)
+  },
+)
 
-test('a listener that throws does not change the timing of a failover', async () => {
+test('an event listener that throws does not change the timing of a failover', async () => {
   const listener = () => {
     throw new Error('a listener with a defect')
   }

@@ -20,7 +20,7 @@ const STORIES = [
 ]
 
 test.each(STORIES)(
-  '%s: the story "%s" survives every fault at every step',
+  'in the %s simulation, the sequence "%s" violates no invariant with any fault at any step',
   { timeout: 0 },
   async (world, story) => {
     const [clean] = await runMany([{ world, story }])

@@ -19,14 +19,18 @@ async function tasksOf(run, patches) {
   return seedsFrom(Number(first), last - first + 1).map(seed => ({ world, seed, directed: more }))
 }
 
-test.each(KNOWN_BUGS)('finds: %s', { timeout: 0 }, async (_, { patches, run, finds }) => {
-  const isIt = ({ failure = '' }) => new RegExp(finds).test(failure.split('\n')[0])
-  const tasks = await tasksOf(run, patches)
-  const results = await runMany(tasks, { patches, onResult: isIt })
-  const caught = results.find(isIt)
-  const others = results.flatMap(({ failure }) => failure?.split('\n')[0] ?? [])
-  expect(caught, `not found in ${run}, but: ${others.join('; ')}`).toBeDefined()
-  process.stdout.write(`found in run ${results.length}: ${JSON.stringify(caught.task)}\n`)
-  const [same] = await runMany([caught.task])
-  expect(same.failure).toBeUndefined()
-})
+test.each(KNOWN_BUGS)(
+  'a simulation or model check finds this bug when it is put back: %s',
+  { timeout: 0 },
+  async (_, { patches, run, finds }) => {
+    const isIt = ({ failure = '' }) => new RegExp(finds).test(failure.split('\n')[0])
+    const tasks = await tasksOf(run, patches)
+    const results = await runMany(tasks, { patches, onResult: isIt })
+    const caught = results.find(isIt)
+    const others = results.flatMap(({ failure }) => failure?.split('\n')[0] ?? [])
+    expect(caught, `not found in ${run}, but: ${others.join('; ')}`).toBeDefined()
+    process.stdout.write(`found in run ${results.length}: ${JSON.stringify(caught.task)}\n`)
+    const [same] = await runMany([caught.task])
+    expect(same.failure).toBeUndefined()
+  },
+)

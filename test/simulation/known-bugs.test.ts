@@ -23,13 +23,16 @@ function namesInPackage(file) {
   return namesByPackage.get(folder)
 }
 
-test.each(KNOWN_BUGS)('the patch for "%s" still applies', (_, { patches }) => {
-  const patched = new Map()
-  for (const patch of patches) {
-    const [file, , newText] = patch
-    patched.set(file, applyPatch(patched.get(file) ?? read(file), patch))
-    // A rename can also break the new text of a patch, which no compiler checks.
-    const unknown = namesIn(newText).filter(name => !namesInPackage(file).has(name))
-    expect(unknown, `the patch of ${file} uses names that its package no longer has`).toEqual([])
-  }
-})
+test.each(KNOWN_BUGS)(
+  'the patch that puts back the known bug "%s" still applies to the sources',
+  (_, { patches }) => {
+    const patched = new Map()
+    for (const patch of patches) {
+      const [file, , newText] = patch
+      patched.set(file, applyPatch(patched.get(file) ?? read(file), patch))
+      // A rename can also break the new text of a patch, which no compiler checks.
+      const unknown = namesIn(newText).filter(name => !namesInPackage(file).has(name))
+      expect(unknown, `the patch of ${file} uses names that its package no longer has`).toEqual([])
+    }
+  },
+)

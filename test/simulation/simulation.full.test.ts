@@ -12,7 +12,7 @@ const SHOWN = 3
 const AGAIN = 3
 
 test.each(Object.entries(WORLDS))(
-  '%s: fresh seeds pass all checks',
+  'the %s simulation violates no invariant with new random seeds',
   { timeout: 0 },
   async (world, { faults }) => {
     process.stdout.write(`${world}: ${COUNT} seeds, BATON_SIM_FROM=${FROM}\n`)

@@ -15,9 +15,12 @@ const { runTask } = await import(file.path)
 await file.remove()
 
 describe.each(Object.entries(SEEDS))('%s', (world, seeds) => {
-  test.each(seeds)('seed %i passes all checks', async seed => {
-    const task = { world, seed }
-    const result = await runTask(task)
-    expect(result.failure && report({ task, ...result })).toBeUndefined()
-  })
+  test.each(seeds)(
+    'the simulation with the random faults of seed %i violates no invariant',
+    async seed => {
+      const task = { world, seed }
+      const result = await runTask(task)
+      expect(result.failure && report({ task, ...result })).toBeUndefined()
+    },
+  )
 })

@@ -10,7 +10,7 @@ import { commandsAndFlags } from './commands.ts'
 import { stringsInSources } from './source-strings.ts'
 import { expectSurface } from './surface-list.ts'
 
-test('every listed command and flag still exists', async () => {
+test('every command and flag in public-surface.txt still exists', async () => {
   expectSurface(
     ['command', 'flag'],
     [
@@ -21,7 +21,7 @@ test('every listed command and flag still exists', async () => {
   )
 })
 
-test('every listed configuration key is still known', () => {
+test('every configuration key in public-surface.txt is still known', () => {
   const keysOf = settings => settings.map(({ key }) => key)
   // Keys that take a suffix, such as `dfs.namenode.rpc-address`, are in no table of settings.
   const namedInSources = stringsInSources(/(?:dfs|ha|hadoop|fs)(?:\.[\w-]+)+/)

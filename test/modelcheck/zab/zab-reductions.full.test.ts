@@ -47,30 +47,33 @@ test.each([
   ['one list', { starts: ALL }],
   ['two lists', { starts: LIST_STARTS, lists: LISTS }],
   ['lists that change', { starts: SERVED_STARTS, lists: SERVED_LISTS, changesMax: 1 }],
-])('%s: servers renamed, or without what they never look at, have the same future', (_, run) => {
-  const bounds = { crashes: 1, restarts: 1, lost: 1, timeouts: 1, faults: 4 }
-  const model = new ZabModel({ ...MORE, txnsMax: 1, bounds, ...run, isWhole: true })
-  const { servers } = model.tables
-  const forgetful = row => {
-    const out = row.slice()
-    for (const sid of model.sids) {
-      const server = servers.copyOf(row[sid - 1])
-      forget(server, list => model.tables.lists.has(list, sid))
-      out[sid - 1] = servers.idOf(server)
+])(
+  "with %s, permuting server ids or resetting unused fields does not change a state's successors",
+  (_, run) => {
+    const bounds = { crashes: 1, restarts: 1, lost: 1, timeouts: 1, faults: 4 }
+    const model = new ZabModel({ ...MORE, txnsMax: 1, bounds, ...run, isWhole: true })
+    const { servers } = model.tables
+    const forgetful = row => {
+      const out = row.slice()
+      for (const sid of model.sids) {
+        const server = servers.copyOf(row[sid - 1])
+        forget(server, list => model.tables.lists.has(list, sid))
+        out[sid - 1] = servers.idOf(server)
+      }
+      return out
     }
-    return out
-  }
-  // The canonical form is the same for all states that differ only in server ids.
-  const renamed = row => {
-    const out = row.slice()
-    model.renaming.canonical(out)
-    return out
-  }
-  for (const row of walked(model)) {
-    expectSameFuture(model, row, forgetful)
-    expectSameFuture(model, row, renamed)
-  }
-})
+    // The canonical form is the same for all states that differ only in server ids.
+    const renamed = row => {
+      const out = row.slice()
+      model.renaming.canonical(out)
+      return out
+    }
+    for (const row of walked(model)) {
+      expectSameFuture(model, row, forgetful)
+      expectSameFuture(model, row, renamed)
+    }
+  },
+)
 
 /** Describes a state without server ids: the state of each server, and the committed history. */
 function portrait(model, row) {
@@ -94,14 +97,17 @@ test.each([
     lists: LISTS,
   },
   { bounds: NONE, txnsMax: 0, changesMax: 1, starts: SERVED_STARTS, lists: SERVED_LISTS },
-])('$bounds, $txnsMax txns: the same states at rest', run => {
-  const [whole, less] = [true, false].map(isWhole => {
-    const model = new ZabModel({ ...MORE, ...run, isWhole })
-    const rests = new Set()
-    const onRest = row => void rests.add(portrait(model, row))
-    const { outcome } = explore(model, { statesMax: 1_000_000, timeMsMax: 600_000, onRest })
-    return { outcome, rests: [...rests].sort() }
-  })
-  expect(whole.outcome).toBe('complete')
-  expect(less).toEqual(whole)
-})
+])(
+  'the search reaches the same quiescent states with and without reductions ($bounds, $txnsMax txns)',
+  run => {
+    const [whole, less] = [true, false].map(isWhole => {
+      const model = new ZabModel({ ...MORE, ...run, isWhole })
+      const rests = new Set()
+      const onRest = row => void rests.add(portrait(model, row))
+      const { outcome } = explore(model, { statesMax: 1_000_000, timeMsMax: 600_000, onRest })
+      return { outcome, rests: [...rests].sort() }
+    })
+    expect(whole.outcome).toBe('complete')
+    expect(less).toEqual(whole)
+  },
+)

@@ -116,7 +116,7 @@ export function testMixedEnsemble(word: string, leader: number): void {
     await moved.close()
   })
 
-  test('the others elect a new leader when the leader is killed, and it rejoins as a follower', async () => {
+  test('when the leader is killed, the other servers elect a new one, and the old leader rejoins as a follower', async () => {
     const client = clientOf(teardown, ensemble)
     await client.create('/mixed/lives', null, { mode: CreateMode.ephemeral })
     const id = client.session?.id

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { Cluster } from './cluster.ts'
 
-test('raising the epoch may take as long as dfs.qjournal.new-epoch.timeout.ms allows', async () => {
+test('a controller waits as long as dfs.qjournal.new-epoch.timeout.ms allows for the JournalNodes to promise a new epoch', async () => {
   const events = []
   const cluster = new Cluster({
     ...{ seed: 'slow epoch', nodes: ['nn1', 'nn2'], first: 'nn1', lease: true },

@@ -48,7 +48,7 @@ test('a NameNode that has become active again is not killed when its controller 
   expect(process.alive).toBe(true)
 })
 
-test('a controller that comes back without a lease deletes the one of its earlier run', async () => {
+test('a controller that restarts without offering a lease deletes the lease of its earlier run', async () => {
   const told = await startWithLease()
   cluster.options.entries = [['baton.zkfc.lease.ms', '0']]
   cluster.controllers.get('nn1').process.kill()
@@ -60,7 +60,7 @@ test('a controller that comes back without a lease deletes the one of its earlie
   expect(cluster.activeNameNodes()).toEqual(['nn1'])
 })
 
-test('a NameNode that is frozen during its activation continues once ZooKeeper is back', async () => {
+test('a NameNode that its controller froze during the activation is resumed once ZooKeeper is back', async () => {
   const told = await startWithLease()
   const slow = { syncMinMs: 300, syncMaxMs: 300 }
   for (const { host } of cluster.journalNodes.values()) host.disk.setLatency(slow)
