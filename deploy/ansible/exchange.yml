@@ -8,27 +8,27 @@
     PATH: /usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
   tags: always
   tasks:
-    - name: Install
+    - name: Run the installation tasks
       ansible.builtin.include_role:
         name: baton
         tasks_from: install
       when: baton_to == 'baton'
 
-- name: Exchange the coordination service
+- name: Replace the coordination servers
   ansible.builtin.import_playbook: part.yml
   vars:
     baton_part: zookeeper
     baton_group: zookeeper
   tags: zookeeper
 
-- name: Exchange the JournalNodes
+- name: Replace the JournalNodes
   ansible.builtin.import_playbook: part.yml
   vars:
     baton_part: journalnode
     baton_group: journalnodes
   tags: journalnodes
 
-- name: Exchange the controllers
+- name: Replace the failover controllers
   ansible.builtin.import_playbook: part.yml
   vars:
     baton_part: zkfc

@@ -1,5 +1,5 @@
 # Replaces Hadoop's controllers, JournalNodes and ZooKeeper with Baton: see README.md.
-- name: Everything that Baton replaces
+- name: Replace the Java services with Baton
   ansible.builtin.import_playbook: exchange.yml
   vars:
     baton_to: baton

@@ -1,5 +1,5 @@
 # Replaces one part on all its hosts. exchange.yml selects the part.
-- name: Look at the hosts
+- name: Inspect the hosts and decide their order
   hosts: '{{ baton_group }}'
   any_errors_fatal: true
   become: true
@@ -7,13 +7,13 @@
   environment:
     PATH: /usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
   tasks:
-    - name: Look
+    - name: Inspect this host
       ansible.builtin.include_role:
         name: baton
         tasks_from: look
 
 # If a host does not become healthy, the whole run stops.
-- name: Exchange one host after the other
+- name: Replace the service on one host at a time
   hosts:
     "{{ [] if hostvars is not defined else groups[baton_group] | default([]) | map('extract', hostvars)
     | selectattr('baton_turn', 'defined') | sort(attribute='baton_turn') | map(attribute='inventory_hostname') }}"
@@ -24,7 +24,7 @@
   environment:
     PATH: /usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
   tasks:
-    - name: Exchange
+    - name: Replace the service on this host
       ansible.builtin.include_role:
         name: baton
         tasks_from: exchange

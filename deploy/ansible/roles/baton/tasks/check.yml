@@ -1,4 +1,4 @@
-- name: Have Baton check the files that it is going to read
+- name: Check the configuration files with baton check
   ansible.builtin.command:
     argv: "{{ ['baton', 'check', '--offline', baton_zoo_cfg] if baton_part == 'zookeeper' else baton_as_hdfs + ['baton', 'check'] }}"
   register: baton_check

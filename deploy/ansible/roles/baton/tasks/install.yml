@@ -1,4 +1,4 @@
-- name: Look whether Baton is installed
+- name: Check whether Baton is installed
   ansible.builtin.shell: command -v baton
   register: baton_found
   changed_when: false
@@ -8,10 +8,10 @@
 - name: Install Baton
   when: baton_found.rc != 0
   block:
-    - name: Require a package
+    - name: Check that baton_package is set
       ansible.builtin.assert:
         that: baton_package != ''
-        fail_msg: Baton is not installed on this host. Install it, or name the package in baton_package.
+        fail_msg: Baton is not installed on this host. Install it, or set baton_package to the package file.
         quiet: true
 
     - name: Copy the package
@@ -21,7 +21,7 @@
         mode: '0644'
 
     # The package installs a sample zoo.cfg, which `baton check` would read.
-    - name: Install the package, without its example of a zoo.cfg
+    - name: Install the package and remove its sample zoo.cfg
       ansible.builtin.shell: |
         set -e
         [ -e /etc/baton/zoo.cfg ] || example=/etc/baton/zoo.cfg

@@ -1,11 +1,11 @@
-- name: See which of the two runs
+- name: Check whether Baton or the Java service is running
   ansible.builtin.command:
     argv: "{{ ['systemctl', 'show', '--property=LoadState', '--property=ActiveState', baton_unit] + [baton_java_unit] | select | list }}"
   register: baton_units_shown
   changed_when: false
   check_mode: false
 
-- name: Keep what was seen
+- name: Remember the state of both services
   ansible.builtin.set_fact:
     baton_runs: '{{ baton_shown is search(baton_running) }}'
     # The state of a Java part without a unit is unknown. It counts as running if Baton is not.
@@ -18,14 +18,14 @@
     baton_shown: "{{ baton_units_shown.stdout.split('\n\n') | first }}"
     baton_java_shown: "{{ baton_units_shown.stdout.split('\n\n') | last }}"
 
-- name: Require the units of both
+- name: Check that both systemd units exist
   ansible.builtin.assert:
     that:
       - baton_has_java
       - baton_is_installed or ansible_check_mode
     fail_msg: >-
-      systemd does not know {{ baton_unit if baton_has_java else baton_java_unit }} on this host.
-      {{ 'Install the units of Baton: deploy/README.md' if baton_has_java else 'README.md says how to name the Java part.' }}
+      systemd has no unit {{ baton_unit if baton_has_java else baton_java_unit }} on this host.
+      {{ 'Install the systemd units of Baton as described in deploy/README.md.' if baton_has_java else 'Set the unit name or the commands of the Java service as described in deploy/ansible/README.md.' }}
     quiet: true
   when: not baton_is_done
 
@@ -33,11 +33,11 @@
   ansible.builtin.include_tasks: check.yml
   when: baton_to == 'baton' and not baton_is_done and baton_is_installed
 
-- name: See who leads
+- name: Find the leader, the active NameNode or the newest edit log segment
   ansible.builtin.include_tasks: leads/{{ baton_part }}.yml
 
 # Hosts where the part is down come first, because nothing can be lost there. The leader is last.
-- name: Give the host its turn
+- name: Decide the position of this host in the order of replacement
   ansible.builtin.set_fact:
     baton_turn: '{{ 0 if not (baton_runs or baton_java_runs) else 2 if baton_leads else 1 }}'
   vars:

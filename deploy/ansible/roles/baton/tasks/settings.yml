@@ -1,5 +1,5 @@
 # `baton check` looks for a coordination server in /etc/baton.
-- name: Make places for the settings
+- name: Create the directories for the settings
   ansible.builtin.shell: |
     set -e
     mkdir -p {{ baton_drop_ins }}
@@ -8,7 +8,7 @@
     [ -e /etc/baton/zoo.cfg ] || ln -s {{ baton_zoo_cfg | quote }} /etc/baton/zoo.cfg
     {% endif %}
 
-- name: Write the settings
+- name: Write the systemd drop-in file for Baton
   ansible.builtin.template:
     src: from-java.conf.j2
     dest: '{{ baton_drop_ins }}/from-java.conf'

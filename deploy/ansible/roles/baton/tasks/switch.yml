@@ -1,16 +1,16 @@
-- name: Stop and disable what ran until now
+- name: Stop and disable the old service
   ansible.builtin.systemd_service:
     name: '{{ baton_old_unit }}'
     state: stopped
     enabled: false
   when: baton_old_unit != ''
 
-- name: Stop the Java part by its command
+- name: Stop the Java service with its stop command
   ansible.builtin.command: '{{ baton_java_command.stop }}'
   changed_when: true
   when: baton_old_unit == ''
 
-- name: Start and enable what takes its place
+- name: Start and enable the new service
   ansible.builtin.systemd_service:
     name: '{{ baton_new_unit }}'
     state: started
@@ -19,7 +19,7 @@
   # With --check before the first run, Baton is not installed yet.
   when: baton_new_unit != '' and (baton_is_installed or baton_to == 'java')
 
-- name: Start the Java part by its command
+- name: Start the Java service with its start command
   ansible.builtin.command: '{{ baton_java_command.start }}'
   changed_when: true
   when: baton_new_unit == ''

@@ -1,4 +1,4 @@
-- name: See which segment of edits is the newest
+- name: List the edit log segments of the JournalNodes
   ansible.builtin.command:
     argv: "{{ baton_as_hdfs + ['baton', 'journal', 'ls', '--json'] }}"
   delegate_to: '{{ groups.namenodes | first }}'
@@ -10,6 +10,6 @@
   when: not baton_is_done and baton_can_ask
 
 # A NameNode writes to a JournalNode that was restarted only from the next segment on.
-- name: Keep that
+- name: Remember the newest edit log segment
   ansible.builtin.set_fact:
     baton_known_segment: '{{ 0 if baton_is_done or ansible_check_mode else baton_segments | max }}'

@@ -1,4 +1,4 @@
-- name: See whether the active NameNode is on this host
+- name: Check whether the active NameNode is on this host
   ansible.builtin.shell: |
     for host in $({{ baton_as_hdfs | map('quote') | join(' ') }} baton haadmin -getAllServiceState | sed -n 's/:[0-9]* *active *$//p'); do
       getent ahosts "$host"

@@ -1,5 +1,5 @@
 # The segment must have begun after the restart. Until then, the NameNode may skip this JournalNode.
-- name: Wait until every JournalNode takes part in a new segment of edits
+- name: Wait until every JournalNode has a new edit log segment
   ansible.builtin.command:
     argv: "{{ baton_as_hdfs + ['baton', 'journal', 'ls', '--json'] }}"
   delegate_to: '{{ groups.namenodes | first }}'
@@ -10,6 +10,6 @@
   changed_when: false
   check_mode: false
 
-- name: Keep which one it is
+- name: Remember the newest edit log segment
   ansible.builtin.set_fact:
     baton_known_segment: '{{ 0 if ansible_check_mode else baton_segments | max }}'

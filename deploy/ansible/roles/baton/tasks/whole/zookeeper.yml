@@ -1,4 +1,4 @@
-- name: Wait until every coordination server serves
+- name: Wait until every coordination server is serving
   ansible.builtin.command:
     argv: [bash, -s, '{{ baton_zoo_cfg }}']
     stdin: "{{ lookup('file', 'ensemble.sh') }}"
